@@ -179,7 +179,7 @@ extension ActiveController {
 
   func assignmentProblem(_ list: [BrokerID], factor: Int) -> Refusal? {
     let message: String
-    // A list with more entries than there are brokers has a wrong one among its first. It may be very long.
+    // The list may be very long. If it has more entries than there are brokers, this prefix already has a wrong one.
     let checked = list.prefix(image.brokers.count + 1)
     if list.isEmpty {
       message = "The manual partition assignment includes an empty replica list."

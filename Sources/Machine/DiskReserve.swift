@@ -6,7 +6,7 @@
 /// `@unchecked` is safe because the real file system has no state of its own. Several threads may take space at the same
 /// time.
 public struct DiskReserve: @unchecked Sendable {
-  /// The size of the reserve. If the disk has less free space than this besides, it counts as full.
+  /// The size of the reserve. The disk counts as full unless the same amount is free in addition to the reserve.
   public static let bytes = 16 << 20
   /// How much one file gets at a time.
   private static let piece = 256 << 10

@@ -82,8 +82,8 @@ extension PartitionReplica {
       }
     }
     guard fetchOffset >= log.logStartOffset, fetchOffset <= end else { return .error(.offsetOutOfRange) }
-    // Without authentication, anybody may call himself a follower, but hardly with the broker's epoch. An epoch that
-    // this leader does not know yet counts as soon as the metadata confirms it.
+    // Without authentication, any client can claim to be a follower, but it is unlikely to know the broker's epoch.
+    // An epoch that this leader does not know yet counts as soon as the metadata confirms it.
     guard brokerEpoch == broker.brokerEpoch else {
       return .read(from: fetchOffset, upTo: end, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
     }

@@ -12,7 +12,7 @@ import Primitives
 /// | any | no leader, or not this broker | offline |
 /// | any | (after an error of the log) | offline until the process restarts |
 ///
-/// What the shell asks for each request is `@inlinable`. Otherwise each such call would copy the whole replica.
+/// Functions that the shell calls for each request are `@inlinable`. Otherwise each call would copy the whole replica.
 ///
 /// Sources: KIP-101, KIP-279, KIP-320, KIP-392, KIP-497, KIP-903, KIP-966.
 public struct PartitionReplica: Sendable {

@@ -20,7 +20,7 @@ final class AutomaticTopics {
     createNext(fresh[...], for: sender, until: plane.now + .seconds(5))
   }
 
-  /// Creates some of these topics, and then the others. Forgets those that are not created in time.
+  /// Creates these topics, a limited number with each request. Forgets those that are not created in time.
   private func createNext(_ names: ArraySlice<String>, for sender: Sender?, until deadline: Instant) {
     guard !names.isEmpty, plane.now < deadline else { return underWay.subtract(names) }
     let request = CreatableTopics.firstRequest(for: names, plane.configuration)

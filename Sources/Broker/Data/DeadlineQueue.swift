@@ -18,7 +18,7 @@ final class DeadlineQueue {
   private var armedFor = Instant.distantFuture
   /// With this many entries, those that are no longer wanted are removed.
   private var lookAt = 4096
-  // Every turn and many requests use these two, and no use contains another one.
+  // Every turn and many requests use these two. Accesses never overlap, so they need no exclusivity checks.
   @exclusivity(unchecked) private var entries = Heap<Entry>()
   /// When the earliest work is due. Stored, because each turn of the loop asks for it.
   @exclusivity(unchecked) private var next = Instant.distantFuture

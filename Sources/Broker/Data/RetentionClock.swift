@@ -77,7 +77,7 @@ struct RetentionClock {
     }
     jump = known
     guard known.age >= patience else { return expected }
-    // What is left is a later jump.
+    // If the wall clock still differs, it has jumped again, and that jump waits for its own hour.
     let isRight = wallClock.subtracting(clamping: known.time).magnitude <= UInt64(smallestJump)
     jump = isRight ? nil : Jump(time: wallClock)
     return isRight ? wallClock : known.time

@@ -255,7 +255,7 @@ final class WaitingProduces {
 final class ProduceOperation {
   let context: RequestContext
   private let acks: Int16
-  // Only one function changes it at a time, and with nothing else running.
+  // Accesses never overlap, so they need no exclusivity checks.
   @exclusivity(unchecked) private var response = ProduceResponse()
   private var waiting = 1
   private var hasFailed = false

@@ -61,7 +61,7 @@ final class DataMetrics {
   /// Counts an invalid batch. Usually its records cannot be counted, so the batch counts as one, as in Kafka.
   func count(_ error: RecordError, requiresKeys: Bool) {
     switch error {
-    // Records with invalid timestamps have another code. So with this one, the records have no keys.
+    // This code means that keys are missing, because invalid timestamps have another code.
     case .rejectedRecords(.invalidRecord, let rejections) where requiresKeys:
       counts.recordsWithoutKey += rejections.count
     case .unsupportedMagic: counts.invalidMagicRecords += 1

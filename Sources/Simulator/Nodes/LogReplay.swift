@@ -26,7 +26,7 @@ struct LogReplay {
     producers[header.producerID] = producer
   }
 
-  /// What the log knows wrongly. Nil if there is nothing.
+  /// How the log's epochs or producers differ from its batches. Nil if they agree.
   func difference(from log: PartitionLog) -> String? {
     var known = log.epochs.entries
     // The newest epoch may have no records yet.
