@@ -130,7 +130,7 @@ public final class Consumer: Sendable {
       fileprivate var last: ConsumedRecord?
 
       public mutating func next() async throws -> ConsumedRecord? {
-        if let last, !consumer.hasReturned(to: last) { consumer.done(last) }
+        if let last { consumer.passed(last) }
         last = nil
         let queue = consumer.queue
         while let event = try await queue.next({ Consumer.event($0, queue) })?.get() {
@@ -157,11 +157,8 @@ public final class Consumer: Sendable {
   /// Marks a record as processed. The next commit includes it. A loop over `records` needs this only before it ends,
   /// because it asks for no next record then.
   public func done(_ record: ConsumedRecord) {
-    let list = rd_kafka_topic_partition_list_new(1)
-    defer { rd_kafka_topic_partition_list_destroy(list) }
-    rd_kafka_topic_partition_list_add(list, record.topic, record.partition).pointee.offset = record.offset + 1
-    // This fails if the partition was revoked in the meantime. Then its next owner reads this record again.
-    _ = try? queue.withClient { client throws(ClientError) in _ = rd_kafka_offsets_store(client, list) }
+    guard let place = try? queue.place(of: record.topicPartition) else { return }
+    try? queue.withControl { $0.store(place, next: record.offset + 1) }
   }
 
   /// Continues a partition at this offset, for example to read records again. `Admin` finds the offsets of a
@@ -171,7 +168,7 @@ public final class Consumer: Sendable {
   /// dies before it has caught up, another member continues where this one had been before.
   ///
   /// If the log does not have the offset, a member of a group continues where `from` says. Without a group, `records`
-  /// throws.
+  /// throws, and the partition waits for another `seek`.
   ///
   /// Throws if the partition is not assigned to this consumer. The group may have given it to another member.
   public func seek(_ partition: TopicPartition, to offset: Int64) throws(ClientError) {
@@ -186,7 +183,7 @@ public final class Consumer: Sendable {
           code: RD_KAFKA_RESP_ERR__STATE.rawValue,
           "\(partition) is not assigned to this consumer; seek when you get a record from it")
       }
-      control.seek(place, to: offset)
+      try control.seek(place, to: offset)
     }
   }
 
@@ -207,10 +204,12 @@ public final class Consumer: Sendable {
     try queue.withControl { control in places.forEach(control.resume) }
   }
 
-  /// Whether `seek` went back to this record or further. Then it does not count as processed.
-  private func hasReturned(to record: ConsumedRecord) -> Bool {
-    guard let place = try? queue.place(of: record.topicPartition) else { return false }
-    return (try? queue.withControl { $0.hasReturned(place, to: record.offset) }) ?? false
+  /// The reader asks for the next record. So this one is processed, unless `seek` went back to it or further.
+  private func passed(_ record: ConsumedRecord) {
+    guard let place = try? queue.place(of: record.topicPartition) else { return }
+    try? queue.withControl { control in
+      control.store(place, next: control.hasReturned(place, to: record.offset) ? record.offset : record.offset + 1)
+    }
   }
 
   /// The partitions that are assigned to this consumer now.

@@ -225,7 +225,7 @@ final class ConsumerQueue: Sendable {
         if control.drops(place, at: message.pointee.offset) { return nil }
         return .record(place, Consumer.record(message, topics[topic], onlyValue: onlyValues))
       }
-      return .failed(.init(Self.kind(code), place, ClientError(code, doing: "read")))
+      return failure(Self.kind(code), place, ClientError(code, doing: "read"))
     case RD_KAFKA_EVENT_REBALANCE:
       guard rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS else { return .revoked }
       return .assigned(places(rd_kafka_event_topic_partition_list(event)))
@@ -252,7 +252,13 @@ final class ConsumerQueue: Sendable {
       kind = rd_kafka_fatal_error(client, &text, text.count) == RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID ? .fenced : .final
     }
     let reason = rd_kafka_event_error_string(event).map { String(cString: $0) } ?? "unknown error"
-    return .failed(.init(kind, place, ClientError(code: code.rawValue, reason)))
+    return failure(kind, place, ClientError(code: code.rawValue, reason))
+  }
+
+  /// Nil if the failure no longer matters.
+  private func failure(_ kind: GroupMember.Failure.Kind, _ place: Place?, _ error: ClientError) -> Event? {
+    if case .offsetOutOfRange = kind, let place, control.recoversFromOutOfRange(place) { return nil }
+    return .failed(.init(kind, place, error))
   }
 
   private static func kind(_ code: rd_kafka_resp_err_t) -> GroupMember.Failure.Kind {

@@ -22,6 +22,8 @@ final class PartitionControl: @unchecked Sendable {
   private var stopped: Set<Place> = []
   /// The last seek of each partition, until a record was delivered after it.
   private var seeks: [Place: Seek] = [:]
+  /// Partitions that librdkafka has given up, because their logs do not have the offset. It ignores seeks in them.
+  private var outOfRange: Set<Place> = []
 
   init(_ client: OpaquePointer, _ topics: [String]) {
     self.client = client
@@ -37,9 +39,24 @@ final class PartitionControl: @unchecked Sendable {
     _ = change(place) { _ = rd_kafka_resume_partitions(client, $0) }
   }
 
-  func seek(_ place: Place, to offset: Int64) {
+  func seek(_ place: Place, to offset: Int64) throws(ClientError) {
+    if outOfRange.contains(place) { return try assignAgain(place, at: offset) }
     let isDone = wasFetched(place) && move(place, to: offset) == RD_KAFKA_RESP_ERR_NO_ERROR
     seeks[place] = Seek(offset: offset, isDone: isDone)
+  }
+
+  /// The partition's log does not have the offset. Returns true if a seek waited, and the partition continues there.
+  func recoversFromOutOfRange(_ place: Place) -> Bool {
+    outOfRange.insert(place)
+    guard let seek = seeks[place], !seek.isDone else { return false }
+    return (try? assignAgain(place, at: seek.offset)) != nil
+  }
+
+  /// Lets the group's next commit say that the partition continues at this offset.
+  ///
+  /// This does nothing if the partition was revoked in the meantime. Then its next owner begins at the last commit.
+  func store(_ place: Place, next offset: Int64) {
+    _ = change(place, offset) { _ = rd_kafka_offsets_store(client, $0) }
   }
 
   /// Whether the partition's next record is this one or an earlier one, because of a seek.
@@ -56,6 +73,8 @@ final class PartitionControl: @unchecked Sendable {
   ///
   /// - Parameter offset: the record's offset. Nil for the end of the partition.
   func drops(_ place: Place, at offset: Int64?) -> Bool {
+    // A rebalance also lets a partition continue.
+    if !outOfRange.isEmpty { outOfRange.remove(place) }
     if paused.isEmpty, seeks.isEmpty { return false }
     let isPaused = offset != nil && paused.contains(place)
     let seek = seeks[place]
@@ -65,6 +84,8 @@ final class PartitionControl: @unchecked Sendable {
       return false
     }
     if isPaused {
+      // A group without a commit may begin at the end after a rebalance, and would miss this record.
+      if !isDue { store(place, next: target) }
       stopped.insert(place)
       _ = change(place) { _ = rd_kafka_pause_partitions(client, $0) }
     }
@@ -72,6 +93,19 @@ final class PartitionControl: @unchecked Sendable {
     let isOvertaken = move(place, to: target) == RD_KAFKA_RESP_ERR__OUTDATED
     if isDue || isOvertaken { seeks[place] = Seek(offset: target, isDone: !isOvertaken) }
     return true
+  }
+
+  private func assignAgain(_ place: Place, at offset: Int64) throws(ClientError) {
+    var code = RD_KAFKA_RESP_ERR_NO_ERROR
+    _ = change(place, offset) { list in
+      let error = rd_kafka_incremental_unassign(client, list) ?? rd_kafka_incremental_assign(client, list)
+      guard let error else { return }
+      code = rd_kafka_error_code(error)
+      rd_kafka_error_destroy(error)
+    }
+    guard code == RD_KAFKA_RESP_ERR_NO_ERROR else { throw ClientError(code, doing: "continue at \(offset)") }
+    outOfRange.remove(place)
+    seeks[place] = Seek(offset: offset, isDone: true)
   }
 
   /// Whether a broker has answered a Fetch. Before that, librdkafka may still ask where to begin.

@@ -80,4 +80,56 @@ import Testing
     }
     await cluster.stop()
   }
+
+  @Test func aConsumerContinuesAfterAnOffsetThatDoesNotExist() async throws {
+    let cluster = try await KafkaTestCluster.start(brokers: 1)
+    let servers = cluster.bootstrapServers
+    try await Admin.connect(to: servers).createTopic("letters", partitions: 1, replicationFactor: 1)
+    let producer = try Producer(bootstrapServers: servers)
+    for _ in 0..<5 { try await producer.send(ProducerRecord(topic: "letters", value: [])) }
+    let consumer = try Consumer(bootstrapServers: servers, partitions: [(topic: "letters", partition: 0)])
+    let partition = TopicPartition("letters", PartitionID(0))
+    for offset: Int64 in [3, 1] {
+      try consumer.seek(partition, to: 100)
+      await #expect(throws: ClientError.self) { try await consumer.records.first { _ in true } }
+      try consumer.seek(partition, to: offset)
+      #expect(try await consumer.records.first { _ in true }?.offset == offset)
+    }
+    await consumer.finish()
+    await producer.finish()
+    await cluster.stop()
+  }
+
+  /// Without a commit, a group that begins with new records would skip them after a rebalance.
+  @Test(arguments: [false, true]) func recordsThatWereHeldBackAreNotSkipped(seeks: Bool) async throws {
+    let cluster = try await KafkaTestCluster.start(brokers: 1)
+    let servers = cluster.bootstrapServers
+    try await Admin.connect(to: servers).createTopic("letters", partitions: 2, replicationFactor: 1)
+    let producer = try Producer(bootstrapServers: servers)
+    func write(_ partition: Int32) async throws {
+      try await producer.send(ProducerRecord(topic: "letters", partition: partition, value: []))
+    }
+    for _ in 0..<2 { try await write(0) }
+    let held = TopicPartition("letters", PartitionID(0))
+    let first = try Consumer(bootstrapServers: servers, topics: ["letters"], group: "readers")
+    if !seeks {
+      try first.pause([held])
+      try await write(1)
+    }
+    for try await letter in first.records {
+      if letter.partition == 0 {
+        try first.seek(held, to: letter.offset)
+        try first.pause([held])
+      }
+      // The third record of the other partition arrives when the held one was fetched, too.
+      if letter.partition == 1, letter.offset == 2 { break }
+      try await write(1)
+    }
+    await first.finish()
+    let second = try Consumer(bootstrapServers: servers, topics: ["letters"], group: "readers", from: .latest)
+    #expect(try await second.records.first { $0.partition == 0 }?.offset == 0)
+    await second.finish()
+    await producer.finish()
+    await cluster.stop()
+  }
 }
