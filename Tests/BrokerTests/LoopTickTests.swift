@@ -45,9 +45,10 @@ import Testing
   }
 
   /// Linux's monotonic clock stands still while the machine is suspended (docs/non-obvious.md).
-  @Test func aSuspendedMachineIsNoticed() {
+  /// Its processes may also be stopped for some time before and after that.
+  @Test(arguments: [10, 2000] as [Int64]) func aSuspendedMachineIsNoticed(stoppedMilliseconds: Int64) {
     var tick = ticking()
-    let awake = start + .milliseconds(10)
+    let awake = start + .milliseconds(stoppedMilliseconds)
     let until = tick.unsureUntil(at: awake, wallClock: wallClock(at: awake) + 60_000)
     #expect(until == awake + .milliseconds(3500))
   }

@@ -168,3 +168,33 @@ import Testing
     #expect(lag >= 0 && lag < 7 * day, "run \(run)")
   }
 }
+
+/// Goal: an operator who restarts a broker because of the warning does not make it believe the wrong clock. Method: the
+/// clock jumps by 20 hours, which is less than a broker may pause.
+@Test func aRestartDoesNotEndTheDoubt() {
+  let (right, jump): (Int64, Int64) = (1_700_000_000_000, 20 * 3_600_000)
+  var first = RetentionClock()
+  first.tick(at: .milliseconds(0), wallClock: right)
+  first.tick(at: .milliseconds(1000), wallClock: right + 1000 + jump)
+  func timeAfterRestart(wallClock: Int64) -> Int64 {
+    var clock = RetentionClock(lastRun: right + jump, note: first.assumedTime)
+    clock.tick(at: .milliseconds(0), wallClock: wallClock)
+    return clock.now
+  }
+  #expect(timeAfterRestart(wallClock: right + 600_000 + jump) == right + 1000)
+  #expect(timeAfterRestart(wallClock: right + 600_000) == right + 600_000)
+}
+
+/// Goal: runs of less than a minute count for the hour, too. Method: two runs of 50 seconds after a long pause.
+@Test func shortRunsCountForTheHour() throws {
+  let (first, files) = try foundLogs(partitions: 1)
+  first.tick(at: .milliseconds(1), wallClock: 0)
+  let later: Int64 = 1_700_000_000_000
+  files.writtenAt = 0
+  for run in Int64(1)...2 {
+    let store = try openLogs(files)
+    for time in [Int64(0), 50_000] { store.tick(at: .milliseconds(time), wallClock: later + run * 50_000 + time) }
+    store.close(brokerEpoch: .none) {}
+    #expect(LogDirectory(path: "logs", fileSystem: files).assumedTime?.age == run * 50_000)
+  }
+}

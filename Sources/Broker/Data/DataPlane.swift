@@ -185,19 +185,20 @@ final class DataPlane: @unchecked Sendable {
 
   private func timerFired() {
     let moment = now
-    tick.noticeSleep(at: moment, wallClock: loop.wallClock)
+    let wallClock = loop.wallClock
+    tick.noticeSleep(at: moment, wallClock: wallClock)
     // Thousands of long polls may end at the same moment. A later turn handles the rest.
     let enough = moment + .milliseconds(10)
     loop.timed("deadlines") { deadlines.perform(dueAt: moment, until: enough) }
     loop.timed("upkeep of groups") { groups?.timer(at: moment) }
     if moment >= tick.next {
-      tick.begin(at: moment, wallClock: loop.wallClock)
+      tick.begin(at: moment, wallClock: wallClock)
       idleMeter.note(idle: loop.slept.nanoseconds, at: moment)
       loop.timed("upkeep of replicas") { partitions.tick(at: moment, on: self) }
       tellBusyPartitions(at: moment)
       flusher.tick(at: moment)
       scrubber.tick()
-      loop.timed("upkeep of logs") { storage.tick(at: moment, wallClock: loop.wallClock) }
+      loop.timed("upkeep of logs") { storage.tick(at: moment, wallClock: wallClock) }
     }
     armTimer()
   }

@@ -55,7 +55,12 @@ final class LogStore {
       openFiles.closeDeleted = { [loop] file in
         let parcel = Parcel(file)
         // In a later turn, because until then the log holds the file too.
-        loop?.nextTurn("deleted files") { loop?.offload { _ = parcel.open() } then: {} }
+        loop?.nextTurn("deleted files") {
+          loop?.offload {
+            _ = parcel.open()
+          } then: {
+          }
+        }
       }
     }
   }
@@ -378,7 +383,7 @@ final class LogStore {
         "the clock jumped ahead, or the broker did not run for more than a day",
         "next=\"check the machine's time; retention uses the old time for an hour\"")
     }
-    noteTime(at: moment)
+    if moment >= nextTimeNote { noteTime() }
     if moment >= nextProducerCount {
       nextProducerCount = moment + .seconds(1)
       // The next tick goes on if there is more to do.
@@ -399,10 +404,10 @@ final class LogStore {
 
   /// Tells the next start what time it is if the wall clock may be wrong. Otherwise it would believe a wrong clock at
   /// once, because this process has written files with that time.
-  private func noteTime(at moment: Instant) {
+  private func noteTime() {
     let time = retentionClock.assumedTime
-    guard time != nil || mayHaveNotedTime, moment >= nextTimeNote else { return }
-    nextTimeNote = moment + .seconds(60)
+    guard time != nil || mayHaveNotedTime else { return }
+    nextTimeNote = now + .seconds(60)
     mayHaveNotedTime = true
     do throws(LogError) {
       try directory.note(assumedTime: time)
@@ -465,6 +470,7 @@ final class LogStore {
   func close(brokerEpoch: BrokerEpoch, done: @escaping () -> Void) {
     checkpoints.writeLostEnds(open, beingSynced: beingSynced)
     checkpoints.close()
+    noteTime()
     isClosed = true
     guard let loop else { return done() }
     LogClosing.close(open, on: loop) { failures in

@@ -33,13 +33,13 @@ struct LoopTick {
   /// process stopped.
   mutating func noticeSleep(at now: Instant, wallClock: Int64) {
     guard next > .zero else { return }
-    if now - next > sessionTimeout / 2 {
-      sureFrom = now + sessionTimeout
-    } else if wallClock.subtracting(clamping: nextWallClock) > sessionTimeout.milliseconds / 2 {
-      // While a machine is suspended, only its wall clock goes on. So a request from before that may still wait for its
-      // whole timeout, although its connection is gone.
-      sureFrom = now + requestTimeout + sessionTimeout
-    }
+    let late = now - next
+    let lateOnTheWall = wallClock.subtracting(clamping: nextWallClock)
+    guard max(late.milliseconds, lateOnTheWall) > sessionTimeout.milliseconds / 2 else { return }
+    // While a machine is suspended, only its wall clock goes on. So a request from before that may still wait for its
+    // whole timeout, although its connection is gone.
+    let wasSuspended = lateOnTheWall.subtracting(clamping: late.milliseconds) > Self.interval.milliseconds
+    sureFrom = max(sureFrom, now + sessionTimeout + (wasSuspended ? requestTimeout : .zero))
   }
 
   /// A tick has begun.

@@ -53,7 +53,9 @@ struct RetentionClock {
   mutating func tick(at moment: Instant, wallClock: Int64) {
     let passed = lastTick.map { (moment - $0).milliseconds }
     let expected = passed.map { now.adding(clamping: $0) } ?? lastRun ?? wallClock
-    let mostAhead = passed == nil ? Self.longestPause : Self.smallestJump
+    // A start allows for a pause, unless the clock still shows a jump that the last run doubted.
+    let isStillAhead = ahead.map { $0.time.subtracting(clamping: wallClock) <= Self.smallestJump } ?? false
+    let mostAhead = passed == nil && !isStillAhead ? Self.longestPause : Self.smallestJump
     lastTick = moment
     let isAhead = wallClock.subtracting(clamping: expected) > mostAhead
     now = isAhead ? Self.wait(&ahead, from: expected, to: wallClock, passed: passed ?? 0) : wallClock
