@@ -46,6 +46,8 @@ public final class MemoryFileSystem: FileSystem {
   private var names: [String: MemoryFile] = [:]
   private var durableNames: [String: MemoryFile] = [:]
   private var directories: Set<String> = ["", "."]
+  /// For each directory, the paths in it that exist or that a crash may bring back, and perhaps some removed ones.
+  private var entries: [String: Set<String>] = [:]
   /// Renames that may not be durable yet. As on journaling file systems, a crash undoes a rename completely or not at
   /// all.
   private var renames: [(from: String, to: String)] = []
@@ -54,6 +56,8 @@ public final class MemoryFileSystem: FileSystem {
   public init() {}
 
   public var isShortOfFiles: Bool { false }
+
+  private func addEntry(_ path: String) { entries[parent(of: path), default: []].insert(path) }
 
   private func checkName(_ operation: String, _ path: String) throws(FileError) {
     guard path.utf8.count > Self.longestName, let name = path.split(separator: "/").last else { return }
@@ -73,16 +77,15 @@ public final class MemoryFileSystem: FileSystem {
     try change("open", path)
     let file = MemoryFile()
     names[path] = file
+    addEntry(path)
     return MemoryHandle(file, self, path, generation)
   }
 
   public func list(_ directory: String) throws(FileError) -> [String] {
     listCount += 1
     guard directories.contains(directory) else { throw FileError(.notFound, operation: "list", path: directory) }
-    let children = names.keys.filter { parent(of: $0) == directory }
-    let folders = directories.filter { !$0.isEmpty && $0 != "." && $0 != directory && parent(of: $0) == directory }
-    return (children + folders).map { String($0[($0.lastIndex(of: "/").map($0.index(after:)) ?? $0.startIndex)...]) }
-      .sorted()
+    let paths = entries[directory, default: []].filter { $0 != directory && exists($0) }
+    return paths.map { String($0[($0.lastIndex(of: "/").map($0.index(after:)) ?? $0.startIndex)...]) }.sorted()
   }
 
   public func exists(_ path: String) -> Bool { names[path] != nil || directories.contains(path) }
@@ -98,6 +101,7 @@ public final class MemoryFileSystem: FileSystem {
       throw FileError(.notFound, operation: "mkdir", path: path)
     }
     directories.insert(path)
+    addEntry(path)
   }
 
   public func removeDirectory(_ path: String) throws(FileError) {
@@ -109,15 +113,18 @@ public final class MemoryFileSystem: FileSystem {
   public func rename(_ from: String, to: String) throws(FileError) {
     try checkName("rename", to)
     try change("rename", from)
+    addEntry(to)
     if directories.contains(from) {
       for (path, file) in names where path.hasPrefix(from + "/") {
         names[path] = nil
         names[to + path.dropFirst(from.count)] = file
+        addEntry(to + path.dropFirst(from.count))
       }
       // A directory's rename is durable at once. Only changes of files can be lost here.
       for (path, file) in durableNames where path.hasPrefix(from + "/") {
         durableNames[path] = nil
         durableNames[to + path.dropFirst(from.count)] = file
+        addEntry(to + path.dropFirst(from.count))
       }
       directories.remove(from)
       directories.insert(to)
@@ -139,9 +146,8 @@ public final class MemoryFileSystem: FileSystem {
   public func syncDirectory(_ path: String) throws(FileError) {
     try sync(path)
     guard !ignoresSyncs else { return }
-    for name in Set(names.keys).union(durableNames.keys) where parent(of: name) == path {
-      durableNames[name] = names[name]
-    }
+    for name in entries[path, default: []] { durableNames[name] = names[name] }
+    entries[path] = entries[path]?.filter(exists)
     renames.removeAll { parent(of: $0.to) == path }
   }
 
