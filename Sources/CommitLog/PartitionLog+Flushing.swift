@@ -103,6 +103,6 @@ extension PartitionLog {
       return
     }
     recoveryPoint = max(recoveryPoint, min(flush.upTo, logEndOffset))
-    if flush.scope == .everything { unflushedCut = nil }
+    if flush.scope == .everything || flush.upTo > segmentAfterCut { unflushedCut = nil }
   }
 }

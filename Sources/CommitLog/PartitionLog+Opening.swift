@@ -60,7 +60,7 @@ extension PartitionLog {
     log.isDirty = !log.wasClosedClean
     // An empty log is closed without a sync, so its folder may not be durable.
     log.isDirectoryDirty = !log.wasClosedClean || log.logEndOffset == .zero
-    log.unflushedCut = log.wasClosedClean ? nil : log.recoveryPoint
+    if !log.wasClosedClean { log.noteCut(to: log.recoveryPoint) }
     log.areEpochsDirty = !log.wasClosedClean
     log.doubtfulFrom = found.gap
     log.hasLostItsEnd = segments.reduce(0) { $0 + $1.size } < bytesFound

@@ -48,13 +48,19 @@ extension PartitionLog {
       uncommitted.removeAll()
       logStartOffset = min(logStartOffset, end)
       recoveryPoint = min(recoveryPoint, end)
-      unflushedCut = min(unflushedCut ?? end, end)
+      noteCut(to: end)
       cleanedUpTo = min(cleanedUpTo, end)
       if epochs.truncate(to: end) { try writeEpochs(durable: false) }
       if !flaw("producers survive a truncation") { try loadProducers(trustedUpTo: end, rebuilding: []) }
       if !hasSnapshot { try writeSnapshot(at: end) }
       listSegments()
     }
+  }
+
+  /// Until a flush, a power failure may bring back removed records from `offset` on.
+  func noteCut(to offset: Offset) {
+    unflushedCut = min(unflushedCut ?? offset, offset)
+    segmentAfterCut = active.baseOffset
   }
 
   /// Removes everything from `position` on from the active segment, and begins a new segment at `end`.
@@ -104,7 +110,7 @@ extension PartitionLog {
       logStartOffset = offset
       logEndOffset = offset
       recoveryPoint = min(recoveryPoint, offset)
-      unflushedCut = .zero
+      noteCut(to: .zero)
       cleanedUpTo = .zero
       try settleDoubt()
       epochs.removeAll()

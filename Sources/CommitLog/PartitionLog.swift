@@ -90,6 +90,9 @@ public final class PartitionLog {
   /// The lowest offset to which the log was truncated since the last flush. Nil if it was not. A power failure may
   /// bring back the records after it. So a high watermark that is stored for the next start must not be higher.
   public internal(set) var unflushedCut: Offset?
+  /// The base offset of the segment that was active after the last truncation. When this segment has ended and is
+  /// synced, no truncated record can return.
+  var segmentAfterCut = Offset.zero
   /// The reason why the log cannot be compacted: a closed segment is damaged. Everything else works.
   public internal(set) var damage: LogError?
   /// The segment with which compaction is replacing others.

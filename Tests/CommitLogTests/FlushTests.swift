@@ -204,6 +204,22 @@ import Testing
       try openLog(disk, smallSegments(), recoveryPoint: log.recoveryPoint, clean: true).logEndOffset == Offset(61))
   }
 
+  /// By default, only ended segments are synced. That must be enough to store higher high watermarks again.
+  @Test func aTruncationIsDurableWhenItsSegmentIsSynced() throws {
+    let log = try openLog(MemoryFileSystem(), smallSegments())
+    func flushEndedSegments() throws {
+      let flush = try #require(try log.beginFlush(.endedSegments))
+      try log.finishFlush(flush, flush.perform())
+    }
+    for _ in 0..<3 { try log.add(try makeBatch(1)) }
+    try log.truncate(to: Offset(2))
+    try flushEndedSegments()
+    #expect(log.unflushedCut != nil)
+    while log.segmentBaseOffsets.count < 3 { try log.add(try makeBatch(1, padding: 100)) }
+    try flushEndedSegments()
+    #expect(log.unflushedCut == nil)
+  }
+
   /// Each byte is handed to the disk once, in whole pages. A new segment begins again at its start.
   @Test func theDiskGetsNewBytesInSmallParts() throws {
     var config = LogConfig()

@@ -25,11 +25,6 @@ extension NodeClusters {
     return offset
   }
 
-  /// The index of the node that leads partition 0.
-  private func leader(_ cluster: NodeCluster) -> Int? {
-    partitions(cluster).first { $0.partitionIndex == 0 && $0.leaderId > 0 }.map { Int($0.leaderId) - 1 }
-  }
-
   /// The keys in partition 0, each with the offset of its last record.
   private func lastOffsets(_ cluster: NodeCluster, upTo end: Int64) throws -> [String: Int64] {
     var found: [String: Int64] = [:]
@@ -67,9 +62,11 @@ extension NodeClusters {
   }
 
   /// Goal: what compaction leaves stays whole, even if it fills several segments and there are gaps between them.
-  /// Method: each segment has five large records, and later ones replace the last two. When all brokers have compacted
-  /// them, all are killed. They find no recovery points, so they read all segments again.
-  @Test func compactedSegmentsSurviveAKillOfAllBrokers() throws {
+  /// Method: each segment has five large records, and later ones replace all but the first `kept`. If only one is kept,
+  /// several segments are merged into each new one. When all brokers have compacted them, all are killed. They find no
+  /// recovery points, so they read all segments again.
+  @Test(arguments: [(kept: 3, segments: 6...8), (kept: 1, segments: 3...5)])
+  func compactedSegmentsSurviveAKillOfAllBrokers(kept: Int, segments: ClosedRange<Int>) throws {
     let cluster = try startCluster(
       settings: """
         log.cleanup.policy=compact
@@ -81,7 +78,7 @@ extension NodeClusters {
     defer { cluster.end() }
     var written: [String: Int64] = [:]
     for number in 0..<40 {
-      let key = number % 5 < 3 ? "once \(number)" : "often \(number % 5)"
+      let key = number % 5 < kept ? "once \(number)" : "often \(number % 5)"
       written[key] = try writeLarge(cluster, key: key)
     }
     do {
@@ -90,7 +87,7 @@ extension NodeClusters {
       }
       #expect(logs.count == 3)
       try untilDone(cluster, "compact the logs") { logs.allSatisfy { $0.cleanedUpTo > Offset(30) } }
-      #expect(logs.allSatisfy { $0.segmentCount > 5 && $0.sizeInBytes < 6_000_000 })
+      for log in logs { #expect(segments.contains(log.segmentCount) && log.sizeInBytes < 6_000_000) }
     }
     for host in cluster.hosts { host.kill() }
     for index in 0..<3 { try cluster.start(index) }

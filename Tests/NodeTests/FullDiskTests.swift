@@ -9,6 +9,17 @@ import Wire
 
 /// Brokers that start on a full disk.
 extension NodeClusters {
+  /// Kills all brokers, and starts them again when nothing more fits on their disks.
+  private func restartOnFullDisks(_ cluster: NodeCluster) throws {
+    for host in cluster.hosts {
+      host.kill()
+      #expect(host.disk.exists("/data/.disk_reserve"))
+      let space = try #require(host.disk.space(at: "/data"))
+      host.disk.capacity = Int(space.totalBytes - space.freeBytes)
+    }
+    for index in 0..<3 { try cluster.start(index) }
+  }
+
   /// Goal: nobody has to delete files by hand. Method: all brokers are killed when they have reserved some space, and
   /// nothing else fits on their disks. They must start, serve reads and refuse records. The topic's deletion frees 20 MB,
   /// and then a new topic must work.
@@ -21,14 +32,8 @@ extension NodeClusters {
     #expect(try write(cluster, "before", to: 0) == 0)
     cluster.world.run(for: .seconds(40))
 
-    for host in cluster.hosts {
-      host.kill()
-      #expect(host.disk.exists("/data/.disk_reserve"))
-      try host.disk.open("/data/posts-0/many-records", create: true).truncate(to: 20 << 20)
-      let space = try #require(host.disk.space(at: "/data"))
-      host.disk.capacity = Int(space.totalBytes - space.freeBytes)
-    }
-    for index in 0..<3 { try cluster.start(index) }
+    for host in cluster.hosts { try host.disk.open("/data/posts-0/many-records", create: true).truncate(to: 20 << 20) }
+    try restartOnFullDisks(cluster)
     #expect(try read(cluster, 0) == ["before"])
     var request = try produceRequest("refused", to: 0)
     request.acks = 1
@@ -49,6 +54,39 @@ extension NodeClusters {
     try makeTopic(cluster)
     #expect(try write(cluster, "after", to: 0) == 0)
     #expect(try read(cluster, 0) == ["after"])
+    #expect(cluster.endings.isEmpty)
+  }
+
+  /// Goal: retention frees disks that became full under load. Then the stored high watermarks are old, and cannot move.
+  /// Method: the brokers were killed once before, write 24 MB, and are killed right after one more record.
+  @Test func retentionFreesDisksThatBecameFullUnderLoad() throws {
+    let settings = "log.segment.bytes=1048576\nlog.retention.ms=-1\nlog.retention.check.interval.ms=1000"
+    let cluster = try NodeCluster(seed: 1, narrates: true, settings: settings)
+    defer { cluster.end() }
+    for host in cluster.hosts { host.disk.capacity = 200 << 20 }
+    for index in 0..<3 { try cluster.start(index) }
+    try makeTopic(cluster)
+    for host in cluster.hosts { host.kill() }
+    for index in 0..<3 { try cluster.start(index) }
+    try makeTopic(cluster)
+    for _ in 0..<30 { _ = try write(cluster, String(repeating: "x", count: 800_000), to: 0) }
+    cluster.world.run(for: .seconds(40))
+    #expect(try write(cluster, "last", to: 0) == 30)
+    try restartOnFullDisks(cluster)
+
+    try untilDone(cluster, "find the first offset") { listOffset(cluster, at: -2)?.offset == 0 }
+    #expect(listOffset(cluster, at: -1)?.errorCode == ErrorCode.offsetNotAvailable.rawValue)
+    var setting = IncrementalAlterConfigsRequest.AlterableConfig()
+    (setting.name, setting.value) = ("retention.bytes", "1")
+    var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
+    (resource.resourceType, resource.resourceName, resource.configs) = (2, topic, [setting])
+    var change = IncrementalAlterConfigsRequest()
+    change.resources = [resource]
+    try untilDone(cluster, "shorten the retention") {
+      cluster.ask(0, change, version: 1)?.responses.first?.errorCode == 0
+    }
+    try makeTopic(cluster)
+    #expect(try write(cluster, "after", to: 0) == 31)
     #expect(cluster.endings.isEmpty)
   }
 

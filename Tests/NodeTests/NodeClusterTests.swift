@@ -107,6 +107,22 @@ import Wire
     }
   }
 
+  /// The index of the node that leads partition 0.
+  func leader(_ cluster: NodeCluster) -> Int? {
+    partitions(cluster).first { $0.partitionIndex == 0 && $0.leaderId > 0 }.map { Int($0.leaderId) - 1 }
+  }
+
+  /// What the leader of partition 0 answers a consumer that asks for the offset of a time.
+  func listOffset(_ cluster: NodeCluster, at timestamp: Int64) -> ListOffsetsResponse.ListOffsetsPartitionResponse? {
+    var row = ListOffsetsRequest.ListOffsetsPartition()
+    row.timestamp = timestamp
+    var wanted = ListOffsetsRequest.ListOffsetsTopic()
+    (wanted.name, wanted.partitions) = (topic, [row])
+    var request = ListOffsetsRequest()
+    (request.replicaId, request.topics) = (-1, [wanted])
+    return leader(cluster).flatMap { cluster.ask($0, request, version: 7) }?.topics.first?.partitions.first
+  }
+
   /// All records of a partition, read from its leader.
   func read(_ cluster: NodeCluster, _ partition: Int) throws -> [String] {
     var texts: [String] = []

@@ -422,14 +422,13 @@ final class HostedPartition {
   // MARK: Other requests
 
   func checkLeader(currentEpoch: LeaderEpoch) -> ErrorCode? {
-    switch replica.listOffsets(currentLeaderEpoch: currentEpoch, forReplica: true, log: ReplicaLogAdapter(log)) {
-    case .success: nil
-    case .failure(let code): code
-    }
+    checkListOffsets(currentEpoch: currentEpoch, needsHighWatermark: false)
   }
 
-  func checkListOffsets(currentEpoch: LeaderEpoch, isConsumer: Bool) -> ErrorCode? {
-    switch replica.listOffsets(currentLeaderEpoch: currentEpoch, forReplica: !isConsumer, log: ReplicaLogAdapter(log)) {
+  /// A new leader's high watermark may be too low at first. Answers that do not depend on it need not wait.
+  func checkListOffsets(currentEpoch: LeaderEpoch, needsHighWatermark: Bool) -> ErrorCode? {
+    let log = ReplicaLogAdapter(log)
+    return switch replica.listOffsets(currentLeaderEpoch: currentEpoch, forReplica: !needsHighWatermark, log: log) {
     case .success: nil
     case .failure(let code): code
     }

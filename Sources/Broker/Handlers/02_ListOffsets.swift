@@ -42,8 +42,9 @@ extension DataPlane {
     _ place: ListOffsetsOperation.Place
   ) {
     let isConsumer = operation.request.replicaId == -1
+    let wantsStart = wanted.timestamp == -2 || wanted.timestamp == -4
     if let code = partition.checkListOffsets(
-      currentEpoch: LeaderEpoch(wanted.currentLeaderEpoch), isConsumer: isConsumer)
+      currentEpoch: LeaderEpoch(wanted.currentLeaderEpoch), needsHighWatermark: isConsumer && !wantsStart)
     {
       // Clients before version 5 do not know OFFSET_NOT_AVAILABLE.
       let isUnknown = code == .offsetNotAvailable && operation.context.version < 5
