@@ -26,3 +26,14 @@ jobs:
           include-hidden-files: true
           if-no-files-found: warn
           retention-days: 30
+
+  # Planted flaws need a build of their own.
+  simulate:
+    runs-on: ubuntu-latest
+    container: swift:6.3-bookworm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: scripts/setup
+      - run: scripts/simulate --seeds 1000
+      - run: scripts/simulate --flaws

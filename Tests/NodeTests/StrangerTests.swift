@@ -1,5 +1,6 @@
 import Machine
 import Primitives
+import Records
 import SimulatedMachine
 import Simulator
 import Testing
@@ -138,6 +139,45 @@ extension NodeClusters {
       // After a kill, the disk also counts the files of the old process, until it is freed.
       for host in cluster.hosts { host.disk.maxOpenFiles = nil }
     }
+  }
+
+  /// A broker with thousands of partitions dies and returns. The controller needs several batches for them, and the
+  /// others must get the broker back into all ISRs soon.
+  @Test func aBrokerWithManyPartitionsIsSoonInSyncAgain() throws {
+    try withstands { cluster in
+      makeTopic("many", partitions: 2500, cluster)
+      func allHave(inSync count: Int) -> Bool {
+        cluster.nodes[0]?.data.image.topic(named: "many")?.partitions.allSatisfy { $0.isr.count == count } == true
+      }
+      cluster.hosts[1].kill()
+      #expect(try write(cluster, "meanwhile", to: 1) == 0)
+      try untilDone(cluster, "remove the broker from all ISRs") { allHave(inSync: 2) }
+      try cluster.start(1)
+      let start = cluster.world.time
+      try untilDone(cluster, "have the broker in all ISRs") { allHave(inSync: 3) }
+      #expect(cluster.world.time - start < .seconds(5))
+    }
+  }
+
+  /// A small batch that decompresses to more than a topic usually accepts. Whatever a broker accepts, it must be able to
+  /// search by time.
+  @Test func aBatchOfZerosCanBeSearched() throws {
+    let cluster = try startCluster(settings: "message.max.bytes=10000000")
+    defer { cluster.end() }
+    func produce(zeros count: Int) throws -> Int16? {
+      var batch = RecordBatchBuilder(codec: .zstd)
+      batch.append(key: nil, value: [UInt8](repeating: 0, count: count), timestamp: 1_700_000_000_000)
+      var request = try produceRequest("", to: 0)
+      request.topicData[0].partitionData[0].records = .owned(try batch.build())
+      let response = leader(cluster).flatMap { cluster.ask($0, request, version: 9) }
+      return response?.responses.first?.partitionResponses.first?.errorCode
+    }
+    #expect(try produce(zeros: 81_000_000) == ErrorCode.messageTooLarge.rawValue)
+    #expect(try produce(zeros: 79_000_000) == 0)
+    let found = try #require(listOffset(cluster, at: 1))
+    #expect(found.errorCode == 0 && found.offset == 0 && found.timestamp == 1_700_000_000_000)
+    #expect(try write(cluster, "after", to: 0) == 1)
+    #expect(cluster.endings.isEmpty)
   }
 
   /// HTTP, the beginning of a TLS handshake, and random bytes after the header of a request, for each port.
