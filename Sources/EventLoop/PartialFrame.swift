@@ -8,11 +8,14 @@ import Machine
 
 /// The received part of an incomplete frame, in its own buffer.
 ///
-/// The buffer grows with the received bytes: it is doubled when it is full, up to the frame's size.
+/// The buffer grows with the received bytes: it is doubled when it is full, up to the frame's size. That copies
+/// them again and again. So a frame gets as much room at once as an earlier one of the connection has filled.
 struct PartialFrame {
   private let pool: BufferPool
   private var buffer = UnsafeMutableRawBufferPointer(start: nil, count: 0)
   private var filled = 0
+  /// The largest buffer that a complete frame has needed, up to the pool's largest size.
+  private var provenBytes = 0
 
   init(_ pool: BufferPool) { self.pool = pool }
 
@@ -32,7 +35,8 @@ struct PartialFrame {
   }
 
   mutating func begin(with bytes: UnsafeRawBufferPointer) {
-    reserve(max(bytes.count, 4))
+    let declared = bytes.count >= 4 ? Int(Int32(bigEndian: bytes.loadUnaligned(as: Int32.self))) + 4 : 4
+    reserve(max(bytes.count, 4, min(declared, provenBytes)))
     UnsafeMutableRawBufferPointer(rebasing: buffer[filled...]).copyMemory(from: bytes)
     filled += bytes.count
   }
@@ -55,6 +59,7 @@ struct PartialFrame {
   mutating func takeFrame() -> Whole? {
     guard let size = frameSize, filled >= size + 4 else { return nil }
     let whole = Whole(buffer: buffer, count: size)
+    provenBytes = max(provenBytes, min(buffer.count, BufferPool.largest))
     pool.incoming -= buffer.count
     buffer = UnsafeMutableRawBufferPointer(start: nil, count: 0)
     filled = 0

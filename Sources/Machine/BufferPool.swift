@@ -1,8 +1,8 @@
 /// Reusable memory for the frames and responses of one loop.
 ///
 /// Large buffers have sizes that are powers of two. New memory from the system costs a page fault every 4 KiB, as much
-/// as copying it. Memory that the allocator keeps is never returned to the system. So the pool keeps a few megabytes
-/// and frees the rest at once. Use it only on the loop's thread.
+/// as copying it. Memory that the allocator keeps is never returned to the system. So the pool keeps some megabytes
+/// while they are in use (see ``trim()``), and frees the rest at once. Use it only on the loop's thread.
 ///
 /// Small responses are written in *pages* of 4 KiB. A busy loop needs thousands a second, and the allocator is slow for
 /// aligned memory of this size. So the pool keeps a few pages for good.
@@ -35,7 +35,7 @@ public final class BufferPool {
   /// The smallest `keptBytes` since the last `trim`. This much memory was not needed.
   private var leastKept = 0
 
-  public init(limit: Int = 4 << 20) { self.limit = limit }
+  public init(limit: Int = 24 << 20) { self.limit = limit }
 
   deinit {
     for pieces in kept { for piece in pieces { piece.deallocate() } }

@@ -27,4 +27,18 @@ import Testing
     #expect(pages.allSatisfy { frame.bytes[$0 - 4] == UInt8(truncatingIfNeeded: $0 / 4096) })
     partial.reuse(frame)
   }
+
+  /// A declared size alone gets no memory.
+  @Test func aFrameGetsAsMuchRoomAsAnEarlierOneFilled() throws {
+    var partial = PartialFrame(BufferPool())
+    defer { partial.discard() }
+    func begin(size: Int32) { withUnsafeBytes(of: size.bigEndian) { partial.begin(with: $0) } }
+    begin(size: 1_000_000)
+    #expect(partial.capacity < 1000)
+    while !partial.isWhole { partial.received(partial.space?.count ?? 0) }
+    let frame = partial.takeFrame()
+    partial.reuse(try #require(frame))
+    begin(size: 50_000_000)
+    #expect(partial.capacity == 1 << 20)
+  }
 }
