@@ -26,14 +26,20 @@ let optimizedTests: Set = [
 
 func tests(_ name: String, _ dependencies: [Target.Dependency], resources: [Resource] = []) -> Target {
   .testTarget(
-    name: name, dependencies: dependencies, exclude: [], resources: resources,
+    name: name, dependencies: dependencies + ["ProjectFiles"], exclude: [], resources: resources,
     swiftSettings: strict + (optimizedTests.contains(name) ? [] : [.unsafeFlags(["-Onone"])]))
 }
 
 func system(_ name: String, pkgConfig: String, apt: String, brew: String) -> Target {
   .systemLibrary(
-    name: name, path: "Sources/System/\(name)", pkgConfig: pkgConfig,
+    name: name, path: "Sources/Host/\(name)", pkgConfig: pkgConfig,
     providers: [.apt([apt]), .brew([brew])])
+}
+
+/// Each target of a part has a folder of its name in the part's folder.
+func part(_ folder: String, _ targets: [Target]) -> [Target] {
+  for target in targets { target.path = "\(folder)/\(target.name)" }
+  return targets
 }
 
 let systemLibraries: [Target] = [
@@ -50,172 +56,264 @@ let systemLibraries: [Target] = [
   system("CLibSSL", pkgConfig: "libssl", apt: "libssl-dev", brew: "openssl@3"),
 ]
 
-/// All modules, and what each may import. `Tests/StructureTests` checks the imports.
-let modules: [Target] = [
-  // Storage and formats
-  library("Primitives"),
-  library("Wire", ["Primitives"]),
-  library("Settings"),
-  library("Signatures", ["COpenSSL"]),
-  library("Security", ["Primitives", "Signatures", "Wire"], settings: testable),
-  .target(name: "CCRC32C", path: "Sources/CCRC32C"),
-  library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
-  library("Machine", ["Primitives"]),
-  library("CommitLog", ["Primitives", "Machine", "Records"]),
-  // Pure cores
-  library("Consensus", ["Primitives"]),
-  library("Controller", ["Primitives", "Wire", "Settings", "Security"]),
-  library("Replication", ["Primitives"]),
-  library("Groups", ["Primitives", "Wire"], settings: testable),
-  library("Social", ["Primitives"]),
-  library("Checker", ["Primitives"]),
-  library("BrokerMetrics", ["Primitives"], settings: testable),
-  // The machine that simulated nodes run on
-  library("SimulatedMachine", ["Machine", "Primitives"]),
-  // Composition
-  library(
-    "BrokerCore",
-    ["Primitives", "Machine", "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups"]),
-  library(
-    "Simulator",
-    [
-      "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
-      "Checker", "Broker",
-    ]),
-  // Shells
-  library("TLS", ["Primitives", "CLibSSL"]),
-  library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
-  library("HTTPServer", ["EventLoop", "Machine", "Primitives", "CMicroHTTPD"], settings: testable),
-  .target(name: "CLinuxFiles", path: "Sources/CLinuxFiles"),
-  library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
-  library("Database", ["CSQLite"]),
-  library("Sinks", ["Database", "Social", "Primitives"]),
-  library("CommandLineTool", ["Primitives"], settings: testable),
-  library("CheckerInput", ["Checker", "CommandLineTool"]),
-  library("KafkaClient", ["Primitives", "Wire", "Records", "TLS", "Security", "CRDKafka"]),
-  library("Consumers", ["Sinks", "Social", "KafkaClient", "Primitives"]),
-  library("ProcessResources", ["BrokerMetrics", "Primitives"]),
-  .target(name: "CGatewayWeb", path: "Sources/CGatewayWeb"),
-  library(
-    "Gateway",
-    [
-      "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
-      "BrokerMetrics", "ProcessResources", "Primitives", "CGatewayWeb",
-    ],
-    exclude: ["Web", "openapi.json"], settings: testable),
-  library(
-    "Monitor",
-    ["Primitives", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures", "CCurl"],
-    settings: testable),
-  .target(name: "CDashboardWeb", path: "Sources/CDashboardWeb"),
-  library(
-    "Dashboard",
-    [
-      "HTTPServer", "EventLoop", "Monitor", "KafkaClient", "BrokerMetrics", "Wire", "Records", "Primitives",
-      "CDashboardWeb",
-    ],
-    exclude: ["Web"]),
-  library("ClusterHost", ["Primitives", "KafkaClient", "TLS", "CommandLineTool"], settings: testable),
-  library(
-    "Lab",
-    [
-      "Primitives", "Social", "Checker", "CheckerInput", "KafkaClient", "ClusterHost", "CommandLineTool", "Consumers",
-      "Sinks", "Database",
-    ], settings: testable),
-  library(
-    "Broker",
-    [
-      "Primitives", "Wire", "Settings", "Security", "Records", "CommitLog", "Consensus", "Controller", "Replication",
-      "Groups", "BrokerCore", "Machine", "BrokerMetrics", "ProcessResources", "Signatures",
-    ], settings: testable),
-  library(
-    "BrokerProcess",
-    [
-      "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
-      "ProcessResources",
-    ], settings: testable),
-  library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
-  .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
-  .executableTarget(
-    name: "streamsocial",
-    dependencies: [
-      "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
-      "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles",
-    ], swiftSettings: strict),
-  .executableTarget(
-    name: "streamsocial-platform",
-    dependencies: [
-      "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources", "Primitives",
-    ],
-    swiftSettings: strict),
-  // Not shipped.
-  library(
-    "ConsumerSimulator", ["Simulator", "Sinks", "Database", "Social", "Checker", "CheckerInput", "Primitives"]),
-  .executableTarget(
-    name: "simulate", dependencies: ["Simulator", "ConsumerSimulator", "CommandLineTool", "Primitives"],
-    swiftSettings: strict),
+// MARK: All modules, and what each may import. `StructureTests` checks the imports.
+
+/// What all parts share.
+let base: [Target] = part(
+  "Sources/Base",
+  [
+    library("Primitives"),
+    library("Machine", ["Primitives"]),
+    library("BrokerMetrics", ["Primitives"], settings: testable),
+  ])
+
+/// Kafka's formats, settings and rules of access.
+let formats: [Target] = part(
+  "Sources/Protocol",
+  [
+    library("Wire", ["Primitives"]),
+    library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
+    library("Settings"),
+    library("Security", ["Primitives", "Signatures", "Wire"], settings: testable),
+  ])
+
+/// A node: pure cores that decide, logs that store, and the broker that connects them.
+let cluster: [Target] = part(
+  "Sources/Cluster",
+  [
+    library("Consensus", ["Primitives"]),
+    library("Controller", ["Primitives", "Wire", "Settings", "Security"]),
+    library("Replication", ["Primitives"]),
+    library("Groups", ["Primitives", "Wire"], settings: testable),
+    library("CommitLog", ["Primitives", "Machine", "Records"]),
+    library(
+      "BrokerCore",
+      ["Primitives", "Machine", "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups"]),
+    library(
+      "Broker",
+      [
+        "Primitives", "Wire", "Settings", "Security", "Records", "CommitLog", "Consensus", "Controller", "Replication",
+        "Groups", "BrokerCore", "Machine", "BrokerMetrics", "ProcessResources", "Signatures",
+      ], settings: testable),
+    library(
+      "BrokerProcess",
+      [
+        "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
+        "ProcessResources",
+      ], settings: testable),
+  ])
+
+/// The libraries for other Swift programs.
+let client: [Target] = part(
+  "Sources/Client",
+  [
+    library("KafkaClient", ["Primitives", "Wire", "Records", "TLS", "Security", "CRDKafka"]),
+    library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
+  ])
+
+/// The social network, which uses a cluster only through Kafka's protocol.
+let platform: [Target] = part(
+  "Sources/Platform",
+  [
+    library("Social", ["Primitives"]),
+    library("Sinks", ["Database", "Social", "Primitives"]),
+    library("Consumers", ["Sinks", "Social", "KafkaClient", "Primitives"]),
+    library(
+      "Gateway",
+      [
+        "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
+        "BrokerMetrics", "ProcessResources", "Primitives", "CGatewayWeb",
+      ],
+      exclude: ["Web", "openapi.json"], settings: testable),
+    .target(name: "CGatewayWeb"),
+  ])
+
+/// Starting, watching and judging a cluster.
+let operations: [Target] = part(
+  "Sources/Operations",
+  [
+    library(
+      "Monitor",
+      ["Primitives", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures", "CCurl"],
+      settings: testable),
+    library(
+      "Dashboard",
+      [
+        "HTTPServer", "EventLoop", "Monitor", "KafkaClient", "BrokerMetrics", "Wire", "Records", "Primitives",
+        "CDashboardWeb",
+      ],
+      exclude: ["Web"]),
+    .target(name: "CDashboardWeb"),
+    library("ClusterHost", ["Primitives", "KafkaClient", "TLS", "CommandLineTool"], settings: testable),
+    library("CommandLineTool", ["Primitives"], settings: testable),
+  ])
+
+/// Load, faults, simulations, and the checker that judges them.
+let verification: [Target] = part(
+  "Sources/Verification",
+  [
+    library("Checker", ["Primitives"]),
+    library("CheckerInput", ["Checker", "CommandLineTool"]),
+    library(
+      "Lab",
+      [
+        "Primitives", "Social", "Checker", "CheckerInput", "KafkaClient", "ClusterHost", "CommandLineTool", "Consumers",
+        "Sinks", "Database",
+      ], settings: testable),
+    library("SimulatedMachine", ["Machine", "Primitives"]),
+    library(
+      "Simulator",
+      [
+        "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
+        "Checker", "Broker",
+      ]),
+    library(
+      "ConsumerSimulator", ["Simulator", "Sinks", "Database", "Social", "Checker", "CheckerInput", "Primitives"]),
+  ])
+
+/// The operating system and C libraries, each behind a thin Swift face.
+let host: [Target] = part(
+  "Sources/Host",
+  [
+    library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
+    library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
+    library("HTTPServer", ["EventLoop", "Machine", "Primitives", "CMicroHTTPD"], settings: testable),
+    library("TLS", ["Primitives", "CLibSSL"]),
+    library("Signatures", ["COpenSSL"]),
+    library("Database", ["CSQLite"]),
+    library("ProcessResources", ["BrokerMetrics", "Primitives"]),
+    .target(name: "CCRC32C"),
+    .target(name: "CLinuxFiles"),
+  ])
+
+/// The executables. `simulate` is not shipped.
+let programs: [Target] = part(
+  "Sources/Programs",
+  [
+    .executableTarget(
+      name: "streamsocial",
+      dependencies: [
+        "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
+        "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles",
+      ], swiftSettings: strict),
+    .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
+    .executableTarget(
+      name: "streamsocial-platform",
+      dependencies: [
+        "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
+        "Primitives",
+      ],
+      swiftSettings: strict),
+    .executableTarget(
+      name: "simulate", dependencies: ["Simulator", "ConsumerSimulator", "CommandLineTool", "Primitives"],
+      swiftSettings: strict),
+  ])
+
+let benchmarks: [Target] = [
   .executableTarget(
     name: "platform-benchmark", dependencies: ["Sinks", "Social", "Primitives"], path: "Benchmarks/platform",
-    swiftSettings: strict),
+    swiftSettings: strict)
 ]
 
-let testTargets: [Target] = [
-  tests("PrimitivesTests", ["Primitives"]),
-  .target(name: "KafkaVectors", dependencies: ["Wire"], path: "Tests/KafkaVectors", swiftSettings: strict),
-  .target(
-    name: "HostileBytes",
-    dependencies: [
-      "KafkaVectors", "Primitives", "Machine", "SimulatedMachine", "Wire", "Settings", "Records", "CommitLog",
-      "Consensus",
-      "Controller", "Groups", "BrokerCore", "Broker",
-    ], path: "Tests/HostileBytes", swiftSettings: strict),
-  .executableTarget(
-    name: "hostile-bytes", dependencies: ["HostileBytes"], path: "Tests/HostileBytesTool", swiftSettings: strict),
-  tests("HostileBytesTests", ["HostileBytes"]),
-  tests("WireTests", ["KafkaVectors", "Wire", "Primitives"]),
-  tests("SettingsTests", ["Settings"]),
-  tests("SecurityTests", ["KafkaVectors", "Security", "Signatures", "Primitives"]),
-  tests("RecordsTests", ["Records", "Primitives"]),
-  tests("CommitLogTests", ["CommitLog", "Machine", "SimulatedMachine", "PosixFiles", "Records", "Primitives"]),
-  tests("ConsensusTests", ["Consensus", "Simulator", "Primitives"]),
-  tests("ControllerTests", ["Controller", "Security", "Settings", "Wire", "Primitives"]),
-  tests("SimulatorTests", ["BrokerCore", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
-  tests("NodeTests", ["Broker", "Machine", "Primitives", "Records", "SimulatedMachine", "Simulator", "Wire"]),
-  tests("GroupsTests", ["Groups", "Wire", "Primitives"]),
-  tests("SocialTests", ["Social", "Primitives"]),
-  tests("CheckerTests", ["Checker", "Primitives"]),
-  tests("DatabaseTests", ["Database"]),
-  tests("SinksTests", ["Sinks", "Database", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
-  tests("KafkaClientTests", ["KafkaClient", "CRDKafka", "EventLoop", "Machine", "Primitives", "Wire"]),
-  tests("KafkaTestClusterTests", ["KafkaTestCluster", "KafkaClient"]),
-  tests("ConsumersTests", ["Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
-  tests(
-    "GatewayTests",
-    ["Gateway", "HTTPServer", "KafkaClient", "Sinks", "Social", "BrokerMetrics", "ProcessResources", "Primitives"]),
-  tests("BrokerMetricsTests", ["BrokerMetrics", "Primitives"]),
-  tests("DashboardTests", ["Dashboard", "Monitor", "HTTPServer", "HTTPTestClient"]),
-  tests(
-    "MonitorTests",
+let modules = base + formats + cluster + client + platform + operations + verification + host + programs + benchmarks
+
+let testParts: [[Target]] = [
+  part(
+    "Tests/Support",
     [
-      "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives", "Wire",
+      .target(name: "KafkaVectors", dependencies: ["ProjectFiles", "Wire"], swiftSettings: strict),
+      .target(name: "HTTPTestClient", swiftSettings: strict),
+      .target(name: "ProjectFiles", swiftSettings: strict),
     ]),
-  tests("LabTests", ["Lab", "Checker", "KafkaClient", "Sinks", "Social", "CommandLineTool"]),
-  tests(
-    "BrokerTests",
+  part(
+    "Tests/Base",
     [
-      "Broker", "BrokerCore", "BrokerProcess", "CommitLog", "Consensus", "Controller", "Machine", "BrokerMetrics",
-      "PosixFiles", "Primitives", "ProcessResources", "Records", "Replication", "Settings", "SimulatedMachine", "Wire",
-      "Security",
+      tests("PrimitivesTests", ["Primitives"]),
+      tests("BrokerMetricsTests", ["BrokerMetrics", "Primitives"]),
+      tests("MachineTests", ["EventLoop", "Machine", "PosixFiles", "Primitives", "SimulatedMachine", "TLS"]),
     ]),
-  tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
-  tests("EventLoopTests", ["EventLoop", "Machine", "Primitives", "TLS"]),
-  tests("MachineTests", ["EventLoop", "Machine", "PosixFiles", "Primitives", "SimulatedMachine", "TLS"]),
-  tests("TLSTests", ["TLS", "Primitives", "EventLoop", "Machine"]),
-  .target(name: "HTTPTestClient", path: "Tests/HTTPTestClient", swiftSettings: strict),
-  tests("HTTPServerTests", ["HTTPServer", "EventLoop", "HTTPTestClient"]),
-  tests("ClusterHostTests", ["ClusterHost", "CommandLineTool", "HTTPTestClient", "KafkaClient", "TLS"]),
-  tests("StructureTests", []),
+  part(
+    "Tests/Protocol",
+    [
+      tests("WireTests", ["KafkaVectors", "Wire", "Primitives"]),
+      tests("SettingsTests", ["Settings"]),
+      tests("SecurityTests", ["KafkaVectors", "Security", "Signatures", "Primitives"]),
+      tests("RecordsTests", ["Records", "Primitives"]),
+    ]),
+  part(
+    "Tests/Cluster",
+    [
+      tests("CommitLogTests", ["CommitLog", "Machine", "SimulatedMachine", "PosixFiles", "Records", "Primitives"]),
+      tests("ConsensusTests", ["Consensus", "Simulator", "Primitives"]),
+      tests("ControllerTests", ["Controller", "Security", "Settings", "Wire", "Primitives"]),
+      tests("NodeTests", ["Broker", "Machine", "Primitives", "Records", "SimulatedMachine", "Simulator", "Wire"]),
+      tests("GroupsTests", ["Groups", "Wire", "Primitives"]),
+      tests(
+        "BrokerTests",
+        [
+          "Broker", "BrokerCore", "BrokerProcess", "CommitLog", "Consensus", "Controller", "Machine", "BrokerMetrics",
+          "PosixFiles", "Primitives", "ProcessResources", "Records", "Replication", "Settings", "SimulatedMachine",
+          "Wire",
+          "Security",
+        ]),
+    ]),
+  part(
+    "Tests/Client",
+    [
+      tests("KafkaClientTests", ["KafkaClient", "CRDKafka", "EventLoop", "Machine", "Primitives", "Wire"]),
+      tests("KafkaTestClusterTests", ["KafkaTestCluster", "KafkaClient"]),
+    ]),
+  part(
+    "Tests/Platform",
+    [
+      tests("SocialTests", ["Social", "Primitives"]),
+      tests("SinksTests", ["Sinks", "Database", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
+      tests("ConsumersTests", ["Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
+      tests(
+        "GatewayTests",
+        ["Gateway", "HTTPServer", "KafkaClient", "Sinks", "Social", "BrokerMetrics", "ProcessResources", "Primitives"]),
+    ]),
+  part(
+    "Tests/Operations",
+    [
+      tests("DashboardTests", ["Dashboard", "Monitor", "HTTPServer", "HTTPTestClient"]),
+      tests(
+        "MonitorTests",
+        [
+          "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives",
+          "Wire",
+        ]),
+      tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
+      tests("ClusterHostTests", ["ClusterHost", "CommandLineTool", "HTTPTestClient", "KafkaClient", "TLS"]),
+    ]),
+  part(
+    "Tests/Verification",
+    [
+      .target(
+        name: "HostileBytes",
+        dependencies: [
+          "KafkaVectors", "Primitives", "Machine", "SimulatedMachine", "Wire", "Settings", "Records", "CommitLog",
+          "Consensus",
+          "Controller", "Groups", "BrokerCore", "Broker",
+        ], swiftSettings: strict),
+      .executableTarget(
+        name: "hostile-bytes", dependencies: ["HostileBytes"], swiftSettings: strict),
+      tests("HostileBytesTests", ["HostileBytes"]),
+      tests("SimulatorTests", ["BrokerCore", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
+      tests("CheckerTests", ["Checker", "Primitives"]),
+      tests("LabTests", ["Lab", "Checker", "KafkaClient", "Sinks", "Social", "CommandLineTool"]),
+      tests("StructureTests", []),
+    ]),
+  part(
+    "Tests/Host",
+    [
+      tests("DatabaseTests", ["Database"]),
+      tests("EventLoopTests", ["EventLoop", "Machine", "Primitives", "TLS"]),
+      tests("TLSTests", ["TLS", "Primitives", "EventLoop", "Machine"]),
+      tests("HTTPServerTests", ["HTTPServer", "EventLoop", "HTTPTestClient"]),
+    ]),
 ]
+let testTargets = testParts.flatMap { $0 }
 
 /// `TESTS=WireTests,GroupsTests` builds only these test targets. See `scripts/test --help`.
 let chosenTests = Context.environment["TESTS"].map { Set($0.split(separator: ",").map(String.init)) }

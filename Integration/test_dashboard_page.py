@@ -15,7 +15,7 @@ from support import cluster_models
 from support.browser import Browser, live, screenshot, tile, verdict
 from support.fake_dashboard import FakeDashboard
 
-WEB = pathlib.Path(__file__).resolve().parent.parent / "Sources" / "Dashboard" / "Web"
+WEB = pathlib.Path(__file__).resolve().parent.parent / "Sources" / "Operations" / "Dashboard" / "Web"
 STATES = {"healthy": "Healthy", "degraded": "Degraded", "unavailable": "Unavailable", "down": "Unavailable"}
 
 

@@ -1,6 +1,6 @@
 """Changed real requests of every API, sent to both ports of running brokers. A client beside them must notice nothing.
 
-`Tests/HostileBytesTests` tests the decoders alone, and `scripts/fuzz` does so for longer.
+`Tests/Verification/HostileBytesTests` tests the decoders alone, and `scripts/fuzz` does so for longer.
 """
 
 import os

@@ -18,7 +18,7 @@ from support.waiting import until
 from test_gateway import PROGRAM, Gateway, post
 from test_platform import Consumer
 
-WEB = pathlib.Path(__file__).resolve().parent.parent / "Sources" / "Gateway" / "Web"
+WEB = pathlib.Path(__file__).resolve().parent.parent / "Sources" / "Platform" / "Gateway" / "Web"
 MOST_BYTES = 50_000
 
 

@@ -1,6 +1,6 @@
 """Models of imaginary clusters in the format of `/api/v1`, to test the dashboard in every state.
 
-The fields have the names of Sources/Monitor/Model. test_dashboard.py tests the real monitor on a real cluster.
+The fields have the names of Sources/Operations/Monitor/Model. test_dashboard.py tests the real monitor on a real cluster.
 """
 
 import math

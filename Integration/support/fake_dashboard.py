@@ -13,7 +13,7 @@ import urllib.parse
 
 from .cluster_models import ImaginaryCluster
 
-WEB = pathlib.Path(__file__).resolve().parents[2] / "Sources" / "Dashboard" / "Web"
+WEB = pathlib.Path(__file__).resolve().parents[2] / "Sources" / "Operations" / "Dashboard" / "Web"
 POLICY = "default-src 'self'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:"
 TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 

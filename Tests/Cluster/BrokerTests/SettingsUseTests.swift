@@ -1,0 +1,91 @@
+import CommitLog
+import Foundation
+import Primitives
+import ProjectFiles
+import Settings
+import Testing
+
+@testable import Broker
+
+private func configuration(_ lines: String...) throws -> BrokerConfiguration {
+  let text = """
+    node.id=1
+    log.dirs=/data
+    controller.quorum.voters=1@127.0.0.1:2
+    listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2
+
+    """
+  return try BrokerConfiguration(parsing: text + lines.joined(separator: "\n"), file: "f")
+}
+
+/// Follows settings from the file to the code that uses them.
+@Suite struct SettingsUseTests {
+  @Test func aNumberOutOfRangeBecomesTheNearestWithAWarning() throws {
+    let configuration = try configuration("message.max.bytes=9223372036854775807", "replica.lag.time.max.ms=-5")
+    #expect(configuration.integer("message.max.bytes") == Int(Int32.max))
+    #expect(configuration.integer("replica.lag.time.max.ms") == 1)
+    #expect(configuration.warnings.count == 2)
+    #expect(
+      configuration.warnings.first
+        == "f:5: Invalid value 9223372036854775807 for configuration message.max.bytes: Not a number of type INT; "
+        + "2147483647 is used instead")
+  }
+
+  @Test func aFollowerDoesNotWaitUntilItIsOutOfSync() throws {
+    let configuration = try configuration("replica.fetch.wait.max.ms=2147483647", "replica.lag.time.max.ms=700")
+    #expect(configuration.integer("replica.fetch.wait.max.ms") == 700 && configuration.warnings.count == 1)
+  }
+
+  @Test(arguments: [
+    "num.partitions=many", "auto.create.topics.enable=maybe", "node.id=99999999999", "node.id=-1",
+    "process.roles=observer", "group.min.session.timeout.ms=10\ngroup.max.session.timeout.ms=9",
+  ])
+  func whatNobodyCouldMeanIsRefused(_ line: String) throws {
+    #expect(throws: ConfigurationError.self) { _ = try configuration(line) }
+  }
+
+  /// Arithmetic with the longest allowed times does not overflow.
+  @Test func theLongestTimesDoNotOverflow() throws {
+    let most = BrokerSettings.table.all.filter { $0.name.hasSuffix(".ms") || $0.name.hasSuffix(".seconds") }
+    #expect(most.count > 20)
+    for setting in most where setting.name != "broker.heartbeat.interval.ms" {
+      let configuration = try configuration(
+        "\(setting.name)=\(Int64.max)", "group.max.session.timeout.ms=\(Int32.max)")
+      for span in [configuration.span(setting.name), configuration.seconds(setting.name)] {
+        #expect(span > .zero && span + span > span, "\(setting.name)")
+      }
+    }
+  }
+
+  @Test func aTopicsOwnSettingsCoverTheDefaults() throws {
+    let file = try configuration("log.cleanup.policy=compact", "log.retention.hours=1", "min.insync.replicas=1")
+    let defaults = TopicConfiguration(SettingSources(file: file.values))
+    #expect(defaults.log.compacts && !defaults.log.deletes && defaults.log.retentionMs == 3_600_000)
+    #expect(defaults.minInSyncReplicas == 1 && defaults.codec == nil)
+    let own = defaults.with([
+      "cleanup.policy": "delete", "segment.bytes": "99999999999999999999", "compression.type": "lz4",
+      "retention.ms": "words", "no.such.setting": "1", "max.message.bytes": "-7",
+    ])
+    #expect(!own.log.compacts && own.log.deletes && own.codec == .lz4)
+    #expect(own.log.segmentBytes == Int(Int32.max) && own.log.maxMessageBytes == 0)
+    #expect(own.log.retentionMs == 3_600_000)
+  }
+
+  /// The default settings of a topic are equal to the defaults of `LogConfig`.
+  @Test func defaultsAreTheLogsOwn() {
+    #expect(TopicConfiguration(SettingSources()).log == LogConfig())
+  }
+
+  /// Reading a setting that is not in the table would end a broker. So the test looks for such names in the sources.
+  @Test func everySettingThatIsAskedForIsInTheTable() throws {
+    let root = projectFile("Sources/Cluster/Broker")
+    let calls = /\.(?:integer|span|seconds|flag|string|list|value)\("([a-z0-9.]+)"\)/
+    let files = try #require(FileManager.default.enumerator(at: root, includingPropertiesForKeys: nil))
+    var names: Set<String> = []
+    for case let file as URL in files where file.pathExtension == "swift" {
+      for match in try String(contentsOf: file, encoding: .utf8).matches(of: calls) { names.insert(String(match.1)) }
+    }
+    #expect(names.count > 30)
+    for name in names { #expect(BrokerSettings.table[name] != nil, "\(name)") }
+  }
+}
