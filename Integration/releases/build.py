@@ -1,0 +1,91 @@
+"""The programs of one build, of this checkout or of an earlier release, used as their users use them."""
+
+import contextlib
+import dataclasses
+import http.client
+import json
+import os
+import pathlib
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, TypeVar
+
+Value = TypeVar("Value")
+
+
+@dataclasses.dataclass(frozen=True)
+class Answer:
+    status: int
+    text: str
+
+    @property
+    def json(self) -> Any:
+        return json.loads(self.text)
+
+
+def ask(port: int, method: str, target: str, body: object = None) -> Answer:
+    """Sends one request. Of an event stream, the answer has only the status."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
+        connection.request(method, target, None if body is None else json.dumps(body))
+        response = connection.getresponse()
+        is_stream = "event-stream" in response.getheader("Content-Type", "")
+        return Answer(response.status, "" if is_stream else response.read().decode())
+
+
+def wait_for(condition: Callable[[], Value | None], what: str, limit: float = 60) -> Value:
+    """The first true value of `condition()`. A server that does not listen yet counts as false."""
+    deadline = time.monotonic() + limit
+    while time.monotonic() < deadline:
+        with contextlib.suppress(ConnectionError):
+            if value := condition():
+                return value
+        time.sleep(0.1)
+    raise AssertionError(f"not within {limit:g} s: {what}")
+
+
+@dataclasses.dataclass(frozen=True)
+class Build:
+    """`programs` is the folder of the executables. Commands use the cluster in `directory`."""
+
+    programs: pathlib.Path
+    directory: pathlib.Path
+    port: int
+
+    @property
+    def gateway_port(self) -> int:
+        return self.port + 31
+
+    @property
+    def has_platform(self) -> bool:
+        return (self.programs / "streamsocial-platform").exists()
+
+    def attempt(self, program: str, *words: object, given: bytes = b"") -> subprocess.CompletedProcess[bytes]:
+        """Runs a program to its end, whatever its exit code."""
+        environment = {**os.environ, "STREAMSOCIAL_CLUSTER": str(self.directory)}
+        line = [str(word) for word in (self.programs / program, *words)]
+        return subprocess.run(line, input=given, capture_output=True, timeout=180, env=environment)
+
+    def run(self, *words: object, given: bytes = b"", codes: tuple[int, ...] = (0,)) -> str:
+        """The output of a `streamsocial` command, which must end with one of `codes`."""
+        ended = self.attempt("streamsocial", *words, given=given)
+        assert ended.returncode in codes, f"{words} ended with {ended.returncode}: {ended.stderr.decode()}"
+        return ended.stdout.decode()
+
+    @contextlib.contextmanager
+    def cluster(self, *options: object, platform: bool = True) -> Iterator[None]:
+        """Runs three brokers. They check access, but allow everything to clients without a login."""
+        words = ["up", "--detach", "--restart", "never", "--port", self.port, "--data-dir", self.directory, *options]
+        if self.has_platform:
+            words += ["--gateway-port", self.gateway_port if platform else 0]
+        for line in (
+            "offsets.topic.num.partitions=3",
+            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "super.users=User:ANONYMOUS",
+        ):
+            words += ["--broker-property", line]
+        try:
+            self.run(*words)
+            yield
+        finally:
+            self.attempt("streamsocial", "down", "--data-dir", self.directory)

@@ -1,0 +1,139 @@
+"""Lets a release write a data directory, and notes what that release read from it."""
+
+import hashlib
+import json
+import pathlib
+import tarfile
+from typing import Any
+
+from .build import Build, ask, wait_for
+
+CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
+# Topics with batches of more than 64 KiB that the release compressed with lz4: as a client, and as a broker.
+LARGE_LZ4 = {"lz4-by-produce": ("producer", "lz4"), "lz4-by-broker": ("lz4", "none")}
+FOREVER = ("--config", "retention.ms=-1")
+
+COMMANDS = [
+    *(f"consume {topic} -e -p 0" for topic in ("codecs", *LARGE_LZ4)),
+    *(f"consume {topic} -e -p {number}" for topic in ("user-actions", "content-interactions") for number in range(3)),
+    "consume system-events -e -p 0",
+    "users list -o json",
+    "acls list -o json",
+    "groups describe readers -o json",
+]
+QUESTIONS = [
+    "/v1/search?q=",
+    "/v1/search?q=rain",
+    "/v1/search?q=%23lisbon",
+    "/v1/search?q=from:2",
+    *(f"/v1/users/{user}/{what}" for user in (1, 2, 3) for what in ("timeline", "following", "notifications")),
+]
+
+
+def record(build: Build, archive: pathlib.Path) -> None:
+    """Writes the directory and `expected.json` into the archive. One broker and one consumer end with a crash."""
+    with build.cluster("--dashboard-port", 0):
+        write_records(build)
+        post = write_events(build)
+        wait_for(lambda: is_caught_up(build), "the consumers have read all events")
+        expected = {
+            "commands": {command: output(build, command) for command in COMMANDS},
+            "answers": {target: answer(build.gateway_port, target) for target in [*QUESTIONS, f"/v1/posts/{post}"]},
+        }
+        build.run("kill", "timeline", "--data-dir", build.directory)
+        build.run("kill", 3, "--data-dir", build.directory)
+    notes = build.directory.parent / "expected.json"
+    notes.write_text(json.dumps(expected, indent=1))
+    with tarfile.open(archive, "w:xz") as files:
+        files.add(build.directory, "cluster", filter=only_data)
+        files.add(notes, notes.name)
+
+
+def output(build: Build, command: str) -> Any:
+    """A command's JSON. Of records, only their number and a digest."""
+    text = build.run(*command.split())
+    if not command.startswith("consume"):
+        return without(json.loads(text), "coordinator")
+    fields = ("offset", "timestamp", "key", "value", "headers")
+    records = [[json.loads(line).get(field) for field in fields] for line in text.splitlines()]
+    return {"records": len(records), "sha256": hashlib.sha256(json.dumps(records).encode()).hexdigest()}
+
+
+def answer(port: int, target: str) -> Any:
+    return without(ask(port, "GET", target).json, "behind_ms")
+
+
+def without(value: Any, name: str) -> Any:
+    """Leaves out a field that depends on the moment."""
+    return {key: part for key, part in value.items() if key != name} if isinstance(value, dict) else value
+
+
+def write_records(build: Build) -> None:
+    def lines(first: int, count: int, size: int) -> bytes:
+        records = (
+            {"key": f"{number % 7}", "value": f"{number} ".ljust(size, "x"), "headers": {"number": f"{number}"}}
+            for number in range(first, first + count)
+        )
+        return "".join(json.dumps(record) + "\n" for record in records).encode()
+
+    build.run("topics", "create", "codecs", "--partitions", 1, *FOREVER)
+    for step, codec in enumerate(CODECS):
+        build.run("produce", "codecs", "-z", codec, given=lines(10 * step, 10, 20))
+    for topic, (stored, sent) in LARGE_LZ4.items():
+        build.run("topics", "create", topic, "--partitions", 1, "--config", f"compression.type={stored}", *FOREVER)
+        for step, size in enumerate((100, 70_000, 100, 200_000, 100)):
+            build.run("produce", topic, "-z", sent, given=lines(3 * step, 3, size))
+    build.run("consume", "codecs", "--group", "readers", "-n", 17)
+    build.run("users", "create", "ada")
+    build.run("acls", "allow", "ada", "read", "--topic", "codecs", "--group", "readers")
+
+
+def write_events(build: Build) -> str:
+    """Sends events of every type through the gateway. Returns the id of a post with a comment."""
+
+    def send(kind: str, user: int, **fields: object) -> Any:
+        sent = ask(build.gateway_port, "POST", "/v1/events", {"type": kind, "user_id": user, **fields})
+        assert sent.status == 200, sent.text
+        return sent.json.get("post_id")
+
+    for topic in ("content-interactions", "system-events"):
+        build.run("topics", "alter", topic, *FOREVER)
+    posts = {user: send("post", user, text=f"Rain over Lisbon, says {user} #lisbon") for user in range(1, 8)}
+    for user in posts:
+        for other in (1, 2, 3, 4, 5):
+            if other != user:
+                send("follow", user, target_id=other)
+                send("like", user, post_id=posts[other])
+        send("view", user, post_id=posts[user], millis=700)
+    send("comment", 2, post_id=posts[1], text="Take an umbrella")
+    send("share", 3, post_id=posts[6])
+    send("unlike", 2, post_id=posts[3])
+    send("delete", 5, post_id=posts[5])
+    send("unfollow", 1, target_id=4)
+    for kind, other in (("mute", 3), ("mute", 4), ("unmute", 4)):
+        send(kind, 2, target_id=other)
+    send("account_deleted", 7)
+    for kind in ("click", "save"):
+        send(kind, 1, post_id=posts[2])
+    send("react", 1, post_id=posts[2], reaction="love")
+    for kind in ("session_started", "notification_sent", "cache_refreshed", "job_failed"):
+        send(kind, 1, host="web-1", detail="recorded")
+    return str(posts[1])
+
+
+def is_caught_up(build: Build) -> bool:
+    """Whether every consumer has committed the end of each of its partitions."""
+    for group in ("timeline", "notifications", "search-index", "analytics", "recommendations"):
+        described = build.run("groups", "describe", group, "-o", "json", codes=(0, 1))
+        offsets = json.loads(described)["offsets"] if described else []
+        if len(offsets) < 3 or any(offset["lag"] != 0 for offset in offsets):
+            return False
+    return True
+
+
+def only_data(file: tarfile.TarInfo) -> tarfile.TarInfo | None:
+    """Leaves out what belongs to one run, and the space that a broker reserves on its disk."""
+    path = pathlib.PurePath(file.name)
+    is_text_log = path.suffix == ".log" and not path.stem.isdigit()
+    is_left_out = is_text_log or path.suffix == ".pid" or path.name in ("server.properties", "token-key")
+    return None if is_left_out or "reserve" in path.name else file

@@ -1,0 +1,79 @@
+"""The topics, events and results that a release stored mean the same to this build."""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import tarfile
+
+import pytest
+
+from conftest import ROOT
+from releases import stored
+from releases.build import Build, ask, wait_for
+
+ARCHIVES = sorted((pathlib.Path(__file__).resolve().parent / "recorded").glob("*/data.tar.xz"))
+
+pytestmark = pytest.mark.embedded_only
+
+
+@pytest.fixture(params=ARCHIVES, ids=lambda path: path.parent.name)
+def recorded(request, tmp_path, port):
+    """This build with a fresh copy of a recorded directory, and what the release read from it."""
+    with tarfile.open(request.param) as files:
+        files.extractall(tmp_path, filter="data")
+    build = Build(ROOT / ".build" / "release", tmp_path / "cluster", port + 100)
+    return build, json.loads((tmp_path / "expected.json").read_text())
+
+
+def contains(present, old):
+    """Whether the present JSON has the same values. Objects may have gained fields."""
+    if isinstance(old, dict):
+        return isinstance(present, dict) and all(key in present and contains(present[key], old[key]) for key in old)
+    if isinstance(old, list):
+        return isinstance(present, list) and len(present) == len(old) and all(map(contains, present, old))
+    return present == old
+
+
+def wrong_answers(build, expected):
+    answers = {target: stored.answer(build.gateway_port, target) for target in expected["answers"]}
+    return {target: found for target, found in answers.items() if not contains(found, expected["answers"][target])}
+
+
+def test_result_files_answer_without_a_cluster(recorded):
+    """No consumer runs, so nothing can be rebuilt from the log."""
+    build, expected = recorded
+    words = ["gateway", "--data-dir", build.directory, "--port", build.gateway_port, "-b", f"127.0.0.1:{build.port}"]
+    gateway = subprocess.Popen([build.programs / "streamsocial-platform", *map(str, words)], stdin=subprocess.DEVNULL)
+    try:
+        wait_for(lambda: ask(build.gateway_port, "GET", "/v1/openapi.json"), "the gateway listens")
+        assert wrong_answers(build, expected) == {}
+    finally:
+        gateway.kill()
+        gateway.wait()
+
+
+def test_brokers_and_consumers_continue(recorded):
+    build, expected = recorded
+    with build.cluster("--dashboard-port", 0):
+        for command, old in expected["commands"].items():
+            # The platform may have added records of its own.
+            limit = f" -n {old['records']}" if command.startswith("consume") and old["records"] else ""
+            assert contains(stored.output(build, command + limit), old), command
+        assert wrong_answers(build, expected) == {}
+        sent = ask(build.gateway_port, "POST", "/v1/events", {"type": "post", "user_id": 1, "text": "Sun at last"}).json
+        newest = [sent["post_id"], expected["answers"]["/v1/users/1/timeline"]["posts"][0]["post_id"]]
+
+        def timeline():
+            return [post["post_id"] for post in stored.answer(build.gateway_port, "/v1/users/1/timeline")["posts"]]
+
+        wait_for(lambda: timeline()[:2] == newest, "the new post follows the old ones")
+        build.run("verify")
+
+
+def test_events_give_the_same_results_again(recorded):
+    build, expected = recorded
+    shutil.rmtree(build.directory / "platform")
+    with build.cluster("--dashboard-port", 0):
+        wait_for(lambda: not wrong_answers(build, expected), "the rebuilt results are the recorded ones")
+        build.run("verify")
