@@ -22,6 +22,8 @@ public enum RaftEvent: Sendable {
   case requestFailed(to: BrokerID, RequestID)
   /// The peer's process is gone: the connection broke and a new one was refused. Only makes elections faster.
   case peerUnreachable(BrokerID)
+  /// This node did not run for so long. That time does not count as the silence of others.
+  case stalled(TimeSpan)
   /// Append these batches, if this node is the leader of `epoch`. Nil means of any epoch.
   case propose(RequestToken, epoch: LeaderEpoch?, batches: [[UInt8]])
   /// The shell has written and synced a snapshot of committed state. The log below `deleteLogBefore` may be deleted.

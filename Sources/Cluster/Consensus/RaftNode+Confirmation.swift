@@ -90,6 +90,7 @@ extension RaftNode {
       case .fetchSnapshot(let answer): (answer.epoch, answer.leaderID)
       }
     reports[peer, default: VoterReport()].epoch = epoch
+    if silentLeader?.id == peer { silentLeader = nil }
     if case .fetch(let answer) = response, let end = answer.logEnd { reports[peer]?.logEnd = (end, now) }
     // The voter itself says that it is the leader. So the news that it had stepped down was wrong, or older than this
     // epoch.

@@ -124,6 +124,7 @@ extension RaftNode {
     guard let index = ballot.undecided.firstIndex(of: peer) else { return }
     ballot.undecided.remove(at: index)
     if isGranted, let voter = voters.first(where: { $0.id == peer }) { ballot.granted.append(voter) }
+    if !isPreVote { stopWaitingForSilentLeader(&ballot) }
     state = isPreVote ? .prospective(ballot) : .candidate(ballot)
     if ballot.granted.count >= majority {
       if isPreVote {

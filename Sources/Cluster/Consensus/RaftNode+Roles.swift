@@ -41,6 +41,7 @@ extension RaftNode {
 
   mutating func follow(_ leader: BrokerID, epoch: LeaderEpoch, _ effects: inout [RaftEffect]) {
     lostElections = 0
+    if silentLeader?.id != leader { silentLeader = nil }
     become(
       .follower(
         Following(

@@ -43,6 +43,7 @@ extension RaftNode {
     case .prospective(let ballot) where ballot.deadline <= now: loseElection(&effects)
     case .candidate(let ballot) where ballot.deadline <= now: loseElection(&effects)
     case .follower(let following) where following.fetchDeadline <= now:
+      noteSilence(of: following)
       if isVoter, mayStand(log) {
         try standForElection(&log, &effects)
       } else {
@@ -93,7 +94,7 @@ extension RaftNode {
     let needed = majority - 1
     guard needed > 0, !flaw("a leader without followers does not resign") else { return .distantFuture }
     let fetches = leadership.voters.map { $0.lastFetch ?? leadership.electedAt }.sorted(by: >)
-    return fetches[needed - 1] + configuration.fetchTimeout * 3 / 2
+    return max(fetches[needed - 1] + configuration.fetchTimeout * 3 / 2, leadership.excusedUntil)
   }
 
   var majority: Int { voters.count / 2 + 1 }

@@ -37,6 +37,9 @@ public struct RaftNode: Sendable {
   /// Set when the node has failed. It then ignores all events.
   public internal(set) var failure: RaftFailure?
 
+  /// The last leader, if this node's fetches to it timed out and it has not answered since.
+  public internal(set) var silentLeader: SilentLeader?
+
   var state: RoleState
   var persisted: QuorumState
   var random: RandomSource
@@ -128,6 +131,7 @@ public struct RaftNode: Sendable {
       case .response(let peer, let id, let response): try handleResponse(peer, id, response, &log, &effects)
       case .requestFailed(let peer, let id): try handleRequestFailed(peer, id, &log, &effects)
       case .peerUnreachable(let peer): try handlePeerUnreachable(peer, &log, &effects)
+      case .stalled(let span): excuseSilence(for: span)
       case .propose(let token, let epoch, let batches): try propose(token, epoch, batches, &log, &effects)
       case .snapshotCreated(let id, let bound): try handleSnapshotCreated(id, deleteLogBefore: bound, &log)
       case .resign: resign(log, &effects)

@@ -83,6 +83,8 @@ struct Leadership: Sendable {
   var observers: [ReplicaProgress] = []
   var parked: [ParkedFetch] = []
   var announceAt: Instant
+  /// The leader does not resign before this time, because it stood still itself.
+  var excusedUntil = Instant.zero
 }
 
 /// A Fetch whose response is delayed until there is news.

@@ -127,6 +127,15 @@ extension ActiveController {
     sessions[id].map { now < $0.lastContact + configuration.sessionTimeout } ?? false
   }
 
+  mutating func backdateSession(of id: BrokerID, to lastContact: Instant) {
+    guard let session = sessions[id] else { return }
+    sessions[id]?.lastContact = min(session.lastContact, lastContact)
+  }
+
+  mutating func extendSessions(by span: TimeSpan, at now: Instant) {
+    for (id, session) in sessions { sessions[id]?.lastContact = min(session.lastContact + span, now) }
+  }
+
   // MARK: heartbeats
 
   mutating func heartbeat(

@@ -22,6 +22,10 @@ public enum ControllerEvent: Sendable {
   /// The broker's process is gone: its connection broke and a new one was refused. With an epoch, this is ignored if
   /// the broker has registered again since then.
   case brokerUnreachable(BrokerID, epoch: BrokerEpoch?)
+  /// The broker's node was last heard at this time, before this controller became active. Its session began then.
+  case brokerSilent(BrokerID, since: Instant)
+  /// This node did not run for so long. That time does not count against the brokers' sessions.
+  case stalled(TimeSpan)
   /// The partitions that clients write to, as far as this node knows. Large changes begin with them. Nothing else
   /// depends on this list.
   case busyPartitions([TopicIDPartition])

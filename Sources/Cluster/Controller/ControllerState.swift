@@ -11,7 +11,7 @@ import Wire
 /// A pure core without clock or I/O. Random numbers come from the seed in the configuration, and no decision depends on
 /// the order of a dictionary.
 ///
-/// | | becameActive | resigned | request | committed | timer, brokerUnreachable | busyPartitions |
+/// | | becameActive | resigned | request | committed | timer, brokerUnreachable, brokerSilent, stalled | busyPartitions |
 /// |-|-|-|-|-|-|-|
 /// | inactive | active | inactive | NOT_CONTROLLER | ignored | ignored | remembered |
 /// | active | active in the new epoch | inactive, open requests fail | handled | responses are sent | handled | remembered |
@@ -55,6 +55,8 @@ public struct ControllerState: Sendable {
       }
       active?.handle(request, version: version, from: client, token: token, at: now, into: &effects)
     case .brokerUnreachable(let id, let epoch): active?.brokerUnreachable(id, epoch: epoch, at: now, into: &effects)
+    case .brokerSilent(let id, let since): active?.backdateSession(of: id, to: since)
+    case .stalled(let span): active?.extendSessions(by: span, at: now)
     case .busyPartitions(let partitions):
       busy = partitions
       active?.busy = partitions

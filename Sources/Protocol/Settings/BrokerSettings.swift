@@ -9,16 +9,16 @@ public enum BrokerSettings {
 
   public static let table = SettingTable([
     // The node and the quorum
-    Setting("broker.heartbeat.interval.ms", .int(from: 1), "250"),
+    Setting("broker.heartbeat.interval.ms", .int(from: 1), "125"),
     Setting("broker.id", .int(from: 0), nil, isIdentity: true),
     Setting("broker.rack", .string, nil),
-    Setting("broker.session.timeout.ms", .int(from: 1), "1500"),
+    Setting("broker.session.timeout.ms", .int(from: 1), "1250"),
     Setting("cluster.id", .string, nil),
     Setting("controlled.shutdown.enable", .boolean, "true"),
     Setting("controller.listener.names", .list, "CONTROLLER"),
     Setting("controller.quorum.election.backoff.max.ms", .int(from: 0), "200"),
     Setting("controller.quorum.election.timeout.ms", .int(from: 50), "400"),
-    Setting("controller.quorum.fetch.timeout.ms", .int(from: 100), "2000"),
+    Setting("controller.quorum.fetch.timeout.ms", .int(from: 100), "1200"),
     Setting("controller.quorum.request.timeout.ms", .int(from: 600), "2000"),
     Setting("controller.quorum.voters", .list, nil),
     Setting("controller.quota.window.num", .int(from: 1), "11"),

@@ -36,6 +36,7 @@ final class ControlPlane: @unchecked Sendable {
   private var events: [ControllerEvent] = []
   private var isStepping = false
   private var nextToken: UInt64 = 1
+  private var lastLeader: BrokerID?
   private var replies: [ControllerRequestToken: ((any ResponseMessage)?) -> Void] = [:]
   /// Set while this node leads the quorum, but its controller has not applied the first record of the epoch yet.
   private var pendingActivation: (epoch: LeaderEpoch, start: Offset)?
@@ -100,7 +101,14 @@ final class ControlPlane: @unchecked Sendable {
       * Int64(configuration.integer("controller.quota.window.num"))
     settings.seed = seed
     controller = ControllerState(configuration: settings)
-    timer = loop.timer { [weak self] in self?.step(.timer) }
+    timer = loop.timer { [weak self] in
+      self?.quorum.stalls.check()
+      self?.step(.timer)
+    }
+    quorum.stalls.stalled = { [weak self] span in
+      self?.step(.stalled(span))
+      self?.quorum.step(.stalled(span))
+    }
     idleTimer = loop.timer { [weak self] in
       guard let self else { return }
       self.idleMeter.note(idle: self.loop.slept.nanoseconds, at: self.now)
@@ -402,6 +410,7 @@ extension ControlPlane: QuorumDelegate {
     step(
       .becameActive(
         epoch: epoch, image: image, nextOffset: quorum.metadataLog.endOffset, unreachable: quorum.unreachablePeers))
+    if let silent = quorum.raft.silentLeader { step(.brokerSilent(silent.id, since: silent.since)) }
   }
 
   func quorumLostLeadership(epoch: LeaderEpoch) {
@@ -412,7 +421,16 @@ extension ControlPlane: QuorumDelegate {
 
   func quorumLeaderChanged(_ leader: BrokerID?, epoch: LeaderEpoch) {
     metrics.leaderChanged(to: leader, at: now)
-    if leader != nil { lifecycle?.controllerChanged() }
+    guard let leader else { return }
+    // Requests that wait for a silent controller go to the new one at once.
+    if let last = lastLeader, last != leader {
+      after(.zero) { [weak self] in
+        guard let self else { return }
+        for channels in [self.channels, self.urgentChannels, self.clientsChannels] { channels[last]?.giveUp() }
+      }
+    }
+    lastLeader = leader
+    lifecycle?.controllerChanged()
   }
 
   func quorumPeerUnreachable(_ peer: BrokerID) {

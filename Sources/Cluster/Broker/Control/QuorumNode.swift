@@ -45,6 +45,7 @@ final class QuorumNode {
   /// The snapshot that another thread is reading.
   private var loading: SnapshotID?
 
+  let stalls: StallWatch
   private var timer: (any Timer)?
   private var effects: [RaftEffect] = []
   private var pending: [RaftEvent] = []
@@ -72,13 +73,19 @@ final class QuorumNode {
     raftConfiguration.fetchTimeout = configuration.span("controller.quorum.fetch.timeout.ms")
     raftConfiguration.electionBackoffMax = configuration.span("controller.quorum.election.backoff.max.ms")
     raftConfiguration.requestTimeout = requestTimeout
+    // A leader may stand still for the rest of the timeout without losing its role.
+    raftConfiguration.fetchMaxWait = min(raftConfiguration.fetchMaxWait, raftConfiguration.fetchTimeout / 6)
     raft = RaftNode(
       identity: ReplicaKey(id: configuration.nodeID, directoryID: directoryID), clusterID: clusterID,
       voters: configuration.voters.map { ReplicaKey(id: $0.id) }, configuration: raftConfiguration,
       // Without the file, the disk is new, and the node may have forgotten what it promised.
       persisted: try stateFile.read() ?? QuorumState(isIncomplete: true), log: metadataLog, random: random,
       now: loop.now)
-    timer = loop.timer { [weak self] in self?.step(.timer) }
+    stalls = StallWatch(loop)
+    timer = loop.timer { [weak self] in
+      self?.stalls.check()
+      self?.step(.timer)
+    }
     for voter in configuration.voters where voter.id != configuration.nodeID {
       let channel = PeerChannel(
         loop, peer: voter.id, host: voter.host, port: voter.port, clientId: "node-\(configuration.nodeID)",
@@ -113,6 +120,7 @@ final class QuorumNode {
   func close() {
     isClosed = true
     timer?.close()
+    stalls.close()
     for channels in [peers, inquirers] {
       for (_, channel) in channels.sorted(by: { $0.key < $1.key }) { channel.close() }
     }

@@ -162,6 +162,13 @@ package final class PeerChannel: ConnectionOwner {
     disconnected(.timedOut)
   }
 
+  /// Fails all requests that wait for a response.
+  func giveUp() {
+    guard !waiting.isEmpty else { return }
+    closeConnection()
+    disconnected(.disconnected)
+  }
+
   // MARK: the connection
 
   /// Whether a request would be sent at once.
