@@ -28,6 +28,8 @@ final class ConsumerQueue: Sendable {
   private let handles: Mutex<Handles?>
   private let control: PartitionControl
   private let wakeUp = WakeUp()
+  /// A client that is never destroyed needs its watch until the process ends.
+  private let watch: Unmanaged<BrokerWatch>
 
   /// The longest single wait. A consumer that does not poll for `max.poll.interval.ms` (five minutes) loses its
   /// partitions.
@@ -57,12 +59,17 @@ final class ConsumerQueue: Sendable {
       [ClientSetting("bootstrap.servers", bootstrapServers)] + Self.settings + settings, security)
     rd_kafka_conf_set_events(
       configuration, answersRebalances ? RD_KAFKA_EVENT_REBALANCE | RD_KAFKA_EVENT_ERROR : RD_KAFKA_EVENT_ERROR)
+    let watch = BrokerWatch(configuration)
+    defer { withExtendedLifetime(watch) {} }
     let client = try ClientConfiguration.client(RD_KAFKA_CONSUMER, configuration)
     rd_kafka_poll_set_consumer(client)
     guard let queue = rd_kafka_queue_get_consumer(client) else {
       rd_kafka_destroy(client)
       throw ClientError(code: -1, "a consumer without a queue")
     }
+    self.watch = .passRetained(watch)
+    watch.use(topics.first)
+    watch.start(client)
     self.topics = topics
     self.onlyValues = onlyValues
     handles = Mutex(Handles(client: client, queue: queue))
@@ -172,8 +179,11 @@ final class ConsumerQueue: Sendable {
       rd_kafka_event_destroy(event)
     }
     rd_kafka_queue_destroy(ended.queue)
+    watch.takeUnretainedValue().stop()
     // Destroying a client that did not close would also block, so it stays in memory until the process ends.
-    if rd_kafka_consumer_closed(ended.client) != 0 { rd_kafka_destroy(ended.client) }
+    guard rd_kafka_consumer_closed(ended.client) != 0 else { return }
+    rd_kafka_destroy(ended.client)
+    watch.release()
   }
 
   // MARK: - Events

@@ -156,8 +156,7 @@ final class DeliveryReceiver: Sendable {
 func noteTrouble(
   _ client: OpaquePointer?, _ code: Int32, _ reason: UnsafePointer<CChar>?, _ opaque: UnsafeMutableRawPointer?
 ) {
-  guard let opaque, !rd_kafka_resp_err_t(code).concernsOneBroker else { return }
-  let book = Unmanaged<DeliveryBook>.fromOpaque(opaque).takeUnretainedValue()
+  guard let book = BrokerWatch.behind(opaque)?.book, !rd_kafka_resp_err_t(code).concernsOneBroker else { return }
   book.onTrouble?(ClientError(code: code, reason.map { String(cString: $0) } ?? ClientError.name(of: code)))
 }
 
@@ -165,8 +164,7 @@ func noteTrouble(
 func noteDelivery(
   _ client: OpaquePointer?, _ message: UnsafePointer<rd_kafka_message_t>?, _ opaque: UnsafeMutableRawPointer?
 ) {
-  guard let message, let opaque else { return }
-  let book = Unmanaged<DeliveryBook>.fromOpaque(opaque).takeUnretainedValue()
+  guard let message, let book = BrokerWatch.behind(opaque)?.book else { return }
   let error = message.pointee.err.rawValue
   let tag = message.pointee._private
   let receiver = DeliveryTag.receiver(in: tag)

@@ -151,14 +151,25 @@ public final class GroupMember: Sendable {
   /// The present offsets of the partition, from the first to the end. Blocks.
   public func range(of place: Partition, timeoutMilliseconds: Int32) throws(ClientError) -> Range<Int64> {
     let topic = try queue.name(ofTopic: place.topic)
+    let deadline = MonotonicClock.nanoseconds + Int64(timeoutMilliseconds) * 1_000_000
     let range = try queue.withClient { client throws(ClientError) -> Range<Int64> in
-      var low: Int64 = 0
-      var high: Int64 = 0
-      let error = rd_kafka_query_watermark_offsets(client, topic, place.partition, &low, &high, timeoutMilliseconds)
-      guard error == RD_KAFKA_RESP_ERR_NO_ERROR, 0 <= low, low <= high else {
-        throw ClientError(error, doing: "ask for the offsets of \(topic)-\(place.partition)")
+      // Before version 2.3, rd_kafka_query_watermark_offsets ignores its timeout while the leader is silent.
+      func offset(at time: Int32) throws(ClientError) -> Int64 {
+        let list = rd_kafka_topic_partition_list_new(1)
+        defer { rd_kafka_topic_partition_list_destroy(list) }
+        rd_kafka_topic_partition_list_add(list, topic, place.partition).pointee.offset = Int64(time)
+        let left = Int32(clamping: max(1, (deadline - MonotonicClock.nanoseconds) / 1_000_000))
+        var error = rd_kafka_offsets_for_times(client, list, timeoutMilliseconds < 0 ? -1 : left)
+        let answer = list?.pointee.elems.pointee
+        if error == RD_KAFKA_RESP_ERR_NO_ERROR { error = answer?.err ?? error }
+        guard error == RD_KAFKA_RESP_ERR_NO_ERROR, let offset = answer?.offset, offset >= 0 else {
+          throw ClientError(error, doing: "ask for the offsets of \(topic)-\(place.partition)")
+        }
+        return offset
       }
-      return low..<high
+      let low = try offset(at: RD_KAFKA_OFFSET_BEGINNING)
+      let high = try offset(at: RD_KAFKA_OFFSET_END)
+      return min(low, high)..<high
     }
     guard let range else { throw .hasEnded }
     return range

@@ -50,6 +50,7 @@ public final class Producer: Sendable {
   /// Handles of topics that were not given at the start.
   let furtherTopics = Mutex<[String: Topic]>([:])
   private let book: DeliveryBook
+  let watch: BrokerWatch
   /// Twice the number of calls that use the client now. The lowest bit is set when the client closes. Both are in one
   /// value, so `close` either waits for a call, or the call fails.
   private let uses = Atomic<Int>(0)
@@ -90,7 +91,8 @@ public final class Producer: Sendable {
         ClientSetting("queue.buffering.max.messages", "2000000"),
         ClientSetting("queue.buffering.max.kbytes", "1048576"), ClientSetting("partitioner", "murmur2_random"),
       ] + Self.quickRecovery + settings, security)
-    rd_kafka_conf_set_opaque(configuration, Unmanaged.passUnretained(book).toOpaque())
+    let watch = BrokerWatch(configuration, book: book)
+    defer { withExtendedLifetime(watch) {} }
     rd_kafka_conf_set_dr_msg_cb(configuration, noteDelivery)
     if onTrouble != nil { rd_kafka_conf_set_error_cb(configuration, noteTrouble) }
     let client = try ClientConfiguration.client(RD_KAFKA_PRODUCER, configuration)
@@ -105,6 +107,9 @@ public final class Producer: Sendable {
       handles.append(topic)
     }
     self.book = book
+    self.watch = watch
+    watch.use(topics.first)
+    watch.start(client)
     self.handles = Handles(client: client, topics: handles)
     let reference = Unmanaged.passRetained(self)
     WorkerThread.start { Self.poll(reference, reports) }
@@ -243,6 +248,7 @@ public final class Producer: Sendable {
     }
     dropRecords()
     rd_kafka_flush(handles.client, 5_000)
+    watch.stop()
     for topic in handles.topics { rd_kafka_topic_destroy(topic) }
     for topic in furtherTopics.withLock({ $0 }).values { rd_kafka_topic_destroy(topic.handle) }
     rd_kafka_destroy(handles.client)

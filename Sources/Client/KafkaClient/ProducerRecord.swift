@@ -102,6 +102,7 @@ extension Producer {
     let topic: Topic? = furtherTopics.withLock { topics in
       if let known = topics[name] { return known }
       guard let handle = rd_kafka_topic_new(handles.client, name, nil) else { return nil }
+      watch.use(name)
       topics[name] = Topic(handle: handle)
       return topics[name]
     }

@@ -36,7 +36,9 @@ package struct TopicWriter {
 
   /// The largest size of a batch, below the broker's usual limit of one megabyte.
   private static let largestBatch = 900_000
-  /// The timeout of one try. After it, the batch is sent again.
+  /// The timeouts of the first and the last tries. After each, the batch is sent again. The first is just longer than a
+  /// cluster needs to replace a silent leader.
+  private static let firstTry = Duration.milliseconds(1500)
   private static let longestTry = Duration.seconds(10)
 
   private var leaders: TopicLeaders
@@ -97,8 +99,10 @@ package struct TopicWriter {
   private mutating func send(_ batch: Batch, to partition: Int32) async throws -> [Place] {
     let bytes = try batch.builder.build()
     let name = topic.name
+    var patience = Self.firstTry
     let base = try await leaders.withLeader(of: partition) { connection, left async throws(BrokerError) in
-      try await connection.produce(bytes, to: name, partition, timeout: min(left, Self.longestTry))
+      defer { patience = min(patience * 2, Self.longestTry) }
+      return try await connection.produce(bytes, to: name, partition, timeout: min(left, patience))
     }
     // Sequence numbers start again at 0 after 2³¹ − 1.
     sequences[partition] = ((sequences[partition] ?? 0) &+ batch.builder.recordCount) & .max

@@ -15,6 +15,18 @@ static inline rd_kafka_resp_err_t streamsocial_produce(
       RD_KAFKA_V_HEADERS(headers), RD_KAFKA_V_TIMESTAMP(timestamp), RD_KAFKA_V_OPAQUE(opaque), RD_KAFKA_V_END);
 }
 
+/// Asks any broker for the brokers and one topic. NULL without an answer in time. `name` may be NULL only while the
+/// client has no topics: librdkafka would ask for them, and its version 2.0 lets the broker create deleted ones.
+static inline const struct rd_kafka_metadata *streamsocial_metadata(
+    rd_kafka_t *client, const char *name, int timeout_ms) {
+  rd_kafka_topic_t *topic = name == NULL ? NULL : rd_kafka_topic_new(client, name, NULL);
+  if (name != NULL && topic == NULL) return NULL;
+  const struct rd_kafka_metadata *metadata = NULL;
+  rd_kafka_resp_err_t error = rd_kafka_metadata(client, 0, topic, &metadata, timeout_ms);
+  if (topic != NULL) rd_kafka_topic_destroy(topic);
+  return error == RD_KAFKA_RESP_ERR_NO_ERROR ? metadata : NULL;
+}
+
 /// Asks a broker how many partitions a topic has. (In Swift, rd_kafka_metadata is the structure, not the function.)
 static inline rd_kafka_resp_err_t streamsocial_partition_count(
     rd_kafka_t *client, const char *name, int timeout_ms, int *count) {

@@ -1,0 +1,103 @@
+import CRDKafka
+import Synchronization
+
+/// Frees a client of librdkafka from brokers that have gone silent.
+///
+/// librdkafka waits for a request until its timeout, even if the partition has a new leader. Short timeouts would also
+/// end requests that are merely slow. So this watch asks the cluster for its brokers, again and again, and breaks the
+/// connections to those that have left. librdkafka then sends their requests to the new leaders at once.
+final class BrokerWatch: Sendable {
+  /// Both can be used from any thread.
+  private struct Handles: @unchecked Sendable {
+    let client: OpaquePointer
+    /// Always empty. Waiting for it is a pause that `stop` can end.
+    let pause: OpaquePointer
+  }
+
+  private static let interval = Duration.milliseconds(100)
+  private static let shortestPatience = Duration.milliseconds(100)
+  private static let longestPatience = Duration.seconds(1)
+
+  let sockets = BrokerSockets()
+  /// The producer's reports. librdkafka has one pointer for all callbacks, and it points to the watch.
+  let book: DeliveryBook?
+  private let topic = Mutex<String?>(nil)
+  private let handles = Mutex<Handles?>(nil)
+  private let isRunning = Atomic<Bool>(false)
+
+  /// Sets the configuration's callbacks. The watch must exist until the client is destroyed.
+  init(_ configuration: OpaquePointer, book: DeliveryBook? = nil) {
+    self.book = book
+    rd_kafka_conf_set_opaque(configuration, Unmanaged.passUnretained(self).toOpaque())
+    rd_kafka_conf_set_connect_cb(configuration) { socket, peer, length, name, opaque in
+      guard let watch = BrokerWatch.behind(opaque), let peer, let name else { return -1 }
+      return watch.sockets.connect(socket, to: peer, length: length, address: BrokerWatch.plain(String(cString: name)))
+    }
+    rd_kafka_conf_set_closesocket_cb(configuration) { socket, opaque in
+      BrokerWatch.behind(opaque)?.sockets.close(socket) ?? -1
+    }
+  }
+
+  /// The watch that a callback's last argument points to.
+  static func behind(_ opaque: UnsafeMutableRawPointer?) -> BrokerWatch? {
+    opaque.map { Unmanaged<BrokerWatch>.fromOpaque($0).takeUnretainedValue() }
+  }
+
+  /// An address without the brackets that some versions put around IPv6 addresses.
+  private static func plain(_ address: String) -> String { address.filter { $0 != "[" && $0 != "]" } }
+
+  /// Names a topic that the client uses. The watch's questions are about this topic alone.
+  func use(_ name: String?) { topic.withLock { $0 = $0 ?? name } }
+
+  func start(_ client: OpaquePointer) {
+    guard let pause = rd_kafka_queue_new(client) else { return }
+    let mine = Handles(client: client, pause: pause)
+    handles.withLock { $0 = mine }
+    isRunning.store(true, ordering: .releasing)
+    WorkerThread.start { [self] in
+      watch(mine)
+      rd_kafka_queue_destroy(mine.pause)
+      isRunning.store(false, ordering: .releasing)
+    }
+  }
+
+  /// Returns when the watch no longer uses the client. Blocks for a second at most.
+  func stop() {
+    handles.withLock { handles in
+      if let handles { rd_kafka_queue_yield(handles.pause) }
+      handles = nil
+    }
+    while isRunning.load(ordering: .acquiring) { MonotonicClock.sleep(until: MonotonicClock.nanoseconds + 1_000_000) }
+  }
+
+  private func watch(_ mine: Handles) {
+    var departed = DepartedBrokers()
+    var patience = Self.shortestPatience
+    var lastAnswer = ContinuousClock.now
+    while handles.withLock({ $0 != nil }) {
+      let asked = ContinuousClock.now
+      let brokers = brokers(mine.client, within: patience)
+      let now = ContinuousClock.now
+      departed.see(brokers, at: now)
+      sockets.bar(departed.addresses)
+      // A question may go to the silent broker, so it must be given up soon. Only a slow network needs more patience.
+      if brokers != nil {
+        lastAnswer = now
+        patience = min(max(Self.shortestPatience, (now - asked) * 2), patience)
+      } else if now > lastAnswer + DepartedBrokers.longestSilence {
+        patience = min(patience * 2, Self.longestPatience)
+      }
+      let rest = Int32(clamping: Int((Self.interval - (now - asked)) / .milliseconds(1)))
+      if rest > 0 { rd_kafka_queue_poll(mine.pause, rest) }
+    }
+  }
+
+  /// The addresses of the cluster's brokers. Nil without an answer.
+  private func brokers(_ client: OpaquePointer, within patience: Duration) -> Set<String>? {
+    let name = topic.withLock { $0 }
+    guard let metadata = streamsocial_metadata(client, name, Int32(patience / .milliseconds(1))) else { return nil }
+    defer { rd_kafka_metadata_destroy(metadata) }
+    let brokers = UnsafeBufferPointer(start: metadata.pointee.brokers, count: Int(metadata.pointee.broker_cnt))
+    return Set(brokers.map { Self.plain("\(String(cString: $0.host)):\($0.port)") })
+  }
+}
