@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import KafkaClient
 import Lab
+import Sinks
 import Social
 import Synchronization
 
@@ -13,8 +14,17 @@ enum Demo {
   static let kill = Option.text(
     "kill", KillTarget.words.joined(separator: "|"), default: "leader",
     help: "Which broker to kill after a third of the run; it restarts after two thirds")
+  static let fault = Option.choice(
+    "fault", DemoFault.allCases.map(\.rawValue), default: "kill",
+    help: "pause freezes that broker instead, like a machine that dies without a word")
+  /// The consumers that `--groups` chooses from.
+  private static let sinks: [Sink] = [.analytics, .notifications, .searchIndex, .timeline, .recommendations]
+  static let groups = Option.integer(
+    "groups", in: 0...sinks.count, default: sinks.count,
+    help: "Run the first N of these consumers: \(sinks.map(\.rawValue).joined(separator: ", "))")
   static let hotBroker = Option.integer(
-    "hot-broker", "ID", in: 0...9, default: 1, help: "Preferred leader of all partitions of content-interactions; 0: none")
+    "hot-broker", "ID", in: 0...9, default: 1,
+    help: "Preferred leader of all partitions of content-interactions; 0: none")
   static let consumers = Option.flag("no-consumers", help: "Run only the brokers, without the platform's consumers")
   static let keep = Option.flag("keep", help: "Leave the cluster, the consumers and the dashboard running until Ctrl-C")
   static let partitions = Option.integer(
@@ -33,22 +43,32 @@ enum Demo {
       at the end are started again before the check.
       """,
     options: SharedOptions.cluster + [
-      SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, kill.spec, hotBroker.spec,
-      partitions.spec, consumers.spec, keep.spec, SharedOptions.output.spec,
+      SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, kill.spec, fault.spec,
+      hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, SharedOptions.output.spec,
     ] + DashboardHost.local,
     examples: [
       Example("streamsocial demo", "10,000 events a second for a minute; the leader dies at 20 s"),
       Example(
         "streamsocial demo --engine kafka --data-dir kafka --duration 15 --kill controller",
         "the same on Apache Kafka from KAFKA_HOME, shorter"),
+      Example("streamsocial demo --fault pause --kill controller", "the controller goes silent instead of dying"),
       Example("streamsocial demo --keep", "leaves the dashboard open after the run"),
       Example("streamsocial demo --output json", "one JSON object with all results"),
     ]
   ) { arguments in
     let options = try options(arguments)
+    do { return try await run(options, arguments) } catch {
+      if arguments[SharedOptions.output] == "json" {
+        Terminal.print(DemoResult.json(options, failedWith: error).text())
+      }
+      throw error
+    }
+  }
+
+  private static func run(_ options: DemoOptions, _ arguments: Arguments) async throws -> ExitCode {
     try DashboardHost.check(arguments)
     let line = Mutex(ProgressLine())
-    let lookout = DemoLookout(arguments) { words in
+    let lookout = DemoLookout(arguments, fault: options.fault) { words in
       line.withLock { $0.clear() }
       Terminal.printError(words)
     }
@@ -64,7 +84,7 @@ enum Demo {
         // Whoever sees the result may press Ctrl-C at once.
         let ends = Signals.terminations()
         line.withLock { $0.clear() }
-        do { try show(result, options, arguments) } catch { Terminal.printError("\(error)") }
+        show(result, options, arguments)
         Terminal.printError("\nEverything keeps running. Ctrl-C ends it.")
         for await _ in ends { break }
       }
@@ -77,24 +97,26 @@ enum Demo {
           + "`\(Shell.command("verify"))` checks the consumers of a running platform")
     }
     let outcome: Result<DemoResult, any Error>
-    do { outcome = .success(try await run.run()) } catch let error as ClientError where ClientError.isTimeout(error.code) {
+    do { outcome = .success(try await run.run()) } catch let error as ClientError
+      where ClientError.isTimeout(error.code)
+    {
       outcome = .failure(ClusterError(.timeout, "the demo has no result: \(error)"))
     } catch {
       outcome = .failure(error)
     }
     line.withLock { $0.clear() }
     let result = try outcome.get()
-    if !arguments[keep] { try show(result, options, arguments) }
+    if !arguments[keep] { show(result, options, arguments) }
     return result.exitCode
   }
 
-  private static func show(_ result: DemoResult, _ options: DemoOptions, _ arguments: Arguments) throws {
+  private static func show(_ result: DemoResult, _ options: DemoOptions, _ arguments: Arguments) {
     Terminal.print(
       arguments[SharedOptions.output] == "json"
         ? result.json.text() : result.summary(coloured: Terminal.outputHasColour))
     if options.cluster.engine != .external {
       let path = "\(options.cluster.dataDirectory)/demo-report.md"
-      try ReportFile.write(result.markdown, to: path)
+      do { try ReportFile.write(result.markdown, to: path) } catch { return Terminal.printError("no report: \(error)") }
       if arguments[SharedOptions.output] != "json" { Terminal.print("\nReport: \(path)") }
     }
   }
@@ -122,7 +144,9 @@ enum Demo {
     options.kill = kill
     options.hotBroker = Int32(arguments[hotBroker])
     options.userPartitions = Int32(arguments[partitions])
-    if arguments[consumers] { options.sinks = [] }
+    options.fault = DemoFault(rawValue: arguments[fault]) ?? .kill
+    let chosen = sinks.prefix(arguments[consumers] ? 0 : arguments[groups])
+    options.sinks = Sink.allCases.filter(chosen.contains)
     let (count, overflow) = options.rate.multipliedReportingOverflow(by: options.durationSeconds)
     guard !overflow, count <= 200_000_000 else {
       throw UsageError("--rate times --duration is at most 200,000,000 events", path: arguments.path)

@@ -7,11 +7,13 @@ import Synchronization
 /// The dashboard of a demo. It shows the target rate, and marks kills and restarts on the timeline.
 final class DemoLookout: Sendable {
   private let arguments: Arguments
+  private let fault: DemoFault
   private let say: @Sendable (String) -> Void
   private let host = Mutex<(dashboard: DashboardHost, cluster: LocalCluster)?>(nil)
 
-  init(_ arguments: Arguments, say: @escaping @Sendable (String) -> Void) {
+  init(_ arguments: Arguments, fault: DemoFault, say: @escaping @Sendable (String) -> Void) {
     self.arguments = arguments
+    self.fault = fault
     self.say = say
   }
 
@@ -19,8 +21,10 @@ final class DemoLookout: Sendable {
     switch happening {
     case .ready(let engine, _): begin(engine)
     case .target(let rate): monitor?.setTarget(rate)
-    case .killed(let broker): monitor?.mark(.fault, broker: broker, text: "broker \(broker) killed by the demo")
-    case .restarted(let broker): monitor?.mark(.faultEnd, broker: broker, text: "broker \(broker) started again")
+    case .killed(let broker):
+      monitor?.mark(.fault, broker: broker, text: "broker \(broker) \(fault.began) by the demo")
+    case .restarted(let broker):
+      monitor?.mark(.faultEnd, broker: broker, text: "broker \(broker) \(fault == .kill ? "started again" : "resumed")")
     case .ending:
       let running = host.withLock { host in
         defer { host = nil }

@@ -43,6 +43,18 @@ public enum KillTarget: Sendable, Equatable {
   }
 }
 
+/// What happens to the broker.
+public enum DemoFault: String, Sendable, CaseIterable {
+  /// Its process dies, so its connections break.
+  case kill
+  /// It freezes and says nothing, like a machine without power or network.
+  case pause
+
+  /// Words for what was done to the broker, and for the end of that.
+  public var began: String { self == .kill ? "killed" : "paused" }
+  public var ended: String { self == .kill ? "restarted" : "resumed" }
+}
+
 /// The options of a demo.
 public struct DemoOptions: Sendable, Equatable {
   public var cluster = ClusterOptions()
@@ -51,6 +63,7 @@ public struct DemoOptions: Sendable, Equatable {
   public var durationSeconds = 60
   public var seed: UInt64 = 1
   public var kill = KillTarget.leader
+  public var fault = DemoFault.kill
   /// The preferred leader of `content-interactions`. 0 for none.
   public var hotBroker: Int32 = 1
   /// The number of partitions of `user-actions`.

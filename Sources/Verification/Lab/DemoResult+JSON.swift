@@ -1,6 +1,13 @@
 import CommandLineTool
 
 extension DemoResult {
+  /// The JSON of a demo that could not be completed or checked. It has the usual fields, and the verdict `fail`.
+  public static func json(_ options: DemoOptions, failedWith error: any Error) -> JSON {
+    var result = DemoResult(options)
+    result.failure = "\(error)"
+    return result.json
+  }
+
   /// The result as one JSON object. Times are in milliseconds, and missing values are null.
   public var json: JSON {
     func number(_ value: Double?) -> JSON { value.map { .number($0) } ?? .null }
@@ -13,9 +20,11 @@ extension DemoResult {
     return [
       "engine": .string(options.cluster.engine.rawValue), "verdict": .string(passes ? "pass" : "fail"),
       "reasons": .array((brokenInvariants + missedObjectives).map { .string($0) }),
+      "complete": .bool(failure == nil),
       "notes": .array(notes.map { .string($0) }),
       "seed": .string("\(options.seed)"), "rate": .integer(options.rate),
       "duration_seconds": .integer(options.durationSeconds), "kill": .string(options.kill.text),
+      "fault": .string(options.fault.rawValue),
       "victim": victim.map { .integer(Int($0)) } ?? .null,
       "sent": .integer(findings.sent), "acknowledged": .integer(findings.acknowledged),
       "unknown": .integer(findings.unknown), "lost": .integer(findings.lost),
@@ -28,6 +37,9 @@ extension DemoResult {
           let text: JSON = problem.map { .string($0) } ?? .null
           return (sink.rawValue, ["equals_log": .bool(problem == nil), "problem": text])
         }),
+      "groups": .object(sinks.map { ($0.rawValue, ["missed": .integer(Int(missing(from: $0)))]) }),
+      "slowest_write_ms": number(slowestWriteMilliseconds),
+      "consumer_standstill_ms": number(consumerStandstillMilliseconds),
       "detect_ms": number(detectMilliseconds), "elect_ms": number(electMilliseconds),
       "restore_ms": number(measurements.restoreMilliseconds), "in_sync_ms": number(inSyncMilliseconds),
       "longest_gap_ms": .number(measurements.longestGapMilliseconds), "worst_second_share": number(worstSecondShare),

@@ -33,31 +33,31 @@ extension DemoResult {
     return table
   }
 
-  /// The duration of each transition, beside the typical times in Kafka tutorials.
+  /// The duration of each transition.
   var times: Table {
-    var table = Table(["TRANSITION", ">TIME", ">TYPICAL"])
-    table.add(["starting to running, topics ready", Self.milliseconds(readyMilliseconds), "10-30 s"])
+    var table = Table(["TRANSITION", ">TIME"])
+    func add(_ name: String, _ time: Double?) { table.add([name, Self.milliseconds(time)]) }
+    add("starting to running, topics ready", readyMilliseconds)
     if let victim {
-      let election = electMilliseconds.flatMap { elect in detectMilliseconds.map { elect - $0 } }
-      table.add(["broker \(victim) killed to its failure detected", Self.milliseconds(detectMilliseconds), "10-30 s"])
-      table.add(["detected to new leaders", Self.milliseconds(election), "5-15 s"])
-      table.add([
-        "killed to all partitions acknowledging", Self.milliseconds(measurements.restoreMilliseconds), "30-300 s",
-      ])
-      table.add(["restarted to accepting connections", Self.milliseconds(startMilliseconds), "10-30 s"])
-      table.add(["restarted to all replicas in sync", Self.milliseconds(inSyncMilliseconds), ""])
+      let fault = options.fault
+      add("broker \(victim) \(fault.began) to its failure detected", detectMilliseconds)
+      add("detected to new leaders", electMilliseconds.flatMap { elect in detectMilliseconds.map { elect - $0 } })
+      add("\(fault.began) to all partitions acknowledging", measurements.restoreMilliseconds)
+      if fault == .kill { add("restarted to accepting connections", startMilliseconds) }
+      add("\(fault.ended) to all replicas in sync", inSyncMilliseconds)
     }
-    if let shutdownMilliseconds {
-      table.add(["graceful shutdown of all", Self.milliseconds(shutdownMilliseconds), "5-10 s"])
-    }
-    table.add(["longest gap without an acknowledgement", Self.milliseconds(measurements.longestGapMilliseconds), ""])
+    if let shutdownMilliseconds { add("graceful shutdown of all", shutdownMilliseconds) }
+    add("longest gap without an acknowledgement", measurements.longestGapMilliseconds)
+    add("slowest write", slowestWriteMilliseconds)
+    if let consumerStandstillMilliseconds { add("longest standstill of a consumer", consumerStandstillMilliseconds) }
     return table
   }
 
   var latencies: Table {
     var table = Table(["LATENCY", ">P50", ">P99", ">P99.9", ">MAX"])
     for (name, summary) in [
-      ("before the kill", measurements.before), ("until the restart", measurements.during),
+      ("before the \(options.fault)", measurements.before),
+      (options.fault == .kill ? "until the restart" : "during the pause", measurements.during),
       ("after it", measurements.after),
     ] {
       guard let summary else { continue }
@@ -86,8 +86,9 @@ extension DemoResult {
   /// The same as a Markdown document, with a heading that describes the run.
   public var markdown: String {
     let broker =
-      victim.map { "broker \($0) (\(options.kill.text)) killed at \(Text.fixed(killAtSeconds ?? 0, 1)) s" }
-      ?? "no broker killed"
+      victim.map {
+        "broker \($0) (\(options.kill.text)) \(options.fault.began) at \(Text.fixed(killAtSeconds ?? 0, 1)) s"
+      } ?? "no broker killed"
     return """
       # Demo: \(passes ? "pass" : "fail")
 

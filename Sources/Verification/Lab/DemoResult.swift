@@ -19,6 +19,8 @@ public struct DemoResult: Sendable, Equatable {
   public var startMilliseconds: Double?
   /// From the restart until all replicas were in sync.
   public var inSyncMilliseconds: Double?
+  /// The longest time in which a consumer's results did not advance, in the ten seconds after the fault.
+  public var consumerStandstillMilliseconds: Double?
   public var shutdownMilliseconds: Double?
   public var residentBytesMax: Int64?
   public var brokerCPUSeconds: Double?
@@ -29,6 +31,9 @@ public struct DemoResult: Sendable, Equatable {
   public var generatorLateMilliseconds: Double = 0
   /// Other errors: a client that gave up, a log that could not be read to its end.
   public var troubles: [String] = []
+
+  /// Why the demo could not be completed or checked. Then nothing was measured.
+  var failure: String?
 
   /// Unplanned events: brokers that ended, were found dead, or were started again.
   public var notes: [String] = []
@@ -62,13 +67,22 @@ public struct DemoResult: Sendable, Equatable {
     return "\(wrong.partition) differs from the log, \(wrong.difference ?? "")"
   }
 
+  /// The number of records that are not in a consumer's results.
+  func missing(from sink: Sink) -> Int64 { results.reduce(0) { $1.sink == sink ? $0 + $1.missing : $0 } }
+
+  /// The longest time from when an event was due until it was acknowledged.
+  var slowestWriteMilliseconds: Double? {
+    [measurements.before, measurements.during, measurements.after].compactMap { $0?.max }.max()
+  }
+
   private func delay(of sink: Sink) -> String? {
-    let missing = results.reduce(0) { $1.sink == sink ? $0 + $1.missing : $0 }
+    let missing = missing(from: sink)
     return missing > 0 ? "\(Text.grouped(Int(missing))) records are not in the results yet" : nil
   }
 
   /// Speed goals that were not reached.
   public var missedObjectives: [String] {
+    if let failure { return [failure] }
     var missed = troubles + sinks.compactMap { sink in delay(of: sink).map { "\(sink.rawValue): \($0)" } }
     if findings.acknowledged == 0 { missed.append("nothing was acknowledged") }
     guard victim != nil else { return missed }

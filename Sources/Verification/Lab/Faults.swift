@@ -3,7 +3,7 @@ import KafkaClient
 import Sinks
 import Social
 
-/// The demo's fault: kills one broker after a third of the run, and restarts it after two thirds.
+/// The demo's fault: kills or pauses one broker after a third of the run, and brings it back after two thirds.
 struct Faults {
   struct Times: Sendable {
     var kill: Moment?
@@ -34,9 +34,12 @@ struct Faults {
     let survivors = run.engine.brokerIDs.filter { $0 != victim }.compactMap { address(of: $0) }
     run.sampleProcesses()
     let kill = MonotonicClock.nanoseconds
-    run.surprises.expect(victim)
-    do throws(ClusterError) { try run.engine.kill(victim) } catch {
-      result.notes.append("broker \(victim) ended before the demo could kill it: \(error)")
+    let fault = run.options.fault
+    if fault == .kill { run.surprises.expect(victim) }
+    do throws(ClusterError) {
+      if fault == .kill { try run.engine.kill(victim) } else { try run.engine.pause(victim) }
+    } catch {
+      result.notes.append("broker \(victim) ended before the demo could \(fault) it: \(error)")
       await wait(until: load.start + 3 * third, "producing", show)
       return times
     }
@@ -45,26 +48,42 @@ struct Faults {
     result.victim = victim
     result.killAtSeconds = kill.milliseconds(since: load.start) / 1000
     let failover = Task { await ClusterWatch(servers: survivors, limit: DemoRun.limit).failover(from: victim) }
-    await wait(until: load.start + 2 * third, "broker \(victim) killed", show)
+    let standstill = run.consumers.map { ConsumerStandstill(directory: $0.directory.path, sinks: run.options.sinks) }
+    let watchEnds = min(kill + 10_000_000_000, load.start + 3 * third)
+    let watching = Task { await standstill?.longestMilliseconds(until: watchEnds) }
+    await wait(until: load.start + 2 * third, "broker \(victim) \(fault.began)", show)
 
     let restart = MonotonicClock.nanoseconds
     times.restart = restart
     run.tell(.restarted(victim))
     result.restartAtSeconds = restart.milliseconds(since: load.start) / 1000
     let inSync = Task { await ClusterWatch(servers: survivors, limit: DemoRun.limit).allInSync() }
-    if run.engine.processID(of: victim) == nil {
-      try await run.engine.startBroker(victim)
-      result.startMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: restart)
-    } else {
-      result.notes.append("broker \(victim) was started before the demo could restart it")
-    }
-    await wait(until: load.start + 3 * third, "broker \(victim) restarted", show)
+    await bringBack(victim, &result)
+    await wait(until: load.start + 3 * third, "broker \(victim) \(fault.ended)", show)
+    result.consumerStandstillMilliseconds = await watching.value
     result.inSyncMilliseconds = await inSync.value?.milliseconds(since: restart)
     failover.cancel()
     let seen = await failover.value
     result.detectMilliseconds = seen.detected?.milliseconds(since: kill)
     result.electMilliseconds = seen.elected?.milliseconds(since: kill)
     return times
+  }
+
+  /// If the broker does not come back, the events are checked all the same.
+  private func bringBack(_ victim: Int32, _ result: inout DemoResult) async {
+    let begin = MonotonicClock.nanoseconds
+    do throws(ClusterError) {
+      if run.engine.processID(of: victim) == nil {
+        try await run.engine.startBroker(victim)
+        result.startMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: begin)
+      } else if (run.engine as? LocalCluster)?.isPaused(victim) == true {
+        try run.engine.resume(victim)
+      } else {
+        result.notes.append("broker \(victim) was started before the demo could restart it")
+      }
+    } catch {
+      result.troubles.append("broker \(victim) did not come back: \(error)")
+    }
   }
 
   /// The broker to kill. Nil if it is already dead.
