@@ -27,23 +27,45 @@ public struct ConsumerProcess: Sendable {
   ) async throws(ConsumerError) {
     let counts = try await PlatformTopics.counts(on: bootstrapServers, creating: createsTopics)
     do throws(SinkError) { try sink.prepare(directory, for: counts) } catch { throw .results(error) }
-    try await WorkerThread.run { () throws(ConsumerError) in
-      let member: GroupMember
-      do throws(ClientError) {
-        member = try GroupMember(
-          bootstrapServers: bootstrapServers, group: sink.rawValue, instanceID: "\(sink.rawValue)-\(instance)",
-          topics: sink.topics.map(\.name), onlyValues: true)
+    let platform = PlatformIdentity(directory: directory)
+    let mark = InstanceMark(sink, instance: instance, in: directory)
+    let training = sink == .recommendations ? ModelTraining(directory: directory, say: say) : nil
+    while true {
+      try await platform.requireAlone(in: [sink], instance: instance, on: bootstrapServers, say: say, until: isStopped)
+      if isStopped() { return }
+      do throws(ConsumerError) {
+        return try await WorkerThread.run { () throws(ConsumerError) in
+          try consume(counts, clientID: platform.clientID(of: sink), training, say: say, until: isStopped)
+        }
       } catch {
-        throw ConsumerError.kafka(error)
+        // After a session timeout, librdkafka may send a heartbeat without its member id. Brokers answer that it is
+        // fenced, and the client ends for good.
+        guard case .fenced = error, !mark.isReplaced else { throw error }
+        say("lost its place in the group; joining again")
       }
-      defer { member.close() }
-      let training = sink == .recommendations ? ModelTraining(directory: directory, say: say) : nil
-      let consumer = SinkConsumer(
-        sink, counts: counts, directory: directory, instance: instance, source: member,
-        now: { MonotonicClock.nanoseconds }, say: say,
-        eachSecond: { hasFirstPartition in if hasFirstPartition { training?.startIfDue() } })
-      defer { consumer.finish() }
-      while !isStopped() { try consumer.step() }
     }
+  }
+
+  /// One membership in the group. Blocks.
+  private func consume(
+    _ counts: PartitionCounts, clientID: String, _ training: ModelTraining?, say: @escaping (String) -> Void,
+    until isStopped: () -> Bool
+  ) throws(ConsumerError) {
+    let member: GroupMember
+    do throws(ClientError) {
+      member = try GroupMember(
+        bootstrapServers: bootstrapServers, group: sink.rawValue,
+        instanceID: PlatformIdentity.instanceID(of: sink, instance), topics: sink.topics.map(\.name), onlyValues: true,
+        settings: [ClientSetting("client.id", clientID)])
+    } catch {
+      throw .kafka(error)
+    }
+    defer { member.close() }
+    let consumer = SinkConsumer(
+      sink, counts: counts, directory: directory, instance: instance, source: member,
+      now: { MonotonicClock.nanoseconds }, say: say,
+      eachSecond: { hasFirstPartition in if hasFirstPartition { training?.startIfDue() } })
+    defer { consumer.finish() }
+    while !isStopped() { try consumer.step() }
   }
 }

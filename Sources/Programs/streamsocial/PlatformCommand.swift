@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import Consumers
 import KafkaClient
 import Monitor
 import Sinks
@@ -43,6 +44,8 @@ enum PlatformCommand {
     }
     // Fail here if the cluster does not answer. Otherwise only the logs of the processes would say so.
     _ = try await SharedOptions.connect(arguments)
+    try await PlatformIdentity(directory: options.directory.path).requireAlone(
+      in: Sink.allCases, on: servers, say: Up.say)
     let platform = try platform(options)
     platform.supervise(Up.policy(arguments), say: Up.say)
     let step = Supervisor.Step(platform) { _ in

@@ -1,0 +1,79 @@
+import KafkaClient
+import Primitives
+import Sinks
+
+#if canImport(Darwin)
+  import Darwin
+#else
+  import Glibc
+#endif
+
+/// Tells one platform from another: by its machine and its folder of results. The consumers have it in their client id.
+///
+/// Two platforms on one cluster would take each other's places in the groups, and neither would have whole results.
+public struct PlatformIdentity: Sendable, Equatable {
+  /// A member that died stays in its group for a session of 6 s. One that stays longer is alive.
+  private static let longestWait = Duration.seconds(8)
+  private static let patience = Duration.seconds(1)
+
+  private let name: String
+
+  /// `directory` has the sinks' folders. It is created if it is missing.
+  public init(directory: String) {
+    SinkDirectory.create(directory)
+    var host = [CChar](repeating: 0, count: 256)
+    gethostname(&host, host.count - 1)
+    var status = stat()
+    var folder = ContentHash()
+    if stat(directory, &status) == 0 { folder.add(UInt64(status.st_ino)) }
+    if let path = realpath(directory, nil) {
+      folder.add(String(cString: path).utf8)
+      free(path)
+    }
+    let machine = String(decoding: host.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    name = "\(machine)/\(String(folder.value >> 32, radix: 16))"
+  }
+
+  func clientID(of sink: Sink) -> String { "streamsocial-\(sink.rawValue)@\(name)" }
+
+  static func instanceID(of sink: Sink, _ instance: Int) -> String { "\(sink.rawValue)-\(instance)" }
+
+  /// Throws if another platform has a living member in one of these groups. Waits until members of one that has just
+  /// ended are gone, or until `isStopped`. A group that cannot be asked counts as free.
+  public func requireAlone(
+    in sinks: [Sink], instance: Int = 1, on bootstrapServers: String, say: (String) -> Void,
+    until isStopped: () -> Bool = { false }
+  ) async throws(ConsumerError) {
+    let deadline = ContinuousClock.now + Self.longestWait
+    var hasSaid = false
+    while !isStopped(), let (sink, member) = await stranger(in: sinks, instance, bootstrapServers) {
+      guard ContinuousClock.now < deadline else {
+        throw .otherPlatform(sink, member: member.clientID, host: member.host)
+      }
+      if !hasSaid { say("another platform has a member in the group \(sink.rawValue); waiting to see if it has ended") }
+      hasSaid = true
+      try? await Task.sleep(for: .milliseconds(250))
+    }
+  }
+
+  private func stranger(
+    in sinks: [Sink], _ instance: Int, _ bootstrapServers: String
+  ) async -> (Sink, GroupDescription.Member)? {
+    let end = ContinuousClock.now + Self.patience * 2
+    guard let admin = try? await Admin.connect(to: bootstrapServers, timeout: Self.patience, end: end) else {
+      return nil
+    }
+    for sink in sinks {
+      let members = (try? await admin.members(of: sink.rawValue, timeout: Self.patience)) ?? []
+      let stranger = members.first { member in
+        // Older releases name no platform, so only the wish for the same place shows a conflict.
+        let isRival =
+          member.clientID.hasPrefix("streamsocial-\(sink.rawValue)@")
+          || member.instanceID == Self.instanceID(of: sink, instance)
+        return isRival && member.clientID != clientID(of: sink)
+      }
+      if let stranger { return (sink, stranger) }
+    }
+    return nil
+  }
+}
