@@ -12,6 +12,8 @@ public protocol Connection: AnyObject {
   /// The subject of the peer's certificate, as in RFC 2253: `CN=ada,O=Example`. Nil if the peer has shown none. Known
   /// once a frame has arrived.
   var peerSubject: String? { get }
+  /// The same subject as OpenSSL writes it. It differs from Java's form in attributes such as `emailAddress`.
+  var peerSubjectInOpenSSLForm: String? { get }
 
   /// Starts to pass frames to `owner`. The connection may retain its owner and what `limits` refers to until it is
   /// closed. A weak reference would make each use of the owner slower.
@@ -52,6 +54,8 @@ extension Connection {
   public func send(_ frame: [UInt8]) { frame.withUnsafeBytes { send($0) } }
 
   public func start(_ owner: any ConnectionOwner, _ limits: ConnectionLimits) { start(owner, limits, nil) }
+
+  public var peerSubjectInOpenSSLForm: String? { peerSubject }
 
   public func acknowledge() {}
 

@@ -142,9 +142,9 @@ public actor KafkaTestCluster {
       cluster.id=test-cluster
       listeners=PLAINTEXT://\(place.clients.text),CONTROLLER://\(place.controllers.text)
       controller.quorum.voters=\(voters)
-      log.dirs=\(folder.path)/broker-\(broker)
+      \(PropertiesFile.line("log.dirs", "\(folder.path)/broker-\(broker)"))
 
-      """ + settings.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)\n" }.joined()
+      """ + settings.sorted { $0.key < $1.key }.map { PropertiesFile.line($0.key, $0.value) + "\n" }.joined()
   }
 }
 

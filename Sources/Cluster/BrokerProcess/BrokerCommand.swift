@@ -53,7 +53,9 @@ extension BrokerProcess {
       leave(1, "cannot read \(file): \(String(cString: strerror(errno)))\n")
     }
     do {
-      let configuration = try BrokerConfiguration(parsing: text + "\n" + overrides, file: file)
+      var properties = PropertiesFile(text, name: file)
+      properties.entries += PropertiesFile(overrides, name: "--override").entries
+      let configuration = try BrokerConfiguration(properties, file: file, placeholders: .system)
       if isDeclaration {
         try declareMetadataComplete(configuration)
         print("Node \(configuration.nodeID) will vote after its next start. Next: start it.")

@@ -23,19 +23,15 @@ extension LogDirectory {
 
   private func properties(in name: String) throws(LogError) -> Properties? {
     guard let text = try text(name) else { return nil }
-    var values: [Substring: Substring] = [:]
-    for line in text.split(whereSeparator: \.isNewline) where !line.hasPrefix("#") {
-      guard let equals = line.firstIndex(of: "=") else { continue }
-      values[line[..<equals]] = line[line.index(after: equals)...]
-    }
+    let values = Self.entries(of: text)
     func malformed(_ reason: String) -> LogError { .malformedFile(path: path + "/" + name, reason: reason) }
     guard values["version"] == "1" else { throw malformed("version is not 1") }
     guard let cluster = values["cluster.id"], !cluster.isEmpty else { throw malformed("cluster.id is missing") }
     guard let node = values["node.id"].flatMap({ Int32($0) }) else { throw malformed("node.id is missing") }
-    guard let directory = values["directory.id"].flatMap({ UUID128(String($0)) }) else {
+    guard let directory = values["directory.id"].flatMap({ UUID128($0) }) else {
       throw malformed("directory.id is missing")
     }
-    let found = Properties(clusterID: String(cluster), nodeID: BrokerID(node), directoryID: directory)
+    let found = Properties(clusterID: cluster, nodeID: BrokerID(node), directoryID: directory)
     // Kafka's file has no checksum.
     if let line = text.split(whereSeparator: \.isNewline).first(where: { $0.hasPrefix(Self.checksumLabel) }),
       line.dropFirst(Self.checksumLabel.count) != found.checksum
@@ -46,6 +42,11 @@ extension LogDirectory {
   }
 
   private static let checksumLabel = "#checksum="
+
+  /// Kafka writes this file with escapes. Ours has a checksum and no escapes, so a damaged byte spoils only its line.
+  private static func entries(of text: String) -> PropertiesFile {
+    PropertiesFile(text.contains(checksumLabel) ? text.replacing("\\", with: "\\\\") : text)
+  }
 
   /// Prepares a new directory for this cluster and node, or checks that an existing one belongs to them.
   ///
@@ -90,13 +91,13 @@ extension LogDirectory {
     // Only this one file is damaged, or was replaced by another node's.
     if let copy, copy.clusterID == clusterID, copy.nodeID == nodeID { return }
     let isSound = (try? properties(in: Self.metaFile)) != nil
-    for line in text.split(whereSeparator: \.isNewline) {
-      if line.hasPrefix("cluster.id=") {
-        let name = line.dropFirst(11)
+    for entry in Self.entries(of: text).entries {
+      if entry.key == "cluster.id" {
+        let name = entry.value
         if name != clusterID, isSound || !Self.isDamaged(Array(name.utf8), Array(clusterID.utf8)) {
           throw refusal("cluster \(name), not to \(clusterID)")
         }
-      } else if line.hasPrefix("node.id="), let node = Int32(line.dropFirst(8)), BrokerID(node) != nodeID {
+      } else if entry.key == "node.id", let node = Int32(entry.value), BrokerID(node) != nodeID {
         throw refusal("node \(node), not to node \(nodeID)")
       }
     }

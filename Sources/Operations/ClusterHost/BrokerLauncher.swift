@@ -60,6 +60,6 @@ package enum CommonProperties {
         kept.append(property)
       }
     }
-    return kept.map { "\($0.name)=\($0.value)\n" }.joined()
+    return kept.map { $0.line + "\n" }.joined()
   }
 }

@@ -104,7 +104,7 @@ public struct ClusterDirectory: Sendable {
   /// written again.
   private func clusterID() throws(ClusterError) -> String {
     let file = "\(path)/cluster.id"
-    let known = LocalFiles.read(file).map { String($0.prefix { $0 != "\n" }) }
+    let known = LocalFiles.read(file).map { String($0.prefix { !$0.isNewline }) }
     let others = Set((1...9).compactMap(clusterID(ofBroker:)))
     if others.count == 1, let id = others.first {
       if id != known { try LocalFiles.write(id + "\n", to: file) }
@@ -125,9 +125,7 @@ public struct ClusterDirectory: Sendable {
 
   /// Nil if the broker has no data yet, or if the file is damaged.
   private func clusterID(ofBroker broker: Int) -> String? {
-    let lines = LocalFiles.read("\(path)/broker-\(broker)/data/meta.properties")?.split(separator: "\n") ?? []
-    let name = "cluster.id="
-    let id = lines.first { $0.hasPrefix(name) }.map { String($0.dropFirst(name.count)) }
+    let id = PropertiesFile(LocalFiles.read("\(path)/broker-\(broker)/data/meta.properties") ?? "")["cluster.id"]
     return id.flatMap { UUID128($0) } == nil ? nil : id
   }
 }

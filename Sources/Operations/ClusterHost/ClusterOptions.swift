@@ -1,3 +1,5 @@
+import Primitives
+
 /// Which kind of brokers to run.
 public enum EngineKind: String, CaseIterable, Sendable {
   /// The brokers of this project.
@@ -60,6 +62,10 @@ public struct BrokerProperty: Sendable, Equatable {
   /// Parses `name=value`. Nil if there is no `=` or no name.
   public init?(parsing text: String) {
     guard let equals = text.firstIndex(of: "="), equals != text.startIndex else { return nil }
-    self.init(String(text[..<equals]), String(text[text.index(after: equals)...]))
+    guard let entry = PropertiesFile(text).entries.first else { return nil }
+    self.init(entry.key, entry.value)
   }
+
+  /// As it stands in the file, with escapes.
+  public var line: String { PropertiesFile.line(name, value) }
 }

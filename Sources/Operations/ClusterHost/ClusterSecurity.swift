@@ -16,8 +16,7 @@ public struct ClusterSecurity: Sendable {
   public static func clientLines(in directory: String) -> (text: String, file: String)? {
     let file = clientFile(in: directory)
     guard let text = LocalFiles.read(file) else { return nil }
-    let lines = text.split(separator: "\n").filter { !$0.hasPrefix(serversName) }
-    return (lines.joined(separator: "\n"), file)
+    return (PropertiesFile.text(text, setting: serversName, to: nil).trimmedAsInJava, file)
   }
 
   /// Whether the cluster in a directory is secure. If `client.properties` is lost, it must not let everybody in, so the
@@ -44,10 +43,9 @@ public struct ClusterSecurity: Sendable {
     if let warning = security.certificates.warning { say(warning) }
     let file = clientFile(in: options.dataDirectory)
     // The ports may have changed since the last start. Everything else stays, also the user's changes.
-    let kept = LocalFiles.read(file).map { $0.split(separator: "\n").filter { !$0.hasPrefix(serversName) } }
-    let lines = kept?.joined(separator: "\n") ?? security.clientProperties()
+    let text = LocalFiles.read(file) ?? security.clientProperties()
     let servers = options.brokerIDs.map { "127.0.0.1:\(options.clientPort(of: $0))" }.joined(separator: ",")
-    try LocalFiles.write("\(serversName)=\(servers)\n\(lines)\n", to: file)
+    try LocalFiles.write(PropertiesFile.text(text, setting: serversName, to: servers), to: file)
     try CommandConfig.useFile(ofClusterIn: options.dataDirectory)
     return security
   }
@@ -55,15 +53,19 @@ public struct ClusterSecurity: Sendable {
   /// After the cluster's directory was moved or restored elsewhere, its clients must find the authority there.
   static func correctClientFile(in directory: String) throws(ClusterError) {
     let file = clientFile(in: directory)
-    let name = "ssl.truststore.location="
-    var lines = (LocalFiles.read(file) ?? "").split(separator: "\n").map { String($0) }
+    let name = "ssl.truststore.location"
+    let text = LocalFiles.read(file) ?? ""
     let own = ClusterCertificates(in: directory).authorityFile
-    guard let index = lines.firstIndex(where: { $0.hasPrefix(name) }), LocalFiles.exists(own),
-      !LocalFiles.exists(String(lines[index].dropFirst(name.count)))
-    else { return }
-    let place = try LocalFiles.absolute(own)
-    lines[index] = "\(name)\(place)"
-    try LocalFiles.write(lines.joined(separator: "\n") + "\n", to: file)
+    guard let stated = try? setting(name, in: file), LocalFiles.exists(own), !LocalFiles.exists(stated) else { return }
+    try LocalFiles.write(PropertiesFile.text(text, setting: name, to: try LocalFiles.absolute(own)), to: file)
+  }
+
+  /// A value of a client file, with its placeholders replaced.
+  private static func setting(_ name: String, in file: String) throws(ClusterError) -> String? {
+    let properties = PropertiesFile(LocalFiles.read(file) ?? "", name: file)
+    do { return try properties.settings(from: .system) { $0 == name }.first { $0.key == name }?.value } catch {
+      throw ClusterError(.environment, error.description)
+    }
   }
 
   private func clientProperties() -> String {
@@ -74,7 +76,7 @@ public struct ClusterSecurity: Sendable {
       sasl.mechanism=PLAIN
       sasl.jaas.config=\(Self.module) required username="\(Self.administrator)" password="\(password)";
       ssl.truststore.type=PEM
-      ssl.truststore.location=\(certificates.authorityFile)
+      \(PropertiesFile.line("ssl.truststore.location", certificates.authorityFile))
       """
   }
 
@@ -85,8 +87,8 @@ public struct ClusterSecurity: Sendable {
   /// A broker's settings. All but the last work with Apache Kafka, too.
   func properties(of broker: Int32, _ options: ClusterOptions) throws(ClusterError) -> [BrokerProperty] {
     let file = Self.clientFile(in: directory)
-    let client = PropertiesFile(LocalFiles.read(file) ?? "").entries.last { $0.key == "sasl.jaas.config" }
-    guard let login = client?.value, let start = login.firstRange(of: "password=\"")?.upperBound,
+    guard let login = try Self.setting("sasl.jaas.config", in: file),
+      let start = login.firstRange(of: "password=\"")?.upperBound,
       case let password = login[start...].prefix(while: { $0 != "\"" }), !password.isEmpty
     else {
       throw ClusterError(

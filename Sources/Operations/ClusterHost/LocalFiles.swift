@@ -1,3 +1,5 @@
+import Primitives
+
 #if canImport(Darwin)
   import Darwin
 #elseif canImport(Musl)
@@ -74,7 +76,7 @@ package enum LocalFiles {
       guard count > 0 else { break }
       filled += count
     }
-    return String(decoding: bytes[..<filled], as: UTF8.self)
+    return String(savedText: Array(bytes[..<filled]))
   }
 
   /// Replaces a file. Readers see either the old or the new text, never a part of it.

@@ -101,7 +101,7 @@ enum Up {
     let gatewayPort = try PlatformCommand.port(beside: arguments)
     words += ["--gateway-port", "\(gatewayPort)"]
     words += Alerting.words(arguments)
-    for property in options.brokerProperties { words += ["--broker-property", "\(property.name)=\(property.value)"] }
+    for property in options.brokerProperties { words += ["--broker-property", property.line] }
     try await DetachedSupervisor.start(words, dataDirectory: options.dataDirectory)
     try CommandConfig.useFile(ofClusterIn: options.dataDirectory)
     await announce(options, after: started.duration(to: .now))

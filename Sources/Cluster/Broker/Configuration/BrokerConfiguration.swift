@@ -51,8 +51,19 @@ public struct BrokerConfiguration: Sendable {
 
   /// Reads `server.properties`; `file` is its name for messages.
   public init(parsing text: String, file: String) throws(ConfigurationError) {
-    for entry in PropertiesFile(text).entries {
-      let place = "\(file):\(entry.line): \(entry.key)"
+    try self.init(PropertiesFile(text, name: file), file: file, placeholders: .none)
+  }
+
+  /// Takes the entries of `server.properties` and of `--override`, and replaces their placeholders.
+  package init(
+    _ properties: PropertiesFile, file: String, placeholders: PlaceholderSources
+  ) throws(ConfigurationError) {
+    let entries: [PropertiesFile.Entry]
+    do { entries = try properties.settings(from: placeholders) { ListenerSettings.setting($0) != nil } } catch {
+      throw ConfigurationError(error.description)
+    }
+    for entry in entries {
+      let place = "\(entry.place): \(entry.key)"
       guard let setting = ListenerSettings.setting(entry.key) else {
         warnings.append("\(place) is not supported; ignored")
         continue
@@ -60,10 +71,10 @@ public struct BrokerConfiguration: Sendable {
       values[entry.key] = entry.value
       if let problem = setting.problem(with: entry.value) {
         guard let nearest = setting.usable(entry.value)?.description else {
-          throw ConfigurationError("\(file):\(entry.line): \(problem)")
+          throw ConfigurationError("\(entry.place): \(problem)")
         }
         values[entry.key] = nearest
-        warnings.append("\(file):\(entry.line): \(problem); \(nearest) is used instead")
+        warnings.append("\(entry.place): \(problem); \(nearest) is used instead")
       }
       if let reason = setting.withoutEffect {
         warnings.append("\(place) has no effect here: \(reason)")
