@@ -16,8 +16,8 @@ public struct PropertiesFile: Sendable {
     /// Whether it has `\u` without four hexadecimal digits. Java refuses such a file.
     var hasMalformedEscape = false
 
-    /// For messages: `server.properties:12`.
-    public var place: String { "\(origin):\(line)" }
+    /// For messages: `server.properties:12`. A variable has line 0, and only its name.
+    public var place: String { line > 0 ? "\(origin):\(line)" : origin }
   }
 
   /// In the order of the file. If a key occurs several times, its last entry counts.

@@ -45,28 +45,45 @@ struct BlockingSocket: ~Copyable {
       throw .unreachable(address: address.description, reason: String(cString: gai_strerror(failure)))
     }
     defer { freeaddrinfo(found) }
-    var reason: BrokerError = .unreachable(address: address.description, reason: "no address")
-    var next = found
-    while let candidate = next?.pointee {
-      next = candidate.ai_next
-      let socket = socket(candidate.ai_family, candidate.ai_socktype, candidate.ai_protocol)
-      guard socket >= 0 else { continue }
-      do throws(BrokerError) {
-        try connect(socket, to: candidate, at: address, by: deadline)
-        return socket
-      } catch {
-        reason = error
-        close(socket)
+    var untried = found.map { first in Array(sequence(first: first.pointee) { $0.ai_next?.pointee }) } ?? []
+    var attempts: [pollfd] = []
+    defer { for attempt in attempts { close(attempt.fd) } }
+    var problem = EADDRNOTAVAIL
+    // An address of a family that this machine lacks must not hide a refusal.
+    func note(_ code: Int32) { if problem != ECONNREFUSED { problem = code } }
+    while !untried.isEmpty || !attempts.isEmpty {
+      if !untried.isEmpty {
+        let (socket, code) = startConnecting(to: untried.removeFirst())
+        guard code == 0 else {
+          note(code)
+          continue
+        }
+        attempts.append(pollfd(fd: socket, events: Int16(POLLOUT), revents: 0))
       }
+      let left = try milliseconds(until: deadline, address)
+      guard poll(&attempts, nfds_t(attempts.count), untried.isEmpty ? left : min(left, headStartMilliseconds)) > 0,
+        let index = attempts.firstIndex(where: { $0.revents != 0 })
+      else { continue }
+      let socket = attempts.remove(at: index).fd
+      var code: Int32 = 0
+      var size = socklen_t(MemoryLayout<Int32>.size)
+      getsockopt(socket, SOL_SOCKET, SO_ERROR, &code, &size)
+      if code == 0 { return socket }
+      note(code)
+      close(socket)
     }
-    throw reason
+    throw unreachable(address, problem)
   }
+
+  /// How long an address may be silent before the next one is tried beside it (RFC 8305).
+  private static let headStartMilliseconds: Int32 = 200
 
   deinit { close(descriptor) }
 
-  private static func connect(
-    _ socket: Int32, to candidate: addrinfo, at address: ServerAddress, by deadline: Deadline
-  ) throws(BrokerError) {
+  /// A socket that is connecting, or else the system's error.
+  private static func startConnecting(to candidate: addrinfo) -> (socket: Int32, error: Int32) {
+    let socket = socket(candidate.ai_family, candidate.ai_socktype, candidate.ai_protocol)
+    guard socket >= 0 else { return (-1, errno) }
     _ = fcntl(socket, F_SETFD, FD_CLOEXEC)
     _ = fcntl(socket, F_SETFL, O_NONBLOCK)
     var one: Int32 = 1
@@ -79,13 +96,17 @@ struct BlockingSocket: ~Copyable {
     #else
       let status = Glibc.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
     #endif
-    if status == 0 { return }
-    guard errno == EINPROGRESS else { throw unreachable(address, errno) }
-    try wait(socket, for: Int16(POLLOUT), by: deadline, address)
-    var problem: Int32 = 0
-    var size = socklen_t(MemoryLayout<Int32>.size)
-    getsockopt(socket, SOL_SOCKET, SO_ERROR, &problem, &size)
-    guard problem == 0 else { throw unreachable(address, problem) }
+    let code = errno
+    if status == 0 || code == EINPROGRESS { return (socket, 0) }
+    close(socket)
+    return (-1, code)
+  }
+
+  /// How long `poll` may wait. Throws after the deadline.
+  private static func milliseconds(until deadline: Deadline, _ address: ServerAddress) throws(BrokerError) -> Int32 {
+    let left = ContinuousClock.now.duration(to: deadline)
+    guard left > .zero else { throw .timedOut(address: address.description) }
+    return Int32(min(left.components.seconds, 1000) * 1000 + left.components.attoseconds / 1_000_000_000_000_000) + 1
   }
 
   private static func unreachable(_ address: ServerAddress, _ code: Int32) -> BrokerError {
@@ -98,11 +119,8 @@ struct BlockingSocket: ~Copyable {
     _ socket: Int32, for events: Int16, by deadline: Deadline, _ address: ServerAddress
   ) throws(BrokerError) {
     while true {
-      let left = ContinuousClock.now.duration(to: deadline)
-      guard left > .zero else { throw .timedOut(address: address.description) }
-      let milliseconds = min(left.components.seconds, 1000) * 1000 + left.components.attoseconds / 1_000_000_000_000_000
       var entry = pollfd(fd: socket, events: events, revents: 0)
-      let ready = poll(&entry, 1, Int32(milliseconds) + 1)
+      let ready = poll(&entry, 1, try milliseconds(until: deadline, address))
       if ready > 0 { return }
       if ready < 0, errno != EINTR { throw .disconnected(address: address.description) }
     }

@@ -12,7 +12,7 @@ extension Node {
   ) throws {
     let directory = LogDirectory(path: configuration.logDirectory, fileSystem: files)
     var random = random
-    let clusterID = try configuration.clusterID(in: directory, nil)
+    let clusterID = try configuration.clusterID(in: directory, files, random: random, nil)
     let folder = "\(configuration.logDirectory)/\(QuorumWire.topic)-0"
     let file = QuorumStateFile(
       path: "\(folder)/quorum-state", files: files, voters: configuration.voters.map(\.id), clusterID: clusterID)
@@ -35,14 +35,21 @@ extension Node {
 }
 
 extension BrokerConfiguration {
-  /// The id of the node's cluster: from the settings, or else from its directory.
-  func clusterID(in directory: LogDirectory, _ log: Logger?) throws -> String {
+  /// The id of the node's cluster: from the settings, or else from its directory. A new node that is its whole
+  /// cluster chooses one.
+  func clusterID(
+    in directory: LogDirectory, _ files: any FileSystem, random: RandomSource, _ log: Logger?
+  ) throws -> String {
     var found: LogDirectory.Properties?
     do throws(LogError) { found = try directory.properties() } catch {
       guard let log, case .malformedFile(let file, let reason) = error else { throw error }
       log.warn("file is damaged, and is written again", "file=\"\(file)\" reason=\"\(reason)\"")
     }
-    if let id = clusterID ?? found?.clusterID { return id }
+    if let id = clusterID ?? found?.clusterID ?? newClusterID { return id }
+    if voters.count == 1, !files.exists("\(logDirectory)/\(QuorumWire.topic)-0") {
+      var random = random.stream("cluster")
+      return UUID128.random(using: &random).description
+    }
     throw ConfigurationError(
       "\(logDirectory) does not name a cluster and cluster.id is not set; give all nodes of the cluster the same "
         + "cluster.id")

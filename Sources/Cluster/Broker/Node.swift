@@ -47,7 +47,7 @@ public final class Node: @unchecked Sendable {
     for obstacle in directory.setAsideObstacles() {
       log.warn("renamed, because a file needs this name", "path=\"\(obstacle)\"")
     }
-    let clusterID = try configuration.clusterID(in: directory, log)
+    let clusterID = try configuration.clusterID(in: directory, files, random: seed, log)
     let metadataPath = "\(path)/\(QuorumWire.topic)-0"
     let stateFile = QuorumStateFile(
       path: "\(metadataPath)/quorum-state", files: files, voters: configuration.voters.map(\.id),

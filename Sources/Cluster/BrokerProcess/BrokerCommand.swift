@@ -12,10 +12,12 @@ import Primitives
 
 extension BrokerProcess {
   private static let usage = """
-    Usage: streamsocial-broker --config server.properties [--override key=value]...
+    Usage: streamsocial-broker [--config server.properties] [--from-environment] [--override key=value]...
 
     Runs one node in the foreground, as broker and controller. Settings have the same names as in Kafka.
 
+      --from-environment      takes settings from KAFKA_* variables and CLUSTER_ID, like the image apache/kafka;
+                              without any, runs a single node on port 9092 of all addresses
       --metadata-is-complete  does not run the node, but allows it to vote with a new disk even if some
                               controllers cannot be reached (see docs/durability.md)
 
@@ -26,18 +28,20 @@ extension BrokerProcess {
 
   /// The main program of `streamsocial-broker`. Exit codes: 0 clean shutdown, 1 error, 2 wrong usage.
   public static func main(_ arguments: [String]) {
-    var file: String?
-    var overrides = ""
+    var settings = SettingArguments()
     var isDeclaration = false
     var rest = arguments.dropFirst()
     while let argument = rest.popFirst() {
       switch argument {
-      case "--config": file = rest.popFirst()
+      case "--config":
+        guard let file = rest.popFirst() else { leave(2, "--config needs a file\n\n" + usage) }
+        settings.file = file
+      case "--from-environment": settings.usesEnvironment = true
       case "--override":
         guard let entry = rest.popFirst(), entry.contains("=") else {
           leave(2, "--override needs key=value\n\n" + usage)
         }
-        overrides += entry + "\n"
+        settings.overrides += entry + "\n"
       case "--metadata-is-complete": isDeclaration = true
       case "--help", "-h":
         print(usage, terminator: "")
@@ -45,17 +49,13 @@ extension BrokerProcess {
       default: leave(2, "unknown argument \(argument)\n\n" + usage)
       }
     }
-    guard let file else { leave(2, "--config is missing\n\n" + usage) }
+    guard settings.file != nil || settings.usesEnvironment else { leave(2, "--config is missing\n\n" + usage) }
     EventLoop.returnFreedMemory()
     // Only the owner may read records, offsets and settings: folders get mode 0700, files 0600.
     umask(0o077)
-    guard let text = SmallFile.text(of: file) else {
-      leave(1, "cannot read \(file): \(String(cString: strerror(errno)))\n")
-    }
+    let configuration: BrokerConfiguration
+    do { configuration = try settings.configuration() } catch { leave(1, "\(error)\n") }
     do {
-      var properties = PropertiesFile(text, name: file)
-      properties.entries += PropertiesFile(overrides, name: "--override").entries
-      let configuration = try BrokerConfiguration(properties, file: file, placeholders: .system)
       if isDeclaration {
         try declareMetadataComplete(configuration)
         print("Node \(configuration.nodeID) will vote after its next start. Next: start it.")
@@ -63,12 +63,12 @@ extension BrokerProcess {
       }
       try BrokerProcess(configuration).run()
     } catch let error as NetworkError where error.kind == .addressInUse {
-      leave(1, "\(error); another process uses the port; stop it or change listeners\n")
+      leave(1, configuration.withLines("\(error); another process uses the port; stop it or change listeners") + "\n")
     } catch let error as LogError {
       if case .refused(let reason) = error { leave(1, "\(reason)\n") }
       leave(1, "cannot use the log directory: \(error)\n")
     } catch {
-      leave(1, "\(error)\n")
+      leave(1, configuration.withLines("\(error)") + "\n")
     }
   }
 

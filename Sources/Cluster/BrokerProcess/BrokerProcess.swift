@@ -63,9 +63,10 @@ public final class BrokerProcess {
         signals.append(source)
       }
     }
-    // A supervisor has the other end of our standard input. When it ends, we also stop.
+    // A supervisor has the other end of our standard input. When it ends, we also stop. Scripts and CI
+    // runners also give their children pipes, and close them at once.
     var status = stat()
-    if fstat(0, &status) == 0, status.st_mode & S_IFMT == S_IFIFO {
+    if ThisMachine.isSupervised, fstat(0, &status) == 0, status.st_mode & S_IFMT == S_IFIFO {
       supervisor = try? PipeWatch(controlLoop, descriptor: 0) { node.stop("supervisor gone") }
     }
   }

@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 #include <string.h>
+#include <unistd.h>
 
 /// Makes glibc return freed blocks of this size or more to the system at once. Has no effect elsewhere.
 static inline void cuv_return_freed(int bytes) {
@@ -30,27 +31,34 @@ static inline int cuv_numeric(const char *host, uint16_t port, struct sockaddr_s
   return uv_ip6_addr(host, port, (struct sockaddr_in6 *)out);
 }
 
-/// Chooses the first IPv4 address, or the first address if there is none. Returns 0 or a uv error.
-static inline int cuv_choose(const struct addrinfo *list, struct sockaddr_storage *out) {
-  const struct addrinfo *chosen = list;
-  for (const struct addrinfo *a = list; a; a = a->ai_next)
-    if (a->ai_family == AF_INET) { chosen = a; break; }
-  if (!chosen || chosen->ai_addrlen > sizeof *out) return UV_EAI_NONAME;
-  memcpy(out, chosen->ai_addr, chosen->ai_addrlen);
-  return 0;
+static inline struct sockaddr_storage cuv_address_of(const struct addrinfo *found) {
+  struct sockaddr_storage address;
+  memset(&address, 0, sizeof address);
+  memcpy(&address, found->ai_addr, found->ai_addrlen);
+  return address;
 }
 
-/// Resolves a host and port. Blocks while it looks up a name. Returns 0 or a uv error.
-static inline int cuv_resolve(const char *host, const char *port, struct sockaddr_storage *out) {
-  struct addrinfo hints, *list = 0;
-  memset(&hints, 0, sizeof hints);
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_family = AF_UNSPEC;
-  hints.ai_flags = AI_PASSIVE;
-  if (getaddrinfo(host && host[0] ? host : 0, port, &hints, &list) || !list) return UV_EAI_NONAME;
-  int code = cuv_choose(list, out);
-  freeaddrinfo(list);
-  return code;
+static inline void cuv_set_port(struct sockaddr_storage *address, uint16_t port) {
+  if (address->ss_family == AF_INET6) ((struct sockaddr_in6 *)address)->sin6_port = htons(port);
+  else ((struct sockaddr_in *)address)->sin_port = htons(port);
+}
+
+/// The name of an address, or the address as text if it has none. Blocks. Returns 0 or an error of getnameinfo.
+static inline int cuv_name_of(const struct sockaddr_storage *address, char *out, socklen_t size) {
+  socklen_t length = address->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+  return getnameinfo((const struct sockaddr *)address, length, out, size, 0, 0, 0);
+}
+
+/// Whether one socket can accept both IPv4 and IPv6 on this machine.
+static inline int cuv_has_dual_stack(void) {
+  int no = 0, probe = socket(AF_INET6, SOCK_STREAM, 0);
+  if (probe < 0) return 0;
+  struct sockaddr_in6 any;
+  uv_ip6_addr("::", 0, &any);
+  int works = setsockopt(probe, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no) == 0
+    && bind(probe, (const struct sockaddr *)&any, sizeof any) == 0;
+  close(probe);
+  return works;
 }
 
 /// SOCK_STREAM, which is a number on some systems and an enumeration on others.
@@ -79,12 +87,15 @@ static inline uint16_t cuv_port(const uv_tcp_t *tcp) {
   return ntohs(((struct sockaddr_in *)&name)->sin_port);
 }
 
-/// The peer's address as text. Empty if there is none.
+/// The peer's address as text. Empty if there is none. An IPv4 peer of an IPv6 socket gets its IPv4 address.
 static inline void cuv_peer_name(const uv_tcp_t *tcp, char *out, size_t size) {
   struct sockaddr_storage name;
   int length = sizeof name;
   out[0] = 0;
   if (uv_tcp_getpeername(tcp, (struct sockaddr *)&name, &length)) return;
+  struct sockaddr_in6 *six = (struct sockaddr_in6 *)&name;
   if (name.ss_family == AF_INET) uv_ip4_name((struct sockaddr_in *)&name, out, size);
-  else if (name.ss_family == AF_INET6) uv_ip6_name((struct sockaddr_in6 *)&name, out, size);
+  else if (name.ss_family != AF_INET6) return;
+  else if (IN6_IS_ADDR_V4MAPPED(&six->sin6_addr)) uv_inet_ntop(AF_INET, six->sin6_addr.s6_addr + 12, out, size);
+  else uv_ip6_name(six, out, size);
 }

@@ -83,6 +83,7 @@ public final class EventLoop: Loop, @unchecked Sendable {
   /// keeps its memory.
   @exclusivity(unchecked) private var long = TurnQueue<LongWork>()
   private var current: LongWork?
+  let names = NameLookup()
   /// Whether the loop has ended. Then it makes no more calls.
   private(set) var hasEnded = false
 
@@ -333,6 +334,7 @@ public final class EventLoop: Loop, @unchecked Sendable {
     (endOfTurn, afterOutput, turnMeasured) = (nil, nil, nil)
     (later, long, current, unsent) = (TurnQueue(), TurnQueue(), nil, [])
     largeFrames = LargeFrameQueue()
+    names.end()
     uv_walk(
       uv,
       { handle, loop in
@@ -381,13 +383,7 @@ public final class EventLoop: Loop, @unchecked Sendable {
   public func connect(
     _ host: String, _ port: UInt16, done: @escaping (Result<any Connection, NetworkError>) -> Void
   ) {
-    do throws(IOError) {
-      try TCPConnection.connect(self, host: host, port: port) { connection, error in
-        done(error.map { .failure(NetworkError($0)) } ?? .success(connection))
-      }
-    } catch {
-      nextTurn("failed connection") { done(.failure(NetworkError(error))) }
-    }
+    PendingConnect.start(self, host: host, port: port) { done($0.map { $0 as any Connection }.mapError { NetworkError($0) }) }
   }
 
   public func security(_ settings: TLSSettings, isServer: Bool) throws(NetworkError) -> any TransportSecurity {
@@ -396,18 +392,11 @@ public final class EventLoop: Loop, @unchecked Sendable {
 
   /// Starts a thread for this loop. On it, `setUp` runs first and `done` last, after `stop`.
   public func runOnNewThread(_ setUp: @escaping @Sendable () -> Void, done: @escaping @Sendable () -> Void = {}) {
-    let start = ThreadStart(loop: self, setUp: setUp, done: done)
-    var attributes = pthread_attr_t()
-    pthread_attr_init(&attributes)
-    pthread_attr_setdetachstate(&attributes, Int32(PTHREAD_CREATE_DETACHED))
-    #if canImport(Glibc)
-      var thread = pthread_t()
-      pthread_create(&thread, &attributes, threadMain, Unmanaged.passRetained(start).toOpaque())
-    #else
-      var thread: pthread_t?
-      pthread_create(&thread, &attributes, { threadMain($0) }, Unmanaged.passRetained(start).toOpaque())
-    #endif
-    pthread_attr_destroy(&attributes)
+    _ = startThread {
+      setUp()
+      self.run()
+      done()
+    }
   }
 }
 
@@ -423,24 +412,4 @@ private final class OffloadedWork {
   static func of(_ request: UnsafeMutablePointer<uv_work_t>?) -> Unmanaged<OffloadedWork> {
     Unmanaged.fromOpaque(request.unsafelyUnwrapped.pointee.data)
   }
-}
-
-private final class ThreadStart {
-  let loop: EventLoop
-  let setUp: @Sendable () -> Void
-  let done: @Sendable () -> Void
-  init(loop: EventLoop, setUp: @escaping @Sendable () -> Void, done: @escaping @Sendable () -> Void) {
-    self.loop = loop
-    self.setUp = setUp
-    self.done = done
-  }
-}
-
-private func threadMain(_ argument: UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? {
-  guard let argument else { return nil }
-  let start = Unmanaged<ThreadStart>.fromOpaque(argument).takeRetainedValue()
-  start.setUp()
-  start.loop.run()
-  start.done()
-  return nil
 }

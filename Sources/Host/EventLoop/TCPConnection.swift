@@ -39,41 +39,19 @@ public final class TCPConnection: Handle<uv_tcp_t>, Connection {
   private var heldStart = 0
   private var began = Instant.zero
   /// The host that this connection was opened to. Nil if it was accepted.
-  private var host: String?
+  private let host: String?
   /// Nil if the connection is not encrypted.
   private var secure: SecureStream?
   public var peerSubject: String? { secure?.peerSubject }
   public var isEstablished: Bool { secure?.isEstablished ?? true }
 
-  init(_ loop: EventLoop) throws(IOError) {
+  init(_ loop: EventLoop, host: String? = nil) throws(IOError) {
+    self.host = host
     partial = PartialFrame(loop.buffers)
     try super.init(loop, "uv_tcp_init") { uv_tcp_init($0, $1) }
   }
 
   deinit { discardInput() }
-
-  /// Connects to a host and port. `done` gets nil, or an error; then the connection is closed.
-  ///
-  /// Names are looked up on one of libuv's threads, so a slow name server delays nobody. They are looked up each time,
-  /// to find hosts that have moved. Never calls `done` before this returns.
-  public static func connect(
-    _ loop: EventLoop, host: String, port: UInt16, done: @escaping (TCPConnection, IOError?) -> Void
-  ) throws(IOError) {
-    let connection = try TCPConnection(loop)
-    connection.host = host
-    let pending = PendingConnect(connection, done)
-    var address = sockaddr_storage()
-    do throws(IOError) {
-      if cuv_numeric(host, port, &address) == 0 {
-        try pending.connect(&address)
-      } else {
-        try pending.resolve(host, port)
-      }
-    } catch {
-      connection.close()
-      throw error
-    }
-  }
 
   public func start(
     _ owner: any ConnectionOwner, _ limits: ConnectionLimits, _ security: (any TransportSecurity)?
@@ -474,19 +452,6 @@ public final class TCPConnection: Handle<uv_tcp_t>, Connection {
     stalledSince = loop.wokenAt
     if failed < 0 { return end(String(cString: uv_strerror(failed))) }
     if wasClogged, !isClogged, !isReading || !held.isEmpty || partial.isWhole { goOn() }
-  }
-
-  /// Called with the result of `PendingConnect`.
-  func connected(_ error: IOError?, _ done: (TCPConnection, IOError?) -> Void) {
-    loop.noteInput()
-    if loop.hasEnded {
-      close()
-    } else if let error {
-      close()
-      done(self, error)
-    } else {
-      done(self, nil)
-    }
   }
 
   var tcp: UnsafeMutablePointer<uv_tcp_t> { raw }

@@ -22,16 +22,23 @@ public final class TCPListener: Handle<uv_tcp_t>, Listener {
 
   /// Binds the socket. `accepted` gets each connection before it reads anything, and must `start` or `close` it.
   ///
-  /// An empty host means all interfaces, as in Kafka. Connections are refused until `listen`.
+  /// As in Kafka, an empty host and 0.0.0.0 mean all addresses, of IPv4 and IPv6, and a name means its first address.
+  /// Connections are refused until `listen`.
   public init(
     _ loop: EventLoop, host: String, port: UInt16, _ accepted: @escaping (TCPConnection) -> Void
   ) throws(IOError) {
     self.accepted = accepted
-    address = "\(host):\(port)"
+    address = host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
     try super.init(loop, "uv_tcp_init") { uv_tcp_init($0, $1) }
     var address = sockaddr_storage()
     do throws(IOError) {
-      try IOError.check(cuv_resolve(host, "\(port)", &address), "resolve \(host)")
+      let isWildcard = ["", "0.0.0.0", "::"].contains(host)
+      let own = !isWildcard ? host : cuv_has_dual_stack() != 0 ? "::" : "0.0.0.0"
+      guard let first = try? NameLookup.addresses(of: own).get().first else {
+        throw IOError(code: UV_EAI_NONAME.rawValue, operation: "resolve \(host)")
+      }
+      address = first
+      cuv_set_port(&address, port)
       try IOError.check(uv_tcp_bind(raw, cuv_sockaddr(&address), 0), "bind \(self.address)")
       // libuv does not report that the port is taken until the next call on the socket.
       let code = withUnsafeMutableBytes(of: &address) { bytes in

@@ -1,10 +1,12 @@
+import Primitives
+
 /// Suggests corrections for typos.
 public enum Suggestion {
   /// The candidate that is most similar to a typo. Nil if more than a third of the letters differ.
   public static func closest(to word: String, among candidates: [String]) -> String? {
     var best: (distance: Int, candidate: String)?
     for candidate in candidates {
-      let distance = distance(Array(word), Array(candidate))
+      let distance = editDistance(Array(word), Array(candidate))
       if best.map({ distance < $0.distance }) ?? true { best = (distance, candidate) }
     }
     if let best, best.distance <= max(1, max(word.count, best.candidate.count) / 3) { return best.candidate }
@@ -15,21 +17,5 @@ public enum Suggestion {
   /// The end of a message about a wrong word: `. Did you mean topics?`. Empty if no candidate is similar.
   public static func hint(for word: String, among candidates: [String]) -> String {
     closest(to: word, among: candidates).map { ". Did you mean \($0)?" } ?? ""
-  }
-
-  /// The number of insertions, deletions, replacements and swaps of neighbours between two words (optimal string
-  /// alignment).
-  static func distance(_ a: [Character], _ b: [Character]) -> Int {
-    var rows = [Array(0...b.count)]
-    for (i, x) in a.enumerated() {
-      var row = [i + 1]
-      for (j, y) in b.enumerated() {
-        var cost = min(row[j] + 1, rows[i][j + 1] + 1, rows[i][j] + (x == y ? 0 : 1))
-        if i > 0, j > 0, x == b[j - 1], a[i - 1] == y { cost = min(cost, rows[i - 1][j - 1] + 1) }
-        row.append(cost)
-      }
-      rows.append(row)
-    }
-    return rows[a.count][b.count]
   }
 }

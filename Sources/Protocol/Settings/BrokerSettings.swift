@@ -16,6 +16,7 @@ public enum BrokerSettings {
     Setting("cluster.id", .string, nil),
     Setting("controlled.shutdown.enable", .boolean, "true"),
     Setting("controller.listener.names", .list, "CONTROLLER"),
+    Setting("controller.quorum.bootstrap.servers", .list, nil),
     Setting("controller.quorum.election.backoff.max.ms", .int(from: 0), "200"),
     Setting("controller.quorum.election.timeout.ms", .int(from: 50), "400"),
     Setting("controller.quorum.fetch.timeout.ms", .int(from: 100), "1200"),

@@ -81,11 +81,11 @@ import Testing
     ]
     let limits = ConnectionQuotas.Limits { settings[$0] }
     #expect(limits.all == 100 && limits.perAddress == 2_147_483_647 && limits.newPerSecond == 5)
-    #expect(limits.overrides == ["127.0.0.1": 9, "::1": 8])
+    #expect(limits.overrides == ["127.0.0.1": 9, "0:0:0:0:0:0:0:1": 8])
     let none = ConnectionQuotas.Limits { $0.hasSuffix("overrides") ? "" : "0" }
     #expect(none.all == 1 && none.perAddress == 1 && none.newPerSecond == 1, "nobody could take that back")
     let one = ConnectionQuotas.Limits { $0.hasSuffix("overrides") ? "::1:5" : "0" }
-    #expect(one.perAddress == 0 && one.overrides == ["::1": 5])
+    #expect(one.perAddress == 0 && one.overrides == ["0:0:0:0:0:0:0:1": 5])
     for bad in ["x", "a:", "a:-1", ":5", "a:99999999999"] { #expect(ConnectionQuotas.Limits.overrides(bad) == nil) }
   }
 

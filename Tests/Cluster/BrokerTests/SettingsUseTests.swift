@@ -49,8 +49,9 @@ private func configuration(_ lines: String...) throws -> BrokerConfiguration {
     let most = BrokerSettings.table.all.filter { $0.name.hasSuffix(".ms") || $0.name.hasSuffix(".seconds") }
     #expect(most.count > 20)
     for setting in most where setting.name != "broker.heartbeat.interval.ms" {
+      let longest = try #require(setting.usable("\(Int64.max)")).description
       let configuration = try configuration(
-        "\(setting.name)=\(Int64.max)", "group.max.session.timeout.ms=\(Int32.max)")
+        "\(setting.name)=\(longest)", "group.max.session.timeout.ms=\(Int32.max)")
       for span in [configuration.span(setting.name), configuration.seconds(setting.name)] {
         #expect(span > .zero && span + span > span, "\(setting.name)")
       }
@@ -79,7 +80,7 @@ private func configuration(_ lines: String...) throws -> BrokerConfiguration {
   /// Reading a setting that is not in the table would end a broker. So the test looks for such names in the sources.
   @Test func everySettingThatIsAskedForIsInTheTable() throws {
     let root = projectFile("Sources/Cluster/Broker")
-    let calls = /\.(?:integer|span|seconds|flag|string|list|value)\("([a-z0-9.]+)"\)/
+    let calls = /\.(?:integer|span|seconds|flag|string|text|list|value)\("([a-z0-9.]+)"\)/
     let files = try #require(FileManager.default.enumerator(at: root, includingPropertiesForKeys: nil))
     var names: Set<String> = []
     for case let file as URL in files where file.pathExtension == "swift" {

@@ -7,6 +7,7 @@ final class AutomaticTopics {
   private unowned let plane: DataPlane
   /// Topics that the controller was asked for. They are forgotten when it has answered.
   private var underWay: Set<String> = []
+  private var nextLogLine = Instant.zero
 
   init(_ plane: DataPlane) { self.plane = plane }
 
@@ -25,11 +26,24 @@ final class AutomaticTopics {
     guard !names.isEmpty, plane.now < deadline else { return underWay.subtract(names) }
     let request = CreatableTopics.firstRequest(for: names, plane.configuration)
     let count = request.topics.count
-    plane.callController(request, from: sender, timeout: deadline - plane.now) { [weak plane = self.plane] _ in
+    plane.callController(request, from: sender, timeout: deadline - plane.now) { [weak plane = self.plane] response in
       guard let topics = plane?.automaticTopics else { return }
+      topics.logRefusal(in: response)
       topics.underWay.subtract(names.prefix(count))
       topics.createNext(names.dropFirst(count), for: sender, until: deadline)
     }
+  }
+
+  /// A producer only times out if there are too few brokers for its topic, so the log must have the reason.
+  private func logRefusal(in response: CreateTopicsResponse?) {
+    let code = ErrorCode.invalidReplicationFactor.rawValue
+    guard plane.now >= nextLogLine, let topic = response?.topics.first(where: { $0.errorCode == code }) else { return }
+    nextLogLine = plane.now + .seconds(10)
+    let setting = topic.name == InternalTopics.offsets ? "offsets.topic" : "default"
+    plane.log.warn(
+      "topic cannot be created",
+      "topic=\(topic.name) reason=\"\(topic.errorMessage ?? "")\" "
+        + "next=\"start more brokers, or lower \(setting).replication.factor\"")
   }
 }
 

@@ -77,7 +77,9 @@ final class ClusterView {
 
   /// The address of another broker, for clients that use one of this broker's listeners: its listener of the same name.
   func endpoint(of broker: BrokerRegistration, _ own: Endpoint) -> (host: String, port: UInt16) {
-    let listener = broker.listener(own.name) ?? broker.listeners.first
+    // Older versions registered names as they were written.
+    let listener =
+      broker.listener(own.name) ?? broker.listeners.first { $0.name.uppercased() == own.name } ?? broker.listeners.first
     return (listener?.host ?? "", listener?.port ?? 0)
   }
 

@@ -7,6 +7,7 @@ package struct ConnectionQuotas {
   package struct Limits: Equatable, Sendable {
     package var all = Int.max
     package var perAddress = Int.max
+    /// By address, as `InternetAddress` writes it.
     package var overrides: [String: Int] = [:]
     package var newPerSecond = Int.max
     package init() {}
@@ -29,7 +30,8 @@ package struct ConnectionQuotas {
 
   /// Judges a new connection. `hasDescriptors`: whether the process has a file descriptor for it.
   package func judge(_ address: String, hasDescriptors: Bool) -> Verdict {
-    let limit = limits.overrides[address] ?? limits.perAddress
+    let own = limits.overrides.isEmpty ? nil : InternetAddress(address).flatMap { limits.overrides[$0.description] }
+    let limit = own ?? limits.perAddress
     if byAddress[address, default: 0] >= limit { return .tooManyFromAddress(limit: limit) }
     return count >= limits.all || !hasDescriptors ? .full : .welcome
   }
@@ -72,10 +74,11 @@ extension ConnectionQuotas.Limits {
   package static func overrides(_ text: String) -> [String: Int]? {
     var result: [String: Int] = [:]
     for part in text.split(separator: ",") {
-      guard let (address, limit) = part.drop(while: { $0 == " " }).hostAndNumber(Int32.self), limit >= 0,
+      guard let (address, limit) = part.filter({ !$0.isWhitespace }).hostAndNumber(Int32.self), limit >= 0,
         !address.isEmpty
       else { return nil }
-      result[address == "localhost" ? "127.0.0.1" : address] = Int(limit)
+      let known = InternetAddress(address.lowercased() == "localhost" ? "127.0.0.1" : address)
+      result[known?.description ?? address] = Int(limit)
     }
     return result
   }

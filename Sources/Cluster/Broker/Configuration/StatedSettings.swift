@@ -1,0 +1,121 @@
+import Primitives
+import Settings
+
+/// The settings that an operator has stated, each with its line, and what is wrong with them.
+///
+/// A check records its problem and goes on, so that one attempt to start shows all problems.
+struct StatedSettings: Sendable {
+  /// The valid values, by name.
+  var values: [String: String] = [:]
+  private(set) var warnings: [String] = []
+  /// The entry that counts for each name, in the order of the file.
+  private(set) var entries: [PropertiesFile.Entry] = []
+  private var problems: [(name: String, text: String)] = []
+  /// The place in messages about a setting that has no line.
+  private let file: String
+
+  init(_ properties: PropertiesFile, file: String, in surroundings: Surroundings) throws(ConfigurationError) {
+    self.file = file
+    func resolve(_ isWanted: (String) -> Bool) throws(PropertiesFile.Problem) -> [PropertiesFile.Entry] {
+      try properties.settings(from: surroundings.placeholders) { isWanted($0) && ListenerSettings.setting($0) != nil }
+    }
+    do { entries = try resolve { _ in false } } catch { throw ConfigurationError(error.description.visible) }
+    // One at a time, to find every placeholder that cannot be replaced.
+    for (index, entry) in entries.enumerated() where entry.value.contains("${") {
+      do { entries[index] = try resolve { $0 == entry.key }[index] } catch {
+        problems.append((entry.key, error.description))
+      }
+    }
+    for entry in entries where !isRefused(entry.key) {
+      review(entry, isFolder: surroundings.isFolder)
+      let earlier = properties.entries.last { $0.key == entry.key && $0.origin == entry.origin && $0.line < entry.line }
+      if let earlier, values[entry.key] != nil, earlier.value.trimmedAsInJava != entry.value {
+        warn(entry.key, "\(entry.key) replaces the value of line \(earlier.line)")
+      }
+    }
+  }
+
+  // MARK: Values
+
+  /// Whether there is a line for this name, valid or not.
+  func isStated(_ name: String) -> Bool { entries.contains { $0.key == name } }
+  func isRefused(_ name: String) -> Bool { problems.contains { $0.name == name } }
+
+  /// The stated value or the default. Nil if there is neither.
+  func value(_ name: String) -> SettingValue? {
+    let setting = BrokerSettings.table[name]
+    invariant(setting != nil, "\(name) is not in the table of settings")
+    return setting.flatMap { setting in values[name].flatMap(setting.usable) ?? setting.standardValue }
+  }
+
+  func value(_ name: String, of listener: Endpoint) -> SettingValue? {
+    values[self.name(name, of: listener)].flatMap { BrokerSettings.table[name]?.usable($0) } ?? value(name)
+  }
+
+  /// The name of the line that counts for a listener: its own, or the one for all listeners.
+  func name(_ name: String, of listener: Endpoint) -> String {
+    let own = ListenerSettings.name(name, of: listener.name)
+    return values[own] == nil ? name : own
+  }
+
+  func nameOfLoginModule(_ mechanism: String, of listener: Endpoint) -> String {
+    let own = ListenerSettings.name("\(mechanism.lowercased()).sasl.jaas.config", of: listener.name)
+    return values[own] == nil ? name("sasl.jaas.config", of: listener) : own
+  }
+
+  /// Nil if the value is empty.
+  func text(_ name: String) -> String? { value(name).flatMap { $0.description.isEmpty ? nil : $0.description } }
+  func integer(_ name: String) -> Int { Int(value(name)?.number ?? 0) }
+
+  /// A list's items. As in Kafka, an item that is repeated counts once.
+  func list(_ name: String) -> [String] {
+    var seen: Set<String> = []
+    return (value(name)?.list ?? []).filter { seen.insert($0).inserted }
+  }
+
+  // MARK: Problems
+
+  /// Records that the node cannot start because of this setting.
+  mutating func refuse(_ name: String, _ reason: String) { problems.append((name, "\(place(of: name)): \(reason)")) }
+
+  /// Records that a setting is needed, unless its line was refused.
+  mutating func miss(_ name: String, _ advice: String) {
+    if !isRefused(name) { refuse(name, "\(name) is missing; \(advice)") }
+  }
+
+  mutating func warn(_ name: String, _ reason: String) { warnings.append("\(place(of: name)): \(reason)".visible) }
+
+  private func place(of name: String) -> String { entries.first { $0.key == name }?.place ?? file }
+
+  var hasProblems: Bool { !problems.isEmpty }
+
+  /// All problems, in the order of their lines.
+  var error: ConfigurationError {
+    let position = Dictionary(uniqueKeysWithValues: zip(entries.map(\.key), 0...))
+    let texts = problems.sorted { position[$0.name, default: .max] < position[$1.name, default: .max] }.map(
+      \.text.visible)
+    let heading = texts.count > 1 ? ["the settings have \(texts.count) problems:"] : []
+    return ConfigurationError((heading + texts).joined(separator: "\n  "))
+  }
+
+  func withLines(_ message: String) -> String {
+    let words = Set(message.split { !$0.isLetter && $0 != "." }.map(String.init))
+    let named = entries.filter { ListenerSettings.setting($0.key).map { words.contains($0.name) } ?? false }
+    return message + named.map { "\n  " + "\($0.place): \($0.key)".visible }.joined()
+  }
+}
+
+extension Unicode.Scalar {
+  /// Whether an editor shows nothing for it, or something that looks like a space.
+  var isInvisible: Bool {
+    properties.generalCategory == .control || properties.isDefaultIgnorableCodePoint
+      || (properties.isWhitespace && self != " ")
+  }
+
+  var codePoint: String { "<U+\(String(0x1000000 + value, radix: 16).uppercased().suffix(value > 0xffff ? 6 : 4))>" }
+}
+
+extension String {
+  /// The text for a message, with code points in place of invisible characters.
+  var visible: String { unicodeScalars.map { $0.isInvisible ? $0.codePoint : String($0) }.joined() }
+}

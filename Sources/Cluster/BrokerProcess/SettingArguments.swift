@@ -1,0 +1,37 @@
+import Broker
+import Primitives
+
+#if canImport(Glibc)
+  import Glibc
+#else
+  import Darwin
+#endif
+
+/// Where a broker's command line says that its settings are. Options win over variables, and variables over the file.
+struct SettingArguments {
+  var file: String?
+  var usesEnvironment = false
+  /// Lines of the form `key=value`.
+  var overrides = ""
+
+  func configuration() throws(ConfigurationError) -> BrokerConfiguration {
+    var properties = PropertiesFile("")
+    if let file {
+      guard let text = SmallFile.text(of: file) else {
+        throw ConfigurationError("cannot read \(file): \(String(cString: strerror(errno)))")
+      }
+      properties = PropertiesFile(text, name: file)
+    }
+    var surroundings = Surroundings()
+    surroundings.placeholders = .system
+    surroundings.hostName = { ThisMachine.canonicalName }
+    surroundings.isFolder = { access("\($0)/.", F_OK) == 0 }
+    if usesEnvironment {
+      properties.entries += try EnvironmentSettings.entries(ThisMachine.variables) { SmallFile.text(of: $0) }
+      surroundings.newClusterID = EnvironmentSettings.defaultClusterID
+    }
+    properties.entries += PropertiesFile(overrides, name: "--override").entries
+    if usesEnvironment { properties.entries += EnvironmentSettings.defaults(for: properties) }
+    return try BrokerConfiguration(properties, file: file ?? "the KAFKA_* variables", in: surroundings)
+  }
+}
