@@ -1,4 +1,4 @@
-"""A real headless browser: Debian's Chromium, controlled by Playwright without its own browsers."""
+"""A real headless browser: the system's Chromium, or on Ubuntu that of Playwright, which controls it."""
 
 import contextlib
 import os
@@ -16,10 +16,12 @@ class Browser:
     """Opens pages, and checks that no foreign script runs and no dialog of the browser opens."""
 
     def __init__(self):
-        executable = next((found for name in CANDIDATES if (found := shutil.which(name))), None)
-        if executable is None:
-            raise AssertionError("no Chromium here; scripts/setup --tests installs it")
         self.playwright = sync_playwright().start()
+        names = (self.playwright.chromium.executable_path, *CANDIDATES)
+        executable = next((found for name in names if (found := shutil.which(name))), None)
+        if executable is None:
+            self.playwright.stop()
+            raise AssertionError("no Chromium here; scripts/setup --tests installs it")
         arguments = ["--no-sandbox"] if os.geteuid() == 0 else []
         self.chromium = self.playwright.chromium.launch(executable_path=executable, args=arguments)
 
