@@ -324,6 +324,12 @@ let allTargets =
 /// The libraries that other packages can use.
 let sharedLibraries = ["KafkaClient", "KafkaTestCluster"]
 
+/// The programs that users get.
+let shippedPrograms = ["streamsocial", "streamsocial-broker", "streamsocial-platform"]
+
+/// `ONLY_PROGRAMS=1 swift build` builds these three in one run, and needs no folder but `Sources`. The image uses it.
+let onlyPrograms = !isFetched && Context.environment["ONLY_PROGRAMS"] != nil
+
 /// The targets with these names, and everything that they depend on.
 func needed(_ names: [String], of all: [Target]) -> [Target] {
   var found = Set(names)
@@ -344,15 +350,9 @@ let plantedFlaws = Trait.trait(name: "PlantedFlaws", description: "Rules that si
 let package = Package(
   name: "StreamSocial",
   platforms: [.macOS(.v15)],
-  products: sharedLibraries.map { .library(name: $0, targets: [$0]) }
-    + (isFetched
-      ? []
-      : [
-        .executable(name: "streamsocial", targets: ["streamsocial"]),
-        .executable(name: "streamsocial-broker", targets: ["streamsocial-broker"]),
-        .executable(name: "streamsocial-platform", targets: ["streamsocial-platform"]),
-      ]),
+  products: (onlyPrograms ? [] : sharedLibraries).map { Product.library(name: $0, targets: [$0]) }
+    + (isFetched ? [] : shippedPrograms).map { Product.executable(name: $0, targets: [$0]) },
   traits: [plantedFlaws],
   // In a program, all targets need different names. So other packages only see the targets that they need.
-  targets: isFetched ? needed(sharedLibraries, of: allTargets) : allTargets
+  targets: isFetched || onlyPrograms ? needed(isFetched ? sharedLibraries : shippedPrograms, of: allTargets) : allTargets
 )

@@ -1,15 +1,14 @@
 /// An `AccessPolicy` for one address and port. Checks requests.
 struct AccessCheck {
   private let policy: AccessPolicy
-  /// Returns the owner of a token, or nil if the token is not valid. The closure itself is nil if no token is needed.
-  private let owner: (@Sendable (String) -> String?)?
+  /// Nil if the server has no tokens.
+  private let tokens: TokenCheck?
+  private let rule: TokenRule
   private let address: String
   private let port: UInt16
   private let listensOnAll: Bool
   /// Split into segments, as in the router: `/health%2Flive` is a different path than `/health/live`.
   private let publicPaths: [[String]]
-  /// Cookies do not depend on the port, so the name must differ for two servers on one machine.
-  let cookieName: String
   /// The `Host` values of nearly all requests. They are accepted without parsing.
   private let usualHosts: [String]
 
@@ -21,14 +20,16 @@ struct AccessCheck {
     publicPaths = policy.publicPaths.map { path in
       path.dropFirst().split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     }
-    cookieName = "streamsocial-\(port)"
     usualHosts = ["127.0.0.1:\(port)", "localhost:\(port)"]
+    let owner: (@Sendable (String) -> String?)?
     switch policy.authentication {
     case .none:
-      guard Self.isLoopback(self.address) else { throw .tokenRequired(address: address) }
+      guard Self.isLoopback(self.address) || (policy.tokenRule ?? .always) != .always else {
+        throw .tokenRequired(address: address)
+      }
       owner = nil
     case .openForReading: owner = nil
-    case .tokens(let owner): self.owner = owner
+    case .tokens(let given): owner = given
     case .token(let text):
       // The b64token of RFC 6750, which is also valid in a cookie.
       let isFit = text.utf8.allSatisfy { byte in
@@ -41,6 +42,8 @@ struct AccessCheck {
       let token = Array(text.utf8)
       owner = { Self.isEqual(Array($0.utf8), token) ? "" : nil }
     }
+    tokens = owner.map { TokenCheck(owner: $0, cookieName: "streamsocial-\(port)") }
+    rule = policy.tokenRule ?? (owner == nil ? .optional : .always)
   }
 
   /// The response to a rejected request, or a redirect that sets the cookie. Nil if the request is allowed.
@@ -51,8 +54,10 @@ struct AccessCheck {
 
   /// `user`: gets the owner of the request's token.
   func refusal(of head: RequestHead, user: inout String?) -> HTTPResponse? {
-    guard let host = head.target.authority ?? head.only("host"), accepts(host: host) else {
-      return .problem(421, "misdirected", "this server does not accept this Host")
+    // Only HTTP/1.0 may lack a host. Browsers always send one, so such a request is no DNS rebinding.
+    let host = head.target.authority ?? head.only("host") ?? usualHosts[0]
+    guard accepts(host: host) else {
+      return .problem(421, "misdirected", "this server does not accept this Host; its operator can add it with --host")
     }
     if let answer = preflight(head) { return answer }
     if !head.method.isSafe {
@@ -65,9 +70,13 @@ struct AccessCheck {
     {
       return .problem(403, "foreign_origin", "pages of this site may not read this")
     }
-    guard let owner else { return nil }
-    if head.method.isSafe, publicPaths.contains(head.target.segments) { return nil }
-    return tokenRefusal(of: head, owner, &user)
+    switch tokens?.check(head, ignoresOtherSchemes: rule == .optional) ?? .absent {
+    case .answer(let response): return response
+    case .valid(let owner):
+      user = owner
+      return nil
+    case .absent: return head.method.isSafe && publicPaths.contains(head.target.segments) ? nil : tokenDemand(head)
+    }
   }
 
   // MARK: Host
@@ -164,37 +173,28 @@ struct AccessCheck {
 
   // MARK: token
 
-  private func tokenRefusal(
-    of head: RequestHead, _ owner: (String) -> String?, _ user: inout String?
-  ) -> HTTPResponse? {
-    func isFit(_ token: some StringProtocol) -> Bool {
-      guard let found = owner(String(token)) else { return false }
-      user = found.isEmpty ? nil : found
-      return true
-    }
-    if let authorization = head.only("authorization") {
-      return authorization.prefix(7).lowercased() == "bearer " && isFit(authorization.dropFirst(7)) ? nil : unauthorized
-    }
-    if head.method.isSafe, let given = head.target.query.first(where: { $0.name == "token" })?.value {
-      guard isFit(given) else { return unauthorized }
-      let cookie = "\(cookieName)=\(given); Path=/; HttpOnly; SameSite=Strict"
-      return HTTPResponse(
-        status: 303, headers: [("Location", head.target.removing("token")), ("Set-Cookie", cookie)])
-    }
-    for header in head.headers where header.name == "cookie" {
-      for pair in header.value.split(separator: ";") {
-        let pair = pair.drop { $0 == " " }
-        guard pair.hasPrefix(cookieName + "=") else { continue }
-        if isFit(pair.dropFirst(cookieName.count + 1)) { return nil }
-      }
-    }
-    return unauthorized
+  /// The response to a request without a token. Nil if it needs none.
+  private func tokenDemand(_ head: RequestHead) -> HTTPResponse? {
+    guard rule == .always || rule == .public && isPublic(head) else { return nil }
+    let reason = rule == .public ? " for a public host name or through a proxy" : ""
+    let remedy =
+      tokens == nil
+      ? ", and this server has none; its operator can give it one with --token-file"
+      : ": Authorization: Bearer, or ?token="
+    return TokenCheck.unauthorized("a token is required\(reason)\(remedy)")
   }
 
-  private var unauthorized: HTTPResponse {
-    var response = HTTPResponse.problem(401, "token_required", "a token is required: Authorization: Bearer, or ?token=")
-    response.headers.append(("WWW-Authenticate", "Bearer realm=\"streamsocial\""))
-    return response
+  private func isPublic(_ head: RequestHead) -> Bool {
+    let named = [head.target.authority, head.only("host")].compactMap { $0 }
+    // A request that names no host may be for any of the server's names.
+    return head.isForwarded || !(named.isEmpty ? policy.hosts : named).allSatisfy(isLocal(host:))
+  }
+
+  private func isLocal(host: String) -> Bool {
+    if usualHosts.contains(host) { return true }
+    guard let name = Self.nameAndPort(host.lowercased())?.name else { return false }
+    // A container listens on all addresses, and its neighbours call it by a name without a dot.
+    return Self.isLoopback(name) || listensOnAll && !name.contains { $0 == "." || $0 == ":" }
   }
 
   /// The time does not depend on the content, so it does not show how much of a guess was right.

@@ -5,22 +5,24 @@
 /// - If a browser sends a request that is not GET or HEAD, it must come from the server's own pages: `Origin` must be
 ///   the server's, and `Sec-Fetch-Site` must be `same-origin` or `none` (otherwise 403). Under `ownPagesOnly`, the
 ///   second rule also applies to GET and HEAD.
-/// - If a token is required, it comes as `Authorization: Bearer`, as a cookie, or as `?token=` in a GET request
-///   (otherwise 401). The last form is answered with a redirect that sets the cookie (`HttpOnly`, `SameSite=Strict`).
-///   Tokens are compared in constant time.
+/// - A token comes as `Authorization: Bearer`, as a cookie, or as `?token=` in a GET request. The last form is answered
+///   with a redirect that sets the cookie (`HttpOnly`, `SameSite=Strict`). A wrong token gets 401, and so does a missing
+///   one that `tokenRule` demands. Tokens are compared in constant time.
 public struct AccessPolicy: Sendable {
   public enum Authentication: Sendable {
-    /// Everyone who can connect has access. Allowed only on a loopback address.
+    /// There are no tokens. Allowed only on a loopback address, unless `tokenRule` is `public` or `optional`.
     case none
-    /// A token is required (16 to 512 letters, digits and `-._~+/=`).
+    /// There is one token (16 to 512 letters, digits and `-._~+/=`).
     case token(String)
-    /// The closure returns the owner of a valid token (`HTTPRequest.user`). It is called once for each request.
+    /// The closure returns the owner of a valid token (`HTTPRequest.user`).
     case tokens(@Sendable (String) -> String?)
     /// Everyone may read (GET and HEAD), but nothing else. For pages with metrics in a private network.
     case openForReading
   }
 
   public var authentication: Authentication
+  /// Which requests need a token. Nil: all if there are tokens, otherwise none.
+  public var tokenRule: TokenRule?
   /// Other names by which clients may call the server: `name`, or `name:port` to allow only this port.
   public var hosts: [String]
   /// Whether every `Host` is accepted. For metrics, because scrapers use their own names for the server.
@@ -35,10 +37,11 @@ public struct AccessPolicy: Sendable {
   public var origins: [String]
 
   public init(
-    _ authentication: Authentication = .none, hosts: [String] = [], allowsAnyHost: Bool = false,
-    publicPaths: [String] = [], ownPagesOnly: Set<String> = [], origins: [String] = []
+    _ authentication: Authentication = .none, tokenRule: TokenRule? = nil, hosts: [String] = [],
+    allowsAnyHost: Bool = false, publicPaths: [String] = [], ownPagesOnly: Set<String> = [], origins: [String] = []
   ) {
     self.authentication = authentication
+    self.tokenRule = tokenRule
     self.hosts = hosts
     self.allowsAnyHost = allowsAnyHost
     self.publicPaths = publicPaths

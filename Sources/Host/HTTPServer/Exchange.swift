@@ -50,12 +50,12 @@ final class Exchange {
 
   /// Handles received data. The first call has the head, the next ones have pieces of the body, and the last one is
   /// empty.
-  func received(method: String, piece: UnsafeRawBufferPointer) -> MHD_Result {
+  func received(method: String, isHTTP10: Bool, piece: UnsafeRawBufferPointer) -> MHD_Result {
     switch phase {
     case .opened:
       phase = .receiving
       visit.headArrived()
-      return judgeHead(method)
+      return judgeHead(method, isHTTP10: isHTTP10)
     case .receiving where piece.isEmpty:
       if let bodyRefusal { answer = .response(bodyRefusal) }
       return answer == nil ? handle() : give()
@@ -65,12 +65,13 @@ final class Exchange {
     }
   }
 
-  private func judgeHead(_ method: String) -> MHD_Result {
+  private func judgeHead(_ method: String, isHTTP10: Bool) -> MHD_Result {
     do throws(RequestHead.Malformed) {
       guard let target = target.flatMap({ server.targets.find($0) }) else {
         throw RequestHead.Malformed(reason: "the target cannot be decoded")
       }
-      let head = try RequestHead(method: method, target: target, headers: requestHeaders(of: connection))
+      let head = try RequestHead(
+        method: method, target: target, isHTTP10: isHTTP10, headers: requestHeaders(of: connection))
       let length = head.bodyBytes ?? 0
       var user: String?
       sharingHeaders = server.access.sharingHeaders(for: head)
@@ -78,6 +79,8 @@ final class Exchange {
         answer = .response(refusal)
       } else if length > server.limits.bodyBytes {
         answer = .response(Self.tooLarge)
+      } else if head.hasBody, head.headers.contains(where: Self.namesEncoding) {
+        answer = .response(Self.encoded)
       } else {
         route(head, user)
       }
@@ -92,6 +95,19 @@ final class Exchange {
   }
 
   private static let tooLarge = HTTPResponse.problem(413, "too_large", "the body is too large")
+
+  private static func namesEncoding(_ header: (name: String, value: String)) -> Bool {
+    // Some clients put their character set here by mistake.
+    header.name == "content-encoding" && !["", "identity", "utf-8", "utf8"].contains(header.value.lowercased())
+  }
+
+  /// RFC 9110, 15.5.16.
+  private static var encoded: HTTPResponse {
+    var response = HTTPResponse.problem(
+      415, "unsupported_encoding", "Content-Encoding is not supported; send the body uncompressed")
+    response.headers.append(("Accept-Encoding", "identity"))
+    return response
+  }
 
   private static var busy: HTTPResponse {
     var response = HTTPResponse.problem(429, "busy", "the server is busy; try again in a second")

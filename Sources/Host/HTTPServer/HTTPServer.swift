@@ -179,12 +179,13 @@ public final class HTTPServer {
       HTTPServer.from(owner)?.opened(connection, target.flatMap { String(validatingCString: $0) })
       return nil
     }
-    settings.handler = { owner, connection, _, method, _, piece, size, _ in
+    settings.handler = { owner, connection, _, method, version, piece, size, _ in
       guard let connection, let method, let size, let server = HTTPServer.from(owner),
         let exchange = server.visits[connection]?.exchange
       else { return .NO }
       let bytes = UnsafeRawBufferPointer(start: piece, count: size.pointee)
-      let result = exchange.received(method: String(cString: method), piece: bytes)
+      let isHTTP10 = version.map { String(cString: $0) } == "HTTP/1.0"
+      let result = exchange.received(method: String(cString: method), isHTTP10: isHTTP10, piece: bytes)
       size.pointee = 0
       return result
     }

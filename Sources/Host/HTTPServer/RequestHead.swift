@@ -7,6 +7,7 @@ struct RequestHead {
   var headers: [(name: String, value: String)]
   /// Nil for a chunked body, whose length is not known.
   var bodyBytes: Int?
+  var isHTTP10: Bool
 
   var hasBody: Bool { bodyBytes != 0 }
 
@@ -21,7 +22,10 @@ struct RequestHead {
   /// An error in the head. The request must get status 400, and the connection must be closed.
   struct Malformed: Error, Equatable { var reason: String }
 
-  init(method: String, target: RequestTarget, headers raw: [(name: String, value: String)]) throws(Malformed) {
+  init(
+    method: String, target: RequestTarget, isHTTP10: Bool = false, headers raw: [(name: String, value: String)]
+  ) throws(Malformed) {
+    self.isHTTP10 = isHTTP10
     self.method = HTTPMethod(method)
     self.target = target
     headers = []
@@ -54,9 +58,10 @@ struct RequestHead {
     } else {
       bodyBytes = 0
     }
-    guard headers.filter({ $0.name == "host" }).count == 1 else {
-      throw Malformed(reason: "exactly one Host is required")
-    }
+    let hosts = headers.count { $0.name == "host" }
+    guard hosts == 1 || hosts == 0 && isHTTP10 else { throw Malformed(reason: "exactly one Host is required") }
+    // HAProxy's health check, unless it is told a method. It wants to know the status that GET would have.
+    if hosts == 0, self.method == .options { self.method = .get }
   }
 
   /// `tchar` of RFC 9110, 5.6.2.

@@ -9,6 +9,10 @@ public struct PlatformOptions: Sendable, Equatable {
   public var dataDirectory: String
   /// Nil for consumers without a gateway.
   public var gatewayPort: Int?
+  /// The address that the gateway listens on.
+  public var gatewayAddress = "127.0.0.1"
+  /// More arguments for the gateway: `GatewayAccess.words`.
+  public var gatewayWords: [String] = []
   /// The consumer groups.
   public var groups: [String]
 
@@ -20,8 +24,24 @@ public struct PlatformOptions: Sendable, Equatable {
   }
 
   public var directory: SupervisorDirectory { .ofPlatform(in: dataDirectory) }
-  /// The gateway's URL. Nil without a gateway.
-  public var url: String? { gatewayPort.map { "http://127.0.0.1:\($0)" } }
+  /// The gateway's URL for clients on this machine. Nil without a gateway.
+  public var url: String? {
+    let address = ["0.0.0.0": "127.0.0.1", "::": "::1"][gatewayAddress] ?? gatewayAddress
+    return gatewayPort.map { "http://\(address.contains(":") ? "[\(address)]" : address):\($0)" }
+  }
+
+  /// Who needs a token, and the command that creates one. Empty if the gateway has only its defaults.
+  public var tokenAdvice: [String] {
+    guard !gatewayWords.isEmpty else { return [] }
+    func given(_ option: Option<String>) -> String? {
+      gatewayWords.drop { $0 != "--\(option.spec.name)" }.dropFirst().first
+    }
+    let program = (try? Executables.path(PlatformProgram.executable)) ?? PlatformProgram.executable
+    let key = given(GatewayAccess.keyFile).map { ["--token-key", $0] } ?? ["--data-dir", dataDirectory]
+    let command = ([program, "token", "--user", "7"] + key).map { Shell.word($0) }.joined(separator: " ")
+    let rule = GatewayAccess.explanation(ofTokens: given(GatewayAccess.tokens) ?? "")
+    return (rule.map { [$0] } ?? []) + ["To create a token for a user:", "  \(command)"]
+  }
 }
 
 /// The platform as processes on this machine, for any Kafka cluster: a gateway if wanted, and a consumer for each
@@ -61,10 +81,10 @@ public final class LocalPlatform: LocalService {
   public func start() async throws(ClusterError) {
     let lock = try DirectoryLock(directory.path)
     if let obstacle = Self.obstacle(gatewayPort: options.gatewayPort) { throw obstacle }
-    let gateway = options.gatewayPort.map { [gatewayIsReady] port in
+    let gateway = options.gatewayPort.map { [gatewayIsReady, url] port in
       PlatformProgram(
-        name: Self.gateway, arguments: ["gateway", "--port", "\(port)"], options: options,
-        isReady: { await gatewayIsReady("http://127.0.0.1:\(port)") })
+        name: Self.gateway, arguments: ["gateway", "--port", "\(port)"] + options.gatewayWords, options: options,
+        isReady: { await gatewayIsReady(url ?? "") })
     }
     let consumers = options.groups.map {
       PlatformProgram(name: $0, arguments: ["consumer", $0], options: options)

@@ -1,3 +1,4 @@
+import HTTPServer
 import Monitor
 
 /// Options of the dashboard.
@@ -9,6 +10,8 @@ public struct DashboardOptions: Sendable {
   /// 0 for any free port.
   public var port = defaultPort
   public var token: String?
+  /// Which requests need the token. Nil: all if there is one, otherwise the usual rule of the address.
+  public var tokenRule: TokenRule?
   /// Additional host names that browsers may use.
   public var hosts: [String] = []
   /// Whether users can change anything: alerts, topics, brokers.

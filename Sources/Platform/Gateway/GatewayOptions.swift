@@ -1,3 +1,5 @@
+import HTTPServer
+
 /// Options of the gateway.
 public struct GatewayOptions: Sendable {
   public static let defaultPort: UInt16 = 8081
@@ -10,11 +12,16 @@ public struct GatewayOptions: Sendable {
   public var hosts: [String] = []
   /// Other sites whose pages may use the API, as origins: `https://app.example`.
   public var origins: [String] = []
-  /// The key that signs tokens. Nil if no tokens are needed.
+  /// The key that signs tokens. Without one, no token is valid.
   public var tokenKey: [UInt8]?
+  /// Which requests need a token. Nil for the usual rule of the address.
+  public var tokenRule: TokenRule?
   public var bootstrapServers: String
   /// The directory with the sinks' folders.
   public var directory: String
+
+  /// The rule that applies.
+  public var effectiveTokenRule: TokenRule { tokenRule ?? .usual(on: address) }
 
   public init(bootstrapServers: String, directory: String) {
     self.bootstrapServers = bootstrapServers

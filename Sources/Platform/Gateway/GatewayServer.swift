@@ -13,8 +13,7 @@ public final class GatewayServer: Sendable {
   private let service: GatewayService
   private let link: Task<Void, Never>
 
-  /// Starts the server. Throws `HTTPServerError` if the port is taken, or if the address requires tokens and there is
-  /// no key.
+  /// Starts the server. Throws `HTTPServerError` if the port is taken.
   ///
   /// - Parameters:
   ///   - topics: finds the platform's topics. It is retried every second until it succeeds.
@@ -57,13 +56,12 @@ public final class GatewayServer: Sendable {
   }
 
   private static func access(_ options: GatewayOptions) -> AccessPolicy {
-    var policy = AccessPolicy(
+    let key = options.tokenKey
+    return AccessPolicy(
+      .tokens { token in key.flatMap { AccessToken.owner(of: token, key: $0, now: WallClock.milliseconds / 1000) } },
+      tokenRule: options.effectiveTokenRule,
       hosts: options.hosts, publicPaths: ["/health/live", "/health/ready"], ownPagesOnly: ["v1"],
       origins: options.origins)
-    if let key = options.tokenKey {
-      policy.authentication = .tokens { AccessToken.owner(of: $0, key: key, now: WallClock.milliseconds / 1000) }
-    }
-    return policy
   }
 
   /// How long open requests may take when the gateway stops.

@@ -81,11 +81,12 @@ final class Intake {
   func close() { timer?.close() }
 
   func take(_ body: [UInt8], from caller: Caller, _ responder: HTTPResponder) {
-    body.withUnsafeBufferPointer { bytes in
-      do throws(Refusal) { try take(bytes, of: body, from: caller, responder) } catch {
-        refused[error.code, default: 0] += 1
-        responder.respond(error.response)
-      }
+    do throws(Refusal) {
+      let text = try BodyText.utf8(body)
+      try text.withUnsafeBufferPointer { bytes throws(Refusal) in try take(bytes, of: text, from: caller, responder) }
+    } catch {
+      refused[error.code, default: 0] += 1
+      responder.respond(error.response)
     }
   }
 

@@ -8,11 +8,6 @@ import ProcessResources
 enum GatewayCommand {
   static let port = Option.integer(
     "port", in: 0...65535, default: Int(GatewayOptions.defaultPort), help: "The port to listen on; 0: any free port")
-  static let address = Option.text(
-    "address", "ADDRESS", default: "127.0.0.1", help: "The address to listen on; on any but loopback, every request needs a token")
-  static let hosts = Option.repeated("host", "NAME", help: "Another host name that clients use for the gateway")
-  static let origins = Option.repeated(
-    "origin", "URL", help: "Allow pages of this site to use the API, such as https://app.example")
 
   static let command: Command = Command(
     "gateway", summary: "Serve the page and the HTTP API",
@@ -22,8 +17,8 @@ enum GatewayCommand {
       """,
     options: [
       port.spec, ConsumerCommand.bootstrapServers.spec, ConsumerCommand.dataDirectory.spec,
-      ConsumerCommand.createTopics.spec, address.spec, hosts.spec, origins.spec, TokenCommand.keyFile.spec,
-    ],
+      ConsumerCommand.createTopics.spec,
+    ] + GatewayAccess.options,
     examples: [
       Example("streamsocial-platform gateway", "for the cluster in ./.streamsocial, on http://127.0.0.1:8081"),
       Example(
@@ -32,18 +27,15 @@ enum GatewayCommand {
       Example(
         "streamsocial-platform gateway --address 0.0.0.0 --host social.example",
         "for the whole network; clients need tokens"),
+      Example(
+        "streamsocial-platform gateway --host social.example --tokens always", "behind a proxy on this machine"),
     ]
   ) { arguments in
     let servers = try ConsumerCommand.servers(arguments)
     var options = GatewayOptions(
       bootstrapServers: servers, directory: arguments[ConsumerCommand.dataDirectory] + "/platform")
     options.port = UInt16(clamping: arguments[port])
-    options.address = arguments[address]
-    options.hosts = arguments[hosts]
-    options.origins = arguments[origins]
-    if !["127.0.0.1", "localhost", "::1"].contains(options.address) || arguments.has(TokenCommand.keyFile) {
-      options.tokenKey = try TokenCommand.key(arguments)
-    }
+    try applyAccess(arguments, to: &options)
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
@@ -58,5 +50,18 @@ enum GatewayCommand {
       break
     }
     return .success
+  }
+
+  private static func applyAccess(_ arguments: Arguments, to options: inout GatewayOptions) throws {
+    options.address = arguments[GatewayAccess.address]
+    options.hosts = arguments[GatewayAccess.hosts]
+    options.origins = arguments[GatewayAccess.origins]
+    options.tokenRule =
+      .init(rawValue: arguments[GatewayAccess.tokens]) ?? (arguments.has(GatewayAccess.keyFile) ? .always : nil)
+    do { options.tokenKey = try TokenCommand.key(arguments) } catch {
+      // A full disk or a damaged key must not lock out those who need no token.
+      guard options.effectiveTokenRule != .always else { throw error }
+      ServiceLog.say("gateway", "no token is valid until the next start: \(error)")
+    }
   }
 }

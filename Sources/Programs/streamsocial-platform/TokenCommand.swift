@@ -1,12 +1,11 @@
+import ClusterHost
 import CommandLineTool
 import Gateway
 import KafkaClient
 
 /// `streamsocial-platform token`: creates a token for a gateway that other machines can reach.
 enum TokenCommand {
-  static let keyFile = Option.text(
-    "token-key", "FILE", default: "DIR/platform/token-key", kind: .path,
-    help: "The key that signs tokens; created if missing. All gateways of a platform need the same key")
+  private static let keyFile = GatewayAccess.keyFile
   private static let user = Option.text("user", "NUMBER", help: "The user of the token; any: another server, for all its users").required()
   private static let days = Option.integer("days", in: 1...3650, default: 30, help: "How many days it is valid")
 

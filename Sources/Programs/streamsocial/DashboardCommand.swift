@@ -8,7 +8,8 @@ import Monitor
 enum DashboardCommand {
   static let address = Option.text(
     "dashboard-address", "ADDRESS", default: "127.0.0.1", help: "The address to listen on; any but loopback needs --token-file")
-  static let hosts = Option.repeated("host", "NAME", help: "Another host name that browsers use for the dashboard")
+  static let hosts = GatewayAccess.hostOption(help: "Another host name that browsers use for the dashboard")
+  static let tokens = GatewayAccess.tokensOption(keyOption: "--token-file")
   static let tokenFile = Option.text(
     "token-file", "FILE", default: "", kind: .path, help: "A file with the token that visitors need")
 
@@ -21,7 +22,7 @@ enum DashboardCommand {
       """,
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.connectDirectory.spec, DashboardHost.port.spec, address.spec,
-      hosts.spec, tokenFile.spec, DashboardHost.allowActions.spec,
+      hosts.spec, tokenFile.spec, tokens.spec, DashboardHost.allowActions.spec,
     ] + Watching.options + Alerting.options,
     examples: [
       Example("streamsocial dashboard", "the cluster in ./.streamsocial, or else on 127.0.0.1:9092"),
@@ -36,6 +37,7 @@ enum DashboardCommand {
   ) { arguments in
     let host = try DashboardHost.start(try monitoring(arguments), try serving(arguments))
     if let url = host.url { Terminal.print("Dashboard: \(url)") }
+    if let rule = GatewayAccess.explanation(ofTokens: arguments[tokens]) { Terminal.print(rule) }
     Terminal.print("Ctrl-C ends it.")
     await Signals.termination()
     host.stop()
@@ -50,6 +52,10 @@ enum DashboardCommand {
     options.allowsActions = arguments[DashboardHost.allowActions]
     options.token = try Alerting.secret(arguments[tokenFile], of: "--token-file", arguments).map {
       String(decoding: $0, as: UTF8.self)
+    }
+    options.tokenRule = TokenRule(rawValue: arguments[tokens])
+    guard options.token != nil || options.tokenRule != .always else {
+      throw UsageError("--tokens always needs --token-file FILE", path: arguments.path)
     }
     return options
   }

@@ -24,10 +24,11 @@ enum PlatformCommand {
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.dataDirectory.spec, ownPort.spec, Up.detach.spec,
       Up.restart.spec,
-    ],
+    ] + GatewayAccess.options,
     examples: [
       Example("streamsocial platform -b kafka-1:9092,kafka-2:9092", "the page is on http://127.0.0.1:8081"),
       Example("streamsocial platform", "for the cluster in ./.streamsocial, if it runs without a platform"),
+      Example("streamsocial platform --host social.example --tokens always", "behind a proxy on this machine"),
     ]
   ) { arguments in
     let servers = try SharedOptions.servers(arguments)
@@ -37,7 +38,7 @@ enum PlatformCommand {
       let words = [
         "platform", "-b", servers, "--data-dir", options.dataDirectory, "--gateway-port", "\(port)",
         "--restart", arguments[Up.restart],
-      ]
+      ] + options.gatewayWords
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
       announce(options)
       return .success
@@ -57,9 +58,12 @@ enum PlatformCommand {
   }
 
   static func options(_ arguments: Arguments, servers: String, port: Int) -> PlatformOptions {
-    PlatformOptions(
+    var options = PlatformOptions(
       bootstrapServers: servers, dataDirectory: arguments[SharedOptions.dataDirectory], gatewayPort: port,
       groups: Sink.allCases.map(\.rawValue))
+    options.gatewayAddress = arguments[GatewayAccess.address]
+    options.gatewayWords = GatewayAccess.words(arguments)
+    return options
   }
 
   /// Its processes on this machine.
@@ -75,11 +79,11 @@ enum PlatformCommand {
   }
 
   /// The platform's port for `up`; 0: no platform. If something prevents the platform from starting, the cluster runs
-  /// without it; this is an error only if the user chose the port.
+  /// without it; this is an error only if the user gave an option for the gateway.
   static func port(beside arguments: Arguments) throws -> Int {
     let port = arguments[port]
     guard port > 0, let obstacle = LocalPlatform.obstacle(gatewayPort: port) else { return port }
-    guard !arguments.has(Self.port) else { throw obstacle }
+    guard !arguments.has(Self.port), GatewayAccess.words(arguments).isEmpty else { throw obstacle }
     Up.say("no platform: \(obstacle)")
     return 0
   }
@@ -87,5 +91,6 @@ enum PlatformCommand {
   static func announce(_ options: PlatformOptions) {
     let traffic = ClusterPlace.directory(options.dataDirectory).command("traffic")
     Terminal.print("\nSocial platform: \(options.url ?? "none")\nTo simulate its users:\n  \(traffic)")
+    for line in options.tokenAdvice { Terminal.print(line) }
   }
 }

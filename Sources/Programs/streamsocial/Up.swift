@@ -21,7 +21,8 @@ enum Up {
       Stays in the foreground and restarts processes that die. Ctrl-C shuts everything down cleanly. With --detach it
       returns when the cluster and the platform are ready; `streamsocial down` stops them.
       """,
-    options: SharedOptions.cluster + [detach.spec, restart.spec, PlatformCommand.port.spec] + DashboardHost.local,
+    options: SharedOptions.cluster + [detach.spec, restart.spec, PlatformCommand.port.spec] + GatewayAccess.options
+      + DashboardHost.local,
     examples: [
       Example("streamsocial up", "three brokers on 9092, 9093, 9094 and the platform on http://127.0.0.1:8081"),
       Example("streamsocial up --gateway-port 0", "only a cluster, without the platform"),
@@ -99,7 +100,7 @@ enum Up {
     if arguments[DashboardHost.allowActions] { words.append("--allow-actions") }
     try Alerting.check(arguments)
     let gatewayPort = try PlatformCommand.port(beside: arguments)
-    words += ["--gateway-port", "\(gatewayPort)"]
+    words += ["--gateway-port", "\(gatewayPort)"] + GatewayAccess.words(arguments)
     words += Alerting.words(arguments)
     for property in options.brokerProperties { words += ["--broker-property", property.line] }
     try await DetachedSupervisor.start(words, dataDirectory: options.dataDirectory)

@@ -1,0 +1,65 @@
+import CommandLineTool
+
+/// The options that say who can use the gateway. `up` and `platform` pass them on to it.
+public enum GatewayAccess {
+  public static let address = Option.text(
+    "address", "ADDRESS", default: "127.0.0.1",
+    help: "The address that the gateway listens on; on any but loopback, every request needs a token"
+  ).alsoCalled("--gateway-address")
+  public static let hosts = hostOption(help: "Another host name that clients use for the gateway")
+  public static let origins = checked(
+    Option.repeated("origin", "URL", help: "Allow pages of this site to use the API, such as https://app.example"),
+    "must be a site without a path, such as https://app.example"
+  ) { text in
+    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    return text == "null" || parts.count == 3 && parts[0].hasSuffix(":") && parts[1].isEmpty && isHost(parts[2])
+  }
+  public static let tokens = tokensOption(keyOption: "--token-key")
+  public static let keyFile = Option.text(
+    "token-key", "FILE", default: "DIR/platform/token-key", kind: .path,
+    help: "The key that signs tokens; created if missing. All gateways of a platform need the same key")
+
+  public static let options = [address.spec, hosts.spec, origins.spec, tokens.spec, keyFile.spec]
+
+  /// The options that were given, as arguments for another process.
+  public static func words(_ arguments: Arguments) -> [String] {
+    let single = [address, tokens, keyFile].filter(arguments.has).flatMap { ["--\($0.spec.name)", arguments[$0]] }
+    return single + [hosts, origins].flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
+  }
+
+  /// `--host`, which the dashboard has, too.
+  public static func hostOption(help: String) -> Option<[String]> {
+    checked(Option.repeated("host", "NAME", help: help), "must be one name or name:port, such as social.example") {
+      isHost($0[...])
+    }
+  }
+
+  /// `--tokens`, which the dashboard has, too. Its value is empty if it is not given.
+  public static func tokensOption(keyOption: String) -> Option<String> {
+    var option = Option.choice(
+      "tokens", ["always", "public", "optional"], default: "",
+      help: "Which requests need a token: all; those that are forwarded or for a public host name; or none, behind a "
+        + "proxy that logs users in (default: public on loopback without \(keyOption), else always)")
+    option.spec.defaultText = nil
+    return option
+  }
+
+  /// What a value of `--tokens` means, as a sentence for the log. Nil if the option was not given.
+  public static func explanation(ofTokens rule: String) -> String? {
+    [
+      "always": "Every request needs a token.",
+      "public": "Direct requests for a local name need no token; those through a proxy or for a public name need one.",
+      "optional": "No request needs a token, so only a proxy that logs users in may reach this port.",
+    ][rule]
+  }
+
+  private static func isHost(_ text: Substring) -> Bool { !text.isEmpty && !text.contains { "/?#@\\,* ".contains($0) } }
+
+  private static func checked(
+    _ option: Option<[String]>, _ fault: String, isValid: @escaping @Sendable (String) -> Bool
+  ) -> Option<[String]> {
+    var option = option
+    option.spec.fault = { isValid($0) ? nil : fault }
+    return option
+  }
+}
