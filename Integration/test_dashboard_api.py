@@ -1,4 +1,4 @@
-"""The dashboard's API on a live cluster, as documented in docs/dashboard-api.md."""
+"""The dashboard's API on a live cluster, as documented in docs/reference/dashboard-api.md."""
 
 import base64
 import pathlib
@@ -80,7 +80,7 @@ def test_every_documented_path_answers(api, cluster, topic):
     produce(cluster, topic, awkward_records(1)[:3])
     commit(cluster, "readers", topic, 1)
     until(lambda: api.ask("GET", "/api/v1/groups/readers").status == 200, 20, "the monitor knows the group")
-    document = (ROOT / "docs" / "dashboard-api.md").read_text()
+    document = (ROOT / "docs" / "reference" / "dashboard-api.md").read_text()
     paths = re.findall(r"^\| `GET ([^ ?`]+)", document, re.MULTILINE)
     assert len(paths) >= 10
     for path in paths:

@@ -49,7 +49,7 @@ def test_configurations_and_rules_are_valid():
 
 
 def test_manual_has_every_alert_and_no_other():
-    manual = (ROOT / "docs" / "metrics.md").read_text()
+    manual = (ROOT / "docs" / "reference" / "metrics.md").read_text()
     section = manual.split("## Monitoring with Prometheus and Grafana\n")[1].split("\n## ")[0]
     table = section.split("| alert | severity | when | must last |\n")[1].split("\n\n")[0]
     listed = [name for row in table.splitlines() for name in re.findall(r"`(\w+)`", row.split("|")[1])]
@@ -57,7 +57,7 @@ def test_manual_has_every_alert_and_no_other():
 
 
 def test_manual_names_every_recorded_series():
-    manual = (ROOT / "docs" / "metrics.md").read_text()
+    manual = (ROOT / "docs" / "reference" / "metrics.md").read_text()
     recorded = [rule["record"] for rule in rules(ALERTS.read_text()) if "record" in rule]
     assert recorded and not [name for name in recorded if f"`{name}`" not in manual]
 

@@ -155,7 +155,7 @@ def here(cluster, text):
 
 
 def test_the_python_example_works(cluster):
-    (program,) = blocks("docs/connect.md", "python")
+    (program,) = blocks("docs/start/connect.md", "python")
     run(cluster.program, "topics", "create", "posts", "-b", cluster.bootstrap, "--if-not-exists")
     program = here(cluster, program).replace('"readers"', '"python"')
     ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
@@ -164,7 +164,7 @@ def test_the_python_example_works(cluster):
 
 @pytest.mark.kafka_tools
 def test_the_java_example_works(cluster, kafka_tools, tmp_path):
-    (program,) = blocks("docs/connect.md", "java")
+    (program,) = blocks("docs/start/connect.md", "java")
     run(cluster.program, "topics", "create", "posts", "-b", cluster.bootstrap, "--if-not-exists")
     (tmp_path / "Hello.java").write_text(here(cluster, program).replace('"readers"', '"java"'))
     words = ["java", "-cp", f"{kafka_tools.home}/libs/*", tmp_path / "Hello.java"]
@@ -178,7 +178,7 @@ def test_the_java_example_works(cluster, kafka_tools, tmp_path):
 @pytest.mark.embedded_only
 @pytest.mark.kafka_tools
 def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools, tmp_path):
-    """The steps of docs/apache-kafka.md, with records, groups and offsets. On a copy, because other tests need this
+    """The steps of docs/guides/apache-kafka.md, with records, groups and offsets. On a copy, because other tests need this
     cluster."""
     cli("produce", topic, "--raw", "-q", given="".join(f"{number}\n" for number in range(100)))
     cli("consume", topic, "-g", f"{topic}-g", "-e")
@@ -218,13 +218,13 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
 
 
 def test_a_topic_is_backed_up_and_restored(cli, topic, tmp_path):
-    """The steps of docs/maintenance.md: every record is in its partition, in its order, with its timestamp and
+    """The steps of docs/guides/maintenance.md: every record is in its partition, in its order, with its timestamp and
     headers."""
     cli("produce", topic, "-q", "-K:", "-H", "by=test", given="".join(f"{number % 5}:{number}\n" for number in range(50)))
     cli("produce", topic, "-q", "-p", 1, "-f", "%v{hex}\\n", given="ff00\n")
     shown = ("-e", "-f", "%p %o %d %k %v{hex} %h\\n")
     wanted = sorted(cli("consume", topic, *shown).text.splitlines())
-    text = "\n".join(blocks("docs/maintenance.md", "sh"))
+    text = "\n".join(blocks("docs/guides/maintenance.md", "sh"))
     (save,) = re.findall(r"^streamsocial (consume .*) > posts.jsonl$", text, re.M)
     (make, load) = re.findall(r"^streamsocial (topics create posts-again .*|produce posts-again .*)$", text, re.M)
     file = tmp_path / "posts.jsonl"
@@ -240,7 +240,7 @@ def test_a_whole_cluster_is_backed_up_and_restored(cluster, cli, topic, tmp_path
     cli("produce", topic, "--raw", "-q", given="a\nb\nc\n")
     cli("consume", topic, "-g", f"{topic}-g", "-n", 2, "-e")
     before = json.loads(cli("groups", "describe", f"{topic}-g", "-o", "json").text)["offsets"]
-    commands = "\n".join(blocks("docs/maintenance.md", "sh"))
+    commands = "\n".join(blocks("docs/guides/maintenance.md", "sh"))
     (pack,) = re.findall(r"^tar -czf .*$", commands, re.M)
     (unpack,) = re.findall(r"^tar -xzf .*$", commands, re.M)
     cluster.down()

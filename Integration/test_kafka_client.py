@@ -1,4 +1,4 @@
-"""Our libraries in a package outside the tree: the code from docs/kafka-client.md and docs/test-cluster.md is built and
+"""Our libraries in a package outside the tree: the code from docs/reference/kafka-client.md and docs/guides/test-cluster.md is built and
 run."""
 
 import json
@@ -32,7 +32,7 @@ def write_package(page, folder):
 
 
 def test_the_documented_program_builds_and_runs(cluster, tmp_path):
-    swift("build", *write_package("kafka-client.md", tmp_path), "--product", "Letters")
+    swift("build", *write_package("reference/kafka-client.md", tmp_path), "--product", "Letters")
     program = ROOT / ".build" / "release" / "Letters"
     said = subprocess.run([program, cluster.bootstrap], capture_output=True, text=True, timeout=60)
     assert said.returncode == 0, said.stdout + said.stderr
@@ -46,7 +46,7 @@ def test_the_documented_program_builds_and_runs(cluster, tmp_path):
 
 
 def test_the_documented_test_passes(tmp_path):
-    package = write_package("test-cluster.md", tmp_path)
+    package = write_package("guides/test-cluster.md", tmp_path)
     # `swift test` alone would compile everything again, with testing enabled.
     swift("build", *package, "--build-tests")
     said = swift("test", *package, "--skip-build")

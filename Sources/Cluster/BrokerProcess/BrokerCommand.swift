@@ -19,7 +19,7 @@ extension BrokerProcess {
       --from-environment      takes settings from KAFKA_* variables and CLUSTER_ID, like the image apache/kafka;
                               without any, runs a single node on port 9092 of all addresses
       --metadata-is-complete  does not run the node, but allows it to vote with a new disk even if some
-                              controllers cannot be reached (see docs/durability.md)
+                              controllers cannot be reached (see docs/guides/repair.md)
 
     Example:
       streamsocial-broker --config broker-1/server.properties

@@ -43,7 +43,7 @@ public struct ClusterCertificates: Sendable {
   public var warning: String? {
     guard let lifetime = Self.lifetime(authorityFile), lifetime.daysLeft < Self.daysOfWarning else { return nil }
     let end = lifetime.left > 0 ? "expires in \(lifetime.daysLeft) days" : "has expired"
-    return "the certificate authority \(authorityFile) \(end); docs/security.md says how to replace it"
+    return "the certificate authority \(authorityFile) \(end); docs/guides/security.md says how to replace it"
   }
 
   private static let daysOfWarning = 180

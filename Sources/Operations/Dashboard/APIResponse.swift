@@ -63,7 +63,7 @@ enum APIJSON {
   static func decode<Value: Decodable>(_ type: Value.Type, from body: [UInt8]) throws(APIError) -> Value {
     do { return try JSONDecoder().decode(type, from: Data(body)) } catch {
       throw APIError(
-        400, "bad_body", "the body does not have the expected JSON format", next: "see docs/dashboard-api.md")
+        400, "bad_body", "the body does not have the expected JSON format", next: "see docs/reference/dashboard-api.md")
     }
   }
 }

@@ -5,7 +5,7 @@ import KafkaClient
 import Monitor
 import Synchronization
 
-/// Serves the dashboard's page and its API (`docs/dashboard-api.md`) on its own thread.
+/// Serves the dashboard's page and its API (`docs/reference/dashboard-api.md`) on its own thread.
 ///
 /// Slow requests (topics, messages, actions) run elsewhere and are answered later. So the page still works while a
 /// cluster is slow.

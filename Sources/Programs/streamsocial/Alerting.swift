@@ -6,7 +6,7 @@ import Monitor
 enum Alerting {
   static let settings = Option.repeated(
     "alert-setting", "RULE.KEY=VALUE", kind: .keyValue,
-    help: "When an alert fires or clears: BrokerLeft.after=10min, DiskSpace.limit=20GiB; see docs/alerts.md")
+    help: "When an alert fires or clears: BrokerLeft.after=10min, DiskSpace.limit=20GiB; see docs/reference/alerts.md")
   static let webhook = Option.repeated("webhook", "URL", help: "Send alerts there, as JSON: https:// or http://")
   static let webhookKey = Option.text(
     "webhook-key-file", "FILE", default: "", kind: .path, help: "The key that signs webhook messages (HMAC-SHA256)")

@@ -8,7 +8,7 @@ enum BrokerCommand {
 
   static let command: Command = Command(
     "broker", summary: "Run one broker in the foreground",
-    discussion: "Properties have the same names as in Kafka. docs/settings.md lists additional ones.",
+    discussion: "Properties have the same names as in Kafka. docs/reference/settings.md lists additional ones.",
     options: [config.spec],
     examples: [Example("streamsocial broker --config /etc/streamsocial/server.properties", "one of three machines")]
   ) { arguments in

@@ -16,8 +16,8 @@ enum DashboardCommand {
   static let command: Command = Command(
     "dashboard", summary: "Watch any Kafka cluster in the browser",
     discussion: """
-      Serves http://127.0.0.1:8080 and its API (docs/dashboard-api.md). It checks the cluster once a second, using only
-      Kafka's protocol, and writes one test event a second through every broker (--no-canary turns that off). It is
+      Serves http://127.0.0.1:8080 and its API (docs/reference/dashboard-api.md). It checks the cluster once a second,
+      using only Kafka's protocol, and writes one test event a second through every broker (unless --no-canary). It is
       read-only unless you give --allow-actions.
       """,
     options: [

@@ -115,7 +115,7 @@ enum SharedOptions {
     case .refused(.securityDisabled, _):
       return ClusterError(
         .notPossible,
-        "\(sentence) The brokers need authorizer.class.name (see docs/settings.md). For a secure cluster on this machine: "
+        "\(sentence) The brokers need authorizer.class.name (see docs/guides/security.md). For a secure cluster on this machine: "
           + Shell.command("up --secure"))
     case .refused where !error.maySoonPass: return error
     case .malformed, .unsupported, .cancelled: return error

@@ -1,7 +1,7 @@
 /// A broker's settings, with Kafka's names. `server.properties` can have all of them. The cluster's metadata can have
 /// those that may change while brokers run.
 ///
-/// Defaults and ranges are Kafka's, with two exceptions: `docs/settings.md` lists other defaults with their reasons,
+/// Defaults and ranges are Kafka's, with two exceptions: `docs/reference/settings.md` lists other defaults with their reasons,
 /// and some minimums are higher because smaller values have no meaning. To add a setting, add a line here. Nothing else
 /// is needed.
 public enum BrokerSettings {

@@ -19,7 +19,7 @@ package final class ServedApi: Sendable {
   /// The versions that ApiVersions lists.
   package let announced: ClosedRange<Int16>
   package let size: RequestSize
-  /// What Kafka supports and this broker does not, for `docs/protocol-support.md`.
+  /// What Kafka supports and this broker does not, for `docs/reference/protocol-support.md`.
   package let without: String
   /// The handler on the listeners for clients and other brokers. Nil if the API is not served there.
   let clients: Handler<DataPlane>?

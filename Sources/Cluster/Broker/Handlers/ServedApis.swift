@@ -3,7 +3,7 @@ import Security
 import Wire
 
 /// The table of all APIs that this broker serves, in the order of Kafka's keys. Dispatch, ApiVersions, the limits for
-/// requests' sizes and `docs/protocol-support.md` use it.
+/// requests' sizes and `docs/reference/protocol-support.md` use it.
 package enum ServedApis {
   package static let all: [ServedApi] = [
     // The data path. These two handlers decode the frame themselves, to avoid allocations.

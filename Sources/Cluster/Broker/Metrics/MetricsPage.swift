@@ -3,8 +3,8 @@ import Machine
 import Primitives
 import ProcessResources
 
-/// A broker's `/metrics` page. It uses the names that the JMX exporter gives Apache Kafka's metrics (`docs/metrics.md`
-/// lists them).
+/// A broker's `/metrics` page. It uses the names that the JMX exporter gives Apache Kafka's metrics
+/// (`docs/reference/metrics.md` lists them).
 ///
 /// Metrics that have no meaning in this broker are left out, because a zero would be wrong. If a loop does not answer
 /// in time, its metrics are left out, too, and `streamsocial_loop_answered` says so.
