@@ -33,10 +33,10 @@ def cli(cluster):
     return call
 
 
-def test_the_readme_can_be_pasted(cluster):
-    """Runs the README's commands line by line, except those that start and stop a cluster on the default ports, and
+def test_the_first_topic_can_be_pasted(cluster):
+    """Runs the page's commands line by line, except those that start and stop a cluster on the default ports, and
     `traffic`."""
-    (block,) = [block for block in blocks("README.md") if "topics create posts" in block]
+    (block,) = [block for block in blocks("docs/start/first-topic.md") if "topics create posts" in block]
     lines = [line for line in block.splitlines() if not re.search(r" (up|down|traffic)\b", line)]
     assert len(lines) >= 7 and not any(line.startswith("$") for line in lines)
     environment = {**os.environ, "STREAMSOCIAL_CLUSTER": str(cluster.directory)}
