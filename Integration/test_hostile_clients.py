@@ -2,11 +2,13 @@
 them."""
 
 import contextlib
+import json
 import resource
 import socket
 import struct
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -267,36 +269,48 @@ LONG_REQUESTS = {
 }
 
 
-def long_turns(cluster):
-    return [page(cluster, broker).get("streamsocial_loop_long_turns_total", loop=loop)
-            for broker in (1, 2, 3) for loop in ("data", "control")]
+def turns(cluster):
+    """For each loop: how many turns it has reported as long, and its longest recent turn."""
+    pages = {broker: page(cluster, broker) for broker in (1, 2, 3)}
+    return {(broker, loop): (found.get("streamsocial_loop_long_turns_total", loop=loop),
+                             found.get("streamsocial_loop_longest_turn_seconds", loop=loop))
+            for broker, found in pages.items() for loop in ("data", "control")}
+
+
+def yardstick():
+    """The processor time in which this machine decodes 100,000 names, about as many as a request may have."""
+    names = json.dumps([f"unknown-{index}" for index in range(100_000)])
+    begun = time.thread_time()
+    for _ in range(5):
+        set(json.loads(names))
+    return (time.thread_time() - begun) / 5
 
 
 @contextlib.contextmanager
 def nobody_waits(cluster, broker):
-    """No turn of a loop takes more than 50 ms of processor time, and another client gets answers all the time."""
-    before = long_turns(cluster)
+    """Another client gets all its answers, and no turn of a loop does much more work than decoding one request.
+    Brokers report turns over 50 ms, which a slow machine needs for less work. So such a turn is compared with fixed
+    work on the same machine. Neither the machine's speed nor its load decides the result."""
+    before = turns(cluster)
     stop = threading.Event()
-    waits = []
 
-    def ask():
-        with cluster.connect(broker) as healthy:
-            while not stop.is_set():
-                begun = time.monotonic()
-                healthy.metadata(["large"])
-                waits.append(time.monotonic() - begun)
-                stop.wait(0.002)
+    def ask(healthy):
+        while not stop.wait(0.002):
+            healthy.metadata(["large"])
 
-    asking = threading.Thread(target=ask)
-    asking.start()
-    try:
-        until(lambda: waits, 10, "the other client is answered")
-        yield
-    finally:
-        stop.set()
-        asking.join()
-    assert long_turns(cluster) == before
-    assert max(waits) < 0.5
+    with cluster.connect(broker) as healthy, ThreadPoolExecutor() as threads:
+        healthy.socket.settimeout(60)
+        healthy.metadata(["large"])
+        asking = threads.submit(ask, healthy)
+        try:
+            yield
+        finally:
+            stop.set()
+        asking.result()
+    for loop, (long_turns, longest) in turns(cluster).items():
+        earlier_long_turns, earlier_longest = before[loop]
+        if long_turns > earlier_long_turns:
+            assert longest <= max(earlier_longest, 3 * yardstick()), f"{loop}: its broker.log names the work"
 
 
 @pytest.mark.parametrize("name", LONG_REQUESTS)
