@@ -11,7 +11,7 @@ public struct RaftConfiguration: Hashable, Sendable {
   public var electionBackoffMax: TimeSpan = .milliseconds(1000)
   /// `controller.quorum.request.timeout.ms`: a request without a response fails after this time.
   public var requestTimeout: TimeSpan = .milliseconds(2000)
-  /// `controller.quorum.retry.backoff.ms`: the pause before a failed request is sent again.
+  /// The pause before a failed request is sent again. No setting changes it.
   public var retryBackoff: TimeSpan = .milliseconds(20)
   /// How long the leader may delay the response to a Fetch while it has no news. At most half the fetch timeout.
   public var fetchMaxWait: TimeSpan = .milliseconds(500)

@@ -10,7 +10,7 @@ public struct GroupConfiguration: Sendable, Equatable {
   public var groupMaxSize: Int32 = .max
   /// `offset.metadata.max.bytes`: counted in UTF-16 units, as in Kafka.
   public var offsetMetadataMaxBytes: Int32 = 4096
-  /// `offsets.commit.timeout.ms`: how long a request waits for its append. Then it fails with
+  /// How long a request waits for its append; no setting changes it. Then it fails with
   /// COORDINATOR_NOT_AVAILABLE, but the append continues.
   public var offsetsCommitTimeoutMs: Int32 = 5000
   /// `offsets.retention.minutes`: how long offsets are kept after the last member has left. For a topic that the group

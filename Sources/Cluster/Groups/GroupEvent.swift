@@ -28,7 +28,7 @@ public enum GroupEvent: Sendable {
   /// - `none`: the batch is replicated, and so are all earlier ones whose result was unknown.
   /// - `requestTimedOut`, `notEnoughReplicasAfterAppend`: the batch is in the log, but may not be replicated yet.
   ///   Waiting requests fail, but the append stays open: the shell reports again when the high watermark has passed the
-  ///   batch. The shard itself does the same when an append takes longer than `offsets.commit.timeout.ms`.
+  ///   batch. The shard itself does the same when an append takes longer than `offsetsCommitTimeoutMs`.
   /// - `notLeaderOrFollower`, `kafkaStorageError`: the replica lost its leadership. Same as `unload`.
   /// - any other code: the batch is not in the log and never will be.
   case appendResult(AppendToken, ErrorCode)

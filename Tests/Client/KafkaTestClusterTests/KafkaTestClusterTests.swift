@@ -108,11 +108,11 @@ import Testing
     await #expect(throws: TestClusterError.self) { try await cluster.cutOff(1) }
   }
 
-  /// The test in docs/test-cluster.md is the one that runs here.
+  /// The test in docs/guides/test-cluster.md is the one that runs here.
   @Test func theDocumentedTestIsThisOne() throws {
     let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     let test = try String(contentsOf: folder.appendingPathComponent("LettersTests.swift"), encoding: .utf8)
-    let page = projectFile("docs/test-cluster.md")
+    let page = projectFile("docs/guides/test-cluster.md")
     #expect(try String(contentsOf: page, encoding: .utf8).contains(test))
   }
 }

@@ -56,7 +56,7 @@ import Testing
     #expect(replica.lowWatermark(logStart: start, isLive: { _ in true }) == start)
   }
 
-  /// Goal: no client can speak for a follower by its id alone (docs/non-obvious.md). Method: fetches from the log's end
+  /// Goal: no client can speak for a follower by its id alone. Method: fetches from the log's end
   /// in the name of the only follower, without its epoch and with a wrong one; then its own.
   @Test func whoDoesNotKnowTheFollowersEpochAcknowledgesNothing() {
     var test = self

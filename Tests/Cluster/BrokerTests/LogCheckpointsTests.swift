@@ -5,8 +5,8 @@ import Testing
 
 @testable import Broker
 
-/// Goal: a stored high watermark never belongs to an earlier log of the same name, even after a crash
-/// (docs/non-obvious.md). Method: a topic is deleted and created again. The test reads the file before the next
+/// Goal: a stored high watermark never belongs to an earlier log of the same name, even after a crash.
+/// Method: a topic is deleted and created again. The test reads the file before the next
 /// checkpoint.
 @Test func checkpointsOfAnEarlierLogOfTheNameAreForgotten() throws {
   let (store, files) = try foundLogs(partitions: 2)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Broker
 
-/// Goal: a start does not delete logs that are missing in the metadata, but sets them aside (docs/non-obvious.md).
+/// Goal: a start does not delete logs that are missing in the metadata, but sets them aside.
 /// Method: a broker starts with the logs of three partitions. It still has a replica of the first. The second one's
 /// replica has moved, and the third does not exist any more.
 @Test func logsThatTheMetadataDoesNotKnowAreSetAside() throws {
@@ -38,7 +38,7 @@ import Testing
   #expect(try files.list("logs").contains { $0.hasPrefix("zz-0.") && $0.hasSuffix("-stray") })
 }
 
-/// Goal: retention and compaction ignore a log until its topic's settings are known (docs/non-obvious.md).
+/// Goal: retention and compaction ignore a log until its topic's settings are known.
 @Test func logsWithoutTheirSettingsAreLeftAlone() throws {
   let (store, _) = try foundLogs(partitions: 2)
   #expect(store.open.count == 2 && store.claimed.isEmpty)
@@ -46,7 +46,7 @@ import Testing
   #expect(store.claimed == [TopicPartition("posts", PartitionID(1))])
 }
 
-/// Goal: a topic that is created again never gets the old one's log (docs/non-obvious.md). Method: the old partition is
+/// Goal: a topic that is created again never gets the old one's log. Method: the old partition is
 /// still there when a client already writes to the new one; then it goes.
 @Test func aNewTopicWaitsUntilTheOldOnesLogIsGone() throws {
   let (store, _) = try foundLogs(partitions: 1, records: 3)

@@ -44,7 +44,7 @@ import Testing
     #expect(until == late + .milliseconds(1500))
   }
 
-  /// Linux's monotonic clock stands still while the machine is suspended (docs/non-obvious.md).
+  /// Linux's monotonic clock stands still while the machine is suspended.
   /// Its processes may also be stopped for some time before and after that.
   @Test(arguments: [10, 2000] as [Int64]) func aSuspendedMachineIsNoticed(stoppedMilliseconds: Int64) {
     var tick = ticking()

@@ -7,7 +7,7 @@ import Testing
 @testable import Broker
 
 /// Goal: a log that ends below its high watermark counts as incomplete, even if its last batch is complete
-/// (docs/durability.md).
+/// (docs/internals/storage.md).
 @Test func aLogThatEndsBelowItsHighWatermarkHasLostItsEnd() throws {
   let (store, files) = try foundLogs(partitions: 2, records: 3)
   for (index, offset) in [Int64(3), 4].enumerated() {
@@ -22,7 +22,7 @@ import Testing
 }
 
 /// Goal: a log that lost its end counts as incomplete after further starts, too, until it has been in sync again
-/// (docs/durability.md). Method: one of two logs ends with an incomplete batch.
+/// (docs/internals/storage.md). Method: one of two logs ends with an incomplete batch.
 @Test func aLostEndIsRememberedUntilTheLogIsInSync() throws {
   let (_, files) = try foundLogs(partitions: 2, records: 3)
   let torn = try files.open("logs/posts-1/00000000000000000000.log", create: false)
@@ -40,7 +40,7 @@ import Testing
   #expect(try lostEnds(openLogs(files)) == [false, false])
 }
 
-/// Goal: a clean shutdown does not hide that records may be missing (docs/non-obvious.md). Method: a broker that found
+/// Goal: a clean shutdown does not hide that records may be missing. Method: a broker that found
 /// a gap after a power failure stops before it could copy the records from a leader.
 @Test(arguments: [false, true]) func aDoubtOutlivesAStopInOrder(isInDoubt: Bool) throws {
   let world = SimulatedWorld(seed: 1)

@@ -106,24 +106,15 @@ private func facts(_ partitions: [DataSnapshot.Partition]) -> MetricsPage.Facts 
   }
 }
 
-/// `docs/metrics.md` lists every metric.
+/// `docs/reference/metrics.md` lists every metric, and says that its name shows its type.
 @Test func everyMetricIsInTheManual() throws {
-  let file = projectFile("docs/metrics.md")
+  let file = projectFile("docs/reference/metrics.md")
   let manual = try String(contentsOf: file, encoding: .utf8)
   let page = try PrometheusPage(
     parsing: MetricsPage.render(facts([partition("posts", 0), partition("posts", 1, leads: false)])))
-  for (name, type) in page.types { #expect(manual.contains("| `\(name)` | \(type.rawValue) |"), "\(name)") }
-}
-
-@Test func theMetricsOfEveryProcessHaveTheManualsWords() throws {
-  let file = projectFile("docs/metrics.md")
-  let rows = try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
-  let page = String(decoding: MetricsPage.render(facts([])), as: UTF8.self).split(separator: "\n")
-  let helps = page.filter { $0.hasPrefix("# HELP process_") }.map { $0.split(separator: " ", maxSplits: 3) }
-  #expect(!helps.isEmpty)
-  for help in helps {
-    let isSame = rows.contains { $0.hasPrefix("| `\(help[2])` |") && $0.hasSuffix("| \(help[3]) |") }
-    #expect(isSame, "\(help[2]): \(help[3])")
+  for (name, type) in page.types {
+    #expect(manual.contains("`\(name)`"), "\(name)")
+    #expect(type == (name.hasSuffix("_total") ? .counter : .gauge), "\(name)")
   }
 }
 

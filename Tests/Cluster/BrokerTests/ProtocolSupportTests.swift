@@ -4,9 +4,9 @@ import ProjectFiles
 import Testing
 import Wire
 
-private let page = projectFile("docs/protocol-support.md")
+private let page = projectFile("docs/reference/protocol-support.md")
 
-/// An API's row in the table of `docs/protocol-support.md`.
+/// An API's row in the table of `docs/reference/protocol-support.md`.
 private func row(of api: ServedApi) -> String {
   let range = api.versions
   let versions = range.count == 1 ? "\(range.lowerBound)" : "\(range.lowerBound)–\(range.upperBound)"
@@ -29,7 +29,7 @@ private func row(of api: ServedApi) -> String {
   lines.insert(contentsOf: served, at: first)
   try lines.joined(separator: "\n").write(to: page, atomically: true, encoding: .utf8)
   Issue.record(
-    "docs/protocol-support.md did not match ServedApis.swift. Its table is corrected now: check and commit it.")
+    "docs/reference/protocol-support.md did not match ServedApis.swift. Its table is corrected now: check and commit it.")
 }
 
 /// ApiVersions and the page list APIs in the table's order.

@@ -66,7 +66,7 @@ import Testing
   #expect(next.retired.strays.folders.isEmpty)
 }
 
-/// Goal: a wrong clock is not believed only because the broker starts again (docs/non-obvious.md). Method: the clock is
+/// Goal: a wrong clock is not believed only because the broker starts again. Method: the clock is
 /// wrong by ten years. Each process writes files with the wrong time, and ends after a minute.
 @Test(arguments: [Int64(-10), 10]) func aWrongClockIsNotBelievedAfterAnotherStart(years: Int64) throws {
   let (first, files) = try foundLogs(partitions: 1)
@@ -87,8 +87,8 @@ import Testing
   #expect(LogDirectory(path: "logs", fileSystem: files).lastRun == wrong)
 }
 
-/// Goal: a clock that jumps ahead removes no tombstone too early, whether the new time is wrong or right
-/// (docs/non-obvious.md). Method: the clock jumps by ten years between two compactions of a log, and stays there.
+/// Goal: a clock that jumps ahead removes no tombstone too early, whether the new time is wrong or right.
+/// Method: the clock jumps by ten years between two compactions of a log, and stays there.
 @Test func aWrongClockRemovesNoTombstone() throws {
   let world = SimulatedWorld(seed: 1)
   defer { world.end() }

@@ -54,7 +54,7 @@ import Testing
     #expect(fresh.logEndOffset == .zero && fresh.sizeInBytes == 0)
   }
 
-  /// Goal: a new replica can copy a log that starts within a batch (docs/non-obvious.md). Method: a client has deleted
+  /// Goal: a new replica can copy a log that starts within a batch. Method: a client has deleted
   /// half of a batch.
   @Test func aLogThatStartsWithinABatchIsCopied() throws {
     let leader = try openLog(MemoryFileSystem())

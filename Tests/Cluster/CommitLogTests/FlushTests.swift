@@ -86,7 +86,7 @@ import Testing
     #expect(log.recoveryPoint == log.logEndOffset)
   }
 
-  /// Goal: after a sync on the log's own thread, everything is durable (docs/non-obvious.md). Method: another thread has
+  /// Goal: after a sync on the log's own thread, everything is durable. Method: another thread has
   /// not begun an earlier sync when the power fails.
   @Test(arguments: 0..<20) func aSyncDoesNotRelyOnAnotherOne(seed: Int) throws {
     var random = RandomSource(seed: UInt64(seed))

@@ -45,7 +45,7 @@ import Testing
   }
 
   /// Goal: new records never overwrite truncated ones, even if the truncation fails. Otherwise a power failure could mix
-  /// both (docs/non-obvious.md). Method: the disk is full during the truncation, and the broker starts again.
+  /// both. Method: the disk is full during the truncation, and the broker starts again.
   @Test func afterAFailedTruncationNothingIsOverwritten() throws {
     let disk = MemoryFileSystem()
     let log = try openLog(disk)

@@ -108,7 +108,7 @@ import Wire
     #expect(h.partition("t")?.leader == BrokerID(2), "it has the longest log of those that reported")
   }
 
-  /// The steps that docs/durability.md describes for an operator when the longest log is lost.
+  /// The steps that docs/guides/repair.md describes for an operator when the longest log is lost.
   @Test(arguments: [false, true]) func withoutTheLongestLogAnOperatorDecides(isReplaced: Bool) {
     var h = cluster(returning: [1, 2, 3])
     tell(&h, 2, end: 100)

@@ -276,8 +276,8 @@ import Wire
     #expect(h.batches.last?.count == 2, "in one batch with the setting")
   }
 
-  /// Goal: a controller that dies between two batches leaves no ELR with members that a new setting makes ineligible
-  /// (docs/non-obvious.md). Method: the change needs two batches, and the second one is missing.
+  /// Goal: a controller that dies between two batches leaves no ELR with members that a new setting makes ineligible.
+  /// Method: the change needs two batches, and the second one is missing.
   @Test func aLowerMinISRIsWrittenAfterTheElrs() throws {
     var h = Harness.cluster { $0.maxRecordsPerBatch = 2 }
     for name in ["a", "b"] {
@@ -328,7 +328,7 @@ import Wire
   }
 
   /// Only one remaining replica is in sync. If it had lost its page cache without the controller's knowledge, the
-  /// removed replica would be the last complete copy (docs/non-obvious.md).
+  /// removed replica would be the last complete copy.
   @Test func aReassignmentTakesNoReplicaThatMayBeTheLastWholeOne() {
     var h = ready()
     h.alterPartition("t", isr: [1, 3])

@@ -68,7 +68,7 @@ private func staticGroup(_ world: inout GroupWorld, instance: String = "i-1") ->
   #expect(world.heartbeat(member: new, generation: 1, instance: "i-2") == .unknownMemberId)
 }
 
-/// Goal: an instance has one member (docs/non-obvious.md). Method: somebody asks for a dynamic member's id, and joins
+/// Goal: an instance has one member. Method: somebody asks for a dynamic member's id, and joins
 /// with it as an instance that is there, and as one that is not.
 @Test func nobodyBecomesAnInstanceThatIsThere() {
   var world = GroupWorld()

@@ -66,8 +66,8 @@ extension NodeClusters {
     channel.close()
   }
 
-  /// Goal: a group reads a new topic from its start, even if it had offsets in a deleted one of the same name
-  /// (docs/non-obvious.md). Method: the topic is deleted while the group has no coordinator that could remove its
+  /// Goal: a group reads a new topic from its start, even if it had offsets in a deleted one of the same name.
+  /// Method: the topic is deleted while the group has no coordinator that could remove its
   /// offsets. The client uses a version of OffsetFetch that does not know topic ids.
   @Test func aNewTopicHasNoOffsetsOfADeletedOne() throws {
     let cluster = try startCluster(settings: "offsets.topic.num.partitions=1")
@@ -103,7 +103,7 @@ extension NodeClusters {
     #expect(committed == -1)
   }
 
-  /// Goal: groups keep their coordinator when file descriptors are missing for a moment (docs/non-obvious.md). Method:
+  /// Goal: groups keep their coordinator when file descriptors are missing for a moment. Method:
   /// none is free when a commit must be written, and when the coordinator begins to load its groups.
   @Test func aLackOfDescriptorsCostsNoCoordinator() throws {
     let cluster = try startCluster(settings: "offsets.topic.num.partitions=1")

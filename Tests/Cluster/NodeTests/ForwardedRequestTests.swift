@@ -7,7 +7,7 @@ import Wire
 
 /// Requests that a broker forwards to the controller.
 extension NodeClusters {
-  /// Goal: a client that waits only briefly costs nobody else an answer (docs/non-obvious.md). Method: two clients of a
+  /// Goal: a client that waits only briefly costs nobody else an answer. Method: two clients of a
   /// broker create topics while the controller is paused. One of them waits only for half of the pause.
   @Test func whoWaitsBrieflyDisturbsNobody() throws {
     // With these settings, the paused node remains the controller, and no broker is fenced.

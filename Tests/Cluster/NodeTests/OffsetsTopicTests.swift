@@ -48,7 +48,7 @@ extension NodeClusters {
     #expect(cluster.endings.isEmpty)
   }
 
-  /// Goal: what became of commits to the deleted topic does not concern the new one (docs/non-obvious.md). Method: the
+  /// Goal: what became of commits to the deleted topic does not concern the new one. Method: the
   /// coordinator has so many results to deal with that one of a deleted topic comes late.
   @Test func lateResultsOfADeletedTopicMeanNothing() throws {
     let cluster = try NodeCluster(seed: 1, narrates: true, settings: "offsets.topic.num.partitions=1")

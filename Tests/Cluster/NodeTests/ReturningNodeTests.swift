@@ -22,8 +22,8 @@ extension NodeClusters {
     #expect(cluster.endings.isEmpty)
   }
 
-  /// Goal: no log of a deleted topic stays on a node that was not registered when the topic was deleted
-  /// (docs/non-obvious.md). Method: a node is paused, and unregistered meanwhile.
+  /// Goal: no log of a deleted topic stays on a node that was not registered when the topic was deleted.
+  /// Method: a node is paused, and unregistered meanwhile.
   @Test func anUnregisteredNodeLearnsWhatWasDeleted() throws {
     let cluster = try startCluster()
     defer { cluster.end() }
@@ -70,7 +70,7 @@ extension NodeClusters {
     #expect(cluster.world.time - before < .seconds(2))
   }
 
-  /// Goal: a node with a new disk copies a partition that starts within a batch (docs/non-obvious.md). Method: a client
+  /// Goal: a node with a new disk copies a partition that starts within a batch. Method: a client
   /// deletes two of a batch's three records.
   @Test func aPartitionThatStartsWithinABatchIsCopied() throws {
     let cluster = try startCluster()

@@ -221,12 +221,11 @@ private func unseeded(_ file: SourceText) -> [Int] {
   }
 }
 
-/// The two walks in docs/architecture.md have at most eight steps, and each names functions that are in its file.
+/// The two walks in docs/internals/walks.md have at most eight steps, and each names functions that are in its file.
 @Test func theWalksThroughTheCodeLeadSomewhere() throws {
-  let page = try String(contentsOf: SourceText.root.appendingPathComponent("docs/architecture.md"), encoding: .utf8)
-  let section = try #require(page.components(separatedBy: "\n## ").first { $0.hasPrefix("Two walks") })
+  let page = try String(contentsOf: SourceText.root.appendingPathComponent("docs/internals/walks.md"), encoding: .utf8)
   var steps: [Int] = []
-  for line in section.split(separator: "\n") {
+  for line in page.split(separator: "\n") {
     guard let number = Int(line.prefix { $0.isNumber }) else { continue }
     steps.append(number)
     // Every second part stands between backquotes.

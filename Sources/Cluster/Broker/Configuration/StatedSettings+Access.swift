@@ -73,7 +73,7 @@ extension StatedSettings {
       warn(
         "listeners",
         "ANYBODY who reaches \(listener.name) on port \(listener.port) can read, write and delete everything: "
-          + "it accepts connections from the network without authentication. See docs/security.md")
+          + "it accepts connections from the network without authentication. See docs/guides/security.md")
     }
   }
 

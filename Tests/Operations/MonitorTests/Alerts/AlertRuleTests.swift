@@ -166,9 +166,9 @@ struct AlertRuleTests {
     #expect(alert.action.contains("groups describe 'a'\\''; rm -rf ~\u{FFFD}[2J' --bootstrap-servers 127.0.0.1:9092`"))
   }
 
-  /// The table of docs/alerts.md has a row for every rule, with its severity and times.
+  /// The table of docs/reference/alerts.md has a row for every rule, with its severity and times.
   @Test func theDocumentationHasEveryRule() throws {
-    let text = try String(contentsOf: projectFile("docs/alerts.md"), encoding: .utf8)
+    let text = try String(contentsOf: projectFile("docs/reference/alerts.md"), encoding: .utf8)
     let rows = text.split(separator: "\n").filter { $0.hasPrefix("| `") }
     for rule in AlertRule.all {
       let begin = "| `\(rule.name)` | \(rule.severity.rawValue) | "
