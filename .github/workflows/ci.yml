@@ -1,4 +1,4 @@
-# All tests and a short demo, as .ci/run has them; pictures of the dashboard in every state are kept to be looked at.
+# Runs .ci/run: the linters, all tests and a short demo. Pictures of the dashboard in every state are kept to be looked at.
 name: CI
 
 on:
@@ -12,11 +12,19 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    container: swift:6.3-bookworm
+    container:
+      image: swift:6.3-bookworm
+      options: --privileged # for the tests that mount small disks and cut networks
     timeout-minutes: 90
+    env:
+      KAFKA_HOME: /opt/kafka # without it, the tests with Apache Kafka are skipped
     steps:
       - uses: actions/checkout@v4
-      - run: apt-get update && apt-get install -y --no-install-recommends git python3
+      - run: apt-get update && apt-get install -y --no-install-recommends curl git openjdk-17-jdk-headless python3
+      - name: Install Apache Kafka
+        run: |
+          mkdir "$KAFKA_HOME"
+          curl -fsSL https://archive.apache.org/dist/kafka/4.3.1/kafka_2.13-4.3.1.tgz | tar -xz --strip-components 1 -C "$KAFKA_HOME"
       - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: always()
@@ -27,7 +35,7 @@ jobs:
           if-no-files-found: warn
           retention-days: 30
 
-  # Planted flaws need a build of their own.
+  # In addition: planted flaws, which need a build of their own.
   simulate:
     runs-on: ubuntu-latest
     container: swift:6.3-bookworm
