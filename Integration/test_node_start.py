@@ -151,7 +151,7 @@ exec sleep infinity
 
 @pytest.fixture
 def private_network(scratch):
-    """The words before a command that make it run there. Each node's name has a silent, a refusing and a right address."""
+    """The words that make a command run there. Each node's name has a silent, a refusing and a right address."""
     if not has_ipv6() or run("unshare", "--net", "--mount", "ip", "link", "add", "type", "veth").returncode:
         pytest.skip("skipped: needs IPv6, root, and `ip` of iproute2")
     (scratch / "hosts").write_text("".join(f"{one} alive\n" for one in ("192.0.2.9", "127.0.0.1", "::1")))
