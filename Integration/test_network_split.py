@@ -201,7 +201,7 @@ def test_two_brokers_do_not_reach_each_other(hosts, whom):
         hosts.network.cut(one, controller if whom == "controller" else other)
         cut = time.monotonic()
         until(lambda: traffic.acknowledges_since(cut + 0.5), 20, "all partitions acknowledge")
-        # Repeated elections would happen within the quorum's fetch timeout of two seconds.
+        # Repeated elections would happen within two seconds, which is longer than the fetch timeout.
         goes_on = time.monotonic()
         until(lambda: traffic.acknowledges_since(goes_on + 8), 20, "all partitions continue to acknowledge")
         assert hosts.quorum() == (controller, epoch), "a controller with a majority was replaced"
