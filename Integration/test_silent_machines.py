@@ -1,4 +1,4 @@
-"""Machines that stop without a word, and platforms that meet on one cluster. `Benchmarks/silent-broker` has the times."""
+"""Machines that stop without a word, and two platforms on one cluster. `Benchmarks/silent-broker` has the times."""
 
 import concurrent.futures
 import json
