@@ -218,6 +218,30 @@ def test_silence_is_shown_as_stale_and_ends_by_itself(browser):
             expect(page.locator("html")).to_have_attribute("data-connection", "live")
 
 
+def test_a_hidden_tab_gives_up_its_stream_and_keeps_its_title(browser):
+    """A browser has only six connections to a server, for all its tabs."""
+    hide = """(hidden) => {
+      Object.defineProperty(document, "hidden", { value: hidden, configurable: true });
+      document.dispatchEvent(new Event("visibilitychange"));
+    }"""
+    with FakeDashboard("healthy") as fake, browser.page(fake.address) as page:
+        live(page)
+        with page.expect_event("requestfailed", lambda request: request.url.endswith("/events")):
+            page.evaluate(hide, True)
+        altered(fake, "model", lambda model: model["verdict"].update(word="degraded"))
+        expect(page).to_have_title("Degraded · StreamSocial", timeout=10_000)
+        with page.expect_request("**/api/v1/events"):
+            page.evaluate(hide, False)
+
+
+def test_the_platform_shows_what_users_find(browser):
+    with FakeDashboard("degraded") as fake, browser.page(fake.address) as page:
+        rows = live(page).locator("#consumers-rows tr")
+        expect(rows.first).to_contain_text(re.compile(r"gateway http://127.0.0.1:8081\s*can post"))
+        expect(rows.filter(has_text="search-index")).to_contain_text(re.compile(r"stale.*paused.*12 s"))
+        expect(page.locator("#consumers-summary")).to_have_text("1 gateway, 5 consumers, 1 in trouble")
+
+
 def test_without_any_answer_the_page_shows_no_cluster(browser):
     with FakeDashboard("healthy") as fake, browser.page("about:blank", problems_allowed=True) as page:
         page.route("**/api/v1/events", lambda route: route.abort())
@@ -694,7 +718,8 @@ def test_no_tile_cuts_text_and_values_are_aligned(browser, size):
                 """() => {
                   const parts = [...document.querySelectorAll(".tile dt span, .tile dd")];
                   const cut = parts.filter((one) => one.scrollWidth > one.clientWidth + 1 && getComputedStyle(one).display !== "inline"
-                    || one.scrollHeight > one.clientHeight + 1);
+                    // The letters of a tall font reach beyond their line. That cuts nothing, unless it is hidden.
+                    || one.scrollHeight > one.clientHeight + 1 && getComputedStyle(one).overflowY !== "visible");
                   const rows = new Map();
                   for (const tile of document.querySelectorAll(".tile")) {
                     const top = Math.round(tile.getBoundingClientRect().top);

@@ -11,7 +11,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from support import metrics
 from support.dashboard import Dashboard
-from support.prometheus import DEPLOY, Prometheus
+from support.prometheus import DEPLOY, PLATFORM_METRICS, Prometheus
 from support.waiting import until
 
 BOARD = json.loads((DEPLOY / "grafana" / "dashboards" / "kafka.json").read_text())
@@ -143,6 +143,8 @@ def filled(expression):
 def test_every_query_of_the_board_has_an_answer(prometheus, traffic, engine):
     empty, strangers = [], []
     for title, expression in board_queries():
+        if PLATFORM_METRICS.search(expression):
+            continue  # This cluster has no platform; test_verdict.py checks these names.
         found = prometheus.query(expression)
         if not found and not any(sign in expression for sign in EMPTY_WHEN_WELL):
             empty.append((title, expression))
@@ -159,6 +161,7 @@ def test_every_query_of_the_board_has_an_answer(prometheus, traffic, engine):
 def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
     text = (DEPLOY / "prometheus" / "alerts.yml").read_text()
     names = set(re.findall(r"\b((?:kafka|process|streamsocial)_\w+)\{", text))
+    names -= set(PLATFORM_METRICS.findall(text))
     assert len(names) > 20
     missing = {name for name in names if not prometheus.query(f'count({{__name__="{name}"}})')}
     if engine == "kafka":

@@ -174,6 +174,7 @@ class ImaginaryCluster:
             "partitions": totals, "troubledPartitions": trouble[:50],
             "topics": [self.topic(topic) for topic in partition_map["topics"]], "groups": self.groups(),
             "consumers": self.consumers(),
+            "platform": {"gateways": [{"url": "http://127.0.0.1:8081", "state": "ready", "process": "running"}]},
             "traffic": {
                 key: newest[key] for key in ("eventsInPerSecond", "eventsOutPerSecond", "targetPerSecond") if key in newest
             } | {"bytesInPerSecond": 4.1e6, "bytesOutPerSecond": 12.5e6, "errorsPerSecond": [{"code": "NOT_ENOUGH_REPLICAS", "perSecond": 38.0}] if self.word == "unavailable" else []},
@@ -335,7 +336,9 @@ class ImaginaryCluster:
         made = []
         for index, name in enumerate(("timeline", "notifications", "search-index", "analytics", "recommendations")):
             one = {"name": name, "state": "running", "lag": 12 + index, "lagMilliseconds": 20.0, "setAside": 0, "errors": 0}
+            one |= {"results": "current", "behindMilliseconds": 0.0}
             if self.broken and index == 2:
+                one |= {"results": "stale", "behindMilliseconds": 12_000.0}
                 words = HOSTILE if self.scenario == "hostile" else "user-actions-1: no leader; retrying every second"
                 one |= {"state": "paused", "lag": 48_000, "lagMilliseconds": 9_000.0, "errors": 3, "trouble": words}
             made.append(one)

@@ -13,6 +13,8 @@ import yaml
 from .waiting import until
 
 DEPLOY = pathlib.Path(__file__).resolve().parent.parent.parent / "deploy"
+# The names of metrics that exist only with a social platform.
+PLATFORM_METRICS = re.compile(r"streamsocial_(?:gateway|results|consumer)_\w+")
 
 
 class Prometheus:

@@ -402,6 +402,52 @@ groups:
             Metrics about consumer groups are outdated. Check that the dashboard runs (streamsocial up or streamsocial
             dashboard) and answers at /metrics. On any address but loopback, Prometheus needs its token.
 
+  # What the social platform's users find, according to the gateway's probe. The dashboard reports it. A gateway's own
+  # /metrics has the same names, so these rules select no job. If you scrape a gateway, call its job `gateway`.
+  - name: platform
+    rules:
+      - alert: GatewayDown
+        expr: streamsocial_gateway_up == 0 or up{job="gateway"} == 0
+        for: 10s
+        labels: {severity: page}
+        annotations:
+          summary: 'Users can neither post nor read: gateway {{ or $labels.gateway $labels.instance }} does not answer'
+          description: >-
+            On the gateway's machine, streamsocial status says whether it is paused or has ended. Then run streamsocial
+            resume gateway or streamsocial start gateway.
+
+      - alert: WritesFailing
+        expr: streamsocial_gateway_ready == 0
+        for: 10s
+        labels: {severity: page}
+        annotations:
+          summary: 'Users cannot post through gateway {{ or $labels.gateway $labels.instance }}'
+          description: >-
+            The brokers do not store the gateway's probes. Its /health/ready has the reason, and streamsocial topics
+            describe user-actions shows leaders and in-sync replicas.
+
+      - alert: ResultsStale
+        expr: max by(group) (streamsocial_results_stale) == 1
+        for: 10s
+        labels: {severity: page}
+        annotations:
+          summary: 'Users get stale results from {{ $labels.group }}, or none'
+          description: >-
+            If the consumer has ended, run streamsocial start {{ $labels.group }}; if it is paused, streamsocial resume
+            {{ $labels.group }}. Otherwise read platform/{{ $labels.group }}.log in the data directory.
+
+      # Every consumer sets the same record aside, so the largest number counts.
+      - alert: EventsSetAside
+        expr: >-
+          max(increase(streamsocial_consumer_set_aside_total[5m]) or increase(streamsocial_results_set_aside_total[5m]))
+          > 0
+        labels: {severity: warn}
+        annotations:
+          summary: 'Consumers have set events aside in the last 5 minutes, and users will not see them'
+          description: >-
+            A producer writes records that are not valid events, or writes them to the wrong partition. streamsocial
+            status has the reason, and the command that shows the last of these records.
+
   # These rules cover long periods, so they are evaluated only once a minute.
   - name: topics
     interval: 1m

@@ -690,3 +690,69 @@ tests:
       - eval_time: 160s
         expr: 'count by (severity) (ALERTS{alertname="MonitorBlind",alertstate="firing"})'
         exp_samples: []
+
+  # The gateway restarts at 10 s, which causes no alert. From 30 to 60 s it is frozen.
+  - name: A gateway does not answer
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_gateway_up{job="streamsocial",gateway="http://a"}', values: '1 1 0 1 1 1 0x5 1x5'}
+      - {series: 'up{job="gateway",instance="b"}', values: '1x5 0x5 1x5'}
+    promql_expr_test:
+      - eval_time: 15s
+        expr: 'count by (job, severity) (ALERTS{alertname="GatewayDown",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (job, severity) (ALERTS{alertname="GatewayDown",alertstate="firing"})'
+        exp_samples: [{labels: '{job="streamsocial",severity="page"}', value: 1}, {labels: '{job="gateway",severity="page"}', value: 1}]
+      - eval_time: 70s
+        expr: 'count by (job, severity) (ALERTS{alertname="GatewayDown",alertstate="firing"})'
+        exp_samples: []
+
+  # The brokers store no probe from 30 to 60 s.
+  - name: Writes through a gateway fail
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_gateway_ready{job="streamsocial",gateway="http://a"}', values: '1x5 0x5 1x5'}
+    promql_expr_test:
+      - eval_time: 35s
+        expr: 'count by (severity) (ALERTS{alertname="WritesFailing",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (severity) (ALERTS{alertname="WritesFailing",alertstate="firing"})'
+        exp_samples: [{labels: '{severity="page"}', value: 1}]
+      - eval_time: 70s
+        expr: 'count by (severity) (ALERTS{alertname="WritesFailing",alertstate="firing"})'
+        exp_samples: []
+
+  # One consumer stands still from 30 to 60 s.
+  - name: The results of a consumer are stale
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_results_stale{job="streamsocial",group="timeline"}', values: '0x5 1x5 0x5'}
+      - {series: 'streamsocial_results_stale{job="streamsocial",group="analytics"}', values: '0x17'}
+    promql_expr_test:
+      - eval_time: 35s
+        expr: 'count by (group, severity) (ALERTS{alertname="ResultsStale",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (group, severity) (ALERTS{alertname="ResultsStale",alertstate="firing"})'
+        exp_samples: [{labels: '{group="timeline",severity="page"}', value: 1}]
+      - eval_time: 70s
+        expr: 'count by (group, severity) (ALERTS{alertname="ResultsStale",alertstate="firing"})'
+        exp_samples: []
+
+  # Four records were set aside long ago, which causes no alert. Two more follow at 30 s.
+  - name: Events are set aside
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_consumer_set_aside_total{job="streamsocial",consumergroup="timeline"}', values: '4x5 6x80'}
+    promql_expr_test:
+      - eval_time: 25s
+        expr: 'count by (severity) (ALERTS{alertname="EventsSetAside",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (severity) (ALERTS{alertname="EventsSetAside",alertstate="firing"})'
+        exp_samples: [{labels: '{severity="warn"}', value: 1}]
+      - eval_time: 6m
+        expr: 'count by (severity) (ALERTS{alertname="EventsSetAside",alertstate="firing"})'
+        exp_samples: []

@@ -17,10 +17,12 @@ rule_files:
   - alerts.yml
 
 # Where alerts are sent. Without an Alertmanager, they are on Prometheus's own page and in the Grafana board.
+# Its usual port, 9093, belongs to broker 2 here, so start it with --web.listen-address=127.0.0.1:9193 and
+# --cluster.listen-address= (which would take 9094, the port of broker 3).
 # alerting:
 #   alertmanagers:
 #     - static_configs:
-#         - targets: ['127.0.0.1:9093']
+#         - targets: ['127.0.0.1:9193']
 
 scrape_configs:
   # List every broker here, because the expected number of brokers is the number of these targets.
@@ -32,8 +34,8 @@ scrape_configs:
         labels: {node: '2'}
       - targets: ['127.0.0.1:9406']
         labels: {node: '3'}
-  # The monitor in `up`, `demo` and `dashboard`: consumer lag with kafka_exporter's names, the verdict, the canary. On
-  # any address but loopback, it needs its token: authorization: {credentials_file: …}.
+  # The monitor in `up`, `demo` and `dashboard`: consumer lag with kafka_exporter's names, the verdict, the canary, and
+  # what the platform's users find. On any address but loopback, it needs its token: authorization: {credentials_file: …}.
   - job_name: streamsocial
     static_configs:
       - targets: ['127.0.0.1:8080']

@@ -49,6 +49,12 @@ public struct SupervisorDirectory: Sendable {
   /// The process id of the last supervisor that was ready. It may have ended since. Nil if there was none.
   public var processID: Int32? { LocalFiles.read(file).flatMap { Int32($0.prefix { $0 != "\n" }) } }
 
+  /// Whether the last supervisor ended without a shutdown, and none has been ready since.
+  public var hasCrashed: Bool { processID != nil && DirectoryLock.isFree(path) }
+
+  /// Records that nothing is meant to run here any more.
+  public func forgetCrash() { if hasCrashed { withdraw() } }
+
   /// Shuts the cluster down cleanly, and returns when its supervisor has ended. False if nothing was running.
   @discardableResult public func shutDown() async throws(ClusterError) -> Bool {
     var wasRunning = !DirectoryLock.isFree(path)
@@ -64,6 +70,7 @@ public struct SupervisorDirectory: Sendable {
       DirectoryLock.isFree(path) ? true : nil
     }
     if isFree == nil { throw ClusterError(.timeout, "the \(what) in \(path) does not stop") }
+    withdraw()
     return wasRunning
   }
 

@@ -61,6 +61,7 @@ public final class LocalPlatform: LocalService {
     /// The gateway first, if there is one.
     var processes: [ManagedProcess] = []
     var care = ProcessCare()
+    var isStopping = false
   }
 
   /// `gatewayIsReady` asks the gateway at this URL whether it accepts events. Not needed without a gateway.
@@ -120,13 +121,19 @@ public final class LocalPlatform: LocalService {
 
   /// Stops the gateway first, so that users get no results that consumers no longer update.
   public func stop() async {
+    state.withLock { $0.isStopping = true }
     let processes = state.withLock { $0.processes }
     await ManagedProcess.end(Array(processes.prefix(1)))
     await ManagedProcess.end(Array(processes.dropFirst()))
     state.withLock { $0.lock = nil }
   }
 
-  public var status: PlatformStatus { PlatformStatus(url: url, state.withLock { $0.processes }.map { .init($0) }) }
+  public var status: PlatformStatus {
+    var status = PlatformStatus(url: url, state.withLock { $0.processes }.map { .init($0) })
+    status.bootstrapServers = options.bootstrapServers
+    status.isStopping = state.withLock { $0.isStopping }
+    return status
+  }
 
   /// Executes `kill NAME`, `pause NAME`, `resume NAME`, `start NAME`, or `processes`, whose answer is a JSON object.
   public func carryOut(_ line: String) async -> String {

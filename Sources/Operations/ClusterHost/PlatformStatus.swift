@@ -28,6 +28,10 @@ public struct PlatformStatus: Sendable, Equatable {
   /// The URL of the gateway's page and API. Nil without a gateway.
   public var url: String?
   public var processes: [Process]
+  /// Its brokers. Nil if the supervisor is of a version that does not tell.
+  public var bootstrapServers: String?
+  /// It is shutting down, so its processes end on purpose.
+  public var isStopping = false
 
   public init(url: String?, _ processes: [Process]) {
     self.url = url
@@ -45,12 +49,16 @@ public struct PlatformStatus: Sendable, Equatable {
         name: name, processID: entry["pid"]?.integer.map { Int32(truncatingIfNeeded: $0) }, state: state,
         unaskedEnds: entry["unasked_ends"]?.integer ?? 0)
     }
-    return PlatformStatus(url: json["url"]?.string, processes)
+    var status = PlatformStatus(url: json["url"]?.string, processes)
+    status.bootstrapServers = json["bootstrap_servers"]?.string
+    status.isStopping = json["stopping"]?.bool ?? false
+    return status
   }
 
   public var json: JSON {
     [
       "url": url.map { .string($0) } ?? .null,
+      "bootstrap_servers": bootstrapServers.map { .string($0) } ?? .null, "stopping": .bool(isStopping),
       "processes": .array(
         processes.map { process in
           [

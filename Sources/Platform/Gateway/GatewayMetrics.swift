@@ -22,6 +22,9 @@ struct GatewayMetrics: Sendable {
 
   /// Nil until the topics were found.
   var writing: Writing?
+  /// What the probe has found.
+  var writesFail = false
+  var stale: Set<Sink> = []
   var streaming: Streaming?
   var answers: [Sink: Int] = [:]
   var failures: [Sink: Int] = [:]
@@ -35,8 +38,8 @@ struct GatewayMetrics: Sendable {
 
   func page(process: ProcessFigures, now: Instant) -> [UInt8] {
     var page = PrometheusWriter(reserving: 16 << 10)
-    page.metric("streamsocial_gateway_ready", .gauge, "Whether the gateway accepts events.")
-    page.sample(writing == nil ? 0 : 1)
+    page.metric("streamsocial_gateway_ready", .gauge, "Whether writes through the gateway succeed.")
+    page.sample(writing == nil || writesFail ? 0 : 1)
     if let writing { write(writing, now, to: &page) }
     if let streaming { write(streaming, to: &page) }
     page.metric("streamsocial_gateway_answers_total", .counter, "Requests that were answered from a consumer's results.")
@@ -87,6 +90,8 @@ struct GatewayMetrics: Sendable {
     for (sink, milliseconds) in behind.sorted(by: Self.byName) {
       page.sample(Double(milliseconds) / 1000, Self.label(sink))
     }
+    page.metric("streamsocial_results_stale", .gauge, "1 while a consumer's results are stale or cannot be read.")
+    for sink in Sink.allCases { page.sample(stale.contains(sink) ? 1 : 0, Self.label(sink)) }
     page.metric("streamsocial_results_offset", .gauge, "The offset that a consumer's results have reached.")
     eachPartition { _, progress, labels in page.sample(progress.next, labels) }
     page.metric("streamsocial_results_lag", .gauge, "The number of offsets that a consumer's results lack.")

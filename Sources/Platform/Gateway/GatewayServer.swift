@@ -33,7 +33,7 @@ public final class GatewayServer: Sendable {
     } catch { throw .cannotStart(error.description) }
     let server = try HTTPServer(
       loop: loop, address: options.address, port: options.port, limits: Self.limits, access: Self.access(options))
-    let service = GatewayService(options, loop, server, answers, reader, failed: failed)
+    let service = GatewayService(options, loop, server, answers, reader, say: say, failed: failed)
     let link = ClusterLink(
       bootstrapServers: options.bootstrapServers, reader: reader, topics: topics, say: say, failed: failed)
     self.loop = loop

@@ -13,6 +13,7 @@ final class GatewayService: @unchecked Sendable {
   private let server: HTTPServer
   private let answers: Answers
   private let reader: SocialReader
+  private let probe: Probe
   private let bootstrapServers: String
   private let directory: String
   private let failed: @Sendable (GatewayError) -> Void
@@ -29,7 +30,7 @@ final class GatewayService: @unchecked Sendable {
 
   init(
     _ options: GatewayOptions, _ loop: EventLoop, _ server: HTTPServer, _ answers: Answers, _ reader: SocialReader,
-    failed: @escaping @Sendable (GatewayError) -> Void
+    say: @escaping @Sendable (String) -> Void, failed: @escaping @Sendable (GatewayError) -> Void
   ) {
     self.loop = loop
     self.server = server
@@ -38,6 +39,7 @@ final class GatewayService: @unchecked Sendable {
     self.failed = failed
     bootstrapServers = options.bootstrapServers
     directory = options.directory
+    probe = Probe(loop, reader, answers, directory: directory, say: say) { failed(.kafka($0)) }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
     for route in Self.routes {
       server.route(route.method, route.path) { [unowned self] request, responder in
@@ -53,10 +55,13 @@ final class GatewayService: @unchecked Sendable {
     case .missing(let trouble): self.trouble = trouble
     case .found(let counts, let producer):
       answers.counts = counts
+      probe.cluster = (producer, counts)
       let failed = failed
       intake = Intake(loop, producer, counts) { failed(.kafka($0)) }
       streams = Streams(loop, reader, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
-    case .delivered(let reports): intake?.take(reports)
+    case .delivered(let reports):
+      intake?.take(reports)
+      probe.take(reports)
     case .read(let events):
       guard let streams else { return }
       let now = MonotonicClock.nanoseconds / 1_000_000
@@ -80,6 +85,7 @@ final class GatewayService: @unchecked Sendable {
   func finish(then done: @escaping @Sendable () -> Void) {
     server.finish { [self] in
       intake?.close()
+      probe.close()
       answers.close()
       loop.stop()
       done()
@@ -139,15 +145,21 @@ final class GatewayService: @unchecked Sendable {
     } catch { responder.respond(error.response) }
   }
 
+  /// Why writes cannot succeed. Nil if they can.
+  private var writeTrouble: String? { intake == nil ? trouble : probe.core.writeTrouble }
+
   private func tellReadiness(_ responder: HTTPResponder) {
     var json = JSONOutput()
     json.open("{")
     json.name("ready")
-    json.value(intake != nil)
+    json.value(writeTrouble == nil)
     json.name("reason")
-    json.value(intake == nil ? trouble : "")
+    json.value(writeTrouble ?? "")
+    json.name("starting")
+    json.value(intake == nil && probe.core.isStarting)
+    probe.report(to: &json)
     json.close("}")
-    responder.respond(.json(json.bytes, status: intake == nil ? 503 : 200))
+    responder.respond(.json(json.bytes, status: writeTrouble == nil ? 200 : 503))
   }
 
   private func tellMetrics(_ responder: HTTPResponder) {
@@ -176,6 +188,8 @@ final class GatewayService: @unchecked Sendable {
     metrics.streaming = streams.map {
       .init(streams: $0.count, replays: $0.replayCount, sent: $0.sent, ringBytes: $0.ring.bytes)
     }
+    metrics.writesFail = writeTrouble != nil
+    metrics.stale = Set(Sink.allCases.filter { !probe.core.results(of: $0).isCurrent })
     metrics.answers = answers.answered
     metrics.failures = answers.failures
     metrics.progress = progress

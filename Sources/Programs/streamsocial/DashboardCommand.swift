@@ -35,7 +35,8 @@ enum DashboardCommand {
         "a dashboard for the whole network"),
     ]
   ) { arguments in
-    let host = try DashboardHost.start(try monitoring(arguments), try serving(arguments))
+    let monitoring = try await monitoring(arguments)
+    let host = try DashboardHost.start(monitoring, try serving(arguments, monitoring.bootstrapServers))
     if let url = host.url { Terminal.print("Dashboard: \(url)") }
     if let rule = GatewayAccess.explanation(ofTokens: arguments[tokens]) { Terminal.print(rule) }
     Terminal.print("Ctrl-C ends it.")
@@ -44,8 +45,8 @@ enum DashboardCommand {
     return .success
   }
 
-  private static func serving(_ arguments: Arguments) throws -> DashboardOptions {
-    var options = DashboardOptions(bootstrapServers: try SharedOptions.servers(arguments))
+  private static func serving(_ arguments: Arguments, _ servers: String) throws -> DashboardOptions {
+    var options = DashboardOptions(bootstrapServers: servers)
     options.port = UInt16(clamping: arguments[DashboardHost.port])
     options.address = arguments[address]
     options.hosts = arguments[hosts]
@@ -60,10 +61,10 @@ enum DashboardCommand {
     return options
   }
 
-  private static func monitoring(_ arguments: Arguments) throws -> MonitorOptions {
-    var options = MonitorOptions(bootstrapServers: try SharedOptions.servers(arguments))
+  private static func monitoring(_ arguments: Arguments) async throws -> MonitorOptions {
+    var options = MonitorOptions(bootstrapServers: try await PlatformWatch.servers(arguments))
     options.commands = Operate.commands(try Watching.localDirectory(arguments))
-    options.consumers = PlatformWatch.consumers(in: arguments[SharedOptions.connectDirectory])
+    try PlatformWatch.apply(arguments, to: &options)
     try Watching.apply(arguments, to: &options)
     try Alerting.apply(arguments, to: &options)
     return options

@@ -79,7 +79,7 @@ final class DashboardHost: Sendable {
     try Alerting.apply(arguments, to: &monitoring)
     monitoring.webhookTrouble = say
     monitoring.processes = { cluster.brokerStates().map { .init($0) } }
-    monitoring.consumers = PlatformWatch.consumers(in: cluster.options.dataDirectory)
+    PlatformWatch.watch(cluster.options.dataDirectory, in: &monitoring)
     if arguments[port] > 0 {
       do {
         let host = try start(monitoring, serving(cluster, arguments, control: control))

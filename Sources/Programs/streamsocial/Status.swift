@@ -11,10 +11,14 @@ enum Status {
   static let command: Command = Command(
     "status", summary: "Show whether a cluster is healthy: verdict, brokers, incomplete partitions",
     discussion: """
-      The exit code is 10 unless the verdict is healthy. `status` writes no test events, so it does not know how long
-      writes take; `top` and the dashboard measure it. Some alerts fire only after some time; only --watch shows them.
+      The exit code is 10 unless the verdict is healthy. It also says whether users of the social platform can post and
+      read, if the platform runs in --data-dir or --gateway names it. `status` writes no test events, so it does not know
+      how long writes take; `top` and the dashboard measure it. Some alerts fire only after some time; only --watch
+      shows them.
       """,
-    options: Operate.location + [SharedOptions.bootstrapServers.spec, SharedOptions.output.spec, watch.spec],
+    options: Operate.location + [
+      SharedOptions.bootstrapServers.spec, PlatformWatch.gateways.spec, SharedOptions.output.spec, watch.spec,
+    ],
     examples: [
       Example("streamsocial status", "the cluster in ./.streamsocial"),
       Example("streamsocial status --output json", "one JSON object, with process ids"),
@@ -25,16 +29,15 @@ enum Status {
     let target = try await Target(arguments)
     let isJSON = arguments[SharedOptions.output] == "json"
     if arguments[watch] { try await follow(target, isJSON: isJSON) }
-    let (status, verdict, alerts) = try await judged(target)
-    var platform: PlatformStatus?
-    if let directory = target.directory { platform = await PlatformStatus.ofDirectory(directory) }
+    let (status, verdict, look) = try await judged(target)
+    let platform = await PlatformWatch.status(arguments)
     let place = SharedOptions.place(arguments)
     Terminal.print(
-      isJSON ? json(status, verdict, alerts, platform).text() : text(status, verdict, alerts, platform, place))
+      isJSON ? json(status, verdict, look, platform).text() : text(status, verdict, look.alerts, platform, place))
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")
     }
-    if !isJSON, let directory = target.directory, let next = next(status, platform, .directory(directory)) {
+    if !isJSON, let next = target.directory.flatMap({ next(status, .directory($0)) }) ?? next(look.platformCommands) {
       Terminal.print("\n\(next.when):\n  \(next.command)")
     }
     return verdict.word == .healthy ? .success : .unhealthy
@@ -47,18 +50,18 @@ enum Status {
     var monitoring: MonitorOptions
 
     init(_ arguments: Arguments) async throws {
-      if case .directory = SharedOptions.place(arguments) {
+      if case .directory = SharedOptions.place(arguments), try await PlatformWatch.serversOfLonePlatform(arguments) == nil {
         let path = try Operate.directory(arguments).path
         // If there is no cluster, this error says what to do.
         _ = try await ClusterInspection.brokers(ofDirectory: path)
         directory = path
       }
-      monitoring = try Watching.monitoring(arguments)
+      monitoring = try await Watching.monitoring(arguments)
       monitoring.canary = nil
     }
   }
 
-  private static func judged(_ target: Target) async throws -> (ClusterStatus, ClusterStatus.Verdict, AlertList?) {
+  private static func judged(_ target: Target) async throws -> (ClusterStatus, ClusterStatus.Verdict, ClusterCheck.Look) {
     var options = target.monitoring
     options.patience = 2_000
     options.commands.isStatus = true
@@ -75,7 +78,7 @@ enum Status {
     if let directory = target.directory, local.contains(where: { $0.processID != nil }) {
       status.dashboardURL = ClusterDirectory(directory).dashboardURL
     }
-    return (status, verdict(look.model), look.alerts)
+    return (status, verdict(look.model), look)
   }
 
   private static func verdict(_ model: ClusterModel) -> ClusterStatus.Verdict {
@@ -107,14 +110,22 @@ enum Status {
   }
 
   private static func json(
-    _ status: ClusterStatus, _ verdict: ClusterStatus.Verdict, _ alerts: AlertList?, _ platform: PlatformStatus?
+    _ status: ClusterStatus, _ verdict: ClusterStatus.Verdict, _ look: ClusterCheck.Look, _ platform: PlatformStatus?
   ) -> JSON {
     guard case .object(let fields) = status.json(verdict) else { return status.json(verdict) }
     return .object(
       fields + [
         ("platform", platform?.json ?? .null), ("produce_p99_ms", .null),
-        ("alerts", alerts.map { .array($0.firing.map(json)) } ?? .null),
+        ("gateways", .array((look.model.platform?.gateways ?? []).map(json))),
+        ("alerts", .array(look.alerts.firing.map(json))),
       ])
+  }
+
+  private static func json(_ gateway: PlatformView.Gateway) -> JSON {
+    [
+      "url": gateway.url.map { .string($0) } ?? .null, "state": .string(gateway.state.rawValue),
+      "trouble": gateway.trouble.map { .string($0) } ?? .null,
+    ]
   }
 
   private static func json(_ alert: Alert) -> JSON {
@@ -144,19 +155,18 @@ enum Status {
     return lines.joined(separator: "\n")
   }
 
-  /// The commands that bring back missing processes. Nil if none is missing.
-  private static func next(_ status: ClusterStatus, _ platform: PlatformStatus?, _ place: ClusterPlace)
-    -> (when: String, command: String)?
-  {
+  /// The commands that bring back missing brokers. Nil if none is missing.
+  private static func next(_ status: ClusterStatus, _ place: ClusterPlace) -> (when: String, command: String)? {
     if status.brokers.allSatisfy({ $0.processID == nil }) { return ("Next", place.command("up")) }
     let paused = status.brokers.filter { $0.state == "paused" }
     if !paused.isEmpty { return ("Next", paused.map { place.command("resume \($0.id)") }.joined(separator: "\n  ")) }
-    if let paused = platform?.processes.first(where: { $0.state == "paused" }) {
-      return ("Next", place.command("resume \(paused.name)"))
-    }
-    let broker = status.brokers.first { $0.processID == nil && $0.state == "stopped" }.map { "\($0.id)" }
-    guard let stopped = broker ?? platform?.processes.first(where: { $0.state == "stopped" })?.name else { return nil }
-    return ("Next, unless `up` restarts it", place.command("start \(stopped)"))
+    guard let stopped = status.brokers.first(where: { $0.processID == nil && $0.state == "stopped" }) else { return nil }
+    return ("Next, unless `up` restarts it", place.command("start \(stopped.id)"))
+  }
+
+  private static func next(_ commands: [NextCommand]) -> (when: String, command: String)? {
+    guard !commands.isEmpty else { return nil }
+    return ("Next", commands.map { "\($0.command)  # \($0.reason)" }.joined(separator: "\n  "))
   }
 
   private static func follow(_ target: Target, isJSON: Bool) async throws -> Never {

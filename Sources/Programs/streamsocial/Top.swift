@@ -19,7 +19,7 @@ enum Top {
     discussion: """
       q or Ctrl-C ends it. If the output is not a terminal, it prints one line a second. With --output json it prints
       one object a second (the model of /api/v1/model, and the alerts). With --once, the exit code is 10 unless the
-      cluster is healthy. Without --bootstrap-servers it watches the cluster in --data-dir.
+      verdict is healthy. Without --bootstrap-servers it watches the cluster in --data-dir.
       """,
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.dataDirectory.spec, SharedOptions.output.spec, once.spec,
@@ -31,7 +31,7 @@ enum Top {
       Example("streamsocial top --output json | jq .verdict.sentence", "one object a second"),
     ]
   ) { arguments in
-    guard let monitor = MonitorService(try options(arguments)) else {
+    guard let monitor = MonitorService(try await options(arguments)) else {
       throw UsageError("--bootstrap-servers must have the form host:port,host:port,…", path: arguments.path)
     }
     let end = AsyncStream<Void>.makeStream()
@@ -52,8 +52,8 @@ enum Top {
     return .success
   }
 
-  private static func options(_ arguments: Arguments) throws -> MonitorOptions {
-    var options = try Watching.monitoring(arguments)
+  private static func options(_ arguments: Arguments) async throws -> MonitorOptions {
+    var options = try await Watching.monitoring(arguments)
     try Watching.apply(arguments, to: &options)
     try Alerting.applySettings(arguments, to: &options)
     if arguments[once] { options.canary = nil }

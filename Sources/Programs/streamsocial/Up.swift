@@ -57,6 +57,7 @@ enum Up {
     _ cluster: LocalCluster, _ options: ClusterOptions, _ arguments: Arguments
   ) async throws -> ExitCode {
     cluster.supervise(policy(arguments), say: say)
+    SupervisorDirectory.ofPlatform(in: options.dataDirectory).forgetCrash()
     let gatewayPort = try PlatformCommand.port(beside: arguments)
     let started = ContinuousClock.now
     // Before the cluster, so that a taken port is reported at once.

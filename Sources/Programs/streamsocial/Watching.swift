@@ -5,10 +5,11 @@ import Monitor
 /// Options for the monitor, shared by `top` and `dashboard`.
 enum Watching {
   /// How to watch a cluster. For a cluster on this machine, this includes the state of its processes.
-  static func monitoring(_ arguments: Arguments) throws -> MonitorOptions {
-    var options = MonitorOptions(bootstrapServers: try SharedOptions.servers(arguments))
+  static func monitoring(_ arguments: Arguments) async throws -> MonitorOptions {
+    var options = MonitorOptions(bootstrapServers: try await PlatformWatch.servers(arguments))
     let local = try localDirectory(arguments)
     options.commands = Operate.commands(local)
+    try PlatformWatch.apply(arguments, to: &options)
     guard let path = local else { return options }
     options.processes = { (try? await ClusterInspection.brokers(ofDirectory: path)).map { $0.map { .init($0) } } ?? [] }
     return options
@@ -25,7 +26,7 @@ enum Watching {
     "metrics-url", "ID=URL", kind: .keyValue, help: "A broker's metrics page, http://host:port/metrics")
   static let noCanary = Option.flag("no-canary", help: "Write no test events; then it is unknown how long writes take")
 
-  static let options: [OptionSpec] = [metricsURLs.spec, noCanary.spec]
+  static let options: [OptionSpec] = [metricsURLs.spec, noCanary.spec, PlatformWatch.gateways.spec]
 
   static func apply(_ arguments: Arguments, to options: inout MonitorOptions) throws {
     if arguments[noCanary] { options.canary = nil }

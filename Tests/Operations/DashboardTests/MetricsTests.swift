@@ -110,6 +110,25 @@ struct MetricsTests {
     #expect(!lines.contains { $0.hasPrefix("streamsocial_consumer_set_aside_total{") && $0.contains("analytics") })
   }
 
+  @Test func whatUsersFindHasMetrics() async throws {
+    var report = StandInSource.report(1)
+    report.model.platform = PlatformView(gateways: [
+      .init(url: "http://a", state: .down), .init(url: "http://b", state: .failing),
+      .init(url: "http://c", state: .starting),
+    ])
+    var consumer = ConsumerView(name: "timeline", state: ConsumerView.elsewhere)
+    (consumer.results, consumer.behindMilliseconds) = (.stale, 12_500)
+    report.model.consumers = [consumer]
+    let prefixes = ["streamsocial_gateway_", "streamsocial_results_", "streamsocial_consumer_running"]
+    let lines = try await page(report).filter { line in prefixes.contains { line.hasPrefix($0) } }
+    #expect(
+      Set(lines) == [
+        #"streamsocial_gateway_up{gateway="http://a"} 0"#, #"streamsocial_gateway_up{gateway="http://b"} 1"#,
+        #"streamsocial_gateway_ready{gateway="http://b"} 0"#, #"streamsocial_results_stale{group="timeline"} 1"#,
+        #"streamsocial_results_behind_seconds{group="timeline"} 12.5"#,
+      ])
+  }
+
   @Test func unknownHasNoSample() async throws {
     var report = StandInSource.report(1)
     report.partitions.topics = [topic("posts", partitions: 3)]

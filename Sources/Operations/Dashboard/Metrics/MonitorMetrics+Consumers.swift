@@ -7,7 +7,9 @@ extension MonitorMetrics {
     guard let consumers = report.model.consumers else { return }
     let all = consumers.map { ($0, PrometheusLabels("consumergroup", $0.name)) }
     page.metric("streamsocial_consumer_running", .gauge, "1 while the process of a consumer of the platform runs.")
-    for (consumer, labels) in all { page.sample(consumer.state == "running" ? 1 : 0, labels) }
+    for (consumer, labels) in all where consumer.state != ConsumerView.elsewhere {
+      page.sample(consumer.state == "running" ? 1 : 0, labels)
+    }
     page.metric("streamsocial_consumer_set_aside_total", .counter, "Records that a consumer set aside, because they are not valid events.")
     for (consumer, labels) in all {
       if let count = consumer.setAside { page.sample(count, labels) }

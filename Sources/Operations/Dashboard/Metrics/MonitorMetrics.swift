@@ -31,6 +31,7 @@ struct MonitorMetrics {
     leftOut.topicPartitions = writeTopics(&page)
     writeGroups(&page, &leftOut)
     writeConsumers(&page)
+    writePlatform(&page)
     page.metric("streamsocial_metrics_left_out", .gauge, "Number of items that were left out because the page would be too long, by kind.")
     page.sample(leftOut.topicPartitions, PrometheusLabels("of", "topic_partitions"))
     page.sample(leftOut.groupPartitions, PrometheusLabels("of", "group_partitions"))

@@ -5,6 +5,7 @@ import { confirm } from "./dialog.js";
 import { byId, element, icon, keep, notice, setAttribute, setHidden, setPill, setText, tableHead, tableRow } from "./dom.js";
 import { bytes, clock, count, cut, isKnown, latency, rate, span, unknown } from "./format.js";
 import { showMachine, stateOf, states } from "./machine.js";
+import { takesPart } from "./tiles.js";
 
 const shownMax = 200;
 
@@ -19,7 +20,7 @@ const columns = [
   { name: "p99", label: "p99", class: "number", width: 6, title: "Produce time in the broker, from request to response" },
   { name: "memory", label: "Memory", class: "number", width: 6.5 },
   { name: "disk", label: "Disk", class: "number", width: 6.5, title: "Size of its logs" },
-  { name: "seen", label: "Last seen", class: "number", width: 9 },
+  { name: "seen", label: "Last seen", class: "number", width: 10 },
   { name: "actions", label: "Actions", class: "actions" },
 ];
 
@@ -68,7 +69,7 @@ function summary(model) {
   const all = model.brokers.length;
   if (all === 0) return "none seen yet";
   if (model.verdict.word === "unknown") return `none of ${all} answers`;
-  return `${model.brokers.filter((broker) => broker.state === "RUNNING").length} of ${all} running`;
+  return `${model.brokers.filter(takesPart).length} of ${all} active`;
 }
 
 function makeRow() {

@@ -30,6 +30,7 @@ export function showRemedy(model, now) {
 
   const troubled = model.troubledPartitions.slice(0, partitionsMax);
   const { partitions } = model;
+  setHidden(byId("remedy-affected"), troubled.length === 0);
   setText(byId("remedy-summary"), `${count(partitions.underReplicated)} under-replicated, ${count(partitions.underMinISR)} under min ISR, ${count(partitions.offline)} offline`);
   const more = Math.max(model.troubledPartitions.length, partitions.underReplicated ?? 0) - troubled.length;
   setHidden(byId("remedy-more"), more <= 0);

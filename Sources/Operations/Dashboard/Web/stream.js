@@ -4,6 +4,7 @@
 const staleAfter = 3000;
 // If an open stream is silent for this long (because of a proxy, or because the machine slept), a new one replaces it.
 const silentAfter = 10_000;
+const pollEvery = 2000;
 
 export class Stream {
   #handlers;
@@ -13,6 +14,7 @@ export class Stream {
   #sequence;
   #startedAt = performance.now();
   #retryAt = 0;
+  #pollAt = 0;
 
   /** `handlers` has functions for data (model, second, partitions, alerts), and opened, refused, tick(connection, age). */
   constructor(handlers) {
@@ -22,6 +24,7 @@ export class Stream {
   start() {
     this.#connect();
     setInterval(() => this.#tick(), 500);
+    document.addEventListener("visibilitychange", () => this.#connect());
   }
 
   /** The current time of the monitor's clock. Before the first model, the time of this machine. */
@@ -42,12 +45,28 @@ export class Stream {
 
   #connect() {
     this.#source?.close();
+    this.#source = undefined;
+    // A browser opens only six connections to a server for all its tabs, so hidden ones must not keep theirs.
+    if (document.hidden) return;
     const source = new EventSource("api/v1/events");
     this.#source = source;
     source.addEventListener("open", () => this.#handlers.opened());
     for (const name of ["model", "second", "partitions", "alerts"]) {
       source.addEventListener(name, (event) => this.#take(name, event.data));
     }
+  }
+
+  /** A hidden tab asks for the model now and then, so that its title still has the verdict. */
+  async #poll() {
+    if (performance.now() < this.#pollAt) return;
+    this.#pollAt = performance.now() + pollEvery;
+    try {
+      const answer = await fetch("api/v1/model", { signal: AbortSignal.timeout(staleAfter) });
+      if (answer.ok) this.#take("model", await answer.text());
+    } catch {
+      // The title shows that the data is stale.
+    }
+    this.#handlers.tick(this.connection, this.age);
   }
 
   #take(name, data) {
@@ -68,6 +87,7 @@ export class Stream {
   }
 
   #tick() {
+    if (document.hidden) return this.#poll();
     // After an error response, the browser closes the source forever. So create a new one.
     const now = performance.now();
     const closed = this.#source?.readyState === EventSource.CLOSED;

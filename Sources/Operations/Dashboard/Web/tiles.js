@@ -70,7 +70,7 @@ const tiles = [
 // A starting broker serves nobody yet.
 const alives = new Set(["RECOVERING", "RUNNING", "LEADER_ELECTION"]);
 /** Whether a broker serves clients. A recovering broker does so only if it leads a partition or has a replica in sync. */
-const takesPart = (broker) =>
+export const takesPart = (broker) =>
   alives.has(broker.state) && (broker.state !== "RECOVERING" || broker.leaders > 0 || broker.inSyncReplicas > 0);
 
 /** For example "down: 2; recovering: 1, 3". */

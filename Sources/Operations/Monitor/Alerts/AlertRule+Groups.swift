@@ -36,8 +36,11 @@ extension AlertRule {
   /// A finding for each group. Nil while the cluster does not answer.
   private static func groups(_ context: Context, _ finding: (GroupView) -> Finding) -> [Finding]? {
     if context.model.verdict.word == .unknown { return nil }
+    let problems = PlatformProblem.all(in: context.model, context.commands)
     return context.model.groups.map { group in
       var result = finding(group)
+      // For the platform's own consumers, there is an exact command.
+      if let problem = problems.first(where: { $0.subject == "consumer \(group.name)" }) { result.action = problem.action }
       // Unchanged, so that two different names stay different. Whoever shows the name must clean it.
       result.subject = "group \(group.name)"
       return result

@@ -55,6 +55,8 @@ struct AlertRule: Sendable {
   /// All rules. Problems that affect users, or soon will, fire with the first model. Problems that may pass by
   /// themselves must last. `CanarySlow` must last longer than a change of leader takes.
   static let all: [AlertRule] = [
+    AlertRule("GatewayDown", .critical, firesAfter: 0, clearsAfter: 5_000, gatewayDown),
+    AlertRule("WritesFailing", .critical, firesAfter: 0, clearsAfter: 5_000, writesFailing),
     AlertRule("ClusterUnreachable", .critical, firesAfter: 0, clearsAfter: 2_000, clusterUnreachable),
     AlertRule("NoController", .critical, firesAfter: 0, clearsAfter: 3_000, noController),
     AlertRule("OfflinePartitions", .critical, firesAfter: 0, clearsAfter: 3_000, offlinePartitions),
@@ -69,6 +71,8 @@ struct AlertRule: Sendable {
     AlertRule("ControllerFlapping", .warning, firesAfter: 0, clearsAfter: 10_000, controllerFlapping),
     AlertRule("CanarySlow", .warning, firesAfter: 12_000, clearsAfter: 10_000, canarySlow),
     AlertRule("ErrorRate", .warning, firesAfter: 10_000, clearsAfter: 10_000, errorRate),
+    AlertRule("ResultsStale", .warning, firesAfter: 0, clearsAfter: 5_000, resultsStale),
+    AlertRule("EventsSetAside", .warning, firesAfter: 0, clearsAfter: 5_000, eventsSetAside),
     AlertRule("GroupStopped", .warning, firesAfter: 0, clearsAfter: 5_000, groupStopped),
     AlertRule("GroupStalled", .warning, firesAfter: 0, clearsAfter: 5_000, groupStalled),
     AlertRule("GroupLagGrowing", .warning, firesAfter: 30_000, clearsAfter: 15_000, groupLagGrowing),

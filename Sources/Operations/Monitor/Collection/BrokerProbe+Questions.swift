@@ -12,6 +12,7 @@ extension BrokerProbe {
     var wantsQuorum = false
     /// Whether to ask for fenced brokers, because a broker is missing.
     var wantsFenced = false
+    var wantsReplicationFactors = false
     var logDirectories = LogDirectories.none
 
     enum LogDirectories: Sendable { case none, state, stateAndSizes }
@@ -29,6 +30,7 @@ extension BrokerProbe {
     /// Why this broker did not return the state of the quorum.
     var quorumFailure: String?
     var fenced: [ClusterObservation.Broker]?
+    var replicationFactors: [String: Int]?
     var failures: [String] = []
 
     static func silent(_ broker: Int32) -> Reply {
@@ -72,6 +74,7 @@ extension BrokerProbe {
     }
     if question.logDirectories != .none { await askLogDirectories(question, &reply, by: deadline) }
     if question.wantsFenced { reply.fenced = try? await fenced(by: deadline) }
+    if question.wantsReplicationFactors { reply.replicationFactors = try? await replicationFactors(by: deadline) }
     // Last, because without a controller the broker delays its answer.
     if question.wantsQuorum { await askQuorum(&reply, by: deadline) }
     return reply
@@ -112,6 +115,25 @@ extension BrokerProbe {
     return response.brokers.filter(\.isFenced).map {
       .init(id: $0.brokerId, host: $0.host, port: $0.port, rack: $0.rack)
     }
+  }
+
+  /// The settings for the replicas of topics that the broker creates by itself, by name.
+  private func replicationFactors(by deadline: ContinuousClock.Instant) async throws(BrokerError) -> [String: Int] {
+    var resource = DescribeConfigsRequest.DescribeConfigsResource()
+    resource.resourceType = 4
+    resource.resourceName = "\(id)"
+    resource.configurationKeys = [
+      "default.replication.factor", "offsets.topic.replication.factor", "auto.create.topics.enable",
+    ]
+    var request = DescribeConfigsRequest()
+    request.resources = [resource]
+    let settings = try await send(request, timeout: Self.left(until: deadline)).results.flatMap(\.configs)
+    var factors: [String: Int] = [:]
+    for setting in settings { factors[setting.name] = setting.value.flatMap { Int($0) } }
+    if settings.contains(where: { $0.name == "auto.create.topics.enable" && $0.value == "false" }) {
+      factors["default.replication.factor"] = nil
+    }
+    return factors
   }
 
   private func askQuorum(_ reply: inout Reply, by deadline: ContinuousClock.Instant) async {

@@ -11,6 +11,8 @@ public enum ClusterCheck {
   public struct Look: Sendable {
     public var model: ClusterModel
     public var alerts: AlertList
+    /// The commands that help the platform's users.
+    public var platformCommands: [NextCommand]
     /// The brokers and topics in the cluster's metadata. Nil if no broker answered.
     public var metadata: ClusterObservation.Metadata?
   }
@@ -30,6 +32,8 @@ public enum ClusterCheck {
       bootstrapServers: options.bootstrapServers, limits: options.alerts, commands: options.commands, quorumPatience: 0)
     let model = health.observe(observation).model
     var alerts = AlertBook(settings: options.alerts, commands: options.commands)
-    return Look(model: model, alerts: alerts.judge(model, at: model.at), metadata: observation.metadata)
+    return Look(
+      model: model, alerts: alerts.judge(model, at: model.at), platformCommands: health.platformCommands(model),
+      metadata: observation.metadata)
   }
 }

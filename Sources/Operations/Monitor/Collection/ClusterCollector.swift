@@ -47,6 +47,8 @@ actor ClusterCollector {
   /// Brokers whose metrics page is being read, perhaps since an earlier round.
   private var reading: Set<Int32> = []
   private let farewells: FarewellWatch
+  private let platform: PlatformCollector
+  private var replicationFactors: [String: Int] = [:]
 
   /// `onFarewell` is called when a broker hands over a partition, so that the change is shown at once.
   init(
@@ -54,6 +56,7 @@ actor ClusterCollector {
   ) {
     self.options = options
     farewells = FarewellWatch(onFarewell: onFarewell)
+    platform = PlatformCollector(options)
     strangers = bootstrap.map { BrokerProbe(id: -1, address: $0) }
   }
 
@@ -68,7 +71,7 @@ actor ClusterCollector {
     var observation = ClusterObservation(at: now())
     observation.processes = await options.processes?()
     let pages = Task { [processes = observation.processes] in await scrape(processes, by: deadline) }
-    let consumers = Task { [ask = options.consumers] in await ask?() }
+    let users = Task { [platform] in await platform.observe(by: deadline) }
     wantsAnother = false
     if let metadata = await metadata(&observation, by: deadline) { await take(metadata, &observation) }
     let better = await askAll(&observation, since: began, by: deadline)
@@ -81,7 +84,7 @@ actor ClusterCollector {
     }
     observation.wasStarved = starvation.end()
     (observation.metrics, observation.metricsFailures) = await pages.value
-    observation.consumers = await consumers.value
+    observation.platform = await users.value
     let gone = observation.answers.filter { $0.wasRefused || $0.wasCutOff }.map(\.broker)
     observation.farewells = await farewells.take(gone: gone, by: deadline)
     if let metadata = observation.metadata { await farewells.update(metadata, observation.extents ?? []) }
@@ -144,6 +147,7 @@ actor ClusterCollector {
       lastAnswering = probe.id >= 0 ? probe : nil
       let address = await probe.address
       source = lastAnswering?.id ?? state.brokers.first { $0.address == address }?.id
+      if source == nil { observation.entrance = "\(address)" }
       return await metadata(state, by: probe, deadline: deadline, at: observation.at)
     case .failure(let failures):
       (lastAnswering, source) = (nil, nil)
@@ -260,6 +264,8 @@ actor ClusterCollector {
       await meet(fenced)
       wantsAnother = true
     }
+    replicationFactors = replies.compactMap(\.replicationFactors).first ?? replicationFactors
+    observation.replicationFactors = replicationFactors
     observation.logDirectories = replies.compactMap(\.logDirectories)
     for reply in replies where reply.keepsLogDirectories || reply.logDirectories != nil {
       reluctance.note(reply.answer.broker, hasAnswered: !reply.keepsLogDirectories, round: round)
@@ -317,6 +323,7 @@ actor ClusterCollector {
           question.logDirectories = round % Self.roundsBetweenSizes == 1 ? .stateAndSizes : .state
         }
         question.wantsQuorum = witnesses.contains(id)
+        question.wantsReplicationFactors = question.wantsQuorum && round % Self.roundsBetweenStarts == 1
         question.wantsFenced = question.wantsQuorum && !isWhole
         question.led = led[id] ?? []
         return (id, question)
@@ -386,7 +393,7 @@ extension ControllerView {
   private static let metadataAgeMax: Int64 = 1_500
 
   /// Whether a broker's metadata is current, as far as the quorum leader knows.
-  fileprivate func isCurrent(_ broker: Int32) -> Bool {
+  func isCurrent(_ broker: Int32) -> Bool {
     let members = voters + observers
     // Before Kafka 3.3 the leader does not report this.
     guard let now = members.first(where: { $0.id == id })?.lastCaughtUpAt else { return true }

@@ -12,8 +12,10 @@ public struct MonitorOptions: Sendable {
   public var metricsURLs: [Int32: String] = [:]
   /// The processes that a supervisor on this machine knows, if there is one. Called in each round.
   public var processes: (@Sendable () async -> [ClusterObservation.Process])?
-  /// The social platform's consumers on this machine, if it runs here. Called in each round.
-  public var consumers: (@Sendable () async -> [ConsumerView]?)?
+  /// The social platform on this machine, if it runs here. Called in each round.
+  public var platform: (@Sendable () async -> PlatformObservation.Local?)?
+  /// The URLs of gateways to watch, in addition to the one from `platform`.
+  public var gateways: [String] = []
   public var alerts = AlertSettings()
   /// How to write recommended commands.
   public var commands = LocalCommands()

@@ -16,6 +16,8 @@ package struct WebRequest {
   package struct Failure: Error, Equatable {
     /// libcurl's error.
     package var reason: String
+    var isTimeout = false
+    var isRefusal = false
   }
 
   var url: String
@@ -65,7 +67,11 @@ package struct WebRequest {
       ? nil : message.first == 0 ? String(cString: curl_easy_strerror(code)) : String(decodingCString: message)
     let status = ccurl_status(handle)
     // If there is a status, it is valid even if the body is too long or late.
-    guard status >= 200 else { throw Failure(reason: words ?? "no answer") }
+    guard status >= 200 else {
+      throw Failure(
+        reason: words ?? "no answer", isTimeout: code == CURLE_OPERATION_TIMEDOUT,
+        isRefusal: code == CURLE_COULDNT_CONNECT)
+    }
     return Answer(status: status, body: received.bytes, interruption: words)
   }
 

@@ -72,6 +72,13 @@ struct BrokerMemory: Sendable {
     }
   }
 
+  /// It is on its way to RUNNING. Not so a broker that was RUNNING, never left, and now waits for others.
+  var isComingBack: Bool {
+    guard [.starting, .recovering, .leaderElection].contains(view.state) else { return false }
+    let before = view.history.first { $0.state != .recovering && $0.state != .leaderElection }
+    return before.map { $0.state != .running } ?? (view.state == .recovering)
+  }
+
   /// One step of the state machine.
   mutating func observe(_ facts: Facts, at: Int64) {
     if facts.answer?.answered == true {

@@ -131,12 +131,14 @@ extension ClusterHealth {
           ? .init(command: self.commands.here("resume \(broker.id)"), reason: "lets broker \(broker.id) continue")
           : .init(command: self.commands.here("start \(broker.id)"), reason: "starts broker \(broker.id) again"))
     }
+    commands += platformCommands(model)
     let servers = model.bootstrapServers
     // If no broker answers, `topics describe` does not work, either.
     if let topic = model.troubledPartitions.first?.topic, observation.metadata != nil {
       let words = "topics describe \(Phrase.word(Phrase.clean(topic)))"
-      commands.append(
-        .init(command: self.commands.asking(servers, words), reason: "shows leaders and in-sync replicas"))
+      let command = self.commands.asking(servers, words)
+      commands.removeAll { $0.command == command }
+      commands.append(.init(command: command, reason: "shows leaders and in-sync replicas"))
     }
     if observation.metadata == nil {
       commands.append(
@@ -146,6 +148,12 @@ extension ClusterHealth {
     }
     commands.append(.init(command: self.commands.asking(servers, "top"), reason: "shows live data in the terminal"))
     return commands
+  }
+
+  /// The commands that help the platform's users, each once.
+  func platformCommands(_ model: ClusterModel) -> [NextCommand] {
+    var seen: Set<String> = []
+    return PlatformProblem.all(in: model, commands).compactMap(\.next).filter { seen.insert($0.command).inserted }
   }
 }
 

@@ -53,6 +53,7 @@ public struct ClusterHealth: Sendable {
 
   /// Processes one round. Returns the model and the map of all partitions, whose version grows with each change.
   public mutating func observe(_ observation: ClusterObservation) -> (model: ClusterModel, map: PartitionMap) {
+    let observation = observation.withoutWrongAddresses
     let at = observation.at
     sequence += 1
     if let seen = observation.metadata {
@@ -87,7 +88,8 @@ public struct ClusterHealth: Sendable {
     model.traffic = traffic.view(observation, model.topics)
     model.groups = groupProgress.observe(
       observation.groups ?? [], isComplete: observation.groupsAreComplete, extents: observation.extents, at: at)
-    model.consumers = observation.consumers?.map { one in one.adding(model.groups.first { $0.name == one.name }) }
+    model.platform = observation.platform.view
+    model.consumers = observation.platform.consumers?.map { one in one.adding(model.groups.first { $0.name == one.name }) }
     model.traffic.eventsOutPerSecond = groupProgress.consumedPerSecond
     model.brokers = brokerViews(observation)
     fillBytes(&model)
@@ -186,14 +188,14 @@ public struct ClusterHealth: Sendable {
             FailureTolerance.isAlive($0, of: quorum, alive: alive, dead: dead, at: observation.at)
           }, total: quorum.voters.count
         )
-      }, limits: limits)
+      }, limits: limits, platform: PlatformProblem.all(in: model, commands))
     let findings = Judgement.findings(facts)
-    var word = Judgement.word(findings)
+    var word = Judgement.word(findings, facts)
     // Without metadata, the round cannot improve the verdict, so keep the old one.
     if observation.metadata == nil, word == .healthy || word == .degraded { word = verdict?.word ?? .unknown }
     let since = verdict?.word == word ? verdict?.since ?? observation.at : observation.at
     var held: [String: Int64] = [:]
-    let reasons = findings.map { finding in
+    let reasons = Judgement.bySeverity(facts.platform.map(Judgement.Finding.init) + findings).map { finding in
       let key = "\(finding.code) \(finding.subject)"
       held[key] = reasonsSince[key] ?? observation.at
       return Verdict.Reason(

@@ -193,8 +193,11 @@ public struct ClusterObservation: Sendable, Equatable {
   public var metrics: [BrokerMetrics] = []
   public var logDirectories: [LogDirectories] = []
   public var processes: [Process]?
-  /// The platform's consumers, without data from their groups. Nil if no platform runs here.
-  public var consumers: [ConsumerView]?
+  public var platform = PlatformObservation()
+  /// The bootstrap server that returned the metadata, if no broker advertises its address.
+  public var entrance: String?
+  /// The brokers' settings for the replicas of topics that they create themselves, by name.
+  public var replicationFactors: [String: Int] = [:]
   public var canary: CanaryView?
   public var targetPerSecond: Double?
   /// Descriptions of everything that could not be found out.

@@ -1,6 +1,14 @@
 /// The headline of the page: what happened, what it means for writes, and what the next failure would do.
 extension Judgement {
   static func headline(_ word: Verdict.Word, _ findings: [Finding], _ facts: Facts) -> String {
+    guard let worst = facts.platform.first else { return clusterHeadline(word, findings, facts) }
+    // "Writes continue" would contradict a gateway that stores nothing.
+    let cluster =
+      worst.stopsWrites ? event(findings, facts) : clusterHeadline(word == .unknown ? word : Self.word(findings), findings, facts)
+    return "\(worst.headline) \(cluster)"
+  }
+
+  private static func clusterHeadline(_ word: Verdict.Word, _ findings: [Finding], _ facts: Facts) -> String {
     let event = event(findings, facts)
     if word == .unknown { return event }
     if facts.isDown {
@@ -17,6 +25,7 @@ extension Judgement {
     let code = findings.first { $0.word != .healthy }?.code
     switch code {
     case nil: return facts.brokers.count == 1 ? "The broker serves." : "All \(facts.brokers.count) brokers serve."
+    case "unreachable"? where facts.observation.entrance != nil: return "The brokers' advertised addresses cannot be reached."
     case "unreachable"?: return facts.isStarting ? "The brokers are starting." : "No broker answers."
     case "no-controller"?: return "The cluster has no active controller."
     case "offline-partitions"?, "under-min-isr"?, "under-replicated"?:
@@ -37,7 +46,7 @@ extension Judgement {
       ("down", { $0.view.state == .failed && $0.view.transition != BrokerMemory.paused }),
       ("paused", { $0.view.state == .failed && $0.view.transition == BrokerMemory.paused }),
       ("shut down", { $0.view.state == .shutdown }),
-      ("coming back", { [.starting, .recovering, .leaderElection].contains($0.view.state) }),
+      ("coming back", { $0.isComingBack }),
     ]
     return kinds.compactMap { state, isIn in
       let ids = facts.brokers.filter(isIn).map { "\($0.view.id)" }
@@ -76,5 +85,5 @@ extension Judgement {
     }
   }
 
-  private static func sentence(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() + "." }
+  static func sentence(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() + "." }
 }

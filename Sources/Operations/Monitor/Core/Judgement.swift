@@ -29,6 +29,8 @@ struct Judgement {
     var voters: (living: Int, total: Int)?
     /// The limits of the alerts, which the verdict also uses.
     var limits: AlertSettings
+    /// What the platform's users notice. All findings of `findings(_:)` are about the cluster.
+    var platform: [PlatformProblem]
   }
 
   /// A reason without its start time.
@@ -49,6 +51,7 @@ struct Judgement {
     found += partitions(facts)
     found += canary(facts)
     found += disks(facts)
+    found += settings(facts)
     for group in facts.groups where group.progress == .stalled || group.progress == .stopped {
       let lag = group.lag.map { ", \(count(Int(clamping: $0), "event")) behind" } ?? ""
       found.append(
@@ -56,7 +59,11 @@ struct Judgement {
           code: "group-stalled", subject: group.name, severity: .info,
           text: "group \(group.name) is \(group.progress.rawValue)\(lag)", word: .healthy))
     }
-    return found.enumerated().sorted {
+    return bySeverity(found)
+  }
+
+  static func bySeverity(_ found: [Finding]) -> [Finding] {
+    found.enumerated().sorted {
       ($1.element.severity, $0.offset) < ($0.element.severity, $1.offset)
     }.map(\.element)
   }
@@ -236,6 +243,12 @@ struct Judgement {
     return found
   }
 
+  /// The worst word for cluster and platform. It stays unknown while no broker answers, because the page and the alerts
+  /// then treat the cluster's numbers as unknown.
+  static func word(_ findings: [Finding], _ facts: Facts) -> Verdict.Word {
+    word(findings) == .unknown ? .unknown : word(findings + facts.platform.map(Finding.init))
+  }
+
   /// The worst word of all findings.
   static func word(_ findings: [Finding]) -> Verdict.Word {
     for word in [Verdict.Word.unavailable, .unknown, .degraded] where findings.contains(where: { $0.word == word }) {
@@ -247,17 +260,21 @@ struct Judgement {
   /// The facts in one sentence.
   static func sentence(_ word: Verdict.Word, since: Int64, _ findings: [Finding], _ facts: Facts) -> String {
     let lasted = facts.at > since ? " for \(duration(facts.at - since))" : ""
-    var parts: [String] = []
+    var parts = facts.platform.prefix(2).map(\.text)
+    if facts.platform.count > 2 { parts.append(count(facts.platform.count - 2, "more problem") + " for users") }
+    // Brokers that never left only wait for the others.
+    let waiting = facts.brokers.contains(where: \.isDead) ? facts.brokers.filter { $0.isAlive && !$0.isComingBack } : []
     // If no broker serves, do not list single brokers.
     let causes = findings.filter { !facts.isDown || $0.code == "unreachable" }
       .filter { $0.code.hasPrefix("broker-") || $0.word != .healthy && $0.subject.isEmpty }
       .filter { !["offline-partitions", "under-min-isr", "under-replicated", "at-min-isr"].contains($0.code) }
+      .filter { cause in cause.code != "broker-starting" || !waiting.contains { "\($0.view.id)" == cause.subject } }
     parts += causes.prefix(3).map(\.text)
     if causes.count > 3 { parts.append(count(causes.count - 3, "more reason")) }
     if word != .unknown, let total = facts.totals.total, let behind = facts.totals.underReplicated,
       let offline = facts.totals.offline
     {
-      if word == .healthy {
+      if word == .healthy || !facts.platform.isEmpty && Self.word(findings) == .healthy {
         let living = facts.brokers.count(where: \.isAlive)
         parts.append("\(living) of \(count(facts.brokers.count, "broker")) serve")
         parts.append("\(count(total, "partition")), all replicas in sync")
@@ -268,9 +285,11 @@ struct Judgement {
       }
     }
     if word != .unknown { parts.append(writes(facts)) }
+    parts += findings.filter { $0.code == "replication-factor" }.map(\.text)
     switch facts.tolerance.failures {
     case nil: break
-    case 0?: if word != .unknown, !facts.isDown { parts.append("no further failure tolerated") }
+    case 0?:
+      if word != .unknown, !facts.isDown, facts.refusing ?? 0 == 0 { parts.append("no further failure tolerated") }
     case let number?: parts.append("\(count(number, "failure")) tolerated")
     }
     return "\(word.rawValue.uppercased())\(lasted): \(parts.filter { !$0.isEmpty }.joined(separator: "; "))"
@@ -283,7 +302,7 @@ struct Judgement {
     if refusing > 0 { return "acks=all writes are refused for \(count(refusing, "partition"))" }
     if facts.awaitingLeader > 0 { return "writes to \(count(facts.awaitingLeader, "partition")) wait for a new leader" }
     let (failing, known) = lanes(facts)
-    if failing.isEmpty { return "writes continue" }
+    if failing.isEmpty { return facts.platform.contains(where: \.stopsWrites) ? "" : "writes continue" }
     return "test events fail through \(failing.count == known ? "every broker" : "\(failing.count) of \(count(known, "broker"))")"
   }
 

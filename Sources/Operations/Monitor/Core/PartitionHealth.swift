@@ -102,11 +102,13 @@ struct PartitionHealth: Sendable {
     totals.notPreferred = counts.moved
     refusing = isMinISRKnown || counts.refusing > 0 ? counts.refusing : nil
     troubled = Array(
-      ailing.sorted { ($0.rank, $0.topic, $0.partition) < ($1.rank, $1.topic, $1.partition) }
+      ailing.sorted { ($0.rank, $0.topicRank, $0.topic, $0.partition) < ($1.rank, $1.topicRank, $1.topic, $1.partition) }
         .prefix(ClusterModel.troubledPartitionsMax))
   }
 }
 
 extension TroubledPartition {
   fileprivate var rank: Int { Trouble.allCases.firstIndex(of: trouble) ?? 0 }
+  /// Users' topics come before internal ones, which have many partitions.
+  fileprivate var topicRank: Int { topic.hasPrefix("__") || topic.hasPrefix("streamsocial-") ? 1 : 0 }
 }

@@ -91,6 +91,6 @@ extension TimelinePoint {
       errorsPerSecond = errors.reduce(0) { $0 + $1.perSecond }
     }
     // If some lags are unknown, the largest known one could be too small, so show none.
-    lagMilliseconds = model.hidesLag ? nil : model.groups.compactMap(\.lagMilliseconds).max()
+    lagMilliseconds = model.hidesLag ? nil : model.readingGroups.compactMap(\.lagMilliseconds).max()
   }
 }

@@ -23,7 +23,9 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var topics: [TopicView]
   /// By name.
   public var groups: [GroupView]
-  /// The consumers of the social platform on this machine. Absent if no platform runs here.
+  /// Absent if no gateway is watched.
+  public var platform: PlatformView?
+  /// The consumers of the social platform. Absent if none runs here and no gateway reports any.
   public var consumers: [ConsumerView]?
   public var traffic: TrafficView
   public var canary: CanaryView
@@ -56,9 +58,12 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   /// Events that groups have not committed. Nil if the lag of a group is unknown, or if there are no groups.
   var totalLag: Int64? {
     guard !hidesLag else { return nil }
-    let known = groups.compactMap(\.lag)
+    let known = readingGroups.compactMap(\.lag)
     return known.isEmpty ? nil : known.reduce(0, +)
   }
+
+  /// Without groups that read something and left. Their lag grows forever, and would hide that of the others.
+  var readingGroups: [GroupView] { groups.filter { $0.progress != .ended } }
 
   /// Whether the lag of a group is unknown, so that the total is unknown, too.
   var hidesLag: Bool { groups.contains { $0.isSilent || $0.committedPartitions != 0 && $0.lag == nil } }

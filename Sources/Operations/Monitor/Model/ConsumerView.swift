@@ -1,9 +1,19 @@
-/// A consumer of the social platform on this machine, with information that its group's commits do not contain.
+/// A consumer of the social platform, with information that its group's commits do not contain.
 public struct ConsumerView: Codable, Sendable, Equatable {
+  /// What users get when they read its results.
+  public enum Results: String, Codable, Sendable { case current, stale, unreadable }
+
+  /// The `state` of a consumer on another machine.
+  public static let elsewhere = "unknown"
+
   /// Also the name of its group.
   public var name: String
-  /// The state of its process: running, starting, paused, stopped.
+  /// The state of its process: running, starting, paused, stopped, unknown.
   public var state: String
+  /// According to a gateway's probe. Absent if no gateway answers.
+  public var results: Results?
+  /// The age of the oldest event that its results lack. Unlike `lagMilliseconds`, it does not depend on commits.
+  public var behindMilliseconds: Double?
   /// Events that are not in its results yet, according to its committed offsets.
   public var lag: Int64?
   /// The age of the oldest of these events. Milliseconds.

@@ -8,6 +8,9 @@ public struct LocalCommands: Sendable, Equatable {
   public var directory: String?
   /// The option with the client properties of a cluster that needs them, like ` --command-config FILE`.
   public var clientProperties = ""
+  /// The folder of the platform on this machine, and the option that names it. Its cluster may run elsewhere.
+  public var platformDirectory = ".streamsocial/platform"
+  public var platformLocation = ""
   /// Whether `status` prints these commands. Then they do not suggest `status` again.
   public var isStatus = false
 
@@ -19,6 +22,12 @@ public struct LocalCommands: Sendable, Equatable {
 
   /// A command for the processes of the cluster on this machine.
   func here(_ words: String) -> String { "\(program) \(going(words))\(location)" }
+
+  /// A command for the processes of the platform on this machine.
+  func onPlatform(_ words: String) -> String { "\(program) \(words)\(platformLocation)" }
+
+  /// The command that shows the end of the log of one of these processes.
+  func platformLog(of name: String) -> String { "tail \(Phrase.word("\(platformDirectory)/\(name).log"))" }
 
   /// A command that connects to the brokers of any cluster.
   func asking(_ servers: String, _ words: String) -> String {

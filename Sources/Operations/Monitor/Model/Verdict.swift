@@ -3,10 +3,11 @@ public struct Verdict: Codable, Sendable, Equatable {
   public enum Word: String, Codable, Sendable, CaseIterable {
     /// All expected brokers serve, all partitions are fully replicated, and test events succeed.
     case healthy
-    /// Reads and writes continue, but with less redundancy or more slowly than usual.
+    /// Reads and writes continue, but with less redundancy or more slowly than usual. Or the platform's results are stale
+    /// or lack events.
     case degraded
     /// A partition refuses acks=all writes or has no leader, there is no controller, or test events fail through every
-    /// broker.
+    /// broker. Or the platform's users cannot write or read.
     case unavailable
     /// No broker answered.
     case unknown
@@ -35,7 +36,8 @@ public struct Verdict: Codable, Sendable, Equatable {
   public struct Reason: Codable, Sendable, Equatable {
     /// Stable, for scripts: `broker-down`, `broker-starting`, `no-controller`, `offline-partitions`,
     /// `under-min-isr`, `at-min-isr`, `under-replicated`, `canary-failing`, `canary-slow`, `unreachable`,
-    /// `stale-metrics`, `disk-space`, `log-directory-offline`, `group-stalled`.
+    /// `stale-metrics`, `disk-space`, `log-directory-offline`, `group-stalled`, `broker-address`,
+    /// `replication-factor`, and those of `PlatformProblem.Kind`.
     public var code: String
     public var severity: Severity
     public var text: String

@@ -70,7 +70,33 @@ enum Models {
     }
   }
 
+  static func platform(_ state: PlatformView.Gateway.State, _ trouble: String? = nil) -> PlatformView {
+    PlatformView(gateways: [.init(url: "http://127.0.0.1:8081", state: state, trouble: trouble, process: "running")])
+  }
+
   static let troubles: [Trouble] = [
+    Trouble("GatewayDown", "gateway", says: "users cannot post or read: the gateway does not answer") {
+      $0.platform = platform(.down, "does not answer")
+    } unknown: {
+      $0.platform = platform(.starting)
+    },
+    Trouble("WritesFailing", "gateway", says: "users cannot post through the gateway: no leader") {
+      $0.platform = platform(.failing, "no leader")
+    } unknown: {
+      $0.platform = platform(.starting)
+    },
+    Trouble("ResultsStale", "consumer timeline", says: "its consumer is stopped") {
+      $0.platform = platform(.ready)
+      $0.consumers = [ConsumerView(name: "timeline", state: "stopped")]
+    } unknown: {
+      $0.platform = platform(.starting)
+    },
+    Trouble("EventsSetAside", says: "6 events, which users will not see (user-actions-1@7: text: is missing)") {
+      $0.platform = platform(.ready)
+      $0.platform?.setAside = .init(count: 6, topic: "user-actions", partition: 1, offset: 7, reason: "text: is missing")
+    } unknown: {
+      $0.platform = platform(.starting)
+    },
     Trouble("NoController", says: "no controller for 3 s") {
       $0.controller.id = nil
       $0.verdict.reasons = [reason("no-controller", "no controller for 3 s")]

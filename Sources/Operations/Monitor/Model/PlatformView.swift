@@ -1,0 +1,58 @@
+/// The social platform as its users find it. `ClusterModel.consumers` has its consumers.
+public struct PlatformView: Codable, Sendable, Equatable {
+  public var gateways: [Gateway]
+  /// Absent unless consumers have set records aside in the last minutes.
+  public var setAside: SetAside?
+
+  public init(gateways: [Gateway], setAside: SetAside? = nil) {
+    self.gateways = gateways
+    self.setAside = setAside
+  }
+
+  public struct Gateway: Codable, Sendable, Equatable {
+    public enum State: String, Codable, Sendable, CaseIterable {
+      /// It answers, and its probes are stored.
+      case ready
+      case starting
+      /// It answers, but writes fail.
+      case failing
+      /// It does not answer, so users can neither write nor read.
+      case down
+    }
+
+    /// Absent if the platform's supervisor has died.
+    public var url: String?
+    public var state: State
+    /// Why it is not ready.
+    public var trouble: String?
+    /// The state of its process: running, starting, paused, stopped. Absent if it runs on another machine.
+    public var process: String?
+
+    public init(url: String?, state: State, trouble: String? = nil, process: String? = nil) {
+      self.url = url
+      self.state = state
+      self.trouble = trouble
+      self.process = process
+    }
+
+    /// Whether users can read through it.
+    public var answers: Bool { state == .ready || state == .failing }
+  }
+
+  /// Records that were set aside recently, with the place and the reason of the newest.
+  public struct SetAside: Codable, Sendable, Equatable {
+    public var count: Int
+    public var topic: String
+    public var partition: Int
+    public var offset: Int
+    public var reason: String
+
+    public init(count: Int, topic: String, partition: Int, offset: Int, reason: String) {
+      self.count = count
+      self.topic = topic
+      self.partition = partition
+      self.offset = offset
+      self.reason = reason
+    }
+  }
+}

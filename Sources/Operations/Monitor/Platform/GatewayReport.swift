@@ -1,0 +1,65 @@
+import CommandLineTool
+
+/// A gateway's answer to `GET /health/ready`, which needs no token. It has the findings of the gateway's probe.
+struct GatewayReport: Sendable, Equatable {
+  /// A gateway is down if it answers neither request. After a short first one, a monitor that was itself held up gets a
+  /// second chance.
+  static let patience: [Duration] = [.seconds(1), .seconds(3)]
+  private static let textMax = 300
+
+  var gateway: PlatformView.Gateway
+  var consumers: [ConsumerView] = []
+  var setAside: PlatformView.SetAside?
+  /// Nothing listens at its address.
+  var wasRefused = false
+
+  /// Blocks the calling thread for the sum of `patience` at most.
+  static func ask(_ url: String) -> GatewayReport {
+    var report = GatewayReport(down: url, "does not answer")
+    for patience in patience {
+      var request = WebRequest(url: "\(url)/health/ready", patience: patience)
+      request.usesProxies = false
+      do throws(WebRequest.Failure) {
+        let answer = try request.send()
+        return GatewayReport(url, status: answer.status, body: String(decoding: answer.body, as: UTF8.self))
+      } catch {
+        let other = error.isRefusal ? "accepts no connection" : "cannot be reached (\(error.reason))"
+        report = GatewayReport(down: url, error.isTimeout ? "does not answer" : other)
+        report.wasRefused = error.isRefusal
+      }
+    }
+    return report
+  }
+
+  init(down url: String?, _ trouble: String) { gateway = .init(url: url, state: .down, trouble: trouble) }
+
+  init(_ url: String, status: Int, body: String) {
+    guard let json = try? JSON(parsing: body), let isReady = json["ready"]?.bool else {
+      let hint = status == 421 ? "; its option --host must name this host" : ", but not like a gateway"
+      self.init(down: url, "answers with status \(status)\(hint)")
+      return
+    }
+    let state: PlatformView.Gateway.State = isReady ? .ready : json["starting"]?.bool == true ? .starting : .failing
+    self.init(down: url, "")
+    gateway = .init(url: url, state: state, trouble: isReady ? nil : Self.text(json["reason"]))
+    consumers = (json["results"]?.array ?? []).map(Self.consumer)
+    if let aside = json["set_aside"], let count = aside["count"]?.integer, let partition = aside["partition"]?.integer,
+      let offset = aside["offset"]?.integer, (0..<Int.max).contains(offset)
+    {
+      setAside = .init(
+        count: count, topic: Self.text(aside["topic"]), partition: partition, offset: offset,
+        reason: Self.text(aside["reason"]))
+    }
+  }
+
+  private static func consumer(_ json: JSON) -> ConsumerView {
+    var consumer = ConsumerView(
+      name: text(json["consumer"]), state: ConsumerView.elsewhere,
+      setAside: json["set_aside_total"]?.integer.map(Int64.init), errors: json["errors_total"]?.integer ?? 0)
+    consumer.behindMilliseconds = json["behind_ms"]?.double
+    consumer.results = json["readable"]?.bool == false ? .unreadable : json["stale"]?.bool == true ? .stale : .current
+    return consumer
+  }
+
+  private static func text(_ json: JSON?) -> String { Phrase.clean(String((json?.string ?? "").prefix(textMax))) }
+}

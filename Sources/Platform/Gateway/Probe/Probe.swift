@@ -1,0 +1,164 @@
+import EventLoop
+import KafkaClient
+import Machine
+import Primitives
+import Sinks
+import Social
+
+/// Writes probes with the producer of users' events, and looks for them in the consumers' results. It runs on the loop's
+/// thread.
+///
+/// A probe has the type `probe`, which the catalogue does not have. Consumers of every version only count such records
+/// in their table `unknown`, and streams skip them. So users see nothing of it.
+final class Probe {
+  /// The number of a probe in the producer's reports. Users' events have smaller ones.
+  private static let number = 1 << 48
+  private static let key = Array("probe".utf8)
+
+  private struct Reading: Sendable {
+    var sink: Sink
+    /// Nil if the results cannot be read.
+    var progress: [PartitionName: SocialReader.Progress]?
+    var aside: SocialReader.Aside?
+    var errors: Int
+  }
+
+  private let loop: EventLoop
+  private let reader: SocialReader
+  private let answers: Answers
+  private let directory: String
+  private let say: @Sendable (String) -> Void
+  private let failed: (ClientError) -> Void
+  private var timer: (any Timer)?
+  private var isReading = false
+  private var asides = AsideWatch()
+  private var errors: [Sink: Int] = [:]
+  private(set) var core = ProbeCore()
+  /// Nil until the topics were found.
+  var cluster: (producer: Producer, counts: PartitionCounts)?
+
+  /// `failed` is called when the producer has a permanent error.
+  init(
+    _ loop: EventLoop, _ reader: SocialReader, _ answers: Answers, directory: String,
+    say: @escaping @Sendable (String) -> Void, failed: @escaping (ClientError) -> Void
+  ) {
+    self.loop = loop
+    self.reader = reader
+    self.answers = answers
+    self.directory = directory
+    self.say = say
+    self.failed = failed
+    timer = loop.timer { [weak self] in self?.tick() }
+    timer?.start(after: .zero, every: .milliseconds(1000))
+  }
+
+  func close() { timer?.close() }
+
+  /// Finds the probe's result among the producer's reports.
+  func take(_ reports: [DeliveryReport]) {
+    guard let report = reports.first(where: { $0.number == Self.number }) else { return }
+    let partition = PartitionName(.userActions, report.partition)
+    guard report.error != 0 else { return core.stored(at: LogPlace(partition, offset: report.offset)) }
+    fail("the brokers did not store a probe (\(ClientError.name(of: report.error)))")
+  }
+
+  private func tick() {
+    if let partition = core.tick(partitions: cluster?.counts[.userActions]) { write(to: partition) }
+    readResults()
+  }
+
+  private func write(to partition: PartitionName) {
+    guard let producer = cluster?.producer else { return }
+    let now = EventLoop.wallClockMilliseconds
+    var random = SystemRandomNumberGenerator()
+    let value = Array(#"{"id":"\#(EventID(milliseconds: now, using: &random))","type":"probe"}"#.utf8)
+    let trouble = value.withUnsafeBytes { value -> String? in
+      do throws(ClientError) {
+        let isQueued = try producer.send(
+          value, key: Self.key, topic: partition.topic.rawValue, partition: partition.partition, headers: [],
+          timestamp: now, number: Self.number)
+        return isQueued ? nil : "too many events are waiting for the brokers"
+      } catch { return "\(error)" }
+    }
+    if let trouble { fail(trouble) }
+  }
+
+  private func fail(_ reason: String) {
+    core.failed(reason)
+    if let error = cluster?.producer.finalError { failed(error) }
+  }
+
+  // MARK: - Reading back
+
+  private func readResults() {
+    guard !isReading else { return }
+    isReading = true
+    let (reader, directory, totals) = (reader, directory, asides.totals)
+    loop.offload {
+      Sink.allCases.map { sink in
+        let progress = try? reader.progress(of: sink)
+        let grown = progress?.first { $0.value.asides > totals[sink]?[$0.key] ?? 0 }?.key
+        return Reading(
+          sink: sink, progress: progress, aside: grown.flatMap { try? reader.newestAside(of: sink, in: $0) },
+          errors: SinkErrors(of: sink, in: directory).count)
+      }
+    } then: { [self] readings in
+      isReading = false
+      for reading in readings { take(reading) }
+    }
+  }
+
+  private func take(_ reading: Reading) {
+    let sink = reading.sink
+    errors[sink] = reading.errors
+    core.read(sink, reading.progress, behind: reading.progress.flatMap { answers.behind(sink, $0) })
+    guard let progress = reading.progress else { return }
+    let wasQuiet = asides.recent(at: core.seconds) == nil
+    asides.read(sink, progress, aside: reading.aside, at: core.seconds)
+    if wasQuiet, let aside = asides.recent(at: core.seconds)?.newest {
+      say("\(sink.rawValue) has set aside \(aside.partition)@\(aside.offset): \(aside.reason)")
+    }
+  }
+
+  // MARK: - Report
+
+  /// Writes the members `results` and `set_aside` of `/health/ready`.
+  func report(to json: inout JSONOutput) {
+    json.name("results")
+    json.open("[")
+    for sink in Sink.allCases { report(sink, to: &json) }
+    json.close("]")
+    json.name("set_aside")
+    guard let (count, newest) = asides.recent(at: core.seconds) else { return json.null() }
+    json.open("{")
+    json.name("count")
+    json.value(count)
+    json.name("topic")
+    json.value(newest.partition.topic.name)
+    json.name("partition")
+    json.value(Int64(newest.partition.partition))
+    json.name("offset")
+    json.value(newest.offset)
+    json.name("reason")
+    json.value(newest.reason)
+    json.close("}")
+  }
+
+  private func report(_ sink: Sink, to json: inout JSONOutput) {
+    let results = core.results(of: sink)
+    json.open("{")
+    json.name("consumer")
+    json.value(sink.rawValue)
+    json.name("behind_ms")
+    if let behind = results.behindMilliseconds { json.value(behind) } else { json.null() }
+    json.name("stale")
+    json.value(results.isStale)
+    json.name("readable")
+    json.value(results.isReadable)
+    json.name("set_aside_total")
+    if let totals = asides.totals[sink] { json.value(totals.values.reduce(0, +)) } else { json.null() }
+    json.name("errors_total")
+    json.value(Int64(errors[sink] ?? 0))
+    json.close("}")
+  }
+}
