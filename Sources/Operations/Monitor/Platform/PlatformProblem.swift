@@ -72,7 +72,7 @@ struct PlatformProblem: Equatable {
     guard let url = gateway.url else {
       return NextCommand(
         command: commands.asking(servers, "platform --detach") + commands.platformLocation,
-        reason: "starts the platform again")
+        reason: "starts the platform again; add the other options that it had")
     }
     guard let process = gateway.process else { return elsewhere("the machine of \(url)") }
     return repair("gateway", process, commands)
