@@ -71,7 +71,8 @@ def dashboard(social, port, scratch):
 
 
 def firing(dashboard):
-    return {(one["name"], one.get("subject")) for one in dashboard.get("api/v1/alerts")["firing"] if one["state"] == "firing"}
+    alerts = dashboard.get("api/v1/alerts")["firing"]
+    return {(one["name"], one.get("subject")) for one in alerts if one["state"] == "firing"}
 
 
 def test_probes_reach_every_consumer_and_no_user(social, dashboard):
