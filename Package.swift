@@ -194,7 +194,7 @@ let programs: [Target] = part(
       name: "streamsocial",
       dependencies: [
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
-        "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles",
+        "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -260,7 +260,7 @@ let testParts: [[Target]] = [
   part(
     "Tests/Client",
     [
-      tests("KafkaClientTests", ["KafkaClient", "CRDKafka", "EventLoop", "Machine", "Primitives", "Wire"]),
+      tests("KafkaClientTests", ["KafkaClient", "Records", "CRDKafka", "EventLoop", "Machine", "Primitives", "Wire"]),
       tests("KafkaTestClusterTests", ["KafkaTestCluster", "KafkaClient"]),
     ]),
   part(

@@ -387,7 +387,7 @@ public final class LogCleaner: @unchecked Sendable {
 }
 
 extension Array where Element == UInt8 {
-  fileprivate func withUnsafeBytesThrowing(
+  func withUnsafeBytesThrowing(
     _ body: (UnsafeRawBufferPointer) throws(LogError) -> Void
   ) throws(LogError) {
     var failure: LogError?

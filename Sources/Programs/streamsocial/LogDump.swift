@@ -16,11 +16,11 @@ enum LogDump {
   static let records = Option.flag("records", short: "r", help: "Also print the records")
 
   static let command: Command = Command(
-    "log", summary: "Print the content of a broker's files",
+    "log", summary: "Print, check and repair a broker's files",
     examples: [
       Example("streamsocial log dump .streamsocial/broker-1/data/posts-0", "the batches of this partition")
     ],
-    subcommands: [dump])
+    subcommands: [dump, LogRepair.check, LogRepair.repair])
 
   static let dump: Command = Command(
     "dump", summary: "Print the record batches of segment files, one JSON object a line",

@@ -45,9 +45,14 @@ package enum Compression {
       guard status == SNAPPY_OK else { throw .damagedCompression(.snappy) }
       return Array(output[..<length])
     case .lz4:
-      var output = [UInt8](repeating: 0, count: LZ4F_compressFrameBound(input.count, nil))
+      // Java reads only independent blocks. Large ones compress as well as linked ones, and the library makes them
+      // smaller for a small input.
+      var preferences = LZ4F_preferences_t()
+      preferences.frameInfo.blockMode = LZ4F_blockIndependent
+      preferences.frameInfo.blockSizeID = LZ4F_max4MB
+      var output = [UInt8](repeating: 0, count: LZ4F_compressFrameBound(input.count, &preferences))
       let capacity = output.count
-      let length = LZ4F_compressFrame(&output, capacity, input, input.count, nil)
+      let length = LZ4F_compressFrame(&output, capacity, input, input.count, &preferences)
       guard LZ4F_isError(length) == 0 else { throw .damagedCompression(.lz4) }
       return Array(output[..<length])
     case .zstd:

@@ -34,11 +34,7 @@ extension RecordBatch {
   }
 
   private static func removeCodec(_ batch: UnsafeMutableRawPointer, _ header: RecordBatchHeader) {
-    let length = Int32(RecordBatchHeader.size - RecordBatchHeader.prefix)
-    batch.storeBytes(of: length.bigEndian, toByteOffset: 8, as: Int32.self)
     batch.storeBytes(of: (header.attributes & ~codecBits).bigEndian, toByteOffset: 21, as: Int16.self)
-    let covered = UnsafeRawBufferPointer(
-      start: batch + RecordBatchHeader.checksummedFrom, count: RecordBatchHeader.size - RecordBatchHeader.checksummedFrom)
-    batch.storeBytes(of: CRC32C.checksum(covered).bigEndian, toByteOffset: 17, as: UInt32.self)
+    setLengthAndChecksum(UnsafeMutableRawBufferPointer(start: batch, count: RecordBatchHeader.size))
   }
 }

@@ -98,10 +98,7 @@ public struct RecordBatchBuilder: Sendable {
     Self.put(baseSequence, into: &batch)
     Self.put(recordCount, into: &batch)
     batch.append(contentsOf: records)
-    batch.withUnsafeMutableBytes { bytes in
-      let covered = UnsafeRawBufferPointer(rebasing: bytes[RecordBatchHeader.checksummedFrom...])
-      bytes.storeBytes(of: CRC32C.checksum(covered).bigEndian, toByteOffset: 17, as: UInt32.self)
-    }
+    batch.withUnsafeMutableBytes { RecordBatch.setLengthAndChecksum($0) }
     return batch
   }
 

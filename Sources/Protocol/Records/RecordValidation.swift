@@ -77,10 +77,21 @@ extension RecordBatch {
   }
 }
 
+extension RecordBatchRules {
+  /// The codec with which a client's batch must be compressed again. Nil if it is stored as it is.
+  ///
+  /// Apache Kafka rejects linked lz4 blocks. But earlier releases of `streamsocial produce` send them.
+  public func codecToRecompress(_ batch: UnsafeRawBufferPointer) -> CompressionCodec? {
+    guard batch.count >= RecordBatchHeader.size, let start = batch.baseAddress else { return nil }
+    if let targetCodec, targetCodec != RecordBatchHeader.read(at: start).codec { return targetCodec }
+    return RecordBatch.hasLinkedBlocks(batch) ? .lz4 : nil
+  }
+}
+
 /// A producer's batch that follows the rules, ready to be appended.
 public struct CheckedBatch: Sendable {
   public var header: RecordBatchHeader
-  /// The batch with the topic's codec. Nil if the client's batch is appended unchanged.
+  /// The batch with the topic's codec, or with independent lz4 blocks. Nil if the client's batch is appended unchanged.
   public var recompressed: [UInt8]?
 
   /// Checks what a producer sent for one partition. See ``RecordBatch/validate(_:rules:now:)``.
@@ -88,7 +99,7 @@ public struct CheckedBatch: Sendable {
     _ bytes: UnsafeRawBufferPointer, rules: RecordBatchRules, now: Int64
   ) throws(RecordError) {
     header = try RecordBatch.validate(bytes, rules: rules, now: now)
-    if let codec = rules.targetCodec, codec != header.codec {
+    if let codec = rules.codecToRecompress(bytes) {
       recompressed = try RecordBatch.recompressed(bytes, to: codec, rules: rules)
     }
   }

@@ -228,9 +228,9 @@ final class HostedPartition {
   /// Whether this loop can check a batch, and compress it if the topic asks for that. If the batch decompresses to too
   /// much, the check itself will notice.
   private func isQuick(_ batch: UnsafeRawBufferPointer) -> Bool {
-    guard let codec = rules.targetCodec, batch.count >= RecordBatchHeader.size, let start = batch.baseAddress,
-      RecordBatchHeader.read(at: start).codec != codec
-    else { return batch.count <= Self.quickBytes }
+    guard rules.codecToRecompress(batch) != nil, let start = batch.baseAddress else {
+      return batch.count <= Self.quickBytes
+    }
     return RecordBatchHeader.read(at: start).codec == CompressionCodec.none && batch.count <= Self.quickBytesToCompress
   }
 
