@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/select.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <microhttpd.h>
@@ -71,8 +72,14 @@ static inline void cmhd_end(struct MHD_Connection *connection) {
   if (info) shutdown(info->connect_fd, SHUT_RDWR);
 }
 
+static inline int cmhd_has_epoll(void) { return MHD_is_feature_supported(MHD_FEATURE_EPOLL) == MHD_YES; }
+
+/// Without epoll, the library uses select, and drops connections whose descriptor is FD_SETSIZE or higher. Half of the
+/// numbers below that are left for the process's other files.
+static inline int cmhd_select_connections(void) { return FD_SETSIZE / 2; }
+
 struct cmhd_settings {
-  int socket;
+  int socket, uses_epoll;
   unsigned int connections, idle_seconds;
   size_t connection_memory;
   void *owner;
@@ -82,17 +89,13 @@ struct cmhd_settings {
   MHD_NotifyConnectionCallback changed;
 };
 
-/// Calls MHD_start_daemon, which is variadic, with the server's options: epoll without a separate thread, or poll where
-/// there is no epoll.
+/// Calls MHD_start_daemon, which is variadic, with the server's options: epoll or select, without a separate thread. The
+/// library's poll mode would need one.
 ///
 /// Does not use MHD_OPTION_STRICT_FOR_CLIENT, because version 0.9.75 then answers a missing Host header twice. The
 /// server itself rejects what this option would reject.
 static inline struct MHD_Daemon *cmhd_start(const struct cmhd_settings *s) {
-#ifdef __linux__
-  unsigned int mode = MHD_USE_EPOLL;
-#else
-  unsigned int mode = MHD_USE_POLL;
-#endif
+  unsigned int mode = s->uses_epoll ? MHD_USE_EPOLL : 0;
   return MHD_start_daemon(
     mode | MHD_ALLOW_SUSPEND_RESUME, 0, 0, 0, s->handler, s->owner,
     MHD_OPTION_LISTEN_SOCKET, s->socket,
@@ -113,12 +116,8 @@ static inline void cmhd_stop_listening(struct MHD_Daemon *daemon) {
 
 /// The epoll descriptor to watch. -1 if the daemon has none.
 static inline int cmhd_descriptor(struct MHD_Daemon *daemon) {
-#ifdef __linux__
   const union MHD_DaemonInfo *info = MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD);
   return info ? info->epoll_fd : -1;
-#else
-  return -1;
-#endif
 }
 
 /// The number of open connections.

@@ -1,3 +1,5 @@
+import CMicroHTTPD
+
 /// Limits for one client, and for all clients together.
 public struct HTTPLimits: Sendable {
   /// The largest number of connections. Others wait in the kernel's queue, and connections without a request are closed
@@ -23,6 +25,11 @@ public struct HTTPLimits: Sendable {
   public var streamQueuedBytes = 8 << 20
   /// How often a comment is sent on each event stream, to notice clients that are gone.
   public var heartbeatSeconds = 10
+
+  /// False on macOS. Tests set it to try that mode on Linux.
+  var usesEpoll = cmhd_has_epoll() != 0
+  /// `connections`, or fewer if the system cannot watch so many.
+  var possibleConnections: Int { usesEpoll ? connections : min(connections, Int(cmhd_select_connections())) }
 
   public init() {}
 }

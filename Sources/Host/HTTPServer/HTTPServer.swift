@@ -148,7 +148,7 @@ public final class HTTPServer {
   /// because others may be waiting.
   private func lookAtVisits() {
     let now = loop.now
-    let isFull = visits.count >= limits.connections
+    let isFull = visits.count >= limits.possibleConnections
     for visit in visits.values {
       let isInTheWay = isFull && visit.idleSince.map { now - $0 >= .seconds(1) } ?? false
       if visit.due <= now || isInTheWay { cmhd_end(visit.connection) }
@@ -170,7 +170,8 @@ public final class HTTPServer {
   private func start(_ socket: Int32) throws(HTTPServerError) {
     var settings = cmhd_settings()
     settings.socket = socket
-    settings.connections = UInt32(clamping: limits.connections)
+    settings.uses_epoll = limits.usesEpoll ? 1 : 0
+    settings.connections = UInt32(clamping: limits.possibleConnections)
     settings.idle_seconds = UInt32(clamping: limits.idleSeconds)
     settings.connection_memory = limits.connectionBytes
     settings.owner = Unmanaged.passUnretained(self).toOpaque()

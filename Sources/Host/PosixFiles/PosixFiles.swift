@@ -254,7 +254,23 @@ public final class LockedDirectory {
   /// Throws `locked` if another process holds the lock.
   public init(_ path: String) throws(FileError) {
     self.path = path
-    let file = path + "/.lock"
+    // The folder's lock holds even if people delete the lock file, and also against this process itself. The file gets
+    // no `flock`: on macOS and on NFS, it would keep this process from taking the other lock.
+    let folder = (try? PosixCall.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) ?? -1
+    do throws(FileError) {
+      if folder >= 0, flock(folder, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK {
+        throw FileError(.locked, operation: "flock", path: path, code: EWOULDBLOCK)
+      }
+      descriptor = try Self.lock(path + "/.lock")
+    } catch {
+      if folder >= 0 { close(folder) }
+      throw error
+    }
+    self.folder = folder
+  }
+
+  /// Locks the file with `fcntl`, like Apache Kafka, so that both cannot use the same directory.
+  private static func lock(_ file: String) throws(FileError) -> Int32 {
     let flags = O_RDWR | O_CREAT | O_CLOEXEC
     let descriptor: Int32
     do throws(FileError) { descriptor = try PosixCall.open(file, flags) } catch {
@@ -264,30 +280,16 @@ public final class LockedDirectory {
       guard (1...9).contains(where: { rename(obstacle, "\(file).\($0).not-a-file") == 0 }) else { throw error }
       descriptor = try PosixCall.open(file, flags)
     }
-    guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-      let number = errno
-      close(descriptor)
-      throw number == EWOULDBLOCK
-        ? FileError(.locked, operation: "flock", path: file, code: number) : PosixCall.error("flock", file, number)
-    }
-    // Apache Kafka locks with fcntl. Take this lock too, so that both cannot use the same directory.
     var range = flock()
     range.l_type = Int16(F_WRLCK)
     range.l_whence = Int16(SEEK_SET)
     guard fcntl(descriptor, F_SETLK, &range) == 0 else {
       let number = errno
       close(descriptor)
-      throw FileError(.locked, operation: "fcntl", path: file, code: number)
+      throw number == EAGAIN || number == EACCES
+        ? FileError(.locked, operation: "fcntl", path: file, code: number) : PosixCall.error("fcntl", file, number)
     }
-    // People delete lock files that seem to be in their way. So lock the folder, too, if the file system can do that.
-    let folder = (try? PosixCall.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) ?? -1
-    if folder >= 0, flock(folder, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK {
-      close(descriptor)
-      close(folder)
-      throw FileError(.locked, operation: "flock", path: path, code: EWOULDBLOCK)
-    }
-    self.descriptor = descriptor
-    self.folder = folder
+    return descriptor
   }
 
   deinit {

@@ -1,6 +1,11 @@
-import Glibc
 import Primitives
 import Wire
+
+#if canImport(Darwin)
+  import Darwin
+#else
+  import Glibc
+#endif
 
 @testable import Broker
 

@@ -1,6 +1,11 @@
-import Glibc
 import Primitives
 import Wire
+
+#if canImport(Darwin)
+  import Darwin
+#else
+  import Glibc
+#endif
 
 /// Sends changed requests to running brokers over many connections. If a broker ends, reports the last requests that it
 /// got.

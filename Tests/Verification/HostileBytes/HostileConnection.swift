@@ -1,4 +1,11 @@
-import Glibc
+#if canImport(Darwin)
+  import Darwin
+#else
+  import Glibc
+#endif
+
+/// The C function, which a method of the same name hides.
+private func systemClose(_ descriptor: Int32) -> Int32 { close(descriptor) }
 
 /// A connection that sends one frame at a time and waits for the response. Never blocks.
 struct HostileConnection {
@@ -34,7 +41,12 @@ struct HostileConnection {
       state = .sending
       return true
     }
-    descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_NONBLOCK.rawValue), 0)
+    #if canImport(Darwin)
+      descriptor = socket(AF_INET, SOCK_STREAM, 0)
+    #else
+      descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+    #endif
+    _ = fcntl(descriptor, F_SETFL, O_NONBLOCK)
     var address = sockaddr_in()
     address.sin_family = sa_family_t(AF_INET)
     address.sin_port = port.bigEndian
@@ -49,7 +61,7 @@ struct HostileConnection {
   }
 
   mutating func close() {
-    if descriptor >= 0 { _ = Glibc.close(descriptor) }
+    if descriptor >= 0 { _ = systemClose(descriptor) }
     descriptor = -1
     state = .closed
   }

@@ -1,4 +1,13 @@
-import Glibc
+#if canImport(Darwin)
+  import Darwin
+#else
+  import Glibc
+#endif
+
+/// The C function, which a method of the same name hides.
+private func systemWrite(_ descriptor: Int32, _ bytes: UnsafeRawPointer?, _ count: Int) -> Int {
+  write(descriptor, bytes, count)
+}
 
 /// Prints the current input if the process traps, so that the input can be read again.
 public enum LastInput {
@@ -28,13 +37,13 @@ public enum LastInput {
   }
 
   private static func write() {
-    func put(_ text: StaticString) { _ = Glibc.write(2, text.utf8Start, text.utf8CodeUnitCount) }
+    func put(_ text: StaticString) { _ = systemWrite(2, text.utf8Start, text.utf8CodeUnitCount) }
     put("\nto read this hostile input again: hostile-bytes ")
-    _ = Glibc.write(2, name, nameCount)
+    _ = systemWrite(2, name, nameCount)
     put(" --input ")
     for index in 0..<count {
       var pair: (UInt8, UInt8) = (digit(bytes[index] >> 4), digit(bytes[index] & 15))
-      _ = Glibc.write(2, &pair, 2)
+      _ = systemWrite(2, &pair, 2)
     }
     put("\n")
   }
