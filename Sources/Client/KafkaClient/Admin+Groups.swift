@@ -76,6 +76,12 @@ extension Admin {
       try BrokerError.check(group.errorCode, group.errorMessage)
     }
     let positions = try await positions(of: name, at: connection, timeout: timeout)
+    // DescribeGroups knows only the classic protocol, and calls all other groups dead.
+    if group.errorCode != 0 || group.groupState == "Dead",
+      let (state, members) = try await otherGroup(name, at: connection, timeout: timeout)
+    {
+      return GroupDescription(id: name, state: state, coordinator: coordinator, members: members, positions: positions)
+    }
     if positions.isEmpty { try BrokerError.check(group.errorCode, group.errorMessage) }
     return GroupDescription(
       id: name, state: group.groupState, coordinator: coordinator,
@@ -84,6 +90,28 @@ extension Admin {
           id: $0.memberId, instanceID: $0.groupInstanceId, clientID: $0.clientId, host: $0.clientHost,
           partitions: GroupAssignment.partitions($0.memberAssignment))
       }, positions: positions)
+  }
+
+  /// A group with the consumer protocol of KIP-848. Of share and streams groups, only the state is known. Nil if the
+  /// coordinator has no such group.
+  private func otherGroup(
+    _ name: String, at coordinator: BrokerConnection, timeout: Duration
+  ) async throws(BrokerError) -> (state: String, members: [GroupDescription.Member])? {
+    guard coordinator.version(for: ConsumerGroupDescribeRequest.self) != nil else { return nil }
+    var request = ConsumerGroupDescribeRequest()
+    request.groupIds = [name]
+    guard let group = try await coordinator.send(request, timeout: timeout).groups.first, group.errorCode == 0 else {
+      let listed = try await coordinator.send(ListGroupsRequest(), timeout: timeout).groups
+      return listed.first { $0.groupId == name }.map { (state: $0.groupState, members: []) }
+    }
+    let members = group.members.map { member in
+      GroupDescription.Member(
+        id: member.memberId, instanceID: member.instanceId, clientID: member.clientId, host: member.clientHost,
+        partitions: member.assignment.topicPartitions.flatMap { topic in
+          topic.partitions.map { TopicPartition(topic.topicName, PartitionID($0)) }
+        })
+    }
+    return (group.groupState, members)
   }
 
   /// The broker that coordinates a group.

@@ -47,6 +47,13 @@ public enum BrokerError: Error, Equatable, Sendable, CustomStringConvertible {
   /// Whether it is certain that no broker runs at this address.
   package var meansNobodyThere: Bool { if case .connectionRefused = self { true } else { false } }
 
+  /// Whether a broker did not answer at the address that the cluster named for it.
+  package var concernsAdvertisedAddress: Bool {
+    if case .unreachable(let address, _) = self { address.contains(Self.advertised) } else { false }
+  }
+
+  static let advertised = "at its advertised address"
+
   /// Whether a retry may help, perhaps with another broker.
   package var maySoonPass: Bool {
     switch self {

@@ -118,7 +118,7 @@ public final class Consumer: Sendable {
   }
 
   /// All records as they arrive, until the consumer is closed or the task is cancelled. Throws permanent errors, for
-  /// example if a topic does not exist.
+  /// example if a topic does not exist or was deleted, or at a damaged batch.
   public var records: Records { Records(consumer: self) }
 
   /// The records that a consumer reads.
@@ -235,10 +235,15 @@ public final class Consumer: Sendable {
     case .end(let place): return .success(.end(topic: queue.topics[place.topic], partition: place.partition))
     case .assigned, .revoked: return nil
     case .failed(let failure):
-      let isUnknownTopic = failure.error.code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART.rawValue
-      switch failure.kind {
-      case .passing where !isUnknownTopic: return .success(.trouble(failure.error))
-      default: return .failure(failure.error)
+      switch rd_kafka_resp_err_t(failure.error.code) {
+      // librdkafka gives up a deleted partition for good, even if its topic is created again.
+      case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION: return .failure(failure.error)
+      // librdkafka continues after a damaged batch, so its records would be lost without a word.
+      case RD_KAFKA_RESP_ERR__BAD_MSG, RD_KAFKA_RESP_ERR__BAD_COMPRESSION:
+        guard let place = failure.place else { return .success(.trouble(failure.error)) }
+        let text = "\(queue.topics[place.topic])-\(place.partition) has a damaged batch: \(failure.error)"
+        return .failure(ClientError(code: failure.error.code, text))
+      default: return failure.kind == .passing ? .success(.trouble(failure.error)) : .failure(failure.error)
       }
     }
   }

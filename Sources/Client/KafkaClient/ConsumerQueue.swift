@@ -30,6 +30,9 @@ final class ConsumerQueue: Sendable {
   private let wakeUp = WakeUp()
   /// A client that is never destroyed needs its watch until the process ends.
   private let watch: Unmanaged<BrokerWatch>
+  private let isInGroup = Atomic(false)
+  /// The partitions that the group has given to this member, if the caller answers rebalances.
+  private let owned = Mutex<[Place]>([])
 
   /// The longest single wait. A consumer that does not poll for `max.poll.interval.ms` (five minutes) loses its
   /// partitions.
@@ -100,6 +103,7 @@ final class ConsumerQueue: Sendable {
   }
 
   func subscribe(as group: String) throws(ClientError) {
+    isInGroup.store(true, ordering: .relaxed)
     let list = rd_kafka_topic_partition_list_new(Int32(clamping: topics.count))
     defer { rd_kafka_topic_partition_list_destroy(list) }
     for topic in topics { rd_kafka_topic_partition_list_add(list, topic, -1) }
@@ -115,7 +119,7 @@ final class ConsumerQueue: Sendable {
       if let offsets { try self.list(offsets) } else { nil }
     defer { if let list { rd_kafka_topic_partition_list_destroy(list) } }
     try withClient { client throws(ClientError) in
-      let error = rd_kafka_assign(client, list)
+      let error = Assignment.replace(of: client, with: list)
       guard error == RD_KAFKA_RESP_ERR_NO_ERROR else { throw ClientError(error, doing: action) }
     }
   }
@@ -175,15 +179,18 @@ final class ConsumerQueue: Sendable {
     let deadline = ContinuousClock.now + Self.longestClosing
     while rd_kafka_consumer_closed(ended.client) == 0, .now < deadline {
       guard let event = rd_kafka_queue_poll(ended.queue, 20) else { continue }
-      if rd_kafka_event_type(event) == RD_KAFKA_EVENT_REBALANCE { rd_kafka_assign(ended.client, nil) }
+      if rd_kafka_event_type(event) == RD_KAFKA_EVENT_REBALANCE { _ = Assignment.replace(of: ended.client, with: nil) }
       rd_kafka_event_destroy(event)
     }
     rd_kafka_queue_destroy(ended.queue)
     watch.takeUnretainedValue().stop()
     // Destroying a client that did not close would also block, so it stays in memory until the process ends.
     guard rd_kafka_consumer_closed(ended.client) != 0 else { return }
-    rd_kafka_destroy(ended.client)
-    watch.release()
+    // librdkafka can wait forever for its own threads, if a topic was deleted while the client read it.
+    WorkerThread.run(waitingUntil: deadline) { [watch] in
+      rd_kafka_destroy(ended.client)
+      watch.release()
+    }
   }
 
   // MARK: - Events
@@ -237,8 +244,14 @@ final class ConsumerQueue: Sendable {
       }
       return failure(Self.kind(code), place, ClientError(code, doing: "read"))
     case RD_KAFKA_EVENT_REBALANCE:
-      guard rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS else { return .revoked }
-      return .assigned(places(rd_kafka_event_topic_partition_list(event)))
+      let changed = places(rd_kafka_event_topic_partition_list(event))
+      let isAssigned = rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS
+      // A cooperative group names only the change, but the caller always stops and starts all partitions.
+      let isChange = Assignment.isCooperative(client)
+      return owned.withLock { owned -> Event in
+        owned = (isChange ? owned.filter { !changed.contains($0) } : []) + (isAssigned ? changed : [])
+        return isAssigned ? .assigned(owned) : .revoked
+      }
     case RD_KAFKA_EVENT_ERROR: return error(event, client)
     default: return nil
     }
@@ -247,6 +260,8 @@ final class ConsumerQueue: Sendable {
   private func error(_ event: OpaquePointer, _ client: OpaquePointer) -> Event? {
     let code = rd_kafka_event_error(event)
     if code.concernsOneBroker { return nil }
+    // librdkafka needs a group's name and asks for its coordinator, even if it never joins. Reading works without it.
+    if code == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED, !isInGroup.load(ordering: .relaxed) { return nil }
     let partition = rd_kafka_event_topic_partition(event)
     defer { if let partition { rd_kafka_topic_partition_destroy(partition) } }
     let place = partition.flatMap { found in

@@ -149,7 +149,7 @@ package struct TopicLeaders {
               return (leader, connection, .failure(error))
             }
           } catch {
-            return (leader, nil, .failure(Self.unreachable(leader, partitions[0], error)))
+            return (leader, nil, .failure(Self.unreachable(leader, at: address, partitions[0], error)))
           }
         }
       }
@@ -172,7 +172,7 @@ package struct TopicLeaders {
       connections[leader.id] = connection
       return connection
     } catch {
-      throw Self.unreachable(leader.id, partition, error)
+      throw Self.unreachable(leader.id, at: leader.address, partition, error)
     }
   }
 
@@ -186,8 +186,12 @@ package struct TopicLeaders {
     return (found.leader, address)
   }
 
-  private static func unreachable(_ leader: Int32, _ partition: Int32, _ error: BrokerError) -> BrokerError {
+  private static func unreachable(
+    _ leader: Int32, at address: ServerAddress, _ partition: Int32, _ error: BrokerError
+  ) -> BrokerError {
     if error == .cancelled { return error }
-    return .unreachable(address: "broker \(leader), which leads partition \(partition)", reason: error.brief)
+    return .unreachable(
+      address: "broker \(leader), which leads partition \(partition), \(BrokerError.advertised) \(address)",
+      reason: error.brief)
   }
 }

@@ -70,6 +70,19 @@ package struct TopicReader {
     if let trouble { throw trouble }
   }
 
+  /// Connects to all leaders, and returns the errors of those that do not answer.
+  package mutating func unreachableLeaders() async -> [BrokerError] {
+    var errors: [BrokerError] = []
+    let led = topic.partitions.filter { $0.leader >= 0 }.map(\.id)
+    let limit = leaders.patience.silence
+    try? await leaders.withLeaders(of: led, within: limit) { _, _ async throws(BrokerError) -> Bool in
+      true
+    } each: { result in
+      if case .failure(let error) = result { errors.append(error) }
+    }
+    return errors
+  }
+
   /// Call this after a temporary error. Waits a moment, then requests the new leaders.
   package mutating func recover(within limit: Duration) async { await leaders.recover(within: limit) }
 }

@@ -47,6 +47,20 @@ package enum WorkerThread {
     guard let first = await result.next() else { throw cancelled }
     return try first.get()
   }
+
+  /// Runs work that may never end. Blocks until it has ended, or until the deadline.
+  static func run(waitingUntil deadline: ContinuousClock.Instant, _ work: @escaping @Sendable () -> Void) {
+    final class Flag: Sendable { let isRaised = Atomic(false) }
+    let done = Flag()
+    start {
+      work()
+      done.isRaised.store(true, ordering: .releasing)
+    }
+    while ContinuousClock.now < deadline {
+      if done.isRaised.load(ordering: .acquiring) { return }
+      usleep(1000)
+    }
+  }
 }
 
 private final class Work: Sendable {

@@ -1,6 +1,7 @@
 import ClusterHost
 import CommandLineTool
 import KafkaClient
+import Primitives
 import Synchronization
 
 /// `consume --group`: prints the records of a group's member until there are enough or the user interrupts. Then it
@@ -9,15 +10,29 @@ struct GroupLoop: Sendable {
   let servers: String
   let topic: String
   let group: String
-  let fromStart: Bool
+  var fromStart: Bool
   let stopsAtEnd: Bool
-  let printer: Consume.Printer
+  var printer: Consume.Printer
 
   func run() async throws {
     let shared = Stop()
     Signals.onTermination { shared.raise() }
-    let loop = self
-    try await WorkerThread.run { () throws(ClientError) in try loop.read(until: shared) }
+    var loop = self
+    while let printer = try await WorkerThread.run({ [loop] () throws(ClientError) in try loop.read(until: shared) }) {
+      Terminal.printError("streamsocial: \(topic) was deleted; waiting until it is created again")
+      guard await waitForTopic(until: shared) else { return }
+      loop.printer = printer
+      loop.fromStart = true
+    }
+  }
+
+  /// False if the user has interrupted.
+  private func waitForTopic(until stop: Stop) async -> Bool {
+    while !stop.isRaised {
+      try? await Task.sleep(for: .milliseconds(250))
+      if (try? await TopicReader(topic, servers: servers, patience: .init(recovery: .zero))) != nil { return true }
+    }
+    return false
   }
 
   final class Stop: Sendable {
@@ -26,7 +41,8 @@ struct GroupLoop: Sendable {
     var isRaised: Bool { flag.load(ordering: .acquiring) }
   }
 
-  private func read(until stop: Stop) throws(ClientError) {
+  /// Nil when the command is done. If the topic was deleted, returns the printer for the next topic of this name.
+  private func read(until stop: Stop) throws(ClientError) -> Consume.Printer? {
     let consumer = try Consumer(
       bootstrapServers: servers, topics: [topic], group: group, from: fromStart ? .earliest : .latest,
       settings: [ClientSetting("client.id", "streamsocial-consume")])
@@ -36,25 +52,31 @@ struct GroupLoop: Sendable {
     /// Partitions that were read to their end.
     var ended: Set<Int32> = []
     while !stop.isRaised {
-      switch try consumer.next(timeoutMilliseconds: 100) {
+      let event: Consumer.Event?
+      do throws(ClientError) { event = try consumer.next(timeoutMilliseconds: 100) } catch {
+        guard error.cause == .refused(.unknownTopicOrPartition), !stopsAtEnd else { throw error }
+        return printer
+      }
+      switch event {
       case .record(let record):
         ended.remove(record.partition)
         do {
           defer { consumer.done(record) }
           try printer.print([Self.fields(record)])
         } catch {
-          return
+          return nil
         }
       case .end(_, let partition):
         ended.insert(partition)
         let assignment = consumer.assignment
-        if stopsAtEnd, !assignment.isEmpty, assignment.allSatisfy({ ended.contains($0.partition) }) { return }
+        if stopsAtEnd, !assignment.isEmpty, assignment.allSatisfy({ ended.contains($0.partition) }) { return nil }
       case .trouble(let error):
         if error.description != lastTrouble { Terminal.printError("streamsocial: \(error); retrying") }
         lastTrouble = error.description
       case nil: break
       }
     }
+    return nil
   }
 
   private static func fields(_ record: ConsumedRecord) -> RecordFields {

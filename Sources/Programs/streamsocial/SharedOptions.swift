@@ -122,7 +122,9 @@ enum SharedOptions {
     case .timedOut, .unreachable, .disconnected, .refused:
       // A cluster on this machine brings its own client properties.
       var hint = ""
-      if case .servers = place, !ClientSecurity.ofThisProcess.isEncrypted {
+      if error.concernsAdvertisedAddress {
+        hint = "If this broker runs, its advertised.listeners must name an address that this machine can reach. "
+      } else if case .servers = place, !ClientSecurity.ofThisProcess.isEncrypted {
         hint = "If it requires TLS or a login: --command-config FILE. "
       }
       return ClusterError(.timeout, "\(sentence) \(hint)To see which brokers answer: \(place.command("status"))")

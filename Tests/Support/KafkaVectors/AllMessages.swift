@@ -112,6 +112,8 @@ private let messageTypes: [any Message.Type] = [
   ListTransactionsResponse.self,
   AllocateProducerIdsRequest.self,
   AllocateProducerIdsResponse.self,
+  ConsumerGroupDescribeRequest.self,
+  ConsumerGroupDescribeResponse.self,
   ControllerRegistrationRequest.self,
   ControllerRegistrationResponse.self,
   ListConfigResourcesRequest.self,

@@ -148,6 +148,7 @@ public enum ApiKey: Int16, Sendable, CaseIterable {
     case .describeTransactions: DescribeTransactionsRequest.self
     case .listTransactions: ListTransactionsRequest.self
     case .allocateProducerIds: AllocateProducerIdsRequest.self
+    case .consumerGroupDescribe: ConsumerGroupDescribeRequest.self
     case .controllerRegistration: ControllerRegistrationRequest.self
     case .listConfigResources: ListConfigResourcesRequest.self
     case .describeTopicPartitions: DescribeTopicPartitionsRequest.self
