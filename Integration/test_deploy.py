@@ -1,5 +1,5 @@
 """The files in deploy/, as far as they can be tested without a Docker engine: promtool checks the rules, Docker Compose
-the compose files, and a broker its configuration. `scripts/test-packages` tries the image."""
+the compose files, and a broker its configuration. `scripts/test-compose` tries the image."""
 
 import contextlib
 import json

@@ -308,7 +308,7 @@ def test_tokens_give_their_users_access(cluster, scratch, port):
     made = lambda user: subprocess.run(
         [PROGRAM, "token", "--user", user, "--data-dir", scratch], capture_output=True, text=True, check=True
     ).stdout.strip()
-    guarded = Gateway(cluster.bootstrap, scratch, port + 81, "--address", "0.0.0.0")
+    guarded = Gateway(cluster.bootstrap, scratch, port + 81, "--address", "0.0.0.0", "--create-topics")
     try:
         body, seven = json.dumps(post(7, "mine")), {"Authorization": f"Bearer {made('7')}"}
         assert guarded.ask("POST", "/v1/events", body)[0] == 401

@@ -232,7 +232,7 @@ def test_any_address_opens_a_page(browser, gateway, address, place):
 
 
 def test_a_token_opens_the_page_of_its_user(cluster, browser, scratch, port):
-    guarded = Gateway(cluster.bootstrap, scratch, port + 82, "--address", "0.0.0.0")
+    guarded = Gateway(cluster.bootstrap, scratch, port + 82, "--address", "0.0.0.0", "--create-topics")
     try:
         command = [PROGRAM, "token", "--user", "738", "--data-dir", scratch]
         token = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()

@@ -1,28 +1,42 @@
-# syntax=docker/dockerfile:1
-# A small image with the programs. It runs a broker without root:
+# A small image with the programs. It runs a broker without root, with settings from KAFKA_* variables:
 #
 #   docker build -f deploy/Dockerfile -t streamsocial .
-#   docker run -v ./server.properties:/etc/streamsocial/server.properties:ro -v data:/var/lib/streamsocial streamsocial
+#   docker run -p 127.0.0.1:9092:9092 streamsocial
+#
+# It uses nothing of BuildKit, because Debian's Docker builds without it.
 
 # The version used in the tests. 6.2 is the oldest that can build it.
 ARG SWIFT=6.3
-ARG DEBIAN=debian:bookworm-slim
-FROM swift:${SWIFT}-bookworm AS packages
+ARG TOOLCHAIN=docker.io/library/swift:${SWIFT}-bookworm
+ARG DEBIAN=docker.io/library/debian:bookworm-slim
+
+FROM ${TOOLCHAIN} AS packages
 WORKDIR /source
+# The order lets a change of the docs reuse the build, and a change of the sources reuse the libraries.
+COPY scripts/setup scripts/
+RUN scripts/setup && apt-get update && apt-get install -y --no-install-recommends patchelf
+COPY Package.swift ./
+COPY Sources Sources
+RUN ONLY_PROGRAMS=1 swift build -c release
 COPY . .
-RUN scripts/setup && apt-get install -y --no-install-recommends patchelf && scripts/package --output /packages
+RUN scripts/package --programs .build/release --output /packages
 
 FROM ${DEBIAN}
-RUN --mount=type=bind,from=packages,source=/packages,target=/packages \
-    apt-get update && apt-get install -y --no-install-recommends /packages/*.deb ca-certificates \
-    && rm -rf /var/lib/apt/lists/*
-COPY --chmod=755 deploy/health-check /usr/local/bin/health-check
+COPY --from=packages /packages/*.deb /tmp/
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates tini \
+    && rm -rf /tmp/*.deb /var/lib/apt/lists/*
+COPY deploy/health-check deploy/start-broker /usr/local/bin/
+# Compose files for apache/kafka mount their volume at this folder, and a new volume gets its owner.
+RUN chmod 755 /usr/local/bin/* && install -d -o streamsocial -g streamsocial /var/lib/kafka/data
 USER streamsocial
+# Commands keep their data in ./.streamsocial, so it lands in the volume.
+WORKDIR /var/lib/streamsocial
 VOLUME /var/lib/streamsocial
-# Clients, controllers, metrics and health, dashboard.
-EXPOSE 9092 9102 9404 8080
-# This checks that the broker serves clients, not only that it runs. It needs streamsocial.metrics.listener on this
-# port.
+# Clients, controllers, metrics and health, dashboard, gateway.
+EXPOSE 9092 9102 9404 8080 8081
+# This checks that the broker serves clients, not only that it runs.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s --retries=3 CMD ["health-check", "9404", "/health/ready"]
 STOPSIGNAL SIGTERM
-CMD ["streamsocial-broker", "--config", "/etc/streamsocial/server.properties"]
+# Process 1 ignores signals that it has no handler for, and must collect orphans. So tini takes that place.
+ENTRYPOINT ["tini", "--"]
+CMD ["start-broker"]

@@ -1,4 +1,4 @@
-# Our three brokers, Prometheus, Grafana and the dashboard:
+# Our three brokers with properties files, Prometheus, Grafana and the dashboard, without the platform:
 #
 #   ./make-secrets && docker compose up --build
 #
@@ -10,9 +10,8 @@
 # Everything is published on loopback only.
 x-broker: &broker
   image: streamsocial
-  build:
-    context: ../..
-    dockerfile: deploy/Dockerfile
+  # Only broker-1 builds the image, because parallel builds of one name collide.
+  pull_policy: never
   restart: unless-stopped
   # A clean shutdown hands over leaderships and closes the logs. It takes up to 8 s.
   stop_grace_period: 20s
@@ -28,6 +27,9 @@ x-broker: &broker
 services:
   broker-1:
     <<: *broker
+    build:
+      context: ../..
+      dockerfile: deploy/Dockerfile
     hostname: broker-1
     ports: ['127.0.0.1:9092:9092']
     volumes:
@@ -52,6 +54,7 @@ services:
 
   dashboard:
     image: streamsocial
+    pull_policy: never
     restart: unless-stopped
     # On any address but loopback, the dashboard needs a token.
     command:

@@ -37,8 +37,8 @@ public struct PlatformOptions: Sendable, Equatable {
       gatewayWords.drop { $0 != "--\(option.spec.name)" }.dropFirst().first
     }
     let program = (try? Executables.path(PlatformProgram.executable)) ?? PlatformProgram.executable
-    let key = given(GatewayAccess.keyFile).map { ["--token-key", $0] } ?? ["--data-dir", dataDirectory]
-    let command = ([program, "token", "--user", "7"] + key).map { Shell.word($0) }.joined(separator: " ")
+    let key = given(GatewayAccess.keyFile).map { "--token-key \(Shell.word($0))" }
+    let command = "\(Shell.word(program)) token --user 7 \(key ?? "--data-dir \(Shell.word(dataDirectory))")"
     let rule = GatewayAccess.explanation(ofTokens: given(GatewayAccess.tokens) ?? "")
     return (rule.map { [$0] } ?? []) + ["To create a token for a user:", "  \(command)"]
   }

@@ -1,0 +1,1 @@
+"""Starts compose.yaml, breaks it and checks it, for scripts/test-compose."""

@@ -1,0 +1,161 @@
+# Three brokers, the social platform and the dashboard:
+#
+#   docker compose up                         the first time, this builds the image
+#   docker compose --profile monitoring up    also Prometheus and Grafana
+#
+# Social platform  http://127.0.0.1:8081     Prometheus  http://127.0.0.1:9090
+# Dashboard        http://127.0.0.1:8080     Grafana     http://127.0.0.1:3000
+# Kafka clients    127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094
+#
+# As with `streamsocial up`, people on this machine need no login. So keep every port on 127.0.0.1. If one is taken,
+# set its variable: GATEWAY_PORT=8181 docker compose up. deploy/README.md says more.
+
+x-program: &program
+  image: streamsocial
+  # Only broker-1 builds the image, because parallel builds of one name collide.
+  pull_policy: never
+  restart: unless-stopped
+  # A clean shutdown hands over leaderships and closes the logs.
+  stop_grace_period: 30s
+
+x-health: &health
+  interval: 2s
+  timeout: 3s
+  retries: 5
+  start_period: 60s
+
+x-broker: &broker
+  <<: *program
+  healthcheck:
+    <<: *health
+    test: [CMD, health-check, '9404', /health/ready]
+
+x-cluster: &cluster
+  # For commands in the containers: docker compose exec platform streamsocial status
+  STREAMSOCIAL_CLUSTER: broker-1:19092,broker-2:19092,broker-3:19092
+
+x-settings: &settings
+  <<: *cluster
+  CLUSTER_ID: zs_OPuowQV646xy5vBa1wg
+  KAFKA_PROCESS_ROLES: broker,controller
+  KAFKA_CONTROLLER_QUORUM_VOTERS: 1@broker-1:9102,2@broker-2:9102,3@broker-3:9102
+  KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+  # Containers use INTERNAL, and clients on this machine use HOST. Each gets addresses that it can reach.
+  KAFKA_LISTENERS: INTERNAL://0.0.0.0:19092,HOST://0.0.0.0:9092,CONTROLLER://0.0.0.0:9102
+  KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
+  KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
+  # A record is acknowledged when at least two of its three copies exist. So the loss of one broker does no harm.
+  KAFKA_DEFAULT_REPLICATION_FACTOR: '3'
+  KAFKA_MIN_INSYNC_REPLICAS: '2'
+  KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3'
+
+services:
+  broker-1:
+    <<: *broker
+    build:
+      context: .
+      dockerfile: deploy/Dockerfile
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: '1'
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-1:19092,HOST://127.0.0.1:${BROKER_1_PORT:-9092}
+    ports: ['127.0.0.1:${BROKER_1_PORT:-9092}:9092']
+    volumes: ['broker-1:/var/lib/streamsocial']
+
+  broker-2:
+    <<: *broker
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: '2'
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-2:19092,HOST://127.0.0.1:${BROKER_2_PORT:-9093}
+    ports: ['127.0.0.1:${BROKER_2_PORT:-9093}:9092']
+    volumes: ['broker-2:/var/lib/streamsocial']
+
+  broker-3:
+    <<: *broker
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: '3'
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-3:19092,HOST://127.0.0.1:${BROKER_3_PORT:-9094}
+    ports: ['127.0.0.1:${BROKER_3_PORT:-9094}:9092']
+    volumes: ['broker-3:/var/lib/streamsocial']
+
+  platform:
+    <<: *program
+    # `--tokens public`: a request needs a token if a proxy has forwarded it, or if it is for a public host name.
+    command: >-
+      streamsocial platform --address 0.0.0.0 --tokens public
+      --host platform --host localhost --host 127.0.0.1
+    environment: *cluster
+    ports: ['127.0.0.1:${GATEWAY_PORT:-8081}:8081']
+    volumes: ['platform:/var/lib/streamsocial']
+    depends_on: &brokers-healthy
+      broker-1: {condition: service_healthy}
+      broker-2: {condition: service_healthy}
+      broker-3: {condition: service_healthy}
+    healthcheck:
+      <<: *health
+      test: [CMD, health-check, '8081', /health/ready]
+
+  dashboard:
+    <<: *program
+    command: >-
+      streamsocial dashboard --dashboard-address 0.0.0.0 --tokens public
+      --host dashboard --host localhost --host 127.0.0.1
+      --gateway http://platform:8081
+      --metrics-url 1=http://broker-1:9404/metrics
+      --metrics-url 2=http://broker-2:9404/metrics
+      --metrics-url 3=http://broker-3:9404/metrics
+    environment: *cluster
+    ports: ['127.0.0.1:${DASHBOARD_PORT:-8080}:8080']
+    depends_on: *brokers-healthy
+    healthcheck:
+      <<: *health
+      test: [CMD, health-check, '8080', /health/live]
+
+  prometheus:
+    image: docker.io/prom/prometheus:v2.53.4
+    profiles: [monitoring]
+    restart: unless-stopped
+    ports: ['127.0.0.1:${PROMETHEUS_PORT:-9090}:9090']
+    volumes:
+      - ./deploy/compose/prometheus.platform.yml:/etc/prometheus/prometheus.yml:ro
+      - ./deploy/prometheus/alerts.yml:/etc/prometheus/alerts.yml:ro
+      - prometheus:/prometheus
+    depends_on: *brokers-healthy
+    healthcheck:
+      <<: *health
+      test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:9090/-/ready']
+
+  grafana:
+    image: docker.io/grafana/grafana:11.6.0
+    profiles: [monitoring]
+    restart: unless-stopped
+    environment:
+      PROMETHEUS_URL: http://prometheus:9090
+      # Visitors can look without a login, and nobody can log in with the default password.
+      GF_AUTH_ANONYMOUS_ENABLED: 'true'
+      GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
+      GF_AUTH_DISABLE_LOGIN_FORM: 'true'
+      GF_AUTH_BASIC_ENABLED: 'false'
+      GF_ANALYTICS_REPORTING_ENABLED: 'false'
+      GF_ANALYTICS_CHECK_FOR_UPDATES: 'false'
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/kafka.json
+    ports: ['127.0.0.1:${GRAFANA_PORT:-3000}:3000']
+    volumes:
+      - ./deploy/grafana/provisioning:/etc/grafana/provisioning:ro
+      - ./deploy/grafana/dashboards:/etc/grafana/dashboards:ro
+      - grafana:/var/lib/grafana
+    depends_on:
+      prometheus: {condition: service_healthy}
+    healthcheck:
+      <<: *health
+      test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:3000/api/health']
+
+volumes:
+  broker-1:
+  broker-2:
+  broker-3:
+  platform:
+  prometheus:
+  grafana:
