@@ -75,7 +75,7 @@ def test_down_ends_everything_and_the_next_up_continues(social):
     assert not any(map(runs, before))
     social.up()
     # If the supervisor crashes, nobody can shut down its processes. They must notice this themselves.
-    before = [entry["pid"] for entry in processes(social).values()]
+    before = [entry["pid"] for entry in [*processes(social).values(), *social.status()["brokers"]]]
     os.kill(int((social.directory / "supervisor.pid").read_text()), signal.SIGKILL)
     until(lambda: not any(map(runs, before)), 30, "all end with their supervisor")
     social.up()
