@@ -162,7 +162,7 @@ public final class BrokerConnection: Sendable {
         var request = SaslAuthenticateRequest()
         request.authBytes = next
         let answer = try exchange(request, version: 1, on: &state, by: deadline)
-        try BrokerError.check(answer.errorCode, answer.errorMessage)
+        try BrokerError.check(answer.errorCode, answer.errorMessage.map { $0 + login.advice })
         token = answer.authBytes
         guard answer.sessionLifetimeMs > 0 else { continue }
         // Log in again before the session expires, because the broker then closes the connection.

@@ -99,14 +99,15 @@ enum ClientConfiguration {
   /// Creates the client. The configuration is freed in any case.
   static func client(_ type: rd_kafka_type_t, _ configuration: OpaquePointer) throws(ClientError) -> OpaquePointer {
     var text = [CChar](repeating: 0, count: 512)
-    guard let client = rd_kafka_new(type, configuration, &text, text.count) else {
+    let client = LibraryEncryption.completing(configuration) { rd_kafka_new(type, configuration, &text, text.count) }
+    guard let client else {
       rd_kafka_conf_destroy(configuration)
       throw ClientError(code: rd_kafka_last_error().rawValue, message(text))
     }
     return client
   }
 
-  private static func message(_ text: [CChar]) -> String {
+  static func message(_ text: [CChar]) -> String {
     String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 }

@@ -7,7 +7,7 @@ import TLS
 ///
 ///     ClientSecurity.ofThisProcess = try ClientSecurity(file: "client.properties")
 ///
-/// The file has the properties of Kafka's own clients. Only PEM stores are supported. Properties that concern neither
+/// The file has the properties of Kafka's own clients. Stores are in PEM or PKCS#12. Properties that concern neither
 /// encryption nor login are ignored.
 public final class ClientSecurity: Sendable {
   /// The default for all clients of this process. Initially no encryption and no login.
@@ -30,6 +30,14 @@ public final class ClientSecurity: Sendable {
     var mechanism: SaslMechanism
     var user: String
     var password: String
+
+    /// What to add to a broker's refusal. Kafka's tools read other characters than we do from a file in UTF-8.
+    var advice: String {
+      (user + password).utf8.allSatisfy { $0 < 0x80 }
+        ? ""
+        : ". The login has characters beyond ASCII. Apache Kafka misreads these in a file in UTF-8; "
+          + #"write them like \u00e4 in the files of both broker and client"#
+    }
   }
 
   /// No encryption, no login.
@@ -41,25 +49,31 @@ public final class ClientSecurity: Sendable {
   }
 
   /// Reads a file of client properties. The error names the wrong property.
-  public convenience init(file: String) throws(ClientError) { try self.init(try Properties(file: file)) }
+  public convenience init(file: String) throws(ClientError) { try self.init(try ClientProperties(file: file)) }
 
   /// Takes client properties without a file, for example with a password from the environment.
-  public convenience init(properties: [String: String]) throws(ClientError) { try self.init(Properties(properties)) }
+  public convenience init(properties: [String: String]) throws(ClientError) {
+    try self.init(ClientProperties(properties))
+  }
 
-  private init(_ properties: Properties) throws(ClientError) {
-    bootstrapServers = properties["bootstrap.servers"]
-    let name = properties["security.protocol"] ?? "PLAINTEXT"
+  private init(_ properties: ClientProperties) throws(ClientError) {
+    bootstrapServers = try properties.plainValue("bootstrap.servers")
+    let stated = try properties.plainValue("security.protocol") ?? "PLAINTEXT"
+    let name = stated.uppercased()
     let known = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"]
     guard known.contains(name) else {
-      throw properties.problem("security.protocol=\(name) is unknown; use one of \(known.joined(separator: ", "))")
+      throw properties.problem(
+        "security.protocol=\(stated) is unknown; use one of \(known.joined(separator: ", "))",
+        with: "security.protocol")
     }
     var settings = [ClientSetting("security.protocol", name)]
     if name.hasSuffix("SSL") {
-      let tls = try Self.encryption(properties)
-      do throws(TLSError) { context = try TLSContext(tls, isServer: false) } catch {
-        throw properties.problem("\(error)")
-      }
-      settings += Self.settings(tls)
+      let stated = try Self.encryption(properties)
+      do throws(TLSError) {
+        let tls = try stated.opened()
+        settings += try LibraryEncryption.settings(tls)
+        context = try TLSContext(tls, isServer: false)
+      } catch { throw properties.problem("\(error)") }
     } else {
       context = nil
     }
@@ -73,78 +87,27 @@ public final class ClientSecurity: Sendable {
     self.settings = name == "PLAINTEXT" ? [] : settings
   }
 
-  private static func login(_ properties: Properties) throws(ClientError) -> Login {
-    let name = properties["sasl.mechanism"] ?? "GSSAPI"
+  private static func login(_ properties: ClientProperties) throws(ClientError) -> Login {
+    let name = try properties.plainValue("sasl.mechanism") ?? "GSSAPI"
     guard let mechanism = SaslMechanism(name: name) else {
-      throw properties.problem("sasl.mechanism=\(name) is not supported; use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")
-    }
-    guard let (user, password) = properties["sasl.jaas.config"].flatMap({ LoginModule($0)?.login }) else {
       throw properties.problem(
-        "sasl.jaas.config has no user and password; write "
-          + #"org.apache.kafka.common.security.scram.ScramLoginModule required username="…" password="…";"#)
+        "sasl.mechanism=\(name) is not supported; use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", with: "sasl.mechanism")
+    }
+    let module = LoginModule(try properties.value("sasl.jaas.config") ?? "")
+    guard let (user, password) = module?.login else {
+      throw properties.problem(
+        "sasl.jaas.config \(module == nil ? "is missing or malformed" : "has no user and password"); write "
+          + #"org.apache.kafka.common.security.scram.ScramLoginModule required username="…" password="…";"#,
+        with: "sasl.jaas.config")
     }
     return Login(mechanism: mechanism, user: user, password: password)
   }
 
-  private static func encryption(_ properties: Properties) throws(ClientError) -> TLSSettings {
-    for store in ["ssl.truststore.type", "ssl.keystore.type"] {
-      if let type = properties[store], type != "PEM" {
-        throw properties.problem(
-          "\(store)=\(type) is not supported; use PEM (keytool and openssl pkcs12 can convert a store)")
-      }
+  private static func encryption(_ properties: ClientProperties) throws(ClientError) -> TLSSettings {
+    var values: [String: String] = [:]
+    for name in TLSSettings.names { values[name] = try properties.value(name) }
+    do throws(TLSSettings.Problem) { return try TLSSettings(values, contents: ClientProperties.contents) } catch {
+      throw properties.problem(error.description, with: error.setting)
     }
-    var settings = TLSSettings()
-    settings.trustedCertificates = try properties.store("ssl.truststore.location", "ssl.truststore.certificates")
-    if let chain = try properties.store("ssl.keystore.location", "ssl.keystore.certificate.chain") {
-      settings.certificateChain = chain
-      settings.privateKey = properties["ssl.keystore.key"] ?? chain
-      settings.keyPassword = properties["ssl.key.password"] ?? ""
-    }
-    // As in Kafka, an empty value turns off the check of the host name.
-    settings.checksHostName = properties["ssl.endpoint.identification.algorithm"]?.isEmpty != true
-    return settings
-  }
-
-  private static func settings(_ tls: TLSSettings) -> [ClientSetting] {
-    var settings = [ClientSetting("ssl.endpoint.identification.algorithm", tls.checksHostName ? "https" : "none")]
-    if let trusted = tls.trustedCertificates { settings.append(ClientSetting("ssl.ca.pem", trusted)) }
-    if !tls.certificateChain.isEmpty {
-      settings.append(ClientSetting("ssl.certificate.pem", tls.certificateChain))
-      settings.append(ClientSetting("ssl.key.pem", tls.privateKey))
-      if !tls.keyPassword.isEmpty { settings.append(ClientSetting("ssl.key.password", tls.keyPassword)) }
-    }
-    return settings
-  }
-}
-
-/// Client properties, often from a file. If a name appears there more than once, its last value counts.
-private struct Properties {
-  private let file: String?
-  private var values: [String: String] = [:]
-
-  init(_ values: [String: String]) {
-    file = nil
-    self.values = values
-  }
-
-  init(file: String) throws(ClientError) {
-    self.file = file
-    for entry in PropertiesFile(try Self.text(of: file)).entries { values[entry.key] = entry.value }
-  }
-
-  subscript(name: String) -> String? { values[name] }
-
-  /// A PEM store: the text in property `inline`, or the file that property `location` names.
-  func store(_ location: String, _ inline: String) throws(ClientError) -> String? {
-    if let text = values[inline] { return text }
-    guard let path = values[location] else { return nil }
-    return try Self.text(of: path)
-  }
-
-  func problem(_ text: String) -> ClientError { ClientError(code: -186, (file.map { "\($0): " } ?? "") + text) }
-
-  private static func text(of path: String) throws(ClientError) -> String {
-    guard let text = SmallFile.text(of: path) else { throw ClientError(code: -186, "\(path) cannot be read") }
-    return text
   }
 }

@@ -81,6 +81,7 @@ final class CuttableConnection: Connection {
   var peer: String { base.peer }
   var descriptor: Int { base.descriptor }
   var peerSubject: String? { base.peerSubject }
+  var peerSubjectInOpenSSLForm: String? { base.peerSubjectInOpenSSLForm }
   var isClosed: Bool { isLeft || base.isClosed }
   var isEstablished: Bool { base.isEstablished }
   var unsentBytes: Int { held.reduce(base.unsentBytes) { $0 + $1.count } }

@@ -7,6 +7,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "stores.h"
+
 /// The caller's memory that a session reads from and writes to during one call.
 typedef struct {
   const unsigned char *input;
@@ -114,15 +116,16 @@ static inline int ctls_add_chain(SSL_CTX *context, X509 *certificate) {
   return (int)SSL_CTX_add0_chain_cert(context, certificate);
 }
 
+/// Without this, a server cannot use the cipher suites with DHE.
+static inline void ctls_choose_dh_group(SSL_CTX *context) { SSL_CTX_set_dh_auto(context, 1); }
+
 static inline void ctls_name_host(SSL *ssl, const char *host) { SSL_set_tlsext_host_name(ssl, host); }
 
 static inline int ctls_reason(unsigned long error) { return ERR_GET_REASON(error); }
 
-/// Writes a name in the form of RFC 2253, in UTF-8. The caller frees the BIO.
-static inline BIO *ctls_distinguished_name(const X509_NAME *name) {
-  BIO *out = BIO_new(BIO_s_mem());
-  if (out) X509_NAME_print_ex(out, name, 0, XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB);
-  return out;
+/// Writes a name in the form of RFC 2253, in UTF-8.
+static inline int ctls_print_name(BIO *out, const X509_NAME *name) {
+  return X509_NAME_print_ex(out, name, 0, XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB);
 }
 
 static inline long ctls_bytes(BIO *bio, char **bytes) { return BIO_get_mem_data(bio, bytes); }

@@ -22,7 +22,7 @@ final class SecureStream {
   private let session: TLSSession
   private let loop: EventLoop
   private(set) var isEstablished = false
-  private(set) var peerSubject: String?
+  private(set) var peerSubject: DistinguishedName?
   /// Handshakes and alerts, ready to be sent.
   private var control: [OutputBuffer] = []
   /// How many bytes of the first waiting buffer are already encrypted.

@@ -42,7 +42,8 @@ public final class TCPConnection: Handle<uv_tcp_t>, Connection {
   private let host: String?
   /// Nil if the connection is not encrypted.
   private var secure: SecureStream?
-  public var peerSubject: String? { secure?.peerSubject }
+  public var peerSubject: String? { secure?.peerSubject?.inJavaForm }
+  public var peerSubjectInOpenSSLForm: String? { secure?.peerSubject?.inOpenSSLForm }
   public var isEstablished: Bool { secure?.isEstablished ?? true }
 
   init(_ loop: EventLoop, host: String? = nil) throws(IOError) {

@@ -111,12 +111,8 @@ public struct CertificateAuthority: Sendable {
   }
 
   private static func text(_ write: (OpaquePointer) -> Int32) throws(TLSError) -> String {
-    guard let out = BIO_new(BIO_s_mem()) else { throw .last("out of memory") }
-    defer { BIO_free(out) }
-    var bytes: UnsafeMutablePointer<CChar>?
-    guard write(out) == 1, case let count = ctls_bytes(out, &bytes), let bytes, count > 0 else {
-      throw .last("cannot write PEM")
-    }
-    return String(decoding: UnsafeRawBufferPointer(start: bytes, count: count), as: UTF8.self)
+    let text = PEM.written(write)
+    guard !text.isEmpty else { throw .last("cannot write PEM") }
+    return text
   }
 }

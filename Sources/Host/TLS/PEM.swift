@@ -16,7 +16,7 @@ enum PEM {
       result += "-----BEGIN \(label)-----\n"
       if body.contains(":") {
         // An encrypted key in the older format begins with header lines, so we keep its line breaks.
-        result += body.drop { $0.isNewline }
+        result += body.drop { $0.isNewline }.map { $0.isNewline ? "\n" : $0 }
       } else {
         let digits = Array(body.utf8.filter { $0 > 32 })
         for start in stride(from: 0, to: digits.count, by: 64) {
@@ -51,6 +51,7 @@ enum PEM {
   /// The first private key. The caller frees it.
   static func privateKey(_ text: String, password: String) throws(TLSError) -> OpaquePointer {
     var key: OpaquePointer?
+    if text.contains("ENCRYPTED") { _ = hasOldCiphers }
     reading(text) { source in
       // Without a password, OpenSSL would ask for one on the terminal.
       key = password.withCString { PEM_read_bio_PrivateKey(source, nil, nil, UnsafeMutableRawPointer(mutating: $0)) }
@@ -60,6 +61,40 @@ enum PEM {
         text.contains("ENCRYPTED") ? "cannot read the private key; check ssl.key.password" : "found no private key")
     }
     return key
+  }
+
+  /// Keys and stores from older tools are encrypted with DES or RC2. OpenSSL has these in a provider of their own.
+  static let hasOldCiphers = OSSL_PROVIDER_try_load(nil, "legacy", 1) != nil
+
+  /// The certificates of a text, as OpenSSL writes them.
+  static func plainCertificates(_ text: String) throws(TLSError) -> String {
+    let found = try certificates(text)
+    defer { for certificate in found { X509_free(certificate) } }
+    return found.map(Self.text(ofCertificate:)).joined()
+  }
+
+  /// The first private key of a text, without encryption.
+  static func plainKey(_ text: String, password: String) throws(TLSError) -> String {
+    let key = try privateKey(text, password: password)
+    defer { EVP_PKEY_free(key) }
+    return Self.text(ofKey: key)
+  }
+
+  static func text(ofCertificate certificate: OpaquePointer) -> String {
+    written { PEM_write_bio_X509($0, certificate) }
+  }
+
+  static func text(ofKey key: OpaquePointer) -> String {
+    written { PEM_write_bio_PrivateKey($0, key, nil, nil, 0, nil, nil) }
+  }
+
+  /// The text that `write` puts into a BIO. Empty if it fails.
+  static func written(_ write: (OpaquePointer) -> Int32) -> String {
+    guard let sink = BIO_new(BIO_s_mem()) else { return "" }
+    defer { BIO_free(sink) }
+    var bytes: UnsafeMutablePointer<CChar>?
+    guard write(sink) > 0, case let count = ctls_bytes(sink, &bytes), count > 0 else { return "" }
+    return String(decoding: UnsafeRawBufferPointer(start: bytes, count: count), as: UTF8.self)
   }
 
   private static func reading(_ text: String, _ body: (OpaquePointer) -> Void) {

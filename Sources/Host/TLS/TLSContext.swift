@@ -11,7 +11,9 @@ public final class TLSContext: @unchecked Sendable {
 
   /// Throws an error that names the certificate, key or setting that is wrong.
   public init(_ settings: TLSSettings, isServer: Bool) throws(TLSError) {
-    guard Self.openSSLIsReady, let raw = SSL_CTX_new(TLS_method()) else { throw .last("cannot initialize OpenSSL") }
+    let settings = try settings.opened()
+    let suites = try CipherSuites(settings)
+    guard let raw = SSL_CTX_new(TLS_method()) else { throw .last("cannot initialize OpenSSL") }
     guard let memory = ctls_bio_method() else {
       SSL_CTX_free(raw)
       throw .last("cannot initialize OpenSSL")
@@ -21,8 +23,9 @@ public final class TLSContext: @unchecked Sendable {
     self.isServer = isServer
     checksHostName = settings.checksHostName && settings.checksCertificate
     ctls_context_standards(raw)
-    _ = ctls_versions(raw, Self.number(settings.versions.lowerBound), Self.number(settings.versions.upperBound))
-    try choose(settings.cipherSuites)
+    let versions = suites?.versions ?? settings.versions
+    _ = ctls_versions(raw, Self.number(versions.lowerBound), Self.number(versions.upperBound))
+    try choose(suites)
     if !settings.certificateChain.isEmpty || isServer { try show(settings) }
     try trust(settings)
   }
@@ -40,18 +43,15 @@ public final class TLSContext: @unchecked Sendable {
     version == .tls12 ? TLS1_2_VERSION : TLS1_3_VERSION
   }
 
-  private func choose(_ suites: [String]) throws(TLSError) {
-    guard !suites.isEmpty else {
+  private func choose(_ suites: CipherSuites?) throws(TLSError) {
+    guard let suites else {
       // OpenSSL prefers keys of 256 bits. 128 bits are as safe in practice and need less processor time.
       SSL_CTX_set_ciphersuites(raw, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256")
       return
     }
-    let newer = suites.filter { $0.hasPrefix("TLS_AES_") || $0.hasPrefix("TLS_CHACHA20_") }
-    let older = suites.filter { !newer.contains($0) }
-    // Java uses the standard's names. For TLS 1.2, OpenSSL has other names.
-    let names = older.map { name in OPENSSL_cipher_name(name).map { String(cString: $0) } ?? name }
-    guard newer.isEmpty || SSL_CTX_set_ciphersuites(raw, newer.joined(separator: ":")) == 1,
-      older.isEmpty || SSL_CTX_set_cipher_list(raw, names.joined(separator: ":")) == 1
+    ctls_choose_dh_group(raw)
+    guard SSL_CTX_set_ciphersuites(raw, suites.tls13) == 1,
+      suites.tls12.isEmpty || SSL_CTX_set_cipher_list(raw, suites.tls12) == 1
     else { throw .last("ssl.cipher.suites has no supported cipher suite") }
   }
 

@@ -28,9 +28,9 @@ extension TLSError {
     let verdict = SSL_get_verify_result(ssl)
     switch ctls_reason(code) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
-      let reason = X509_verify_cert_error_string(verdict).map { String(cString: $0) } ?? "unknown reason"
-      return TLSError(
-        "the \(peer)'s certificate was not accepted: \(reason) (\(distinguishedName(X509_get_subject_name(refused))))")
+      let reason = PartialChain.reason(for: Int32(clamping: verdict))
+      let name = refused.flatMap { X509_get_subject_name($0) }.map { DistinguishedName($0).inJavaForm }
+      return TLSError("the \(peer)'s certificate was not accepted: \(reason) (\(name ?? ""))")
     case SSL_R_HTTP_REQUEST, SSL_R_HTTPS_PROXY_REQUEST: return TLSError("the \(peer) speaks HTTP on a port for Kafka")
     case SSL_R_WRONG_VERSION_NUMBER, SSL_R_UNSUPPORTED_PROTOCOL, SSL_R_UNKNOWN_PROTOCOL, SSL_R_PACKET_LENGTH_TOO_LONG:
       return TLSError(
@@ -52,14 +52,4 @@ extension TLSError {
     default: return TLSError(code == 0 ? "the \(peer) ended the handshake" : text(of: code))
     }
   }
-}
-
-/// A certificate's name in the form of RFC 2253, which Java's `X500Principal` also uses: `CN=ada,O=Example`.
-func distinguishedName(_ name: OpaquePointer?) -> String {
-  guard let name, let text = ctls_distinguished_name(name) else { return "" }
-  defer { BIO_free(text) }
-  var bytes: UnsafeMutablePointer<CChar>?
-  let count = ctls_bytes(text, &bytes)
-  guard let bytes, count > 0 else { return "" }
-  return String(decoding: UnsafeRawBufferPointer(start: bytes, count: count), as: UTF8.self)
 }

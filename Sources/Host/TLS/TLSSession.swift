@@ -127,9 +127,9 @@ public final class TLSSession {
 
   /// The subject of the peer's certificate, after the peer has proved that it has the private key. Nil if there is no
   /// valid certificate.
-  public var peerSubject: String? {
+  public var peerSubject: DistinguishedName? {
     guard let certificate = SSL_get0_peer_certificate(ssl), SSL_get_verify_result(ssl) == X509_V_OK else { return nil }
-    return distinguishedName(X509_get_subject_name(certificate))
+    return X509_get_subject_name(certificate).map { DistinguishedName($0) }
   }
 
   /// For logs: `TLSv1.3 TLS_AES_256_GCM_SHA384`.

@@ -93,8 +93,8 @@ enum Users {
       if chunk.isEmpty { break }
       bytes += chunk
     }
-    let line = bytes.prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }
-    guard let password = String(validating: line, as: UTF8.self), !password.isEmpty else {
+    let password = String(String(savedText: bytes).unicodeScalars.prefix { $0 != "\n" && $0 != "\r" })
+    guard !password.isEmpty else {
       throw UsageError("standard input has no password: its first line is empty", path: arguments.path)
     }
     return password

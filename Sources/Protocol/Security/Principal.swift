@@ -2,6 +2,9 @@
 public struct Principal: Hashable, Sendable, CustomStringConvertible {
   public var type: String
   public var name: String
+  /// A second name, if the client's certificate has another subject in OpenSSL's form than in Java's. Rights and quotas
+  /// of both names apply.
+  public var alias: String?
 
   public static let userType = "User"
   /// A client that did not authenticate.
@@ -14,7 +17,13 @@ public struct Principal: Hashable, Sendable, CustomStringConvertible {
     self.name = name
   }
 
-  public init(user name: String) { self.init(type: Self.userType, name: name) }
+  public init(user name: String, alias: String? = nil) {
+    self.init(type: Self.userType, name: name)
+    self.alias = alias == name ? nil : alias
+  }
+
+  /// The principal under each of its names.
+  public var forms: [Principal] { ([name] + (alias.map { [$0] } ?? [])).map { Principal(type: type, name: $0) } }
 
   /// Parses `User:alice`. Nil for anything else.
   public init?(_ text: String) {

@@ -59,19 +59,30 @@ public struct PrincipalMapping: Sendable {
 
   /// The user's name. Nil if no rule matches; then the client is rejected. `distinguishedName` has the form of RFC
   /// 2253: `CN=ada,OU=engines,O=Analytical`.
-  public func name(for distinguishedName: String) -> String? {
-    for rule in rules {
+  public func name(for distinguishedName: String) -> String? { match(distinguishedName)?.name }
+
+  /// The user of a certificate. Rules may be written for either form of its subject, and the first one that matches
+  /// decides. So a rule that gives a group few rights cannot be passed by with the other form.
+  public func principal(for subject: String, inOpenSSLForm other: String) -> Principal? {
+    let java = match(subject)
+    guard other != subject, let openSSL = match(other) else { return java.map { Principal(user: $0.name) } }
+    guard let java, java.rule <= openSSL.rule else { return Principal(user: openSSL.name) }
+    return Principal(user: java.name, alias: openSSL.name)
+  }
+
+  private func match(_ distinguishedName: String) -> (rule: Int, name: String)? {
+    for (index, rule) in rules.enumerated() {
       switch rule {
-      case .whole: return distinguishedName
+      case .whole: return (index, distinguishedName)
       case .pattern(let pattern, let replacement, let letters):
         guard distinguishedName.utf8.count <= Self.longestName, let regex = try? Regex(pattern),
           let match = distinguishedName.wholeMatch(of: regex)
         else { continue }
         let name = Self.expand(replacement, match.output.map { $0.substring.map(String.init) ?? "" })
         switch letters {
-        case .kept: return name
-        case .lower: return name.lowercased()
-        case .upper: return name.uppercased()
+        case .kept: return (index, name)
+        case .lower: return (index, name.lowercased())
+        case .upper: return (index, name.uppercased())
         }
       }
     }

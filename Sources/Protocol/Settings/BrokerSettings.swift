@@ -5,6 +5,8 @@
 /// and some minimums are higher because smaller values have no meaning. To add a setting, add a line here. Nothing else
 /// is needed.
 public enum BrokerSettings {
+  /// A store's content shows its type. One that only Java reads is refused when it is opened, with a remedy.
+  private static let storeTypes = ["PEM", "PKCS12", "JKS", "JCEKS"]
   private static let saslMechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
 
   public static let table = SettingTable([
@@ -73,11 +75,13 @@ public enum BrokerSettings {
     Setting("ssl.keystore.certificate.chain", .password, nil),
     Setting("ssl.keystore.key", .password, nil),
     Setting("ssl.keystore.location", .string, nil),
-    Setting("ssl.keystore.type", .oneOf(["PEM"]), "PEM"),
+    Setting("ssl.keystore.password", .password, nil),
+    Setting("ssl.keystore.type", .oneOf(storeTypes), "PEM"),
     Setting("ssl.principal.mapping.rules", .string, "DEFAULT"),
     Setting("ssl.truststore.certificates", .password, nil),
     Setting("ssl.truststore.location", .string, nil),
-    Setting("ssl.truststore.type", .oneOf(["PEM"]), "PEM"),
+    Setting("ssl.truststore.password", .password, nil),
+    Setting("ssl.truststore.type", .oneOf(storeTypes), "PEM"),
 
     // Topics: settings that the controller uses
     Setting("auto.create.topics.enable", .boolean, "true"),

@@ -25,6 +25,8 @@ public struct UnknownTags: Equatable, Sendable {
   public struct Field: Equatable, Sendable {
     public var tag: UInt32
     public var bytes: [UInt8]
+
+    public init(tag: UInt32, bytes: [UInt8]) { (self.tag, self.bytes) = (tag, bytes) }
   }
   public var fields: [Field] = []
   public init() {}

@@ -14,8 +14,15 @@ import Testing
     #expect(module.users == ["bob": "secret", "eve": "plain"])
   }
 
+  @Test(arguments: ["REQUIRED", "requisite", "Sufficient", "optional"])
+  func flagsCommentsAndEscapesAreJavas(flag: String) {
+    let line = #"x.PlainLoginModule \#(flag) /* user_old="1" */ user_ada="\t\101\477\q\\//"; // user_eve="2";"#
+    #expect(LoginModule(line)?.users == ["ada": "\tA'7q\\//"])
+  }
+
   @Test(arguments: [
-    "", "ada secret", "x.PlainLoginModule sufficient username=a;", "x.PlainLoginModule required username",
+    "", "ada secret", "x.PlainLoginModule needed username=a;", "x.PlainLoginModule required username",
+    "x.PlainLoginModule required username=\"a;",
   ])
   func whatIsNoSuchLineIsRefused(_ line: String) { #expect(LoginModule(line) == nil) }
 }

@@ -103,7 +103,7 @@ final class Access {
     self.principal = principal
     self.host = host
     self.control = control
-    isSuperUser = control.authorizer.superUsers.contains(principal)
+    isSuperUser = control.authorizer.isSuperUser(principal)
     security = { [unowned server] in server.image.security }
     generation = { [unowned server] in server.securityGeneration }
   }

@@ -10,7 +10,7 @@ struct Sender: Sendable {
   var clientId: String?
 
   /// The client as quotas identify it.
-  var client: RequestClient { RequestClient(user: principal.name, clientID: clientId ?? "") }
+  var client: RequestClient { RequestClient(user: principal.name, alias: principal.alias, clientID: clientId ?? "") }
 }
 
 extension EnvelopeRequest {
@@ -25,11 +25,16 @@ extension EnvelopeRequest {
 }
 
 extension Principal {
+  /// Our own tagged field, for the name of a principal that has an alias. The alias then takes the name's place,
+  /// because nodes of older releases know a certificate only by that form.
+  private static let nameTag: UInt32 = 10_000
+
   /// In the format of Kafka's DefaultKafkaPrincipalBuilder: a 16-bit version, then a message.
   var serialized: [UInt8] {
     var data = DefaultPrincipalData()
     data.type = type
-    data.name = name
+    data.name = alias ?? name
+    if alias != nil { data.unknownTags.fields = [.init(tag: Self.nameTag, bytes: Array(name.utf8))] }
     return [0, 0] + data.encoded(version: 0)
   }
 
@@ -38,6 +43,9 @@ extension Principal {
     do throws(DecodeError) {
       let data = try DefaultPrincipalData.decode(Array(bytes.dropFirst(2)), version: 0)
       self.init(type: data.type, name: data.name)
+      if let field = data.unknownTags.fields.first(where: { $0.tag == Self.nameTag }) {
+        (name, alias) = (String(decoding: field.bytes, as: UTF8.self), data.name)
+      }
     } catch { return nil }
   }
 }

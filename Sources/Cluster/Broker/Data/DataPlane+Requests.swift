@@ -54,7 +54,7 @@ extension DataPlane: RequestServer {
   func namedSender(of context: RequestContext) -> Sender? {
     let sender = context.sender
     let (quotas, client) = (cluster.image.security.quotas, sender.client)
-    let quota = quotas.limit(.controllerMutationRate, user: client.user, clientID: client.clientID)
+    let quota = quotas.limit(.controllerMutationRate, user: client.user, alias: client.alias, clientID: client.clientID)
     return accessControl == nil && quota == nil ? nil : sender
   }
 }

@@ -180,11 +180,12 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
     guard sasl == nil else { return true }
     isUnknown = false
     guard let subject = connection.peerSubject else { return true }
-    guard let name = security.names?.name(for: subject) else {
+    let other = connection.peerSubjectInOpenSSLForm ?? subject
+    guard let found = security.names?.principal(for: subject, inOpenSSLForm: other) else {
       end("no rule in ssl.principal.mapping.rules matches \(subject)")
       return false
     }
-    principal = Principal(user: name)
+    principal = found
     return true
   }
 
@@ -348,7 +349,8 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
     let timing = request.timing
     let (now, quotas) = (loop.now, server.image.security.quotas)
     func record(_ amount: Double, _ quota: ClientQuotaKey) -> TimeSpan {
-      throttle.record(amount, quota, user: principal.name, clientID: clientID ?? "", by: quotas, at: now)
+      throttle.record(
+        amount, quota, user: principal.name, alias: principal.alias, clientID: clientID ?? "", by: quotas, at: now)
     }
     let worked = (timing.returned == 0 ? now.nanoseconds : timing.returned) - timing.started
     var wait = max(waiting, record(Double(max(0, worked)) / 1e9 * 100, .requestPercentage))

@@ -24,9 +24,10 @@ final class ClientThrottle {
 
   /// Counts an amount. Returns for how long no more requests must be read from the client.
   func record(
-    _ amount: Double, _ quota: ClientQuotaKey, user: String, clientID: String, by quotas: ClientQuotas, at now: Instant
+    _ amount: Double, _ quota: ClientQuotaKey, user: String, alias: String? = nil, clientID: String,
+    by quotas: ClientQuotas, at now: Instant
   ) -> TimeSpan {
-    guard let (entity, limit) = quotas.limit(quota, user: user, clientID: clientID) else { return .zero }
+    guard let (entity, limit) = quotas.limit(quota, user: user, alias: alias, clientID: clientID) else { return .zero }
     // A request that took very long delays its client by one window at most.
     let longest = quota == .requestPercentage ? windows.milliseconds : .max
     return record(amount, Meter(quota: quota, entity: entity), limit, atMost: longest, at: now)

@@ -17,8 +17,9 @@ struct NodeNames: Sendable {
   }
 
   /// The node's id. Nil if this is not a node.
-  func node(of principal: Principal) -> Int32? {
-    let name = principal.description
+  func node(of principal: Principal) -> Int32? { principal.forms.compactMap { node(named: $0.description) }.first }
+
+  private func node(named name: String) -> Int32? {
     guard name.hasPrefix(beginning), name.hasSuffix(end), name.count > beginning.count + end.count else { return nil }
     let digits = name.dropFirst(beginning.count).dropLast(end.count)
     // Each node has exactly one name, so `+1` and `01` are invalid.

@@ -159,7 +159,8 @@ struct BrokerUsers: SaslCredentials {
 
   func isPassword(_ password: String, of user: String) -> Bool {
     guard let expected = login.passwords[user] else { return false }
-    return areEqualSecrets(Array(password.utf8), Array(expected.utf8))
+    // Kafka's clients read a file in UTF-8 as ISO-8859-1. Kafka's broker does the same, so it accepts what they send.
+    return [expected, String(latin1: expected.utf8)].contains { areEqualSecrets(Array(password.utf8), Array($0.utf8)) }
   }
 
   var decoyKey: [UInt8] { login.decoyKey }

@@ -4,10 +4,13 @@ import Security
 /// The client that sent a request, as quotas identify it.
 public struct RequestClient: Equatable, Sendable {
   public var user: String
+  /// See `Principal.alias`.
+  public var alias: String?
   public var clientID: String
 
-  public init(user: String, clientID: String) {
+  public init(user: String, alias: String? = nil, clientID: String) {
     self.user = user
+    self.alias = alias
     self.clientID = clientID
   }
 }
@@ -40,7 +43,8 @@ struct MutationQuotas: Sendable {
     current = nil
     wait = 0
     guard let client,
-      let (entity, limit) = quotas.limit(.controllerMutationRate, user: client.user, clientID: client.clientID),
+      let (entity, limit) = quotas.limit(
+        .controllerMutationRate, user: client.user, alias: client.alias, clientID: client.clientID),
       limit > 0
     else { return }
     // Clients choose their client ids, so the number of buckets needs a limit. A new bucket is full, so this delays

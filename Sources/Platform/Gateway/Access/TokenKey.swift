@@ -1,3 +1,4 @@
+import Primitives
 import Sinks
 
 #if canImport(Glibc)
@@ -32,7 +33,10 @@ public enum TokenKey {
     var bytes = [UInt8](repeating: 0, count: 4096)
     let count = read(descriptor, &bytes, bytes.count)
     guard count >= 0 else { throw trouble(path) }
-    let key = Array(bytes[..<count].filter { $0 > 0x20 })
+    // A key may be any bytes. It is decoded only if an editor has saved it with a byte order mark.
+    let saved = Array(bytes[..<count])
+    let hasMark = [[0xef, 0xbb, 0xbf], [0xff, 0xfe], [0xfe, 0xff]].contains { saved.starts(with: $0) }
+    let key = (hasMark ? Array(String(savedText: saved).utf8) : saved).filter { $0 > 0x20 }
     guard key.count >= 32 else { throw .tooShort(path) }
     return key
   }

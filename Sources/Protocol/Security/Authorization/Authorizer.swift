@@ -12,23 +12,25 @@ public struct Authorizer: Sendable {
     self.allowsEveryoneWithoutAcl = allowsEveryoneWithoutAcl
   }
 
+  public func isSuperUser(_ principal: Principal) -> Bool { principal.forms.contains(where: superUsers.contains) }
+
   public func isAllowed(
     _ operation: AclOperation, _ type: ResourceType, _ name: String, to principal: Principal, from host: String,
     by list: AccessControlList
   ) -> Bool {
-    if superUsers.contains(principal) { return true }
-    let text = principal.description
+    if isSuperUser(principal) { return true }
+    let names = principal.forms.map(\.description)
     var isAllowed = false
     var isDenied = false
     var hasEntries = false
     func weigh(_ entries: AccessControlList.Entries?) {
-      for entry in (entries ?? [:]).values where entry.isAbout(text, host) && entry.covers(operation) {
+      for entry in (entries ?? [:]).values where entry.isAbout(names, host) && entry.covers(operation) {
         if entry.permission == .allow { isAllowed = true } else { isDenied = true }
       }
     }
     list.forEachPattern(of: type, name) { rules in
       hasEntries = true
-      weigh(rules[text])
+      for name in names { weigh(rules[name]) }
       weigh(rules[AccessControlEntry.everybody])
       return !isDenied
     }
@@ -43,9 +45,9 @@ public struct Authorizer: Sendable {
     // The name does not matter: this checks super users, entries for all names, and whether resources without entries
     // are open to everyone.
     if isAllowed(operation, type, "hardcode", to: principal, from: host, by: list) { return true }
-    let text = principal.description
+    let names = principal.forms.map(\.description)
     let entries = list.entries.values.filter {
-      $0.pattern.type == type && $0.isAbout(text, host) && ($0.operation == operation || $0.operation == .all)
+      $0.pattern.type == type && $0.isAbout(names, host) && ($0.operation == operation || $0.operation == .all)
     }
     let denied = Set(entries.filter { $0.permission == .deny }.map(\.pattern))
     if denied.contains(ResourcePattern(type, ResourcePattern.everyName)) { return false }
@@ -62,8 +64,8 @@ public struct Authorizer: Sendable {
 extension AccessControlEntry {
   fileprivate static let everybody = "User:*"
 
-  fileprivate func isAbout(_ principal: String, _ host: String) -> Bool {
-    (self.principal == principal || self.principal == Self.everybody)
+  fileprivate func isAbout(_ names: [String], _ host: String) -> Bool {
+    (names.contains(principal) || principal == Self.everybody)
       && (self.host == host || self.host == Self.everyHost)
   }
 

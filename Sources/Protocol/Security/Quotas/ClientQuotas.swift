@@ -51,8 +51,8 @@ public struct ClientQuotas: Equatable, Sendable {
   }
 
   /// The quota for a client and user, and the entity that it belongs to. All clients of this entity share the quota. If
-  /// there are several, the most specific one applies, in Kafka's order (KIP-55).
-  public func limit(_ key: ClientQuotaKey, user: String, clientID: String) -> (
+  /// there are several, the most specific one applies, in Kafka's order (KIP-55). `alias` is the user's second name.
+  public func limit(_ key: ClientQuotaKey, user: String, alias: String? = nil, clientID: String) -> (
     entity: ClientQuotaEntity, limit: Double
   )? {
     guard !values.isEmpty else { return nil }
@@ -61,8 +61,12 @@ public struct ClientQuotas: Equatable, Sendable {
       (.standard, .named(clientID)), (.standard, .standard), (.standard, nil),
       (nil, .named(clientID)), (nil, .standard),
     ]
+    func stated(_ user: ClientQuotaEntity.Name?, _ client: ClientQuotaEntity.Name?) -> Double? {
+      values[ClientQuotaEntity(user: user, clientID: client)]?[key.rawValue]
+    }
     for (userName, clientName) in candidates {
-      guard let limit = values[ClientQuotaEntity(user: userName, clientID: clientName)]?[key.rawValue] else { continue }
+      let ofAlias = alias.flatMap { userName == .named(user) ? stated(.named($0), clientName) : nil }
+      guard let limit = stated(userName, clientName) ?? ofAlias else { continue }
       // A default quota applies to each user or client id separately.
       let entity = ClientQuotaEntity(
         user: userName.map { _ in .named(user) }, clientID: clientName.map { _ in .named(clientID) })

@@ -8,7 +8,9 @@ public struct LoginModule: Equatable, Sendable {
   /// Nil if the text does not have this form.
   public init?(_ text: String) {
     var words = Words(text)
-    guard let module = words.next(), module.hasSuffix("LoginModule"), words.next() == "required" else { return nil }
+    guard let module = words.next(), module.hasSuffix("LoginModule"),
+      ["required", "requisite", "sufficient", "optional"].contains(words.next()?.lowercased())
+    else { return nil }
     while let name = words.next(), name != ";" {
       guard words.next() == "=", let value = words.next() else { return nil }
       options[name] = value
@@ -27,27 +29,53 @@ public struct LoginModule: Equatable, Sendable {
     return Dictionary(uniqueKeysWithValues: entries.map { (String($0.key.dropFirst("user_".count)), $0.value) })
   }
 
-  /// Splits the text into words, quoted texts, `=` and `;`.
+  /// Splits the text into words, quoted texts, `=` and `;`, like the `StreamTokenizer` that Kafka uses.
   private struct Words {
-    private var rest: Substring
+    private var rest: ArraySlice<Unicode.Scalar>
 
-    init(_ text: String) { rest = text[...] }
+    init(_ text: String) { rest = Array(text.unicodeScalars)[...] }
 
+    /// Nil at the end, and for a quote that is not closed.
     mutating func next() -> String? {
-      rest = rest.drop(while: \.isWhitespace)
+      skipBlanksAndComments()
       guard let first = rest.first else { return nil }
       if first == "=" || first == ";" { return String(rest.removeFirst()) }
       guard first == "\"" || first == "'" else {
-        let word = rest.prefix { !$0.isWhitespace && $0 != "=" && $0 != ";" }
+        let word = rest.prefix { !$0.properties.isWhitespace && $0 != "=" && $0 != ";" }
         rest = rest[word.endIndex...]
-        return String(word)
+        return String(String.UnicodeScalarView(word))
       }
       rest.removeFirst()
       var text = ""
-      while let character = rest.popFirst(), character != first {
-        text.append(character == "\\" ? rest.popFirst() ?? character : character)
+      while let scalar = rest.popFirst() {
+        if scalar == first { return text }
+        text.unicodeScalars.append(scalar == "\\" ? escaped() : scalar)
       }
-      return text
+      return nil
+    }
+
+    private mutating func skipBlanksAndComments() {
+      while true {
+        rest = rest.drop(while: \.properties.isWhitespace)
+        if rest.starts(with: "//".unicodeScalars) {
+          rest = rest.drop { $0 != "\n" && $0 != "\r" }
+        } else if rest.starts(with: "/*".unicodeScalars) {
+          rest = rest[(rest.dropFirst(2).firstRange(of: "*/".unicodeScalars)?.upperBound ?? rest.endIndex)...]
+        } else {
+          return
+        }
+      }
+    }
+
+    /// Takes what follows a backslash: an octal number up to 377, a letter as in C, or the character itself.
+    private mutating func escaped() -> Unicode.Scalar {
+      let digits = rest.prefix((rest.first ?? "0") <= "3" ? 3 : 2).prefix { $0 >= "0" && $0 <= "7" }
+      if let number = UInt8(String(String.UnicodeScalarView(digits)), radix: 8) {
+        rest = rest[digits.endIndex...]
+        return Unicode.Scalar(number)
+      }
+      let next = rest.popFirst() ?? "\\"
+      return Array("abtnvfr".unicodeScalars).firstIndex(of: next).map { Unicode.Scalar(UInt8(7 + $0)) } ?? next
     }
   }
 }
