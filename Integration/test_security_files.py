@@ -167,8 +167,9 @@ def test_a_keystore_as_truststore_does_not_trust_the_authorities_of_its_key(node
 
 
 def test_the_setting_after_a_comment_counts(node):
-    assert run(PROGRAM, "topics", "list", *node.file("MUTUAL", "ssl.keystore.location=")).code != 0
-    until(lambda: "sent no certificate" in (node.folder / "log").read_text(), 10, "the log says why")
+    ended = run(PROGRAM, "topics", "list", *node.file("MUTUAL", "ssl.keystore.location="))
+    assert ended.code != 0 and "may require a certificate" in ended.error
+    ok(PROGRAM, "topics", "list", *node.file("LOGIN", "ssl.keystore.location=", *login("ada", SECRET)))
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "latin-1"])
