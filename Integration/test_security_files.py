@@ -10,6 +10,7 @@ import pytest
 
 from conftest import ROOT
 from support.commands import ok, run
+from support.secure_brokers import SecureBrokers
 from support.tls import FRESH, Authority
 from support.tls import run as openssl
 from support.waiting import until
@@ -20,6 +21,7 @@ needs_keytool = pytest.mark.skipif(not shutil.which("keytool"), reason="Java's k
 PROGRAM = ROOT / "streamsocial"
 SECRET = "hunter2-secret"
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule"
+AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 BOB_IN_JAVA = "User:1.2.840.113549.1.9.1=#1603624078,CN=bob"
 BOB_IN_OPENSSL = "User:emailAddress=b@x,CN=bob"
 LISTENERS = ("MUTUAL", "LOGIN", "NEW", "OLD", "CONTROLLER")
@@ -53,7 +55,7 @@ listener.name.old.ssl.cipher.suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
 sasl.enabled.mechanisms=PLAIN
 listener.name.login.plain.sasl.jaas.config={plain} required \\
   user_ada="${{directory:{folder}:secret}}" user_eve="pässword";
-authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+{authorizer}
 super.users=User:emailAddress=n@x,CN=node;User:CN=ada;User:ada;User:eve
 """
 
@@ -117,7 +119,9 @@ def node(scratch, port):
     (scratch / "windows.pem").write_text(parts, encoding="utf-16", newline="\r\n")
     (scratch / "secret").write_text(f"{SECRET}\n", encoding="utf-8-sig", newline="\r\n")
     listeners = ",".join(f"{name}://127.0.0.1:{number}" for name, number in node.ports.items())
-    text = SERVER.format(controller=node.ports["CONTROLLER"], listeners=listeners, folder=scratch, plain=PLAIN)
+    text = SERVER.format(
+        controller=node.ports["CONTROLLER"], listeners=listeners, folder=scratch, plain=PLAIN, authorizer=AUTHORIZER
+    )
     (scratch / "server.properties").write_text(text, encoding="utf-8-sig", newline="\r\n")
     words = [ROOT / ".build/release/streamsocial-broker", "--config", scratch / "server.properties"]
     with open(scratch / "log", "w") as log:
@@ -243,9 +247,33 @@ def test_the_list_of_cipher_suites_is_complete(node, listener, suite, other):
 
 @pytest.mark.parametrize(("allowed", "denied"), [(BOB_IN_JAVA, BOB_IN_OPENSSL), (BOB_IN_OPENSSL, BOB_IN_JAVA)])
 def test_rights_apply_under_both_names_of_a_certificate(node, allowed, denied):
-    """The controller decides whether a topic may be created, so both names must reach it."""
     prefix = "java" if allowed == BOB_IN_JAVA else "openssl"
     ok(PROGRAM, "acls", "deny", denied, "create", "--topic", f"{prefix}-closed", *node.as_user("ada"))
     ok(PROGRAM, "acls", "allow", allowed, "all", "--topic", f"{prefix}-*", *node.as_user("ada"))
     ok(PROGRAM, "topics", "create", f"{prefix}-open", *node.as_user("bob"))
     assert "AUTHORIZATION_FAILED" in run(PROGRAM, "topics", "create", f"{prefix}-closed", *node.as_user("bob")).error
+
+
+def test_both_names_reach_a_controller_on_another_node(scratch, port):
+    """Two of three brokers forward the request, and the controller checks the rights again."""
+    folder = scratch / "three"
+    folder.mkdir()
+    authority = Authority(folder, "root")
+    users = [BOB_IN_JAVA, "User:emailAddress=e@x,CN=eve", *(f"User:CN=broker-{one}" for one in SecureBrokers.IDS)]
+    properties = ("ssl.client.auth=required", AUTHORIZER, f"super.users={';'.join(users)}")
+    brokers = SecureBrokers(ROOT, folder, port + 200, authority, properties=properties)
+    brokers.start()
+    try:
+        for name in "bob", "eve":
+            issue(folder, name, f"/CN={name}/emailAddress={name[0]}@x", "root", "basicConstraints=CA:false")
+            files = {"ssl.certificate.location": f"{folder}/{name}.pem", "ssl.key.location": f"{folder}/{name}.key"}
+            brokers.wait(**{"security.protocol": "SSL", "ssl.ca.location": str(authority.file)}, **files)
+            parts = [(folder / f"{name}.{kind}").read_text() for kind in ("key", "pem")]
+            (folder / "both.pem").write_text("".join(parts))
+            client = folder / "client.properties"
+            stores = f"ssl.truststore.location={authority.file}\nssl.keystore.location={folder}/both.pem"
+            client.write_text(f"security.protocol=SSL\n{stores}")
+            for number, server in enumerate(brokers.servers().split(",")):
+                ok(PROGRAM, "topics", "create", f"{name}-{number}", "-b", server, "--command-config", client)
+    finally:
+        brokers.stop()
