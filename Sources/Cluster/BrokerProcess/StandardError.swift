@@ -13,7 +13,7 @@ enum StandardError {
   static func write(_ line: String) {
     // Replace control characters, so that each event is one line.
     let time = Timestamp.text(milliseconds: EventLoop.wallClockMilliseconds)
-    var bytes = time + " \(line)".utf8.map { $0 < 32 ? UInt8(ascii: " ") : $0 }
+    var bytes = time + ControlCharacters.escaped(" \(line)").utf8.map { $0 < 32 ? UInt8(ascii: " ") : $0 }
     bytes.append(10)
     #if canImport(Glibc)
       _ = bytes.withUnsafeBytes { Glibc.write(2, $0.baseAddress, $0.count) }

@@ -16,7 +16,7 @@ public enum Program {
     do {
       switch try Parser.parse(words, root: root) {
       case .help(let command, let path):
-        Terminal.print(
+        Terminal.printStyled(
           Help.text(
             for: command, path: path, program: program, coloured: Terminal.outputHasColour,
             width: Terminal.outputIsTerminal ? Terminal.width : nil))

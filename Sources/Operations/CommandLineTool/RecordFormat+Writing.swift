@@ -10,8 +10,18 @@ import Primitives
 
 extension RecordFormat {
   /// Appends a record's text. `count` is the value of `%i`: the number of records printed so far, including this one.
-  public func write(_ record: RecordFields, count: Int, into out: inout [UInt8]) {
-    for piece in pieces { Self.write(piece, record, count, into: &out) }
+  ///
+  /// - Parameter escapes: whether to escape the control characters of keys, values and headers, for a terminal.
+  public func write(_ record: RecordFields, count: Int, escapes: Bool = false, into out: inout [UInt8]) {
+    for piece in pieces {
+      let start = out.count
+      Self.write(piece, record, count, into: &out)
+      if case .literal = piece { continue }
+      if escapes {
+        let text = ControlCharacters.escaped(String(decoding: out[start...], as: UTF8.self))
+        out.replaceSubrange(start..., with: text.utf8)
+      }
+    }
   }
 
   /// The record as text, for tests and messages.

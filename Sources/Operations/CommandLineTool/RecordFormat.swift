@@ -39,6 +39,22 @@ public struct RecordFormat: Sendable, Equatable {
 
   init(_ pieces: [Piece]) { self.pieces = pieces }
 
+  /// Whether records are lines of text. They are not if the format has lengths, binary numbers or carriage returns.
+  public var isLines: Bool {
+    guard case .literal(let last) = pieces.last, last.last == UInt8(ascii: "\n") else { return false }
+    return pieces.allSatisfy(Self.isText)
+  }
+
+  private static func isText(_ piece: Piece) -> Bool {
+    switch piece {
+    case .literal(let bytes): !bytes.contains(UInt8(ascii: "\r")) && !bytes.contains(0)
+    case .number(.keyLength, _), .number(.valueLength, _), .number(.topicLength, _): false
+    case .number(_, .big), .number(_, .little): false
+    case .eachHeader(let pieces): pieces.allSatisfy(isText)
+    case .number, .text, .date: true
+    }
+  }
+
   /// The description of formats for `--help`.
   public static let help = """
     FORMAT is json, or text with fields:
@@ -55,7 +71,7 @@ public struct RecordFormat: Sendable, Equatable {
                            {big1} {big2} {big4} {big8}, {little1} … (bytes)
       %d{strftime[%F %T]}  a date and time in UTC
       %h{%k=%v;}           this text for each header
-    The length of null is -1. Bytes are not changed, unless you use {hex} or {base64}.
+    The length of null is -1. Keys and values are bytes; a terminal gets control characters as \\u001b.
     """
 }
 

@@ -1,3 +1,5 @@
+import Primitives
+
 /// A text table with aligned columns. By convention, headings are in capitals and numbers are aligned to the right.
 public struct Table: Sendable {
   public enum Alignment: Sendable { case left, right }
@@ -14,7 +16,8 @@ public struct Table: Sendable {
 
   /// Adds a row. Missing cells become empty, and extra ones are dropped.
   public mutating func add(_ cells: [String]) {
-    rows.append((0..<headings.count).map { $0 < cells.count ? cells[$0] : "" })
+    rows.append(
+      (0..<headings.count).map { $0 < cells.count ? ControlCharacters.escaped(cells[$0], keepsLayout: false) : "" })
   }
 
   /// - Parameter first: the largest number of rows.

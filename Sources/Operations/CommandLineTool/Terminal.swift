@@ -1,3 +1,5 @@
+import Primitives
+
 #if canImport(Darwin)
   import Darwin
 #elseif canImport(Musl)
@@ -8,7 +10,7 @@
 
 /// Standard output and standard error. Each string is written with one `write`, so lines of several writers do not mix.
 public enum Terminal {
-  public enum Style: String, Sendable {
+  public enum Style: String, Sendable, CaseIterable {
     case bold = "1"
     case dim = "2"
     case red = "31"
@@ -31,8 +33,26 @@ public enum Terminal {
     coloured ? "\u{1B}[\(style.rawValue)m\(text)\u{1B}[0m" : text
   }
 
-  public static func print(_ text: String, newline: Bool = true) { write(newline ? text + "\n" : text, to: 1) }
-  public static func printError(_ text: String) { write(text + "\n", to: 2) }
+  /// Both escape control characters, because the text may come from anybody.
+  public static func print(_ text: String, newline: Bool = true) {
+    write(ControlCharacters.escaped(text) + (newline ? "\n" : ""), to: 1)
+  }
+  public static func printError(_ text: String) { write(ControlCharacters.escaped(text) + "\n", to: 2) }
+
+  /// Like `print`, for text with parts from `styled`.
+  public static func printStyled(_ text: String) {
+    write((outputHasColour ? escapedExceptStyles(text) : ControlCharacters.escaped(text)) + "\n", to: 1)
+  }
+
+  static func escapedExceptStyles(_ text: String) -> String {
+    let codes = (["0"] + Style.allCases.map(\.rawValue)).map { "[\($0)m" }
+    let parts = text.split(separator: "\u{1B}", omittingEmptySubsequences: false).map { String($0) }
+    return parts.enumerated().map { index, part in
+      let escape = index == 0 ? "" : "\u{1B}"
+      let isStyle = codes.contains { part.utf8.starts(with: $0.utf8) }
+      return isStyle ? escape + ControlCharacters.escaped(part) : ControlCharacters.escaped(escape + part)
+    }.joined()
+  }
 
   /// The width of the terminal on stderr, or 80 if it is not a terminal.
   public static var width: Int {
@@ -73,6 +93,7 @@ public struct ProgressLine: Sendable {
 
   public mutating func show(_ text: String) {
     guard isActive else { return }
+    let text = ControlCharacters.escaped(text, keepsLayout: false)
     Terminal.write("\r\u{1B}[K" + String(text.prefix(max(20, Terminal.width - 1))), to: 2)
     isDrawn = true
   }

@@ -40,7 +40,11 @@ enum Commands {
     case "topics":
       for topic in (try? await known(arguments).topics(timeout: patience)) ?? [] { Terminal.print(topic.name) }
     case "groups":
-      for group in (try? await known(arguments).groups(timeout: patience)) ?? [] { Terminal.print(group.id) }
+      let groups = (try? await known(arguments).groups(timeout: patience)) ?? []
+      // Anybody can name a group, and bash expands the words that it completes.
+      for group in groups where group.id.allSatisfy({ $0.isLetter || $0.isNumber || "._-:,/@+=".contains($0) }) {
+        Terminal.print(group.id)
+      }
     case let shell:
       guard let script = Completion.script(for: root, shell: shell) else {
         throw UsageError("SHELL must be one of \(Completion.shells.joined(separator: ", "))", path: arguments.path)

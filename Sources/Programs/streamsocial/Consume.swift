@@ -106,7 +106,9 @@ enum Consume {
         path: arguments.path)
     }
     // Fails if the topic does not exist. A group would wait for it forever.
-    _ = try await SharedOptions.reader(arguments)
+    var reader = try await SharedOptions.reader(arguments)
+    // librdkafka would try again without a word.
+    for error in await reader.unreachableLeaders() { Terminal.printError("streamsocial: \(error); retrying") }
     if !arguments[exitAtEnd] {
       announceWaiting(arguments, "records of \(arguments.positionals[0]) that group \(arguments[group]) has not read")
     }
@@ -149,9 +151,9 @@ enum Consume {
         left -= 1
         printed += 1
         if let format {
-          format.write(record, count: printed, into: &out)
+          format.write(record, count: printed, escapes: Terminal.outputIsTerminal, into: &out)
         } else {
-          out += Array(RecordJSON.text(record).utf8)
+          out += ControlCharacters.escaped(RecordJSON.text(record)).utf8
           out.append(0x0A)
         }
       }

@@ -111,7 +111,7 @@ enum Demo {
   }
 
   private static func show(_ result: DemoResult, _ options: DemoOptions, _ arguments: Arguments) {
-    Terminal.print(
+    Terminal.printStyled(
       arguments[SharedOptions.output] == "json"
         ? result.json.text() : result.summary(coloured: Terminal.outputHasColour))
     if options.cluster.engine != .external {

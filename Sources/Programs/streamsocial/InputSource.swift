@@ -1,4 +1,5 @@
 import ClusterHost
+import CommandLineTool
 import KafkaClient
 
 #if canImport(Darwin)
@@ -36,6 +37,11 @@ struct InputSource: Sendable {
         return Array(buffer[..<count])
       }
     }
+  }
+
+  /// Adds the file's name to an error in its content.
+  func locating(_ error: RecordInputError) -> RecordInputError {
+    descriptor == 0 ? error : RecordInputError(reason: "\(name): \(error)")
   }
 
   private static func failure(_ name: String) -> ClusterError {

@@ -4,6 +4,11 @@ import CommandLineTool
 struct JSONLines {
   private var rest: [UInt8] = []
   private var number = 0
+  private let isText: Bool
+
+  /// - Parameter isText: whether to remove byte order marks and carriage returns from the ends of each line. Files that
+  ///   were joined have them only in some lines.
+  init(isText: Bool) { self.isText = isText }
 
   /// The records of all complete lines. An empty chunk means the end of the input, and completes the last line. Empty
   /// lines are skipped.
@@ -15,7 +20,9 @@ struct JSONLines {
       ?? (chunk.isEmpty && start < rest.count ? rest.count : nil)
     {
       number += 1
-      let line = rest[start..<end]
+      var line = rest[start..<end]
+      if isText, line.starts(with: [0xEF, 0xBB, 0xBF]) { line = line.dropFirst(3) }
+      if isText, line.last == 0x0D { line = line.dropLast() }
       start = min(end + 1, rest.count)
       if line.allSatisfy({ $0 == 0x20 || $0 == 0x0D || $0 == 0x09 }) { continue }
       do {

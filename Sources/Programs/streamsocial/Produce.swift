@@ -11,6 +11,7 @@ enum Produce {
   static let keyDelimiter = Option.text(
     "key-delimiter", short: "K", "TEXT", help: "Each line is key, TEXT, value; a line without TEXT is only a value")
   static let raw = Option.flag("raw", help: "Each line is a value: -f '%v\\n'")
+  static let binary = Option.flag("binary", help: "Keep byte order marks and carriage returns, and never decode UTF-16")
   static let key = Option.text("key", short: "k", "KEY", help: "The key for records without a key")
   static let header = Option.repeated("header", short: "H", "K=V", kind: .keyValue, help: "A header for every record")
   static let partition = Option.integer(
@@ -34,6 +35,9 @@ enum Produce {
       Without a partition, the key decides, as in Kafka's own clients; records without a key go to all partitions in
       turn. Batches are idempotent: if a leader dies, no record is lost or stored twice.
 
+      Lines may be saved with a byte order mark, as UTF-16, or with CR LF; the first line decides. With --binary, and in
+      formats that have lengths or do not end with \\n, no byte is changed.
+
       \(RecordFormat.help)
       A field ends where the text after it in the format begins, or after the length that was read before it
       (%K{big4}%k).
@@ -43,8 +47,8 @@ enum Produce {
       Positional("FILE", help: "The files to read (default: standard input)", kind: .path, optional: true, repeats: true),
     ],
     options: [
-      format.spec, keyDelimiter.spec, raw.spec, key.spec, header.spec, partition.spec, tombstone.spec, codec.spec,
-      outputFormat.spec, quiet.spec,
+      format.spec, keyDelimiter.spec, raw.spec, binary.spec, key.spec, header.spec, partition.spec, tombstone.spec,
+      codec.spec, outputFormat.spec, quiet.spec,
     ] + SharedOptions.connection,
     examples: [
       Example("echo hello | streamsocial produce posts", "one record"),
@@ -69,7 +73,7 @@ enum Produce {
         count += 1
         var out: [UInt8] = []
         if let report {
-          report.write(sent, count: count, into: &out)
+          report.write(sent, count: count, escapes: Terminal.outputIsTerminal, into: &out)
         } else {
           out = Array("\(position(sent).text())\n".utf8)
         }
@@ -89,7 +93,8 @@ enum Produce {
     while true {
       let chunk = try await source.chunk()
       var records: [RecordFields] = []
-      do { records = try input.records(chunk) } catch let error as RecordInputError where source.isTerminal {
+      do { records = try input.records(chunk) } catch let error as RecordInputError {
+        guard source.isTerminal else { throw source.locating(error) }
         // A person at the terminal can try again.
         Terminal.printError("error: \(error)")
       }
@@ -114,25 +119,34 @@ enum Produce {
   }
 
   /// Splits the input into records.
-  private enum Input {
-    case json(JSONLines)
-    case text(RecordReader)
+  private struct Input {
+    private enum Splitter {
+      case json(JSONLines)
+      case text(RecordReader)
+    }
+
+    private var splitter: Splitter
+    /// Nil if the input's bytes are used as they are.
+    private var lines: SavedLines?
 
     init(_ arguments: Arguments) throws {
       let given = [arguments.has(format), arguments.has(keyDelimiter), arguments[raw]].count { $0 }
       guard given <= 1 else {
         throw UsageError("use only one of --format, --key-delimiter and --raw", path: arguments.path)
       }
+      if !arguments[binary] { lines = SavedLines() }
       do {
         if arguments.has(keyDelimiter) {
           var out: [UInt8] = []
           try RecordFormat(parsing: arguments[keyDelimiter].replacing("%", with: "%%"))
             .write(RecordFields(), count: 0, into: &out)
-          self = .text(try RecordReader(keyDelimiter: out))
+          splitter = .text(try RecordReader(keyDelimiter: out))
         } else if arguments[raw] || arguments[format] != "json" {
-          self = .text(try RecordReader(try RecordFormat(parsing: arguments[raw] ? "%v\\n" : arguments[format])))
+          let parsed = try RecordFormat(parsing: arguments[raw] ? "%v\\n" : arguments[format])
+          splitter = .text(try RecordReader(parsed))
+          if !parsed.isLines { lines = nil }
         } else {
-          self = .json(JSONLines())
+          splitter = .json(JSONLines(isText: !arguments[binary]))
         }
       } catch {
         throw UsageError(
@@ -140,17 +154,28 @@ enum Produce {
       }
     }
 
+    /// An empty chunk ends the input.
     mutating func records(_ chunk: [UInt8]) throws -> [RecordFields] {
-      switch self {
-      case .json(var lines):
-        let records = try lines.records(chunk)
-        self = .json(lines)
+      let text: [UInt8]
+      do throws(RecordInputError) { text = try lines?.add(chunk) ?? chunk } catch {
+        throw RecordInputError(reason: "\(error). Save it as UTF-8, or send its bytes unchanged with --binary")
+      }
+      var records = text.isEmpty ? [] : try split(text)
+      if chunk.isEmpty { records += try split([]) }
+      return records
+    }
+
+    private mutating func split(_ chunk: [UInt8]) throws -> [RecordFields] {
+      switch splitter {
+      case .json(var objects):
+        let records = try objects.records(chunk)
+        splitter = .json(objects)
         return records
       case .text(var reader):
         if chunk.isEmpty { reader.end() } else { reader.add(chunk) }
         var records: [RecordFields] = []
         while let record = try reader.next() { records.append(record) }
-        self = .text(reader)
+        splitter = .text(reader)
         return records
       }
     }

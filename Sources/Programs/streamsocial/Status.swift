@@ -32,7 +32,7 @@ enum Status {
     let (status, verdict, look) = try await judged(target)
     let platform = await PlatformWatch.status(arguments)
     let place = SharedOptions.place(arguments)
-    Terminal.print(
+    Terminal.printStyled(
       isJSON ? json(status, verdict, look, platform).text() : text(status, verdict, look.alerts, platform, place))
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")

@@ -95,7 +95,7 @@ enum Top {
       let screen = TopScreen(
         width: Terminal.outputIsTerminal ? Terminal.width : 120, height: 1_000,
         coloured: Terminal.outputHasColour)
-      Terminal.print(asJSON ? json(report) : screen.lines(report).joined(separator: "\n"))
+      Terminal.printStyled(asJSON ? json(report) : screen.lines(report).joined(separator: "\n"))
       return model.verdict.word == .healthy ? .success : .unhealthy
     }
     return .failure

@@ -87,11 +87,14 @@ enum Users {
 
   private static func readPassword(_ arguments: Arguments) async throws -> String {
     let input = try InputSource()
+    var lines = SavedLines()
     var bytes: [UInt8] = []
-    while !bytes.contains(UInt8(ascii: "\n")), bytes.count < 64 << 10 {
+    var count = 0
+    while !bytes.contains(UInt8(ascii: "\n")), count < 64 << 10 {
       let chunk = try await input.chunk()
+      bytes += try lines.add(chunk)
       if chunk.isEmpty { break }
-      bytes += chunk
+      count += chunk.count
     }
     let password = String(String(savedText: bytes).unicodeScalars.prefix { $0 != "\n" && $0 != "\r" })
     guard !password.isEmpty else {
