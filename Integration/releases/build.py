@@ -25,12 +25,11 @@ class Answer:
 
 
 def ask(port: int, method: str, target: str, body: object = None) -> Answer:
-    """Sends one request. Of an event stream, the answer has only the status."""
+    """Sends one request."""
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
         connection.request(method, target, None if body is None else json.dumps(body))
         response = connection.getresponse()
-        is_stream = "event-stream" in response.getheader("Content-Type", "")
-        return Answer(response.status, "" if is_stream else response.read().decode())
+        return Answer(response.status, response.read().decode())
 
 
 def wait_for(condition: Callable[[], Value | None], what: str, limit: float = 60) -> Value:
@@ -60,17 +59,31 @@ class Build:
     def has_platform(self) -> bool:
         return (self.programs / "streamsocial-platform").exists()
 
+    @property
+    def surroundings(self) -> dict[str, Any]:
+        """Releases that do not know the variable find the cluster only if its directory is named `.streamsocial`."""
+        return {"cwd": self.directory.parent, "env": {**os.environ, "STREAMSOCIAL_CLUSTER": str(self.directory)}}
+
     def attempt(self, program: str, *words: object, given: bytes = b"") -> subprocess.CompletedProcess[bytes]:
         """Runs a program to its end, whatever its exit code."""
-        environment = {**os.environ, "STREAMSOCIAL_CLUSTER": str(self.directory)}
         line = [str(word) for word in (self.programs / program, *words)]
-        return subprocess.run(line, input=given, capture_output=True, timeout=180, env=environment)
+        return subprocess.run(line, input=given, capture_output=True, timeout=180, **self.surroundings)
 
     def run(self, *words: object, given: bytes = b"", codes: tuple[int, ...] = (0,)) -> str:
         """The output of a `streamsocial` command, which must end with one of `codes`."""
         ended = self.attempt("streamsocial", *words, given=given)
         assert ended.returncode in codes, f"{words} ended with {ended.returncode}: {ended.stderr.decode()}"
         return ended.stdout.decode()
+
+    @contextlib.contextmanager
+    def background(self, *words: str) -> Iterator[None]:
+        """Runs a `streamsocial` command meanwhile, and ignores its output."""
+        line, nothing = [str(self.programs / "streamsocial"), *words], subprocess.DEVNULL
+        with subprocess.Popen(line, stdin=nothing, stdout=nothing, stderr=nothing, **self.surroundings) as process:
+            try:
+                yield
+            finally:
+                process.kill()
 
     @contextlib.contextmanager
     def cluster(self, *options: object, platform: bool = True) -> Iterator[None]:
