@@ -73,7 +73,6 @@ def on_terminal(cluster, *words):
 
 def test_control_characters_are_escaped(cluster, cli, topic):
     cli("produce", topic, "-k", HOSTILE, "-H", f"h={HOSTILE}", given=HOSTILE)
-    cluster.coordinator("any")
     cli("groups", "seek", HOSTILE, "--to", "start", "--topics", topic)
     for words in (
         ("consume", topic, "-e"),

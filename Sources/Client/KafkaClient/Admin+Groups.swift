@@ -121,7 +121,15 @@ extension Admin {
     var request = FindCoordinatorRequest()
     request.key = group
     request.coordinatorKeys = [group]
-    let response = try await broker.send(request, timeout: timeout)
+    // A cluster's first such request creates the topic of the offsets, which takes a moment.
+    let deadline = ContinuousClock.now + min(timeout / 2, .seconds(5))
+    var response = try await broker.send(request, timeout: timeout)
+    while response.coordinators.first?.errorCode ?? response.errorCode == ErrorCode.coordinatorNotAvailable.rawValue,
+      ContinuousClock.now < deadline
+    {
+      try? await Task.sleep(for: .milliseconds(50))
+      response = try await broker.send(request, timeout: timeout)
+    }
     let found = response.coordinators.first
     try BrokerError.check(found?.errorCode ?? response.errorCode, found?.errorMessage ?? response.errorMessage)
     guard let port = UInt16(exactly: found?.port ?? response.port) else {

@@ -84,6 +84,7 @@ extension TimelinePoint {
     eventsOutPerSecond = model.traffic.eventsOutPerSecond
     targetPerSecond = model.traffic.targetPerSecond
     producePercentile50 = model.canary.producePercentile50
+    producePercentile99 = model.canary.producePercentile99
     produceMax = model.canary.brokers.compactMap(\.produceMilliseconds).max()
     let errors = model.traffic.errorsPerSecond
     // Zero errors are a known value only if somebody checked.

@@ -10,6 +10,8 @@ public struct TimelinePoint: Codable, Sendable, Equatable {
   public var targetPerSecond: Double?
   /// The median of the canary's acks=all writes in this second and the nine seconds before. Milliseconds.
   public var producePercentile50: Double?
+  /// See ``CanaryView/producePercentile99``.
+  public var producePercentile99: Double?
   /// The slowest write in this second. An unanswered write counts with its age.
   public var produceMax: Double?
   /// Failed canary rounds, and failed requests if metrics are available.
