@@ -36,7 +36,7 @@ public enum BrokerSettings {
     Setting("advertised.listeners", .list, nil),
     Setting("connections.max.idle.ms", .anyLong, "600000"),
     Setting("inter.broker.listener.name", .string, nil),
-    Setting("listener.security.protocol.map", .list, nil),
+    Setting("listener.security.protocol.map", .string, nil),
     Setting("listeners", .list, "PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9192"),
     Setting("max.connection.creation.rate", .int(from: 0), "2147483647", .anyTime),
     Setting("max.connections", .int(from: 0), "2147483647", .anyTime),

@@ -22,7 +22,7 @@ private let secure = """
     "default.replication.factor=0", "offsets.topic.replication.factor=-1", "unclean.leader.election.enable=no",
     "log.cleaner.enable=false", "log.cleaner.threads=0", "remote.log.storage.system.enable=true",
     "metadata.log.dir=/other", "log.dirs=", "log.dirs=/a,/b", "log.dirs=/data # the big disk", "log.dirs=\"/data\"",
-    "log.dirs=~/data", "log.dirs=/data\u{a0}", "broker.id=2",
+    "log.dirs=~/data", "log.dirs=/data\u{a0}", "broker.id=2", "log.index.size.max.bytes=-1",
   ])
   func dataIsNotPutAtRisk(_ line: String) { #expect(refusal { try nodeSettings(line) }.hasPrefix("f:5: ")) }
 
@@ -64,6 +64,7 @@ private let secure = """
     "create.topic.policy.class.name=", "metadata.log.dir=/data", "zookeeper.connect=zk:2181", "port=9092",
     "listener.name.old.ssl.client.auth=required", "confluent.support.metrics.enable=false",
     "log.retention.hours=0\nlog.retention.hours=1", "default.replication.factor=3",
+    "advertised.listeners=CONTROLLER://localhost:2",
   ])
   func harmlessLinesAreWarnings(_ line: String) throws { #expect(try nodeSettings(line).warnings.count == 1) }
 

@@ -9,7 +9,7 @@ import Testing
       """
       listeners=outer://:1 , inner://[::1]:3, controller://127.0.0.1:2,outer://:1
       advertised.listeners=Outer://kafka.example.com:443,INNER://[0:0:0:0:0:0:0:1]:3
-      listener.security.protocol.map=OUTER : plaintext, inner:PLAINTEXT
+      listener.security.protocol.map=OUTER : plaintext, inner:PLAINTEXT,
       inter.broker.listener.name=Inner
       """)
     #expect(configuration.clientListeners.map(\.host) == ["", "::1"])
@@ -43,6 +43,7 @@ import Testing
     "listener.security.protocol.map=PLAINTEXT:SSL,plaintext:PLAINTEXT", "inter.broker.listener.name=CONTROLLER",
     "security.inter.broker.protocol=SSL\ninter.broker.listener.name=PLAINTEXT", "controller.quorum.voters=1@:2",
     "controller.quorum.voters=1@a:2,2@a:2", "controller.quorum.voters=2@a:2",
+    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLER:SSL",
   ])
   func anAddressThatWouldMisleadIsRefused(_ line: String) {
     #expect(refusal { try nodeSettings(line) }.hasPrefix("f:5: "))

@@ -1,4 +1,5 @@
 import Primitives
+import Settings
 
 /// A node's listeners, what each is for, and where others reach them.
 struct Listeners: Sendable {
@@ -76,7 +77,7 @@ extension StatedSettings {
   /// The stated protocols of listeners, by their names.
   fileprivate mutating func securityProtocols() -> [String: SecurityProtocol] {
     var protocols: [String: SecurityProtocol] = [:]
-    for entry in list(Self.map) {
+    for entry in SettingValue.items(text(Self.map) ?? "") where !entry.isEmpty {
       let parts = entry.split(separator: ":").map { String($0).trimmedAsInJava.uppercased() }
       guard parts.count == 2, let named = SecurityProtocol(rawValue: parts[1]) else {
         let known = SecurityProtocol.allCases.map(\.rawValue).joined(separator: ", ")
@@ -91,19 +92,23 @@ extension StatedSettings {
   }
 
   /// A listener with the name of a protocol needs no entry. Nor does the controllers' listener, unless it would then
-  /// be the open door of a node whose other listeners are secure.
+  /// be the open door of a node whose other listeners are secure. A secure entry that no listener has may be misspelled.
   fileprivate mutating func assign(
     _ protocols: [String: SecurityProtocol], to listeners: inout [Endpoint], controllerNames: [String]
   ) {
     guard !isRefused(Self.map) else { return }
     let chosen = listeners.map { protocols[$0.name] ?? SecurityProtocol(rawValue: $0.name) }
     let isSecure = chosen.contains { $0 != nil && $0 != .plaintext }
+    let hasStray = protocols.contains { name, named in
+      named != .plaintext && name != named.rawValue && !listeners.contains { $0.name == name }
+    }
     for (index, listener) in listeners.enumerated() {
       listeners[index].securityProtocol = chosen[index] ?? .plaintext
-      guard chosen[index] == nil else { continue }
+      let isDoubtful = hasStray && protocols[listener.name] == nil && listeners[index].securityProtocol == .plaintext
+      guard chosen[index] == nil || isDoubtful else { continue }
       let place = isStated(Self.map) ? Self.map : "listeners"
       let problem = "\(Self.map) does not have \(listener.name); add \(listener.name):SSL or \(listener.name):PLAINTEXT"
-      if !controllerNames.contains(listener.name) || (isSecure && !listener.isLoopback) {
+      if isDoubtful || !controllerNames.contains(listener.name) || (isSecure && !listener.isLoopback) {
         refuse(place, problem)
       } else if isSecure {
         warn(place, "\(problem). It has no encryption and no login")
@@ -157,6 +162,9 @@ extension StatedSettings {
       refuse(
         place,
         "\(listener.name) would be advertised as \(endpoint.host); name the address that clients reach, \(example)")
+    }
+    if named == nil, text(setting) != nil, !endpoint.isWildcard {
+      warn(setting, "\(setting) does not have \(listener.name), so clients are sent to \(endpoint.host) there")
     }
     if endpoint.port == 0 || listener.port == 0 {
       refuse(listener.port == 0 ? "listeners" : place, "\(listener.name) has port 0; choose a port that clients reach")
