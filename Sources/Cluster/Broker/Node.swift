@@ -158,7 +158,7 @@ public final class Node: @unchecked Sendable {
     guard !isStopping else { return }
     isStopping = true
     log.info("stopping", "reason=\"\(reason)\"")
-    let limit = configuration.flag("controlled.shutdown.enable") ? Self.shutdownLimit : .milliseconds(1)
+    let limit = configuration.flag(.controlledShutdownEnable) ? Self.shutdownLimit : .milliseconds(1)
     control.lifecycle?.shutDown(limit: limit) {
       let epoch = self.control.lifecycle?.epoch ?? .none
       self.data.loop.submit {

@@ -1,4 +1,5 @@
 import Primitives
+import Settings
 
 /// The active controller's settings, with their names in `server.properties`.
 public struct ControllerConfiguration: Equatable, Sendable {
@@ -7,32 +8,31 @@ public struct ControllerConfiguration: Equatable, Sendable {
   /// The nodes that may register: those in `controller.quorum.voters`, because each is broker and controller. If empty,
   /// all may.
   public var nodes: Set<BrokerID> = []
-  /// `broker.session.timeout.ms`: a broker without a heartbeat for this long is fenced. Shorter than Kafka's 9000 ms,
-  /// because the brokers are close together and have no garbage collection pauses.
-  public var sessionTimeout: TimeSpan = .milliseconds(1500)
+  /// `broker.session.timeout.ms`: a broker without a heartbeat for this long is fenced.
+  public var sessionTimeout: TimeSpan
   /// `leader.imbalance.check.interval.seconds`: how long after a preferred replica has returned to the ISR it becomes
-  /// leader again. Shorter than Kafka's 300 s, because one node that leads everything costs more than the change.
-  public var imbalanceCheckInterval: TimeSpan = .seconds(3)
+  /// leader again.
+  public var imbalanceCheckInterval: TimeSpan
   /// `metadata.max.idle.interval.ms`: after this time without a record, the controller writes a NoOp.
-  public var maxIdleInterval: TimeSpan = .milliseconds(500)
+  public var maxIdleInterval: TimeSpan
   /// `default.replication.factor`, `num.partitions`, `min.insync.replicas`: defaults for new topics.
-  public var defaultReplicationFactor: Int16 = 3
-  public var defaultPartitions: Int32 = 1
-  public var minInSyncReplicas = 2
+  public var defaultReplicationFactor: Int16
+  public var defaultPartitions: Int32
+  public var minInSyncReplicas: Int
   /// `unclean.leader.election.enable`.
-  public var uncleanLeaderElection = false
+  public var uncleanLeaderElection: Bool
   /// How long a partition's last known leader waits for the other replicas, which may have longer logs. 0 means that it
   /// leads at once, as in Apache Kafka.
-  public var lastLeaderPatience = TimeSpan.zero
+  public var lastLeaderPatience: TimeSpan
   /// `delete.topic.enable`.
-  public var allowsTopicDeletion = true
+  public var allowsTopicDeletion: Bool
   /// The most records in one atomic batch, and for one request (Kafka's limit).
   public var maxRecordsPerBatch = mostRecordsPerBatch
   public static let mostRecordsPerBatch = 10_000
   /// The most bytes of records in one atomic batch, and for one request. Kafka's quorum has the same limit.
   public var maxBytesPerBatch = 8 << 20
   /// `streamsocial.max.partitions`: the limit for all topics together.
-  public var maxPartitions = 50_000
+  public var maxPartitions: Int
   /// How many partitions one turn may change when a broker leaves or returns. Heartbeats and the quorum wait for the
   /// turn's end.
   public var maxPartitionsPerTurn = 2000
@@ -41,7 +41,7 @@ public struct ControllerConfiguration: Equatable, Sendable {
   public var producerIDBlockSize: Int32 = 1000
   /// `controller.quota.window.num` times `controller.quota.window.size.seconds`. After a pause of this length, a client
   /// may use its `controller_mutation_rate` for the whole time at once.
-  public var mutationBurst = TimeSpan.seconds(11)
+  public var mutationBurst: TimeSpan
   /// Written if the log is empty.
   public var bootstrapFeatures: [(name: String, level: Int16)] = [
     ("eligible.leader.replicas.version", 1), ("metadata.version", 30),
@@ -49,7 +49,26 @@ public struct ControllerConfiguration: Equatable, Sendable {
   /// The seed for topic ids and the placement of replicas.
   public var seed: UInt64 = 0
 
-  public init() {}
+  /// Takes the values of a node's settings. Without an argument, these are the defaults.
+  public init(_ settings: SettingSources = SettingSources()) {
+    sessionTimeout = settings.span(.brokerSessionTimeoutMs)
+    imbalanceCheckInterval =
+      settings.flag(.autoLeaderRebalanceEnable)
+      ? settings.seconds(.leaderImbalanceCheckIntervalSeconds) : .seconds(1 << 30)
+    // 0 turns these records off, as with Kafka.
+    let idle = settings.span(.metadataMaxIdleIntervalMs)
+    maxIdleInterval = idle > .zero ? idle : .seconds(1 << 30)
+    defaultReplicationFactor = Int16(clamping: settings.integer(.defaultReplicationFactor))
+    defaultPartitions = Int32(clamping: settings.integer(.numPartitions))
+    minInSyncReplicas = settings.integer(.minInsyncReplicas)
+    uncleanLeaderElection = settings.flag(.uncleanLeaderElectionEnable)
+    lastLeaderPatience = max(.seconds(3), sessionTimeout * 2)
+    maxPartitions = settings.integer(.streamsocialMaxPartitions)
+    allowsTopicDeletion = settings.flag(.deleteTopicEnable)
+    mutationBurst =
+      settings.seconds(.controllerQuotaWindowSizeSeconds)
+      * Int64(settings.integer(.controllerQuotaWindowNum))
+  }
 
   public static func == (a: ControllerConfiguration, b: ControllerConfiguration) -> Bool {
     a.clusterID == b.clusterID && a.nodes == b.nodes && a.sessionTimeout == b.sessionTimeout

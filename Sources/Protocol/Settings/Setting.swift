@@ -2,7 +2,7 @@
 ///
 /// `parse` reads new values and rejects invalid ones. `usable` reads existing values and replaces an invalid one by the
 /// nearest valid one. No other code interprets the text of a setting.
-public struct Setting: Sendable {
+public struct Setting: Sendable, CustomStringConvertible {
   /// How a broker's setting can be changed, apart from its file.
   public enum Change: Sendable {
     /// Only in the file. A change needs a restart.
@@ -13,8 +13,10 @@ public struct Setting: Sendable {
 
   /// A broker's setting that is the default for a topic's setting. `factor` converts its unit.
   public struct Inherited: Sendable {
-    public let name: String
+    public let setting: Setting
     let factor: Int64
+
+    public var name: String { setting.name }
   }
 
   public let name: String
@@ -32,16 +34,18 @@ public struct Setting: Sendable {
 
   init(
     _ name: String, _ rule: SettingRule, _ standard: String?, _ change: Change = .atStart,
-    inherits: [(String, factor: Int64)] = [], isIdentity: Bool = false, withoutEffect: String? = nil
+    inherits: [(Setting, factor: Int64)] = [], isIdentity: Bool = false, withoutEffect: String? = nil
   ) {
     self.name = name
     self.rule = rule
     self.standard = standard
     self.change = change
-    self.inherits = inherits.map { Inherited(name: $0.0, factor: $0.factor) }
+    self.inherits = inherits.map { Inherited(setting: $0.0, factor: $0.factor) }
     self.isIdentity = isIdentity
     self.withoutEffect = withoutEffect
   }
+
+  public var description: String { name }
 
   /// The error for a value, in Kafka's words. Nil if the value is valid.
   public func problem(with text: String) -> String? {
@@ -70,9 +74,7 @@ public struct Setting: Sendable {
   public func inherited(from values: [String: String]) -> SettingValue? {
     guard !values.isEmpty else { return nil }
     for source in inherits {
-      guard let text = values[source.name], let stated = BrokerSettings.table[source.name]?.usable(text) else {
-        continue
-      }
+      guard let stated = values[source.name].flatMap(source.setting.usable) else { continue }
       if let value = taking(stated, from: source) { return value }
     }
     return nil

@@ -29,7 +29,7 @@ public struct SettingSources: Sendable {
     var broker = broker
     // The leader and the controller must use the same value. So we ignore a value for a single broker, which Kafka
     // rejects.
-    if broker["min.insync.replicas"] != nil { broker["min.insync.replicas"] = nil }
+    if broker[Setting.minInsyncReplicas.name] != nil { broker[Setting.minInsyncReplicas.name] = nil }
     layers = [(.broker, broker), (.allBrokers, allBrokers), (.file, file)]
   }
 
@@ -59,9 +59,9 @@ public struct SettingSources: Sendable {
     if let value = own.flatMap(setting.usable) {
       found.append(Found(source: .topic, name: setting.name, stated: value, value: value))
     }
-    let inherited = setting.inherits.compactMap { one in BrokerSettings.table[one.name].map { (one, $0) } }
     func add(_ source: Source, _ text: (Setting) -> String?) {
-      for (inherited, broker) in inherited {
+      for inherited in setting.inherits {
+        let broker = inherited.setting
         guard let stated = text(broker).flatMap(broker.usable), let value = setting.taking(stated, from: inherited)
         else { continue }
         found.append(Found(source: source, name: broker.name, stated: stated, value: value))
@@ -76,7 +76,5 @@ public struct SettingSources: Sendable {
   }
 
   /// The value that applies to a broker's setting. Nil if it is not set and has no default.
-  public func value(_ name: String) -> SettingValue? {
-    BrokerSettings.table[name].flatMap { found($0).first?.value }
-  }
+  public func value(_ setting: Setting) -> SettingValue? { found(setting).first?.value }
 }

@@ -1,5 +1,6 @@
 import Primitives
 import Security
+import Settings
 import Testing
 
 @testable import Broker
@@ -79,12 +80,15 @@ import Testing
       "max.connections": "100", "max.connections.per.ip": "2147483647", "max.connection.creation.rate": "5",
       "max.connections.per.ip.overrides": "127.0.0.1:7, [::1]:8,localhost:9",
     ]
-    let limits = ConnectionQuotas.Limits { settings[$0] }
+    let limits = ConnectionQuotas.Limits(SettingSources(file: settings))
     #expect(limits.all == 100 && limits.perAddress == 2_147_483_647 && limits.newPerSecond == 5)
     #expect(limits.overrides == ["127.0.0.1": 9, "0:0:0:0:0:0:0:1": 8])
-    let none = ConnectionQuotas.Limits { $0.hasSuffix("overrides") ? "" : "0" }
+    var zeros = settings.mapValues { _ in "0" }
+    zeros["max.connections.per.ip.overrides"] = ""
+    let none = ConnectionQuotas.Limits(SettingSources(file: zeros))
     #expect(none.all == 1 && none.perAddress == 1 && none.newPerSecond == 1, "nobody could take that back")
-    let one = ConnectionQuotas.Limits { $0.hasSuffix("overrides") ? "::1:5" : "0" }
+    zeros["max.connections.per.ip.overrides"] = "::1:5"
+    let one = ConnectionQuotas.Limits(SettingSources(file: zeros))
     #expect(one.perAddress == 0 && one.overrides == ["0:0:0:0:0:0:0:1": 5])
     for bad in ["x", "a:", "a:-1", ":5", "a:99999999999"] { #expect(ConnectionQuotas.Limits.overrides(bad) == nil) }
   }

@@ -40,8 +40,8 @@ private func settings(_ variables: [String: String], file: String = "") throws -
   @Test func variablesWinOverTheFile() throws {
     let variables = ["KAFKA_NUM_PARTITIONS": "7", "CLUSTER_ID": "new", "KAFKA_SSL_KEY_CREDENTIALS": "key"]
     let configuration = try settings(variables, file: "num.partitions=2\ncluster.id=old\nlog.dirs=/data")
-    #expect(configuration.integer("num.partitions") == 7 && configuration.clusterID == "new")
-    #expect(configuration.logDirectory == "/data" && configuration.string("ssl.key.password") == "secret")
+    #expect(configuration.integer(.numPartitions) == 7 && configuration.clusterID == "new")
+    #expect(configuration.logDirectory == "/data" && configuration.string(.sslKeyPassword) == "secret")
   }
 
   @Test func listenersFollowTheAdvertisedOnes() throws {

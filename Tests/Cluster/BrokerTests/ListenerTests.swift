@@ -1,3 +1,4 @@
+import Settings
 import Testing
 
 @testable import Broker
@@ -60,8 +61,8 @@ import Testing
   func aNodeThatIsItsOwnBootstrapServerIsTheWholeCluster(_ server: String) throws {
     let configuration = try wholeSettings(Self.withoutVoters + server)
     #expect(configuration.voters.map(\.id) == [configuration.nodeID])
-    for name in ["default.replication.factor", "offsets.topic.replication.factor", "min.insync.replicas"] {
-      #expect(configuration.integer(name) == 1)
+    for setting in [Setting.defaultReplicationFactor, .offsetsTopicReplicationFactor, .minInsyncReplicas] {
+      #expect(configuration.integer(setting) == 1)
     }
   }
 

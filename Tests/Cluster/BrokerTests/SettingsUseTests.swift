@@ -1,7 +1,6 @@
 import CommitLog
-import Foundation
+import Controller
 import Primitives
-import ProjectFiles
 import Settings
 import Testing
 
@@ -22,8 +21,8 @@ private func configuration(_ lines: String...) throws -> BrokerConfiguration {
 @Suite struct SettingsUseTests {
   @Test func aNumberOutOfRangeBecomesTheNearestWithAWarning() throws {
     let configuration = try configuration("message.max.bytes=9223372036854775807", "replica.lag.time.max.ms=-5")
-    #expect(configuration.integer("message.max.bytes") == Int(Int32.max))
-    #expect(configuration.integer("replica.lag.time.max.ms") == 1)
+    #expect(configuration.integer(.messageMaxBytes) == Int(Int32.max))
+    #expect(configuration.integer(.replicaLagTimeMaxMs) == 1)
     #expect(configuration.warnings.count == 2)
     #expect(
       configuration.warnings.first
@@ -33,7 +32,7 @@ private func configuration(_ lines: String...) throws -> BrokerConfiguration {
 
   @Test func aFollowerDoesNotWaitUntilItIsOutOfSync() throws {
     let configuration = try configuration("replica.fetch.wait.max.ms=2147483647", "replica.lag.time.max.ms=700")
-    #expect(configuration.integer("replica.fetch.wait.max.ms") == 700 && configuration.warnings.count == 1)
+    #expect(configuration.integer(.replicaFetchWaitMaxMs) == 700 && configuration.warnings.count == 1)
   }
 
   @Test(arguments: [
@@ -52,7 +51,7 @@ private func configuration(_ lines: String...) throws -> BrokerConfiguration {
       let longest = try #require(setting.usable("\(Int64.max)")).description
       let configuration = try configuration(
         "\(setting.name)=\(longest)", "group.max.session.timeout.ms=\(Int32.max)")
-      for span in [configuration.span(setting.name), configuration.seconds(setting.name)] {
+      for span in [configuration.span(setting), configuration.sources.seconds(setting)] {
         #expect(span > .zero && span + span > span, "\(setting.name)")
       }
     }
@@ -75,18 +74,5 @@ private func configuration(_ lines: String...) throws -> BrokerConfiguration {
   /// The default settings of a topic are equal to the defaults of `LogConfig`.
   @Test func defaultsAreTheLogsOwn() {
     #expect(TopicConfiguration(SettingSources()).log == LogConfig())
-  }
-
-  /// Reading a setting that is not in the table would end a broker. So the test looks for such names in the sources.
-  @Test func everySettingThatIsAskedForIsInTheTable() throws {
-    let root = projectFile("Sources/Cluster/Broker")
-    let calls = /\.(?:integer|span|seconds|flag|string|text|list|value)\("([a-z0-9.]+)"\)/
-    let files = try #require(FileManager.default.enumerator(at: root, includingPropertiesForKeys: nil))
-    var names: Set<String> = []
-    for case let file as URL in files where file.pathExtension == "swift" {
-      for match in try String(contentsOf: file, encoding: .utf8).matches(of: calls) { names.insert(String(match.1)) }
-    }
-    #expect(names.count > 30)
-    for name in names { #expect(BrokerSettings.table[name] != nil, "\(name)") }
   }
 }

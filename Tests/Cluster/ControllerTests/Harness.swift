@@ -22,6 +22,12 @@ struct Harness {
 
   init(_ configure: (inout ControllerConfiguration) -> Void = { _ in }) {
     var configuration = ControllerConfiguration()
+    // The tests count with these values, so that a new default does not change their meaning.
+    configuration.sessionTimeout = .milliseconds(1500)
+    configuration.imbalanceCheckInterval = .seconds(3)
+    configuration.maxIdleInterval = .milliseconds(500)
+    configuration.lastLeaderPatience = .zero
+    configuration.defaultPartitions = 1
     configure(&configuration)
     controller = ControllerState(configuration: configuration)
   }

@@ -18,13 +18,13 @@ import Testing
     sources = SettingSources(broker: ["message.max.bytes": "7"], allBrokers: ["message.max.bytes": "6"])
     #expect(try topic("max.message.bytes", sources).value == .number(7))
     #expect(try topic("max.message.bytes", sources, own: "8").value == .number(8))
-    #expect(sources.value("message.max.bytes") == .number(7))
+    #expect(sources.value(.messageMaxBytes) == .number(7))
   }
 
   @Test func whatNobodyCouldMeanIsPassedOver() throws {
     let sources = SettingSources(broker: ["message.max.bytes": "junk"], allBrokers: ["message.max.bytes": "6"])
     #expect(try topic("max.message.bytes", sources, own: "more").value == .number(6))
-    #expect(sources.value("message.max.bytes") == .number(6))
+    #expect(sources.value(.messageMaxBytes) == .number(6))
   }
 
   @Test func whatIsFarTooLargeBecomesTheLargest() throws {

@@ -127,8 +127,12 @@ import Testing
     for (name, kafka) in try Self.kafkas("topic") {
       #expect(TopicSettings.table[name]?.inherits.first?.name == kafka.synonym, "\(name)")
     }
-    for inherited in TopicSettings.table.all.flatMap(\.inherits) {
-      #expect(BrokerSettings.table[inherited.name] != nil, "\(inherited.name)")
-    }
+  }
+
+  /// A setting that is not in the table would keep its default, whatever a file says.
+  @Test func everyBrokerSettingIsInTheTable() throws {
+    let source = try String(contentsOf: projectFile("Sources/Protocol/Settings/Setting+Broker.swift"), encoding: .utf8)
+    let names = source.matches(of: /Setting\(\s*"([a-z0-9.]+)"/).map { String($0.1) }
+    #expect(names.sorted() == BrokerSettings.table.all.map(\.name))
   }
 }

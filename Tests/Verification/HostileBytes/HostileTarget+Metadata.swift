@@ -75,6 +75,6 @@ extension HostileTarget {
     read: { bytes in
       let text = String(decoding: bytes, as: UTF8.self)
       guard let configuration = try? BrokerConfiguration(parsing: text, file: "x") else { return }
-      for setting in BrokerSettings.table.all { _ = configuration.span(setting.name) }
+      for setting in BrokerSettings.table.all { _ = configuration.span(setting) }
     })
 }

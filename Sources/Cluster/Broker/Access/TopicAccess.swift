@@ -38,7 +38,7 @@ extension MetadataRequest: AuthorizedRequest {
     let image = context.image
     let mayCreateAny = access.allowsOnCluster(.create, quietly: true)
     let mayCreate =
-      (context.version < 4 || allowAutoTopicCreation) && context.setting("auto.create.topics.enable")?.flag == true
+      (context.version < 4 || allowAutoTopicCreation) && context.setting(.autoCreateTopicsEnable)?.flag == true
     let denied = topics?.withdraw { wanted in
       // An unknown id reveals nothing.
       guard let name = wanted.name ?? image.topic(wanted.topicId)?.name else { return true }

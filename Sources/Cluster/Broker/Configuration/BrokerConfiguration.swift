@@ -1,3 +1,4 @@
+import Controller
 import Primitives
 import Security
 import Settings
@@ -23,6 +24,8 @@ package struct Surroundings: Sendable {
 /// A node's settings under Kafka's names, checked.
 public struct BrokerConfiguration: Sendable {
   private let stated: StatedSettings
+  /// The stated values and the defaults.
+  let sources: SettingSources
   private let listeners: Listeners
   public let nodeID: BrokerID
   let voters: [QuorumVoter]
@@ -56,6 +59,7 @@ public struct BrokerConfiguration: Sendable {
     stated.fitReplication(toNodes: voters.count)
     guard let id, let listeners, !stated.hasProblems else { throw stated.error }
     (self.stated, self.listeners, nodeID) = (stated, listeners, id)
+    sources = SettingSources(file: stated.values)
     newClusterID = surroundings.newClusterID
   }
 
@@ -67,7 +71,7 @@ public struct BrokerConfiguration: Sendable {
   /// A message, followed by the lines of the settings that it names.
   package func withLines(_ message: String) -> String { stated.withLines(message) }
 
-  var clusterID: String? { values["cluster.id"].flatMap { $0.isEmpty ? nil : $0 } }
+  var clusterID: String? { stated.text(.clusterID) }
   package var clientListeners: [Endpoint] { listeners.forClients }
   var advertisedListeners: [Endpoint] { listeners.advertised }
   var interBrokerListener: Endpoint { listeners.forBrokers }
@@ -76,22 +80,17 @@ public struct BrokerConfiguration: Sendable {
   // MARK: Values
 
   /// The file's value or the default, with the setting's type and in its range. Nil if there is neither.
-  func value(_ name: String) -> SettingValue? { stated.value(name) }
-  func string(_ name: String) -> String? { value(name)?.description }
+  func value(_ setting: Setting) -> SettingValue? { sources.value(setting) }
+  func string(_ setting: Setting) -> String? { value(setting)?.description }
   /// The value of a setting for one listener: its own value, or the one for all listeners.
-  func value(_ name: String, of listener: Endpoint) -> SettingValue? { stated.value(name, of: listener) }
+  func value(_ setting: Setting, of listener: Endpoint) -> SettingValue? { stated.value(setting, of: listener) }
   /// The users that a listener accepts for a mechanism, and this node's own login there.
   func loginModule(_ mechanism: String, of listener: Endpoint) -> String? {
     values[stated.nameOfLoginModule(mechanism, of: listener)]
   }
-  func integer(_ name: String) -> Int { stated.integer(name) }
-  func flag(_ name: String) -> Bool { value(name)?.flag ?? false }
+  func integer(_ setting: Setting) -> Int { sources.integer(setting) }
+  func flag(_ setting: Setting) -> Bool { sources.flag(setting) }
+  func span(_ setting: Setting) -> TimeSpan { sources.span(setting) }
 
-  /// A setting in milliseconds, limited to a century. So sums and small multiples of it fit a `TimeSpan`.
-  func span(_ name: String) -> TimeSpan { .milliseconds(min(Int64(integer(name)), Self.century)) }
-  /// A setting in seconds, with the same limit.
-  func seconds(_ name: String) -> TimeSpan { .milliseconds(min(Int64(integer(name)), Self.century / 1000) * 1000) }
-  private static let century: Int64 = 3_155_760_000_000
-
-  public var logLevel: LogLevel { LogLevel(string("log.level") ?? "info") ?? .info }
+  public var logLevel: LogLevel { LogLevel(string(.logLevel) ?? "info") ?? .info }
 }

@@ -42,35 +42,38 @@ package enum EnvironmentSettings {
 
   /// Entries for the settings that `stated` lacks. If it is empty, they make a single node.
   package static func defaults(for stated: PropertiesFile) -> [PropertiesFile.Entry] {
-    func value(_ name: String) -> String? { stated[name].flatMap { $0.trimmedAsInJava.isEmpty ? nil : $0 } }
-    var defaults: [(name: String, value: String)] = []
-    if stated["log.dirs"] == nil, stated["log.dir"] == nil { defaults.append(("log.dirs", "/var/lib/streamsocial")) }
-    let id = (value("node.id") ?? value("broker.id"))?.trimmedAsInJava
-    let controller = SettingValue.items(value("controller.listener.names") ?? "CONTROLLER").first?.uppercased() ?? ""
-    var listeners = SettingValue.items(value("listeners") ?? "").compactMap(Endpoint.init)
-    let hasListeners = value("listeners") != nil
+    func value(_ setting: Setting) -> String? { stated[setting.name].flatMap { $0.trimmedAsInJava.isEmpty ? nil : $0 } }
+    var defaults: [(setting: Setting, value: String)] = []
+    if stated[Setting.logDirs.name] == nil, stated[Setting.logDir.name] == nil {
+      defaults.append((.logDirs, "/var/lib/streamsocial"))
+    }
+    let id = (value(.nodeID) ?? value(.brokerID))?.trimmedAsInJava
+    let controller = SettingValue.items(value(.controllerListenerNames) ?? "CONTROLLER").first?.uppercased() ?? ""
+    var listeners = SettingValue.items(value(.listeners) ?? "").compactMap(Endpoint.init)
+    let hasListeners = value(.listeners) != nil
     // A node with its own id and listeners is more likely one of several that has lost its voters.
-    let isAlone =
-      ["controller.quorum.voters", "controller.quorum.bootstrap.servers", "zookeeper.connect"]
-      .allSatisfy { value($0) == nil } && (id == nil || !hasListeners)
+    let hasQuorum =
+      value(.controllerQuorumVoters) != nil || value(.controllerQuorumBootstrapServers) != nil
+      || stated["zookeeper.connect"] != nil
+    let isAlone = !hasQuorum && (id == nil || !hasListeners)
     if !hasListeners {
-      let advertised = value("advertised.listeners") ?? "PLAINTEXT://localhost:9092"
-      if value("advertised.listeners") == nil { defaults.append(("advertised.listeners", advertised)) }
+      let advertised = value(.advertisedListeners) ?? "PLAINTEXT://localhost:9092"
+      if value(.advertisedListeners) == nil { defaults.append((.advertisedListeners, advertised)) }
       listeners = SettingValue.items(advertised).compactMap(Endpoint.init)
       var texts = listeners.map { "\($0.name)://:\($0.port)" }
       if !listeners.contains(where: { $0.name == controller }) {
-        let own = SettingValue.items(value("controller.quorum.voters") ?? "").first { $0.hasPrefix("\(id ?? "")@") }
+        let own = SettingValue.items(value(.controllerQuorumVoters) ?? "").first { $0.hasPrefix("\(id ?? "")@") }
         let port = own?.hostAndNumber(UInt16.self)?.number ?? 9093
         texts.append("\(controller)://\(isAlone ? "127.0.0.1" : ""):\(port)")
       }
-      defaults.append(("listeners", texts.joined(separator: ",")))
+      defaults.append((.listeners, texts.joined(separator: ",")))
     }
     if isAlone {
-      if id == nil { defaults.append(("node.id", "1")) }
+      if id == nil { defaults.append((.nodeID, "1")) }
       let port = listeners.first { $0.name == controller }?.port ?? 9093
-      defaults.append(("controller.quorum.bootstrap.servers", "localhost:\(port)"))
+      defaults.append((.controllerQuorumBootstrapServers, "localhost:\(port)"))
     }
-    return defaults.map { entry($0.name, $0.value, from: "the default for \(variable(for: $0.name))") }
+    return defaults.map { entry($0.setting.name, $0.value, from: "the default for \(variable(for: $0.setting.name))") }
   }
 
   private static func variable(for name: String) -> String { "KAFKA_" + name.uppercased().replacing(".", with: "_") }

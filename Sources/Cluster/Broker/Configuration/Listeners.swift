@@ -18,32 +18,32 @@ struct Listeners: Sendable {
   /// Nil if it is unclear which listeners there are. Then `stated` has the reason.
   init?(_ stated: inout StatedSettings, hostName: () -> String) {
     let protocols = stated.securityProtocols()
-    var bound = stated.endpoints("listeners")
-    let named = stated.endpoints("advertised.listeners")
-    guard !stated.isRefused("listeners"), !stated.isRefused("controller.listener.names") else { return nil }
-    let controllerNames = stated.list("controller.listener.names").map { $0.uppercased() }
+    var bound = stated.endpoints(.listeners)
+    let named = stated.endpoints(.advertisedListeners)
+    guard !stated.isRefused(.listeners), !stated.isRefused(.controllerListenerNames) else { return nil }
+    let controllerNames = stated.list(.controllerListenerNames).map { $0.uppercased() }
     stated.assign(protocols, to: &bound, controllerNames: controllerNames)
     stated.checkPorts(bound)
     for endpoint in named where !bound.contains(where: { $0.name == endpoint.name }) {
       stated.refuse(
-        "advertised.listeners",
+        .advertisedListeners,
         "advertised.listeners has \(endpoint.name), but listeners has only \(bound.map(\.name).joined(separator: ", "))"
       )
     }
     let clients = bound.filter { !controllerNames.contains($0.name) }
     let controllers = controllerNames.compactMap { name in bound.first { $0.name == name } }
     if clients.isEmpty {
-      stated.refuse("listeners", "listeners needs a listener for clients, e.g. PLAINTEXT://127.0.0.1:9092")
+      stated.refuse(.listeners, "listeners needs a listener for clients, e.g. PLAINTEXT://127.0.0.1:9092")
     }
     if controllers.isEmpty {
       stated.refuse(
-        "listeners",
+        .listeners,
         "listeners needs a listener for controllers, e.g. \(controllerNames.first ?? "CONTROLLER")://127.0.0.1:9192; "
           + "its name must be in controller.listener.names")
     }
     guard let first = clients.first, let controller = controllers.first else { return nil }
     for other in controllers where other != controller {
-      stated.warn("listeners", "listeners: \(other.name) is ignored; only one listener for controllers is supported")
+      stated.warn(.listeners, "listeners: \(other.name) is ignored; only one listener for controllers is supported")
     }
     // Kafka's default is the listener PLAINTEXT. It must not take replication away from a secure one.
     let usual = clients.first { $0.name == "PLAINTEXT" && first.securityProtocol == .plaintext }
@@ -57,9 +57,9 @@ struct Listeners: Sendable {
 }
 
 extension StatedSettings {
-  private static let map = "listener.security.protocol.map"
+  private static let map = Setting.listenerSecurityProtocolMap
 
-  fileprivate mutating func endpoints(_ setting: String) -> [Endpoint] {
+  fileprivate mutating func endpoints(_ setting: Setting) -> [Endpoint] {
     var endpoints: [Endpoint] = []
     for text in list(setting) {
       guard let endpoint = Endpoint(text) else {
@@ -106,7 +106,7 @@ extension StatedSettings {
       listeners[index].securityProtocol = chosen[index] ?? .plaintext
       let isDoubtful = hasStray && protocols[listener.name] == nil && listeners[index].securityProtocol == .plaintext
       guard chosen[index] == nil || isDoubtful else { continue }
-      let place = isStated(Self.map) ? Self.map : "listeners"
+      let place = isStated(Self.map) ? Self.map : .listeners
       let problem = "\(Self.map) does not have \(listener.name); add \(listener.name):SSL or \(listener.name):PLAINTEXT"
       if isDoubtful || !controllerNames.contains(listener.name) || (isSecure && !listener.isLoopback) {
         refuse(place, problem)
@@ -122,13 +122,13 @@ extension StatedSettings {
         $0.port == listener.port && ($0.host == listener.host || $0.isWildcard || listener.isWildcard)
       }
       guard let same else { continue }
-      refuse("listeners", "listeners: \(same.name) and \(listener.name) have the same port, \(same.port); change one")
+      refuse(.listeners, "listeners: \(same.name) and \(listener.name) have the same port, \(same.port); change one")
     }
   }
 
   /// Nil if the settings do not name one.
   fileprivate mutating func listenerForBrokers(among clients: [Endpoint]) -> Endpoint? {
-    let (byName, byProtocol) = ("inter.broker.listener.name", "security.inter.broker.protocol")
+    let (byName, byProtocol) = (Setting.interBrokerListenerName, Setting.securityInterBrokerProtocol)
     let names = clients.map(\.name).joined(separator: ", ")
     var candidates = clients
     if let name = text(byName) {
@@ -148,10 +148,10 @@ extension StatedSettings {
 
   /// The address that clients get for a listener. `named` is its entry in `advertised.listeners`.
   fileprivate mutating func advertised(_ listener: Endpoint, as named: Endpoint?, hostName: () -> String) -> Endpoint {
-    let setting = "advertised.listeners"
+    let setting = Setting.advertisedListeners
     var endpoint = named ?? listener
     endpoint.securityProtocol = listener.securityProtocol
-    let place = isStated(setting) ? setting : "listeners"
+    let place = isStated(setting) ? setting : .listeners
     let example = "e.g. \(setting)=\(listener.name)://broker-1.example.com:\(listener.port == 0 ? 9092 : listener.port)"
     if endpoint.host.isEmpty {
       endpoint.host = hostName()
@@ -167,7 +167,7 @@ extension StatedSettings {
       warn(setting, "\(setting) does not have \(listener.name), so clients are sent to \(endpoint.host) there")
     }
     if endpoint.port == 0 || listener.port == 0 {
-      refuse(listener.port == 0 ? "listeners" : place, "\(listener.name) has port 0; choose a port that clients reach")
+      refuse(listener.port == 0 ? .listeners : place, "\(listener.name) has port 0; choose a port that clients reach")
     }
     return endpoint
   }

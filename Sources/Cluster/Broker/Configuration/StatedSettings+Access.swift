@@ -5,28 +5,28 @@ import Settings
 extension StatedSettings {
   /// Nil if everybody may do everything.
   mutating func authorizer() -> Authorizer? {
-    let (setting, standard) = ("authorizer.class.name", AccessControl.standardAuthorizer)
+    let (setting, standard) = (Setting.authorizerClassName, AccessControl.standardAuthorizer)
     guard let name = text(setting) else {
-      if values["super.users"] != nil {
-        warn("super.users", "super.users has no effect without \(setting)=\(standard)")
+      if isStated(.superUsers) {
+        warn(.superUsers, "super.users has no effect without \(setting)=\(standard)")
       }
       return nil
     }
     if name != standard { refuse(setting, "\(setting)=\(name) is not supported; use \(standard)") }
-    let names = text("super.users") ?? ""
+    let names = text(.superUsers) ?? ""
     guard let superUsers = Principal.list(names) else {
       refuse(
-        "super.users", "super.users=\(names) must name principals between semicolons, e.g. User:admin;User:CN=node1")
+        .superUsers, "super.users=\(names) must name principals between semicolons, e.g. User:admin;User:CN=node1")
       return nil
     }
     return Authorizer(
-      superUsers: Set(superUsers), allowsEveryoneWithoutAcl: value("allow.everyone.if.no.acl.found")?.flag == true)
+      superUsers: Set(superUsers), allowsEveryoneWithoutAcl: value(.allowEveryoneIfNoACLFound)?.flag == true)
   }
 
   /// Nil if any client may act as a node.
   mutating func nodeNames(_ listeners: Listeners?) -> NodeNames? {
-    let setting = "streamsocial.node.principal"
-    guard let template = values[setting], let listeners else { return nil }
+    let setting = Setting.streamsocialNodePrincipal
+    guard let template = values[setting.name], let listeners else { return nil }
     for listener in [listeners.forControllers, listeners.forBrokers] where listener.securityProtocol == .plaintext {
       refuse(setting, "\(setting) needs authentication, but \(listener.name) has none; use SSL or SASL_SSL")
     }
@@ -39,7 +39,7 @@ extension StatedSettings {
 
   /// Nil if metrics are not served.
   mutating func metricsListener() -> (host: String, port: UInt16)? {
-    let setting = "streamsocial.metrics.listener"
+    let setting = Setting.streamsocialMetricsListener
     guard let text = text(setting) else { return nil }
     let address = Endpoint.address(text)
     if address == nil { refuse(setting, "\(setting)=\(text) is not host:port, e.g. 127.0.0.1:9404") }
@@ -47,15 +47,15 @@ extension StatedSettings {
   }
 
   mutating func checkConnectionLimits() {
-    let setting = "max.connections.per.ip.overrides"
+    let setting = Setting.maxConnectionsPerIPOverrides
     let overrides = ConnectionQuotas.Limits.overrides(text(setting) ?? "")
     if overrides?.keys.allSatisfy({ InternetAddress($0) != nil }) != true {
       refuse(setting, "\(setting) must be address:limit,address:limit, with IP addresses and no host names")
     } else if let conflict = BrokerSettings.conflict(values), !isRefused(setting) {
-      refuse("max.connections.per.ip", conflict)
+      refuse(.maxConnectionsPerIP, conflict)
     }
-    for name in ["max.connections", "max.connection.creation.rate"] where integer(name) == 0 {
-      refuse(name, "\(name) must be at least 1")
+    for limit in [Setting.maxConnections, .maxConnectionCreationRate] where integer(limit) == 0 {
+      refuse(limit, "\(limit) must be at least 1")
     }
   }
 
@@ -67,11 +67,11 @@ extension StatedSettings {
     for listener in listeners {
       if listener.securityProtocol.usesSASL { checkLogins(of: listener) }
       if listener.securityProtocol.isEncrypted { checkCertificateRules(of: listener) }
-      let asksForCertificate = value("ssl.client.auth", of: listener)?.text == "required"
+      let asksForCertificate = value(.sslClientAuth, of: listener)?.text == "required"
       let knowsClients = listener.securityProtocol.usesSASL || (listener.securityProtocol == .ssl && asksForCertificate)
       guard !listener.isLoopback, !knowsClients else { continue }
       warn(
-        "listeners",
+        .listeners,
         "ANYBODY who reaches \(listener.name) on port \(listener.port) can read, write and delete everything: "
           + "it accepts connections from the network without authentication. See docs/guides/security.md")
     }
@@ -91,36 +91,36 @@ extension StatedSettings {
       setting.hasPrefix("ssl.") ? $0.securityProtocol.isEncrypted : $0.securityProtocol.usesSASL
     }
     guard !concerned.isEmpty, !names(listeners, foreign).contains(name) else {
-      return warn(name, "\(name) applies to no listener; ignored")
+      return warn(line: name, "\(name) applies to no listener; ignored")
     }
     let words = name.lowercased().split { !$0.isLetter && !$0.isNumber }
     let meant = valid.first { $0.split { !$0.isLetter && !$0.isNumber } == words }
     let possible = meant.map { [$0] } ?? names(concerned, mechanisms.isEmpty ? [""] : mechanisms)
-    refuse(name, "\(name) applies to no listener; write \(possible.joined(separator: " or "))")
+    refuse(line: name, "\(name) applies to no listener; write \(possible.joined(separator: " or "))")
   }
 
   private mutating func checkLogins(of listener: Endpoint) {
-    for mechanism in value("sasl.enabled.mechanisms", of: listener)?.list ?? [] {
+    for mechanism in value(.saslEnabledMechanisms, of: listener)?.list ?? [] {
       let name = nameOfLoginModule(mechanism, of: listener)
-      guard let line = values[name], !isRefused(name) else { continue }
+      guard let line = values[name], !isRefused(line: name) else { continue }
       let module = line.prefix { !$0.isWhitespace }
       if LoginModule(line) == nil {
-        refuse(name, "\(name) is not `…LoginModule required name=\"value\" …;`")
+        refuse(line: name, "\(name) is not `…LoginModule required name=\"value\" …;`")
       } else if !module.hasSuffix("PlainLoginModule"), !module.hasSuffix("ScramLoginModule") {
-        refuse(name, "\(name) can only have PlainLoginModule or ScramLoginModule; Java classes cannot be loaded")
+        refuse(line: name, "\(name) can only have PlainLoginModule or ScramLoginModule; Java classes cannot be loaded")
       }
     }
   }
 
   private mutating func checkCertificateRules(of listener: Endpoint) {
-    let rules = name("ssl.principal.mapping.rules", of: listener)
-    if let text = values[rules], !isRefused(rules) {
-      do { _ = try PrincipalMapping(text) } catch { refuse(rules, "\(rules): \(error)") }
+    let rules = name(.sslPrincipalMappingRules, of: listener)
+    if let text = values[rules], !isRefused(line: rules) {
+      do { _ = try PrincipalMapping(text) } catch { refuse(line: rules, "\(rules): \(error)") }
     }
     // Any other word would turn the check of host names off.
-    let check = name("ssl.endpoint.identification.algorithm", of: listener)
-    if let text = values[check], !["", "https"].contains(text.lowercased()), !isRefused(check) {
-      refuse(check, "\(check) must be https, or empty to accept certificates of any host")
+    let check = name(.sslEndpointIdentificationAlgorithm, of: listener)
+    if let text = values[check], !["", "https"].contains(text.lowercased()), !isRefused(line: check) {
+      refuse(line: check, "\(check) must be https, or empty to accept certificates of any host")
     }
   }
 }

@@ -9,25 +9,27 @@ extension StatedSettings {
   mutating func review(_ entry: PropertiesFile.Entry, isFolder: (String) -> Bool) {
     let name = entry.key
     if let hidden = Self.setting(hiddenIn: entry.value), !name.hasSuffix(".location"), !isFolder(entry.value) {
-      return refuse(name, "\(hidden) has become a part of this line's value; give it a line of its own")
+      return refuse(line: name, "\(hidden) has become a part of this line's value; give it a line of its own")
     }
     guard let setting = ListenerSettings.setting(name), name.unicodeScalars.allSatisfy(\.isASCII) else {
       let unknown = UnknownSetting(name, entry.value) { wanted in entries.first { $0.key == wanted }?.value }
-      return unknown.isHarmful ? refuse(name, unknown.message) : warn(name, unknown.message)
+      return unknown.isHarmful ? refuse(line: name, unknown.message) : warn(line: name, unknown.message)
     }
-    if let slip = Self.slip(in: entry.value, of: setting, isFolder: isFolder) { return refuse(name, "\(name) \(slip)") }
+    if let slip = Self.slip(in: entry.value, of: setting, isFolder: isFolder) {
+      return refuse(line: name, "\(name) \(slip)")
+    }
     var value = entry.value
     if let problem = setting.problem(with: value) {
       // Without the mechanisms and protocols that we do not have, fewer clients get in.
       let isNarrower = ["sasl.enabled.mechanisms", "ssl.enabled.protocols"].contains(setting.name)
       guard let nearest = setting.usable(value)?.description,
         setting.toleratesGuesses || isNarrower || nearest.lowercased() == value.lowercased()
-      else { return refuse(name, problem) }
+      else { return refuse(line: name, problem) }
       value = nearest
-      warn(name, "\(problem); \(nearest) is used instead")
+      warn(line: name, "\(problem); \(nearest) is used instead")
     }
     values[name] = value
-    if let reason = setting.withoutEffect { warn(name, "\(name) has no effect here: \(reason)") }
+    if let reason = setting.withoutEffect { warn(line: name, "\(name) has no effect here: \(reason)") }
   }
 
   /// A setting in another's value. A stray backslash at the end of a line, or a lost line break, puts it there.

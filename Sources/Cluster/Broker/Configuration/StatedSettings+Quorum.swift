@@ -1,4 +1,5 @@
 import Primitives
+import Settings
 
 /// A voter as in `controller.quorum.voters`: `id@host:port`.
 struct QuorumVoter: Equatable, Sendable {
@@ -11,19 +12,19 @@ struct QuorumVoter: Equatable, Sendable {
 extension StatedSettings {
   /// Nil after a problem.
   mutating func nodeID() -> BrokerID? {
-    if Set(list("process.roles")) != ["broker", "controller"] {
-      refuse("process.roles", "process.roles must be broker,controller; nodes with one role are not supported yet")
+    if Set(list(.processRoles)) != ["broker", "controller"] {
+      refuse(.processRoles, "process.roles must be broker,controller; nodes with one role are not supported yet")
     }
-    let (node, broker) = (value("node.id")?.number, value("broker.id")?.number)
+    let (node, broker) = (value(.nodeID)?.number, value(.brokerID)?.number)
     if let node, let broker, node != broker {
-      refuse("broker.id", "broker.id=\(broker) differs from node.id=\(node); remove broker.id")
+      refuse(.brokerID, "broker.id=\(broker) differs from node.id=\(node); remove broker.id")
     }
-    if node == nil, !isStated("broker.id") { miss("node.id", "give every node its own number, e.g. node.id=1") }
+    if node == nil, !isStated(.brokerID) { miss(.nodeID, "give every node its own number, e.g. node.id=1") }
     return (node ?? broker).map { BrokerID(Int32($0)) }
   }
 
   mutating func voters(of node: BrokerID?, _ listeners: Listeners?, hostName: () -> String) -> [QuorumVoter] {
-    let setting = "controller.quorum.voters"
+    let setting = Setting.controllerQuorumVoters
     guard text(setting) != nil || isRefused(setting) else {
       return onlyVoter(node, listeners, hostName: hostName).map { [$0] } ?? []
     }
@@ -52,11 +53,11 @@ extension StatedSettings {
   /// Kafka's own file has no voters, and names the node itself as the only bootstrap server. Any other server means
   /// that the node wants to join a quorum, so it must not found one.
   private mutating func onlyVoter(_ node: BrokerID?, _ listeners: Listeners?, hostName: () -> String) -> QuorumVoter? {
-    let setting = "controller.quorum.bootstrap.servers"
+    let setting = Setting.controllerQuorumBootstrapServers
     let advice = "name all nodes, e.g. controller.quorum.voters=1@host-1:9093,2@host-2:9093,3@host-3:9093"
     let servers = list(setting)
     guard let first = servers.first else {
-      if !isRefused(setting) { miss("controller.quorum.voters", advice) }
+      if !isRefused(setting) { miss(.controllerQuorumVoters, advice) }
       return nil
     }
     guard let node, let listeners else { return nil }
@@ -80,35 +81,36 @@ extension StatedSettings {
   /// Every broker is a voter, so a topic cannot have more replicas than there are voters.
   mutating func fitReplication(toNodes count: Int) {
     guard count > 0 else { return }
-    let effects = [
-      ("default.replication.factor", "producers cannot create topics"),
-      ("offsets.topic.replication.factor", "consumer groups do not work"),
+    let effects: [(Setting, String)] = [
+      (.defaultReplicationFactor, "producers cannot create topics"),
+      (.offsetsTopicReplicationFactor, "consumer groups do not work"),
     ]
-    for (name, effect) in effects where integer(name) > count {
-      if values[name] == nil {
-        values[name] = "\(count)"
+    for (setting, effect) in effects where integer(setting) > count {
+      if values[setting.name] == nil {
+        values[setting.name] = "\(count)"
       } else {
-        warn(name, "\(name)=\(integer(name)) is more than the number of nodes, so \(effect); set it to \(count)")
+        warn(
+          setting, "\(setting)=\(integer(setting)) is more than the number of nodes, so \(effect); set it to \(count)")
       }
     }
-    if count == 1, values["min.insync.replicas"] == nil { values["min.insync.replicas"] = "1" }
+    if count == 1, !isStated(.minInsyncReplicas) { values[Setting.minInsyncReplicas.name] = "1" }
   }
 
   mutating func checkTimeouts() {
-    func refuse(_ one: String, _ relation: String, _ other: String) {
+    func refuse(_ one: Setting, _ relation: String, _ other: Setting) {
       self.refuse(isStated(one) ? one : other, "\(one)=\(integer(one)) must \(relation) \(other)=\(integer(other))")
     }
-    if integer("broker.session.timeout.ms") <= integer("broker.heartbeat.interval.ms") {
-      refuse("broker.session.timeout.ms", "be longer than", "broker.heartbeat.interval.ms")
+    if integer(.brokerSessionTimeoutMs) <= integer(.brokerHeartbeatIntervalMs) {
+      refuse(.brokerSessionTimeoutMs, "be longer than", .brokerHeartbeatIntervalMs)
     }
-    if integer("group.min.session.timeout.ms") > integer("group.max.session.timeout.ms") {
-      refuse("group.min.session.timeout.ms", "not be more than", "group.max.session.timeout.ms")
+    if integer(.groupMinSessionTimeoutMs) > integer(.groupMaxSessionTimeoutMs) {
+      refuse(.groupMinSessionTimeoutMs, "not be more than", .groupMaxSessionTimeoutMs)
     }
     // Kafka refuses this. A write may wait this long, and then the follower would not count as in sync.
-    let (wait, lag) = ("replica.fetch.wait.max.ms", integer("replica.lag.time.max.ms"))
-    if values[wait] != nil, integer(wait) > lag {
+    let (wait, lag) = (Setting.replicaFetchWaitMaxMs, integer(.replicaLagTimeMaxMs))
+    if isStated(wait), integer(wait) > lag {
       warn(wait, "\(wait)=\(integer(wait)) is more than replica.lag.time.max.ms; \(lag) is used instead")
-      values[wait] = "\(lag)"
+      values[wait.name] = "\(lag)"
     }
   }
 }

@@ -26,64 +26,63 @@ struct StatedSettings: Sendable {
         problems.append((entry.key, error.description))
       }
     }
-    for entry in entries where !isRefused(entry.key) {
+    for entry in entries where !isRefused(line: entry.key) {
       review(entry, isFolder: surroundings.isFolder)
       let earlier = properties.entries.last { $0.key == entry.key && $0.origin == entry.origin && $0.line < entry.line }
       if let earlier, values[entry.key] != nil, earlier.value.trimmedAsInJava != entry.value {
-        warn(entry.key, "\(entry.key) replaces the value of line \(earlier.line)")
+        warn(line: entry.key, "\(entry.key) replaces the value of line \(earlier.line)")
       }
     }
   }
 
   // MARK: Values
 
-  /// Whether there is a line for this name, valid or not.
-  func isStated(_ name: String) -> Bool { entries.contains { $0.key == name } }
-  func isRefused(_ name: String) -> Bool { problems.contains { $0.name == name } }
+  /// Whether there is a line for this setting, valid or not.
+  func isStated(_ setting: Setting) -> Bool { entries.contains { $0.key == setting.name } }
+  func isRefused(_ setting: Setting) -> Bool { isRefused(line: setting.name) }
+  func isRefused(line name: String) -> Bool { problems.contains { $0.name == name } }
 
   /// The stated value or the default. Nil if there is neither.
-  func value(_ name: String) -> SettingValue? {
-    let setting = BrokerSettings.table[name]
-    invariant(setting != nil, "\(name) is not in the table of settings")
-    return setting.flatMap { setting in values[name].flatMap(setting.usable) ?? setting.standardValue }
-  }
+  func value(_ setting: Setting) -> SettingValue? { SettingSources(file: values).value(setting) }
 
-  func value(_ name: String, of listener: Endpoint) -> SettingValue? {
-    values[self.name(name, of: listener)].flatMap { BrokerSettings.table[name]?.usable($0) } ?? value(name)
+  func value(_ setting: Setting, of listener: Endpoint) -> SettingValue? {
+    values[name(setting, of: listener)].flatMap(setting.usable) ?? setting.standardValue
   }
 
   /// The name of the line that counts for a listener: its own, or the one for all listeners.
-  func name(_ name: String, of listener: Endpoint) -> String {
-    let own = ListenerSettings.name(name, of: listener.name)
-    return values[own] == nil ? name : own
+  func name(_ setting: Setting, of listener: Endpoint) -> String {
+    let own = ListenerSettings.name(setting.name, of: listener.name)
+    return values[own] == nil ? setting.name : own
   }
 
   func nameOfLoginModule(_ mechanism: String, of listener: Endpoint) -> String {
-    let own = ListenerSettings.name("\(mechanism.lowercased()).sasl.jaas.config", of: listener.name)
-    return values[own] == nil ? name("sasl.jaas.config", of: listener) : own
+    let own = ListenerSettings.name("\(mechanism.lowercased()).\(Setting.saslJaasConfig)", of: listener.name)
+    return values[own] == nil ? name(.saslJaasConfig, of: listener) : own
   }
 
   /// Nil if the value is empty.
-  func text(_ name: String) -> String? { value(name).flatMap { $0.description.isEmpty ? nil : $0.description } }
-  func integer(_ name: String) -> Int { Int(value(name)?.number ?? 0) }
+  func text(_ setting: Setting) -> String? { value(setting).flatMap { $0.description.isEmpty ? nil : $0.description } }
+  func integer(_ setting: Setting) -> Int { Int(value(setting)?.number ?? 0) }
 
   /// A list's items. As in Kafka, an item that is repeated counts once.
-  func list(_ name: String) -> [String] {
+  func list(_ setting: Setting) -> [String] {
     var seen: Set<String> = []
-    return (value(name)?.list ?? []).filter { seen.insert($0).inserted }
+    return (value(setting)?.list ?? []).filter { seen.insert($0).inserted }
   }
 
   // MARK: Problems
 
   /// Records that the node cannot start because of this setting.
-  mutating func refuse(_ name: String, _ reason: String) { problems.append((name, "\(place(of: name)): \(reason)")) }
+  mutating func refuse(_ setting: Setting, _ reason: String) { refuse(line: setting.name, reason) }
+  mutating func refuse(line name: String, _ reason: String) { problems.append((name, "\(place(of: name)): \(reason)")) }
 
   /// Records that a setting is needed, unless its line was refused.
-  mutating func miss(_ name: String, _ advice: String) {
-    if !isRefused(name) { refuse(name, "\(name) is missing; \(advice)") }
+  mutating func miss(_ setting: Setting, _ advice: String) {
+    if !isRefused(setting) { refuse(setting, "\(setting) is missing; \(advice)") }
   }
 
-  mutating func warn(_ name: String, _ reason: String) { warnings.append("\(place(of: name)): \(reason)".visible) }
+  mutating func warn(_ setting: Setting, _ reason: String) { warn(line: setting.name, reason) }
+  mutating func warn(line name: String, _ reason: String) { warnings.append("\(place(of: name)): \(reason)".visible) }
 
   private func place(of name: String) -> String { entries.first { $0.key == name }?.place ?? file }
 

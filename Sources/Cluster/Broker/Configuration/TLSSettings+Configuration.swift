@@ -1,12 +1,15 @@
 import Machine
 import Primitives
 import Security
+import Settings
 
 extension BrokerConfiguration {
   /// The `ssl.*` settings of a listener, with the files that they name.
   func tlsSettings(of listener: Endpoint, _ files: any FileSystem) throws(ConfigurationError) -> TLSSettings {
     var values: [String: String] = [:]
-    for name in TLSSettings.names { values[name] = value(name, of: listener)?.description }
+    for name in TLSSettings.names {
+      values[name] = BrokerSettings.table[name].flatMap { value($0, of: listener) }?.description
+    }
     var settings: TLSSettings
     do throws(TLSSettings.Problem) {
       settings = try TLSSettings(values) { try files.contents(of: $0, limit: 4 << 20) }
@@ -19,7 +22,7 @@ extension BrokerConfiguration {
           + "ssl.keystore.location names a file in PEM or PKCS#12 with the certificate, those of its authorities and "
           + "the private key")
     }
-    let demand = value("ssl.client.auth", of: listener)?.description
+    let demand = value(.sslClientAuth, of: listener)?.description
     settings.clientAuthentication = demand.flatMap { .init(rawValue: $0) } ?? .none
     if settings.clientAuthentication != .none, settings.trustStore == nil, settings.trustedCertificates == nil {
       throw ConfigurationError(

@@ -16,7 +16,7 @@ struct TopicConfiguration: Equatable {
     for setting in TopicSettings.table.all {
       if let found = sources.found(setting, ofTopic: nil).first { set(setting.name, found.value) }
     }
-    if let expiration = sources.value("producer.id.expiration.ms")?.number { log.producerIDExpirationMs = expiration }
+    if let expiration = sources.value(.producerIDExpirationMs)?.number { log.producerIDExpirationMs = expiration }
   }
 
   /// The same, with a topic's own settings.

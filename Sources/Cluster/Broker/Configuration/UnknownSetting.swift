@@ -124,7 +124,7 @@ struct UnknownSetting {
     }
     if let nearest { return BrokerSettings.table[nearest.name] }
     let lower = name.lowercased()
-    if lower.hasPrefix("log.retention") { return BrokerSettings.table["log.retention.ms"] }
+    if lower.hasPrefix("log.retention") { return .logRetentionMs }
     return BrokerSettings.table.all.first {
       lower.contains(".") && $0.name.hasPrefix("\(lower).") && !$0.name.dropFirst(lower.count + 1).contains(".")
     }

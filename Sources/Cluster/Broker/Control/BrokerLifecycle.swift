@@ -78,7 +78,7 @@ final class BrokerLifecycle {
     request.brokerId = configuration.nodeID.rawValue
     request.clusterId = plane.clusterID
     request.incarnationId = incarnation
-    request.rack = configuration.string("broker.rack")
+    request.rack = configuration.string(.brokerRack)
     request.logDirs = [directoryID]
     request.previousBrokerEpoch = previousEpoch.rawValue
     request.listeners = configuration.advertisedListeners.map { endpoint in
@@ -151,7 +151,7 @@ final class BrokerLifecycle {
     let reported = unreportedLogEnds.prefix(BrokerHeartbeatRequest.mostLogEnds).compactMap { logEnds[$0] }
     request.logEnds = reported
     let round = reportRounds
-    plane.call(request, timeout: configuration.span("broker.session.timeout.ms") / 2) { [weak self] response in
+    plane.call(request, timeout: configuration.span(.brokerSessionTimeoutMs) / 2) { [weak self] response in
       guard let self else { return }
       self.isHeartbeatInFlight = false
       if response?.errorCode == 0, round == self.reportRounds {
@@ -162,7 +162,7 @@ final class BrokerLifecycle {
   }
 
   private func answered(_ response: BrokerHeartbeatResponse?) {
-    var wait = max(.milliseconds(1), configuration.span("broker.heartbeat.interval.ms"))
+    var wait = max(.milliseconds(1), configuration.span(.brokerHeartbeatIntervalMs))
     if let response {
       switch ErrorCode(rawValue: response.errorCode) ?? .unknownServerError {
       case .none:

@@ -79,26 +79,9 @@ final class ControlPlane: @unchecked Sendable {
     self.log = log
     turns = TurnMetrics("control", log: log)
     accessControl = configuration.authorizer.map { AccessControl($0, loop, log) }
-    var settings = ControllerConfiguration()
+    var settings = ControllerConfiguration(configuration.sources)
     settings.clusterID = clusterID
     settings.nodes = Set(configuration.voters.map(\.id))
-    settings.sessionTimeout = configuration.span("broker.session.timeout.ms")
-    settings.imbalanceCheckInterval =
-      configuration.flag("auto.leader.rebalance.enable")
-      ? configuration.seconds("leader.imbalance.check.interval.seconds") : .seconds(1 << 30)
-    // 0 turns these records off, as with Kafka.
-    let idle = configuration.span("metadata.max.idle.interval.ms")
-    settings.maxIdleInterval = idle > .zero ? idle : .seconds(1 << 30)
-    settings.defaultReplicationFactor = Int16(clamping: configuration.integer("default.replication.factor"))
-    settings.defaultPartitions = Int32(clamping: configuration.integer("num.partitions"))
-    settings.minInSyncReplicas = configuration.integer("min.insync.replicas")
-    settings.uncleanLeaderElection = configuration.flag("unclean.leader.election.enable")
-    settings.lastLeaderPatience = max(.seconds(3), settings.sessionTimeout * 2)
-    settings.maxPartitions = configuration.integer("streamsocial.max.partitions")
-    settings.allowsTopicDeletion = configuration.flag("delete.topic.enable")
-    settings.mutationBurst =
-      configuration.seconds("controller.quota.window.size.seconds")
-      * Int64(configuration.integer("controller.quota.window.num"))
     settings.seed = seed
     controller = ControllerState(configuration: settings)
     timer = loop.timer { [weak self] in

@@ -66,12 +66,12 @@ final class QuorumNode {
     self.log = log
     self.metadataLog = metadataLog
     self.stateFile = stateFile
-    requestTimeout = configuration.span("controller.quorum.request.timeout.ms")
-    snapshotAfterBytes = configuration.integer("metadata.log.max.record.bytes.between.snapshots")
+    requestTimeout = configuration.span(.controllerQuorumRequestTimeoutMs)
+    snapshotAfterBytes = configuration.integer(.metadataLogMaxRecordBytesBetweenSnapshots)
     var raftConfiguration = RaftConfiguration()
-    raftConfiguration.electionTimeout = configuration.span("controller.quorum.election.timeout.ms")
-    raftConfiguration.fetchTimeout = configuration.span("controller.quorum.fetch.timeout.ms")
-    raftConfiguration.electionBackoffMax = configuration.span("controller.quorum.election.backoff.max.ms")
+    raftConfiguration.electionTimeout = configuration.span(.controllerQuorumElectionTimeoutMs)
+    raftConfiguration.fetchTimeout = configuration.span(.controllerQuorumFetchTimeoutMs)
+    raftConfiguration.electionBackoffMax = configuration.span(.controllerQuorumElectionBackoffMaxMs)
     raftConfiguration.requestTimeout = requestTimeout
     // A leader may stand still for the rest of the timeout without losing its role.
     raftConfiguration.fetchMaxWait = min(raftConfiguration.fetchMaxWait, raftConfiguration.fetchTimeout / 6)

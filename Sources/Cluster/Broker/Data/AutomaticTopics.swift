@@ -53,7 +53,7 @@ enum CreatableTopics {
   static func firstRequest(
     for names: ArraySlice<String>, _ configuration: BrokerConfiguration
   ) -> CreateTopicsRequest {
-    let count = max(1, partitionsPerRequest / max(1, configuration.integer("num.partitions")))
+    let count = max(1, partitionsPerRequest / max(1, configuration.integer(.numPartitions)))
     var request = CreateTopicsRequest()
     request.timeoutMs = 5000
     request.topics = names.prefix(count).map { automatic($0, configuration) }
@@ -68,11 +68,11 @@ enum CreatableTopics {
     topic.numPartitions = -1
     topic.replicationFactor = -1
     guard name == InternalTopics.offsets else { return topic }
-    topic.numPartitions = Int32(configuration.integer("offsets.topic.num.partitions"))
-    topic.replicationFactor = Int16(configuration.integer("offsets.topic.replication.factor"))
+    topic.numPartitions = Int32(configuration.integer(.offsetsTopicNumPartitions))
+    topic.replicationFactor = Int16(configuration.integer(.offsetsTopicReplicationFactor))
     for (key, value) in [
       ("cleanup.policy", "compact"), ("compression.type", "producer"),
-      ("segment.bytes", configuration.string("offsets.topic.segment.bytes") ?? "104857600"),
+      ("segment.bytes", configuration.string(.offsetsTopicSegmentBytes) ?? "104857600"),
     ] {
       var config = CreateTopicsRequest.CreatableTopicConfig()
       config.name = key

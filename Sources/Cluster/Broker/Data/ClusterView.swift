@@ -24,7 +24,7 @@ final class ClusterView {
   init(_ configuration: BrokerConfiguration) {
     self.configuration = configuration
     nodeID = configuration.nodeID
-    topicDefaults = TopicConfiguration(SettingSources(file: configuration.values))
+    topicDefaults = TopicConfiguration(configuration.sources)
   }
 
   // MARK: changes
@@ -85,7 +85,7 @@ final class ClusterView {
 
   // MARK: settings
 
-  /// The sources of this broker's settings and of the topics' defaults. `settings.value(name)` is always in range.
+  /// The sources of this broker's settings and of the topics' defaults. Their values are always in range.
   var settings: SettingSources {
     SettingSources(
       broker: image.configs[.broker(nodeID)] ?? [:], allBrokers: image.configs[.clusterDefault] ?? [:],

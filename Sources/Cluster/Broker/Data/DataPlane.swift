@@ -100,13 +100,13 @@ final class DataPlane: @unchecked Sendable {
     nodeID = configuration.nodeID
     cluster = ClusterView(configuration)
     leaderAnswers = LeaderAnswers(loop, cluster, deadlines)
-    fetchMaxBytes = configuration.integer("fetch.max.bytes")
-    replicaLagTimeMax = configuration.span("replica.lag.time.max.ms")
+    fetchMaxBytes = configuration.integer(.fetchMaxBytes)
+    replicaLagTimeMax = configuration.span(.replicaLagTimeMaxMs)
     tick = LoopTick(
-      sessionTimeout: configuration.span("broker.session.timeout.ms"),
-      requestTimeout: configuration.span("controller.quorum.request.timeout.ms"))
+      sessionTimeout: configuration.span(.brokerSessionTimeoutMs),
+      requestTimeout: configuration.span(.controllerQuorumRequestTimeoutMs))
     fetchSessions = FetchSessions(
-      slots: configuration.integer("max.incremental.fetch.session.cache.slots"), random: random)
+      slots: configuration.integer(.maxIncrementalFetchSessionCacheSlots), random: random)
     deadlines.start { [weak self] in self?.timerFired() }
     storage.loop = loop
     storage.atEndOfTurn = { [weak self] in self?.endOfTurn.add($0) }

@@ -52,15 +52,15 @@ final class GroupHost {
     answers = PacedWork(plane.loop, "answers to members of groups", longest: Self.longest)
     let settings = plane.configuration
     var configuration = GroupConfiguration()
-    configuration.groupMinSessionTimeoutMs = Int32(clamping: settings.integer("group.min.session.timeout.ms"))
-    configuration.groupMaxSessionTimeoutMs = Int32(clamping: settings.integer("group.max.session.timeout.ms"))
-    configuration.groupInitialRebalanceDelayMs = Int32(clamping: settings.integer("group.initial.rebalance.delay.ms"))
-    configuration.groupMaxSize = Int32(clamping: settings.integer("group.max.size"))
-    configuration.offsetMetadataMaxBytes = Int32(clamping: settings.integer("offset.metadata.max.bytes"))
-    configuration.offsetsRetentionMinutes = Int32(clamping: settings.integer("offsets.retention.minutes"))
-    configuration.offsetsRetentionCheckIntervalMs = Int64(settings.integer("offsets.retention.check.interval.ms"))
+    configuration.groupMinSessionTimeoutMs = Int32(clamping: settings.integer(.groupMinSessionTimeoutMs))
+    configuration.groupMaxSessionTimeoutMs = Int32(clamping: settings.integer(.groupMaxSessionTimeoutMs))
+    configuration.groupInitialRebalanceDelayMs = Int32(clamping: settings.integer(.groupInitialRebalanceDelayMs))
+    configuration.groupMaxSize = Int32(clamping: settings.integer(.groupMaxSize))
+    configuration.offsetMetadataMaxBytes = Int32(clamping: settings.integer(.offsetMetadataMaxBytes))
+    configuration.offsetsRetentionMinutes = Int32(clamping: settings.integer(.offsetsRetentionMinutes))
+    configuration.offsetsRetentionCheckIntervalMs = Int64(settings.integer(.offsetsRetentionCheckIntervalMs))
     self.configuration = configuration
-    budget.total = settings.integer("streamsocial.groups.max.bytes")
+    budget.total = settings.integer(.streamsocialGroupsMaxBytes)
   }
 
   var counts: GroupCounts { shards.values.reduce(GroupCounts()) { $0 + $1.counts } }

@@ -360,8 +360,8 @@ final class HostedPartition {
   /// KIP-392: a live member of the ISR in the consumer's rack. Nil unless the broker is configured to direct consumers
   /// there.
   private func nearestReplica(_ rack: String) -> BrokerID? {
-    guard plane.configuration.string("replica.selector.class")?.hasSuffix("RackAwareReplicaSelector") == true,
-      plane.configuration.string("broker.rack") != rack
+    guard plane.configuration.string(.replicaSelectorClass)?.hasSuffix("RackAwareReplicaSelector") == true,
+      plane.configuration.string(.brokerRack) != rack
     else { return nil }
     let cluster = plane.cluster
     return replica.isr.first { $0 != plane.nodeID && cluster.image.broker($0)?.rack == rack && cluster.isLive($0) }

@@ -141,20 +141,20 @@ final class LogCheckpoints {
   func tick(at now: Instant, _ logs: Logs, beingSynced: Set<TopicPartition>) {
     writeAfterCut(logs)
     if now >= nextHighWatermarkCheckpoint {
-      nextHighWatermarkCheckpoint = now + configuration.span("replica.high.watermark.checkpoint.interval.ms")
+      nextHighWatermarkCheckpoint = now + configuration.span(.replicaHighWatermarkCheckpointIntervalMs)
       if areHighWatermarksDirty {
         areHighWatermarksDirty = false
         writeElsewhere(.replication, logs) { $0.areHighWatermarksDirty = true }
       }
     }
     if now >= nextCheckpoint {
-      nextCheckpoint = now + configuration.span("log.flush.offset.checkpoint.interval.ms")
+      nextCheckpoint = now + configuration.span(.logFlushOffsetCheckpointIntervalMs)
       writeElsewhere(.recoveryPoint, logs) { $0.nextCheckpoint = now }
       writeLostEnds(logs, beingSynced: beingSynced)
       if logs.values.contains(where: Self.isCleaned) { writeElsewhere(.cleaner, logs) }
     }
     if now >= nextLogStartCheckpoint {
-      nextLogStartCheckpoint = now + configuration.span("log.flush.start.offset.checkpoint.interval.ms")
+      nextLogStartCheckpoint = now + configuration.span(.logFlushStartOffsetCheckpointIntervalMs)
       writeElsewhere(.logStart, logs)
     }
   }

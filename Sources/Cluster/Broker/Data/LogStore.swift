@@ -393,7 +393,7 @@ final class LogStore {
     retired.removeDeleted(at: moment)
     if let loop { room.tick(at: moment, on: loop) }
     if moment >= nextRetention {
-      let interval = configuration.span("log.retention.check.interval.ms")
+      let interval = configuration.span(.logRetentionCheckIntervalMs)
       let isFirst = nextRetention == .zero
       if !isFirst { upkeep?.begin() }
       retired.removeOldStrays(wallClock: retentionClock.now)

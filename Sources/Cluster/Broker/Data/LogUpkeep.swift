@@ -32,8 +32,8 @@ final class LogUpkeep: @unchecked Sendable {
     self.random = random
     // Kafka's own limits: a map has at most 2³¹ − 1 bytes. With less than a megabyte, a log with many keys would be
     // read again and again, a few keys at a time.
-    settings.keyBufferBytes = min(max(configuration.integer("log.cleaner.dedupe.buffer.size"), 1 << 20), Int(Int32.max))
-    settings.bufferBytes = min(max(configuration.integer("log.cleaner.io.buffer.size"), 4 << 10), 64 << 20)
+    settings.keyBufferBytes = min(max(configuration.integer(.logCleanerDedupeBufferSize), 1 << 20), Int(Int32.max))
+    settings.bufferBytes = min(max(configuration.integer(.logCleanerIOBufferSize), 4 << 10), 64 << 20)
   }
 
   /// Starts a round, unless the last one is still running.

@@ -57,11 +57,11 @@ final class ReplicaFetcher {
     self.leader = id
     incarnation = leader.incarnation
     let settings = plane.configuration
-    maxWait = settings.span("replica.fetch.wait.max.ms")
-    minBytes = Int32(clamping: settings.integer("replica.fetch.min.bytes"))
-    maxBytes = Int32(clamping: settings.integer("replica.fetch.response.max.bytes"))
-    partitionMaxBytes = Int32(clamping: settings.integer("replica.fetch.max.bytes"))
-    backoff = settings.span("replica.fetch.backoff.ms")
+    maxWait = settings.span(.replicaFetchWaitMaxMs)
+    minBytes = Int32(clamping: settings.integer(.replicaFetchMinBytes))
+    maxBytes = Int32(clamping: settings.integer(.replicaFetchResponseMaxBytes))
+    partitionMaxBytes = Int32(clamping: settings.integer(.replicaFetchMaxBytes))
+    backoff = settings.span(.replicaFetchBackoffMs)
     channel = PeerChannel(
       plane.loop, peer: id, host: host, port: port, clientId: "broker-\(settings.nodeID)-fetcher-0",
       // Every batch that the leader has must be copied, however large it is. Only clients' requests are limited.

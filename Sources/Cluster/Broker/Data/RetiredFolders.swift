@@ -18,7 +18,7 @@ final class RetiredFolders {
   init(_ directory: LogDirectory, _ configuration: BrokerConfiguration, _ log: Logger) {
     self.directory = directory
     self.log = log
-    strayRetention = Int64(configuration.integer("streamsocial.stray.retention.ms"))
+    strayRetention = Int64(configuration.integer(.streamsocialStrayRetentionMs))
   }
 
   /// Renames a partition's folder at once, and removes its files a second later. If the machine loses power before the

@@ -65,7 +65,7 @@ extension DataPlane {
     } then: { [unowned self] in
       let isWanted = context.version < 4 || request.allowAutoTopicCreation
       let room = self.automaticTopics.room
-      guard !missing.isEmpty, room > 0, mayCreate, isWanted, self.configuration.flag("auto.create.topics.enable")
+      guard !missing.isEmpty, room > 0, mayCreate, isWanted, self.configuration.flag(.autoCreateTopicsEnable)
       else { return reply() }
       // The client asks again for the rest.
       let next = Array(missing.prefix(room))

@@ -2,6 +2,7 @@ import Controller
 import Machine
 import Primitives
 import Security
+import Settings
 
 /// The connections to one of the broker's ports. Decides which are accepted, how much memory they may use, and which
 /// are closed.
@@ -83,13 +84,13 @@ final class ClientConnections {
     self.descriptorsLeft = descriptorsLeft
     log = server.log
     newConnections = ClientThrottle(configuration.quotaWindows)
-    maxIdle = configuration.span("connections.max.idle.ms")
-    func limit(_ name: String) -> Int {
-      let value = configuration.integer(name)
+    maxIdle = configuration.span(.connectionsMaxIdleMs)
+    func limit(_ setting: Setting) -> Int {
+      let value = configuration.integer(setting)
       return value > 0 ? value : .max
     }
     memoryLimits = MemoryLimits(
-      requests: limit("queued.max.request.bytes"), answers: limit("streamsocial.queued.max.response.bytes"))
+      requests: limit(.queuedMaxRequestBytes), answers: limit(.streamsocialQueuedMaxResponseBytes))
   }
 
   /// Binds a listener's port. An error names it. Connections are refused until `listen`.
@@ -135,7 +136,7 @@ final class ClientConnections {
     }
     let session = ClientSession(
       connection, security, number: counts.connectionsCreated, on: loop, server: server, connections: self,
-      maxFrameBytes: configuration.integer("socket.request.max.bytes"))
+      maxFrameBytes: configuration.integer(.socketRequestMaxBytes))
     sessions[session.number] = session
     quotas.add(connection.peer)
     counts.connections += 1
@@ -235,7 +236,7 @@ final class ClientConnections {
 
   private func tick() {
     let settings = server.settings
-    if isForClients { quotas.limits = ConnectionQuotas.Limits { settings.value($0)?.description } }
+    if isForClients { quotas.limits = ConnectionQuotas.Limits(settings) }
     if places < .max { countPlaces() }
     newcomers.compact()
     onTrial.compact()

@@ -68,6 +68,6 @@ final class ClientThrottle {
 extension BrokerConfiguration {
   /// The time windows in which quotas are measured.
   var quotaWindows: QuotaMeter.Windows {
-    QuotaMeter.Windows(count: integer("quota.window.num"), seconds: integer("quota.window.size.seconds"))
+    QuotaMeter.Windows(count: integer(.quotaWindowNum), seconds: integer(.quotaWindowSizeSeconds))
   }
 }

@@ -1,5 +1,7 @@
+import Controller
 import Primitives
 import Security
+import Settings
 
 /// The limits for connections to a listener: Kafka's `max.connections`, `max.connections.per.ip` with its overrides,
 /// and `max.connection.creation.rate`. It only decides; `ClientConnections` acts.
@@ -61,13 +63,12 @@ package struct ConnectionQuotas {
 
 extension ConnectionQuotas.Limits {
   /// Reads the limits from the cluster's dynamic settings, or else from the broker's file.
-  init(_ setting: (String) -> String?) {
-    func number(_ name: String) -> Int { setting(name).flatMap { Int($0) }.map { max(0, $0) } ?? .max }
-    all = max(1, number("max.connections"))
-    overrides = Self.overrides(setting("max.connections.per.ip.overrides") ?? "") ?? [:]
+  init(_ settings: SettingSources) {
+    all = max(1, settings.integer(.maxConnections))
+    overrides = Self.overrides(settings.value(.maxConnectionsPerIPOverrides)?.text ?? "") ?? [:]
     // Without an address that may connect, zero would keep everybody out.
-    perAddress = max(overrides.isEmpty ? 1 : 0, number("max.connections.per.ip"))
-    newPerSecond = max(1, number("max.connection.creation.rate"))
+    perAddress = max(overrides.isEmpty ? 1 : 0, settings.integer(.maxConnectionsPerIP))
+    newPerSecond = max(1, settings.integer(.maxConnectionCreationRate))
   }
 
   /// Parses `address:limit,address:limit`. Nil if the text is invalid. An IPv6 address may be in brackets.

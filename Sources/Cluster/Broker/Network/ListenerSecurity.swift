@@ -47,7 +47,7 @@ package final class ListenerSecurity {
       client = nil
       return
     }
-    let rules = configuration.value("ssl.principal.mapping.rules", of: listener)?.description ?? "DEFAULT"
+    let rules = configuration.value(.sslPrincipalMappingRules, of: listener)?.description ?? "DEFAULT"
     names = try PrincipalMapping(rules)
     let settings = try configuration.tlsSettings(of: listener, files)
     self.settings = settings

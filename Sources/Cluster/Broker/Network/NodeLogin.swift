@@ -1,5 +1,6 @@
 import Primitives
 import Security
+import Settings
 import Wire
 
 /// This node's login to the same listener of other nodes: `username` and `password` of its `sasl.jaas.config`.
@@ -13,9 +14,9 @@ final class NodeLogin {
     _ listener: Endpoint, _ configuration: BrokerConfiguration, secrets: any RandomNumberGenerator
   ) throws(ConfigurationError) {
     let isForControllers = listener.name == configuration.controllerListener.name
-    let setting = "sasl.mechanism.\(isForControllers ? "controller" : "inter.broker").protocol"
+    let setting: Setting = isForControllers ? .saslMechanismControllerProtocol : .saslMechanismInterBrokerProtocol
     let name = configuration.string(setting) ?? ""
-    let enabled = configuration.value("sasl.enabled.mechanisms", of: listener)?.list ?? []
+    let enabled = configuration.value(.saslEnabledMechanisms, of: listener)?.list ?? []
     guard let mechanism = SaslMechanism(name: name), enabled.contains(name) else {
       throw ConfigurationError("\(listener.name): \(setting)=\(name) must be one of sasl.enabled.mechanisms")
     }

@@ -37,7 +37,7 @@ struct RequestContext: Sendable {
   }
   /// The cluster's metadata, as the listener's loop knows it.
   var image: MetadataImage { session.image }
-  func setting(_ name: String) -> SettingValue? { session.settings.value(name) }
+  func setting(_ setting: Setting) -> SettingValue? { session.settings.value(setting) }
 
   /// The same request, but `change` is applied to its response before it is sent.
   func completing<Response: ResponseMessage>(_ change: @escaping (inout Response) -> Void) -> RequestContext {

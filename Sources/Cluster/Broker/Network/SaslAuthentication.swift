@@ -101,8 +101,7 @@ final class ListenerLogin {
 
   init(_ listener: Endpoint, _ configuration: BrokerConfiguration, secrets: any RandomNumberGenerator) throws {
     var secrets = secrets
-    func text(_ name: String) -> String? { configuration.value(name, of: listener)?.description }
-    mechanisms = (configuration.value("sasl.enabled.mechanisms", of: listener)?.list ?? []).compactMap {
+    mechanisms = (configuration.value(.saslEnabledMechanisms, of: listener)?.list ?? []).compactMap {
       SaslMechanism(name: $0)
     }
     guard !mechanisms.isEmpty else {
@@ -112,8 +111,8 @@ final class ListenerLogin {
       throw ConfigurationError(
         "\(listener.name): PLAIN would send passwords in the clear; use SASL_SSL, or SCRAM-SHA-512")
     }
-    maxLifetime = .milliseconds(configuration.value("connections.max.reauth.ms", of: listener)?.number ?? 0)
-    let largest = configuration.value("sasl.server.max.receive.size", of: listener)?.number ?? 524_288
+    maxLifetime = .milliseconds(configuration.value(.connectionsMaxReauthMs, of: listener)?.number ?? 0)
+    let largest = configuration.value(.saslServerMaxReceiveSize, of: listener)?.number ?? 524_288
     maxTokenBytes = min(Int(largest), Self.longestToken)
     var passwords: [String: String] = [:]
     var scram: [ScramMechanism: [String: ScramCredential]] = [:]
