@@ -3,18 +3,21 @@ import Wire
 
 extension Admin {
   /// The members of a group of the classic protocol, without their partitions. Asks only the group's coordinator.
-  package func members(of group: String, timeout: Duration) async throws(BrokerError) -> [GroupDescription.Member] {
-    let address = try await coordinator(of: group, timeout: timeout).address
+  package func members(
+    of group: String, timeout: Duration
+  ) async throws(BrokerError) -> (coordinator: Int32, members: [GroupDescription.Member]) {
+    let (id, address) = try await coordinator(of: group, timeout: timeout)
     let connection = try await broker.connect(to: address)
     var request = DescribeGroupsRequest()
     request.groups = [group]
     guard let found = try await connection.send(request, timeout: timeout).groups.first,
       found.errorCode != ErrorCode.groupIdNotFound.rawValue
-    else { return [] }
+    else { return (id, []) }
     try BrokerError.check(found.errorCode, found.errorMessage)
-    return found.members.map {
+    let members = found.members.map {
       GroupDescription.Member(
         id: $0.memberId, instanceID: $0.groupInstanceId, clientID: $0.clientId, host: $0.clientHost)
     }
+    return (id, members)
   }
 }

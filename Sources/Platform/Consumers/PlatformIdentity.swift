@@ -44,9 +44,12 @@ public struct PlatformIdentity: Sendable, Equatable {
     in sinks: [Sink], instance: Int = 1, on bootstrapServers: String, say: (String) -> Void,
     until isStopped: () -> Bool = { false }
   ) async throws(ConsumerError) {
-    let deadline = ContinuousClock.now + Self.longestWait
+    var deadline = ContinuousClock.now + Self.longestWait
     var hasSaid = false
-    while !isStopped(), let (sink, member) = await stranger(in: sinks, instance, bootstrapServers) {
+    var coordinators: [Sink: Set<Int32>] = [:]
+    while !isStopped(), let (sink, member, coordinator) = await stranger(in: sinks, instance, bootstrapServers) {
+      // A new coordinator gives every member a new session, also a dead one.
+      if coordinators[sink, default: []].insert(coordinator).inserted { deadline = .now + Self.longestWait }
       guard ContinuousClock.now < deadline else {
         throw .otherPlatform(sink, member: member.clientID, host: member.host)
       }
@@ -58,21 +61,21 @@ public struct PlatformIdentity: Sendable, Equatable {
 
   private func stranger(
     in sinks: [Sink], _ instance: Int, _ bootstrapServers: String
-  ) async -> (Sink, GroupDescription.Member)? {
+  ) async -> (Sink, GroupDescription.Member, coordinator: Int32)? {
     let end = ContinuousClock.now + Self.patience * 2
     guard let admin = try? await Admin.connect(to: bootstrapServers, timeout: Self.patience, end: end) else {
       return nil
     }
     for sink in sinks {
-      let members = (try? await admin.members(of: sink.rawValue, timeout: Self.patience)) ?? []
-      let stranger = members.first { member in
+      guard let group = try? await admin.members(of: sink.rawValue, timeout: Self.patience) else { continue }
+      let stranger = group.members.first { member in
         // Older releases name no platform, so only the wish for the same place shows a conflict.
         let isRival =
           member.clientID.hasPrefix("streamsocial-\(sink.rawValue)@")
           || member.instanceID == Self.instanceID(of: sink, instance)
         return isRival && member.clientID != clientID(of: sink)
       }
-      if let stranger { return (sink, stranger) }
+      if let stranger { return (sink, stranger, group.coordinator) }
     }
     return nil
   }
