@@ -69,6 +69,8 @@ public enum MonotonicClock {
 final class DeliveryBook: @unchecked Sendable {
   // Only the polling thread writes. Readers use only entries below `count`, or wait for the flush.
   private let entries: UnsafeMutableBufferPointer<Delivery>
+  /// Whether each entry was written.
+  private let marks: UnsafeMutableBufferPointer<Atomic<Bool>>
   let acknowledged = Atomic<Int>(0)
   let failed = Atomic<Int>(0)
   /// Acknowledged records without a number.
@@ -85,11 +87,14 @@ final class DeliveryBook: @unchecked Sendable {
     self.onTrouble = onTrouble
     entries = .allocate(capacity: max(1, capacity))
     entries.initialize(repeating: Delivery(nanoseconds: 0, partition: -1, offset: -1, error: 0))
+    marks = .allocate(capacity: entries.count)
+    for number in marks.indices { marks.initializeElement(at: number, to: Atomic(false)) }
   }
 
   deinit {
     entries.deinitialize()
     entries.deallocate()
+    marks.deallocate()
   }
 
   func note(_ number: Int, _ delivery: Delivery) {
@@ -97,13 +102,18 @@ final class DeliveryBook: @unchecked Sendable {
       if delivery.error == 0 { warmUps.add(1, ordering: .releasing) }
       return
     }
-    if entries.indices.contains(number) { entries[number] = delivery }
+    if entries.indices.contains(number) {
+      entries[number] = delivery
+      marks[number].store(true, ordering: .releasing)
+    }
     if delivery.error == 0 {
       acknowledged.add(1, ordering: .releasing)
     } else {
       failed.add(1, ordering: .releasing)
     }
   }
+
+  func hasReport(_ number: Int) -> Bool { marks.indices.contains(number) && marks[number].load(ordering: .acquiring) }
 
   /// Returns whether the report was stored here, so that it needs no entry.
   func gather(_ report: DeliveryReport) -> Bool {

@@ -219,6 +219,8 @@ public final class Producer: Sendable {
   }
 
   package var acknowledgedCount: Int { book.acknowledged.load(ordering: .acquiring) }
+  /// Whether the record with this number was acknowledged or has failed.
+  package func hasReport(_ number: Int) -> Bool { book.hasReport(number) }
   package var failedCount: Int { book.failed.load(ordering: .acquiring) }
   /// The number of queued and sent records without a report.
   public var pendingCount: Int {
