@@ -14,13 +14,14 @@ final class BrokerWatch: Sendable {
     let pause: OpaquePointer
   }
 
-  private static let interval = Duration.milliseconds(100)
   private static let shortestPatience = Duration.milliseconds(100)
   private static let longestPatience = Duration.seconds(1)
 
   let sockets = BrokerSockets()
   /// The producer's reports. librdkafka has one pointer for all callbacks, and it points to the watch.
   let book: DeliveryBook?
+  /// Nobody waits for a consumer's failover as closely as for a producer's.
+  private var interval: Duration { .milliseconds(book == nil ? 300 : 100) }
   private let topic = Mutex<String?>(nil)
   private let handles = Mutex<Handles?>(nil)
   private let isRunning = Atomic<Bool>(false)
@@ -87,7 +88,7 @@ final class BrokerWatch: Sendable {
       } else if now > lastAnswer + DepartedBrokers.longestSilence {
         patience = min(patience * 2, Self.longestPatience)
       }
-      let rest = Int32(clamping: Int((Self.interval - (now - asked)) / .milliseconds(1)))
+      let rest = Int32(clamping: Int((interval - (now - asked)) / .milliseconds(1)))
       if rest > 0 { rd_kafka_queue_poll(mine.pause, rest) }
     }
   }

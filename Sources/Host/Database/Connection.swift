@@ -11,10 +11,15 @@ public final class Connection {
 
   let handle: OpaquePointer
   public let path: String
+  private var hasLog = false
+
+  /// Must be read before the first connection is opened.
+  private static let libraryIsConfigured = streamsocial_sqlite_count_no_memory() == SQLITE_OK
 
   /// `patienceMilliseconds`: how long to wait while another connection writes.
   public init(path: String, _ mode: Mode, patienceMilliseconds: Int32 = 5000) throws(DatabaseError) {
     self.path = path
+    _ = Self.libraryIsConfigured
     let flags =
       switch mode {
       case .write: SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
@@ -44,6 +49,12 @@ public final class Connection {
     if code != SQLITE_OK { throw error(code, sql) }
   }
 
+  /// Writes changes to a log (WAL) from now on, if the file system allows it. Readers then never wait for the writer.
+  public func useLog() throws(DatabaseError) {
+    let mode = try prepare("PRAGMA journal_mode = WAL")
+    try mode.eachRow { hasLog = mode.text(0) == "wal" }
+  }
+
   public func prepare(_ sql: String) throws(DatabaseError) -> Statement { try Statement(self, sql) }
 
   /// The first column of the first row as a number. Nil if there is no row.
@@ -63,12 +74,18 @@ public final class Connection {
     try execute("BEGIN IMMEDIATE")
     do throws(DatabaseError) {
       let result = try body()
-      try execute("COMMIT")
+      try commit()
       return result
     } catch {
       rollBack()
       throw error
     }
+  }
+
+  /// Commits the current transaction.
+  public func commit() throws(DatabaseError) {
+    let code = hasLog ? streamsocial_commit_to_log(handle) : sqlite3_exec(handle, "COMMIT", nil, nil, nil)
+    if code != SQLITE_OK { throw error(code, "COMMIT") }
   }
 
   /// Rolls back the current transaction. After some errors, SQLite has already done this.

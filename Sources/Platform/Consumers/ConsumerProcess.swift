@@ -12,6 +12,12 @@ public struct ConsumerProcess: Sendable {
   public var instance: Int
   public var createsTopics: Bool
 
+  /// Under load, a fetch for each of the producers' batches would cost the brokers and this process more than the records.
+  private static let fewFetches = [
+    ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", "50"),
+    ClientSetting("topic.metadata.refresh.interval.ms", "300"),
+  ]
+
   public init(_ sink: Sink, bootstrapServers: String, directory: String, instance: Int = 1, createsTopics: Bool = false)
   {
     self.sink = sink
@@ -56,7 +62,7 @@ public struct ConsumerProcess: Sendable {
       member = try GroupMember(
         bootstrapServers: bootstrapServers, group: sink.rawValue,
         instanceID: PlatformIdentity.instanceID(of: sink, instance), topics: sink.topics.map(\.name), onlyValues: true,
-        settings: [ClientSetting("client.id", clientID)])
+        settings: [ClientSetting("client.id", clientID)] + Self.fewFetches)
     } catch {
       throw .kafka(error)
     }

@@ -15,11 +15,12 @@ package final class SinkConsumer<Source: RecordSource> {
     var committed: Int64 = -1
   }
 
-  /// The limits of a batch: records, bytes, and the time to wait for more. Each partition needs a transaction of its own, so
-  /// a batch with many partitions waits longer.
-  private static var batchRecords: Int { 1000 }
+  /// The limits of a batch.
+  private static var batchRecords: Int { 4000 }
   private static var batchBytes: Int { 8 << 20 }
-  private var batchNanoseconds: Int64 { 20_000_000 + min(50, gatheredPartitions) * 1_000_000 }
+  /// When a smaller batch is written. A transaction writes each changed page once, so few large ones cost much less than
+  /// many small ones. After a quiet time, a record waits only for those that arrive with it.
+  private var batchIsDue: Int64 { max(gatheredSince + 5_000_000, writtenAt + 150_000_000) }
   private static var commitNanoseconds: Int64 { 1_000_000_000 }
   /// The pause after a failed claim or transaction, before the partition is tried again.
   private static var pause: Int64 { 1_000_000_000 }
@@ -48,8 +49,8 @@ package final class SinkConsumer<Source: RecordSource> {
   private var mustStart = false
   private var gatheredRecords = 0
   private var gatheredBytes = 0
-  private var gatheredPartitions: Int64 = 0
   private var gatheredSince: Int64 = 0
+  private var writtenAt: Int64 = 0
   private var committedAt: Int64 = 0
   /// The last reported error of each partition, so that each is reported once.
   private var complaints: [GroupMember.Partition?: String] = [:]
@@ -78,15 +79,17 @@ package final class SinkConsumer<Source: RecordSource> {
     note()
   }
 
-  /// Handles one event and all work that is due. Waits at most 100 ms.
+  /// Handles the next event, records that have arrived with it, and all work that is due. Waits at most 100 ms.
   package func step() throws(ConsumerError) {
     try claimWhatIsDue()
-    if let event = source.next(timeoutMilliseconds: patience()) { try handle(event) }
-    if gatheredRecords >= Self.batchRecords || gatheredBytes >= Self.batchBytes
-      || gatheredRecords > 0 && now() - gatheredSince >= batchNanoseconds
-    {
-      write()
+    var patience = patience()
+    for _ in 0..<100 {
+      guard let event = source.next(timeoutMilliseconds: patience) else { break }
+      try handle(event)
+      guard case .record = event, !batchIsFull else { break }
+      patience = 0
     }
+    if batchIsFull || gatheredRecords > 0 && now() >= batchIsDue { write() }
     if now() - committedAt >= Self.commitNanoseconds {
       commit()
       letGoOfTheLost()
@@ -104,21 +107,22 @@ package final class SinkConsumer<Source: RecordSource> {
     waiting = [:]
   }
 
+  private var batchIsFull: Bool { gatheredRecords >= Self.batchRecords || gatheredBytes >= Self.batchBytes }
+
   private func patience() -> Int32 {
     guard gatheredRecords > 0 else { return 100 }
-    return Int32(clamping: max(0, gatheredSince + batchNanoseconds - now()) / 1_000_000)
+    return Int32(min(100, max(0, batchIsDue - now() + 999_999) / 1_000_000))
   }
 
   private func handle(_ event: GroupMember.Event) throws(ConsumerError) {
     switch event {
     case .record(let place, let record):
-      guard let isFirst = held[place]?.records.isEmpty else { return }
-      if isFirst { gatheredPartitions += 1 }
+      guard let index = held.index(forKey: place) else { return }
       if gatheredRecords == 0 { gatheredSince = now() }
       gatheredRecords += 1
       let value = record.value ?? []
       gatheredBytes += value.count
-      held[place]?.records.append(LogRecord(offset: record.offset, timestamp: record.timestamp, value: value))
+      held.values[index].records.append(LogRecord(offset: record.offset, timestamp: record.timestamp, value: value))
     case .assigned(let places):
       finish()
       countsAreFresh = false
@@ -227,7 +231,7 @@ package final class SinkConsumer<Source: RecordSource> {
     guard gatheredRecords > 0 else { return }
     gatheredRecords = 0
     gatheredBytes = 0
-    gatheredPartitions = 0
+    writtenAt = now()
     for place in held.keys {
       guard let holding = held[place], !holding.records.isEmpty else { continue }
       held[place]?.records = []

@@ -59,6 +59,16 @@ protocol SinkTables {
   func apply(_ event: Event, _ record: LogRecord) throws(DatabaseError)
   /// Deletes old rows. Called after each minute of the log's time. `now`: Unix milliseconds.
   func expire(now: Int64) throws(DatabaseError)
+  /// Writes what `apply` has held back, because writing many together is cheaper. Called before common code changes the
+  /// tables, and before each commit.
+  func flush() throws(DatabaseError)
+  /// Forgets what `apply` has held back, after the transaction was rolled back.
+  func discard()
+}
+
+extension SinkTables {
+  func flush() {}
+  func discard() {}
 }
 
 /// A record that the consumer has read.

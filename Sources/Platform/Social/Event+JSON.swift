@@ -42,6 +42,8 @@ extension Event {
 
 /// The known fields of one value.
 private struct EventMembers {
+  private static let types = Dictionary(uniqueKeysWithValues: EventType.allCases.map { ($0.rawValue, $0) })
+
   private let scanner: JSONScanner
   private var values = FieldValues()
 
@@ -112,7 +114,7 @@ private struct EventMembers {
       throw .invalid(field: EventField.type.rawValue, problem: "must be a string")
     }
     if isEscaped { return EventType(rawValue: scanner.text(range, isEscaped: true)) }
-    return EventType.allCases.first { $0.rawValue.isEqual(to: scanner.bytes[range]) }
+    return Self.types[String(decoding: scanner.bytes[range], as: UTF8.self)]
   }
 
   /// A text for people. It must not be empty or contain NUL, which ends strings in C.
@@ -234,6 +236,7 @@ private struct FieldValues {
 extension String {
   /// Whether the string has these UTF-8 bytes.
   fileprivate func isEqual(to bytes: Slice<UnsafeBufferPointer<UInt8>>) -> Bool {
-    utf8.count == bytes.count && utf8.elementsEqual(bytes)
+    var text = self
+    return text.withUTF8 { $0.count == bytes.count && $0.elementsEqual(UnsafeBufferPointer(rebasing: bytes)) }
   }
 }

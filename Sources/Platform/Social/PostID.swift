@@ -21,7 +21,16 @@ public struct PostID: Hashable, Comparable, Sendable, CustomStringConvertible {
 
   public init?(_ text: String) { self.init(Array(text.utf8)) }
 
-  public var description: String { "\(author)-\(id)" }
+  public var description: String { String(decoding: text, as: UTF8.self) }
+
+  var text: [UInt8] {
+    var text: [UInt8] = []
+    text.reserveCapacity(21 + EventID.textCount)
+    text += String(author).utf8
+    text.append(UInt8(ascii: "-"))
+    id.write(to: &text)
+    return text
+  }
 
   /// By time, then by author.
   public static func < (a: PostID, b: PostID) -> Bool { a.id == b.id ? a.author < b.author : a.id < b.id }

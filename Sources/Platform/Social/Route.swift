@@ -43,18 +43,25 @@ extension Event {
   public var topic: SocialTopic { type.topic }
 
   public func route(_ counts: PartitionCounts) -> Route {
-    let topic = topic
+    let key: [UInt8] =
+      switch action {
+      case .view(let post, _), .click(let post), .save(let post), .react(let post, _): post.text
+      case .system: []
+      default: Array(String(user).utf8)
+      }
+    return Route(topic: topic, key: key, partition: partition(counts))
+  }
+
+  public func partition(_ counts: PartitionCounts) -> Int32 {
     let count = counts[topic]
     switch action {
     case .view(let post, _), .click(let post), .save(let post), .react(let post, _):
-      let key = Array(post.description.utf8)
-      return Route(topic: topic, key: key, partition: Murmur2.partition(of: key, count: count))
+      return Murmur2.partition(of: post.text, count: count)
     case .system:
       var id: [UInt8] = []
       self.id.write(to: &id)
-      return Route(topic: topic, key: [], partition: Murmur2.partition(of: id, count: count))
-    default:
-      return Route(topic: topic, key: Array(String(user).utf8), partition: Self.partition(ofUser: user, count: count))
+      return Murmur2.partition(of: id, count: count)
+    default: return Self.partition(ofUser: user, count: count)
     }
   }
 

@@ -35,6 +35,11 @@ final class AnalyticsTables: SinkTables {
     END;
     """
 
+  private struct Amount: Hashable {
+    var minute: Int64
+    var type: EventType
+  }
+
   private let count: Statement
   private let see: Statement
   private let view: Statement
@@ -44,11 +49,13 @@ final class AnalyticsTables: SinkTables {
   private let expireHourly: [Statement]
   private let expireMinutes: Statement
   private let expireDays: Statement
+  /// What `flush` must add to `amount`.
+  private var amounts: [Amount: Int64] = [:]
   private var lastHour: Int64 = 0
   private var lastDay: Int64 = 0
 
   init(_ connection: Connection) throws(DatabaseError) {
-    count = try connection.prepare("INSERT INTO amount VALUES (?, ?, 1) ON CONFLICT DO UPDATE SET n = n + 1")
+    count = try connection.prepare("INSERT INTO amount VALUES (?, ?, ?3) ON CONFLICT DO UPDATE SET n = n + ?3")
     see = try connection.prepare("INSERT OR IGNORE INTO active VALUES (?, ?)")
     view = try connection.prepare("INSERT INTO views VALUES (?, ?, 1) ON CONFLICT DO UPDATE SET n = n + 1")
     useTag = try connection.prepare("INSERT INTO tag_use VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING")
@@ -64,9 +71,7 @@ final class AnalyticsTables: SinkTables {
 
   func apply(_ event: Event, _ record: LogRecord) throws(DatabaseError) {
     let time = flaw("events are counted when they arrive") ? record.timestamp : event.id.milliseconds
-    count.bind(1, time / Self.minute)
-    count.bind(2, event.type.rawValue)
-    try count.run()
+    amounts[Amount(minute: time / Self.minute, type: event.type), default: 0] += 1
     switch event.action {
     case .view(let post, _):
       view.bind(1, time / Self.hour)
@@ -95,6 +100,18 @@ final class AnalyticsTables: SinkTables {
     default: break
     }
   }
+
+  func flush() throws(DatabaseError) {
+    for (amount, number) in amounts {
+      count.bind(1, amount.minute)
+      count.bind(2, amount.type.rawValue)
+      count.bind(3, number)
+      try count.run()
+    }
+    discard()
+  }
+
+  func discard() { amounts.removeAll(keepingCapacity: true) }
 
   func expire(now: Int64) throws(DatabaseError) {
     expireTags.bind(1, (now - Self.tagMemory) / Self.minute)

@@ -17,11 +17,13 @@ struct Generation {
     let kilobytes = min(32_768, max(1024, 98_304 / max(1, partitions)))
     // A new file is not synced before it has tables. SQLite would sync it several times, and other processes' writes
     // may have to wait for each sync. If a power loss damages the file, it is made again.
+    // Most events change a few bytes in pages far apart, so small pages halve what the disk must write.
     try connection.execute(
       """
-      PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; PRAGMA cache_size = -\(kilobytes);
-      PRAGMA wal_autocheckpoint = 4000; PRAGMA journal_size_limit = 67108864
+      PRAGMA page_size = 2048; PRAGMA synchronous = OFF; PRAGMA cache_size = -\(kilobytes);
+      PRAGMA wal_autocheckpoint = 8000; PRAGMA journal_size_limit = 67108864; PRAGMA temp_store = MEMORY
       """)
+    try connection.useLog()
     if try connection.integer("SELECT count(*) FROM sqlite_schema") != 0 { try beginSyncs(of: connection) }
     return connection
   }

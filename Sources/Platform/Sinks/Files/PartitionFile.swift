@@ -237,6 +237,7 @@ public final class PartitionFile {
         onStep?()
         try tables.apply(record)
       }
+      try tables.flush()
       cursor.clock = tables.clock.milliseconds
       cursor.asides = tables.asides
       let becomesReady = !cursor.isReady && cursor.next >= cursor.target
@@ -246,7 +247,7 @@ public final class PartitionFile {
       finish.bind(3, Int64(cursor.isReady ? 1 : 0))
       try finish.run()
       onStep?()
-      try connection.execute("COMMIT")
+      try connection.commit()
       generation.cursor = cursor
       if becomesReady { removeOlder() }
       onStep?()

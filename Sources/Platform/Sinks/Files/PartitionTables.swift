@@ -62,6 +62,7 @@ final class PartitionTables {
     clock = LogClock(milliseconds: cursor.clock)
     asides = cursor.asides
     lastMinute = cursor.clock / 60_000
+    tables.discard()
     gone = try numbers("SELECT user FROM gone")
     skipped = try numbers("SELECT offset FROM skip")
   }
@@ -88,14 +89,15 @@ final class PartitionTables {
     if abs(event.id.milliseconds - timestamp) > Self.clockTolerance {
       return try setAside(record, "id: its time differs from the record's by more than 10 minutes")
     }
-    let route = event.route(counts)
-    if route.topic != partition.topic || route.partition != partition.partition {
-      return try setAside(record, "belongs to \(PartitionName(route.topic, route.partition))")
-    }
+    let place = PartitionName(event.topic, event.partition(counts))
+    if place != partition { return try setAside(record, "belongs to \(place)") }
     guard sink.uses(event.action), try isFirst(event.id), !gone.contains(event.user) else { return }
     try tables.apply(event, record)
     if case .deleteAccount = event.action { try deleteAccount(event.user) }
   }
+
+  /// Must be called before the transaction is committed.
+  func flush() throws(DatabaseError) { try tables.flush() }
 
   /// Stores the id. False if it was already there, because then the event is a second copy.
   private func isFirst(_ id: EventID) throws(DatabaseError) -> Bool {
@@ -109,11 +111,13 @@ final class PartitionTables {
     let memory = flaw("applied events are forgotten after a minute") ? 60_000 : Self.memory
     pruneSeen.bind(1, EventID(atLeast: clock.milliseconds - memory))
     try pruneSeen.run()
+    try flush()
     try tables.expire(now: clock.milliseconds)
   }
 
   /// Deletes all rows of this user from every table with a column `user`.
   private func deleteAccount(_ user: Int64) throws(DatabaseError) {
+    try flush()
     let names = try connection.prepare(
       """
       SELECT name FROM sqlite_schema AS t WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%' AND name <> 'gone'

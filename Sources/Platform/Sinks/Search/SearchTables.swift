@@ -17,29 +17,43 @@ struct SearchTables: SinkTables {
     END;
     """
 
+  private let hold: Statement
   private let insert: Statement
+  private let release: Statement
   private let delete: Statement
 
   init(_ connection: Connection) throws(DatabaseError) {
-    insert = try connection.prepare("INSERT INTO doc VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING")
+    // FTS5 writes a segment of its index for each statement. So new posts wait in a table in memory, and one statement
+    // adds them all.
+    try connection.execute(
+      "CREATE TEMP TABLE IF NOT EXISTS held(offset INTEGER PRIMARY KEY, user INTEGER, id BLOB, text TEXT, tags TEXT)")
+    hold = try connection.prepare("INSERT INTO held VALUES (?, ?, ?, ?, ?)")
+    insert = try connection.prepare("INSERT INTO doc SELECT * FROM held WHERE true ORDER BY offset ON CONFLICT DO NOTHING")
+    release = try connection.prepare("DELETE FROM held")
     delete = try connection.prepare("DELETE FROM doc WHERE user = ? AND id = ?")
   }
 
   func apply(_ event: Event, _ record: LogRecord) throws(DatabaseError) {
     switch event.action {
     case .post(let text):
-      insert.bind(1, record.offset)
-      insert.bind(2, event.user)
-      insert.bind(3, event.id)
-      insert.bind(4, text)
-      insert.bind(5, Tags.of(text).joined(separator: " "))
-      try insert.run()
+      hold.bind(1, record.offset)
+      hold.bind(2, event.user)
+      hold.bind(3, event.id)
+      hold.bind(4, text)
+      hold.bind(5, Tags.of(text).joined(separator: " "))
+      try hold.run()
     case .delete(let post):
+      try flush()
       delete.bind(1, post.author)
       delete.bind(2, post.id)
       try delete.run()
     default: break
     }
+  }
+
+  func flush() throws(DatabaseError) {
+    try insert.run()
+    try release.run()
   }
 
   func expire(now: Int64) {}
