@@ -45,7 +45,7 @@ class Social:
         """Runs the last command that `status` suggests. Returns the output of both."""
         status = run(PROGRAM, "status", *self.here)
         assert status.code == UNHEALTHY, status.text
-        return status.text, ok(*shlex.split(status.text.splitlines()[-1], comments=True)).text
+        return status.text, ok(*shlex.split(status.text.splitlines()[-1])).text
 
     def wait_until_healthy(self):
         until(lambda: self.status()["verdict"] == "healthy", 60, "the verdict is healthy", every=0.3)

@@ -37,7 +37,9 @@ enum Status {
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")
     }
-    if !isJSON, let next = target.directory.flatMap({ next(status, .directory($0)) }) ?? next(look.platformCommands) {
+    // Commands for another machine are only in the alerts, which say where to type them.
+    let forPlatform = target.monitoring.gateways.isEmpty ? look.platformCommands : []
+    if !isJSON, let next = target.directory.flatMap({ next(status, .directory($0)) }) ?? next(forPlatform) {
       Terminal.print("\n\(next.when):\n  \(next.command)")
     }
     return verdict.word == .healthy ? .success : .unhealthy
@@ -166,7 +168,7 @@ enum Status {
 
   private static func next(_ commands: [NextCommand]) -> (when: String, command: String)? {
     guard !commands.isEmpty else { return nil }
-    return ("Next", commands.map { "\($0.command)  # \($0.reason)" }.joined(separator: "\n  "))
+    return ("Next", commands.map(\.command).joined(separator: "\n  "))
   }
 
   private static func follow(_ target: Target, isJSON: Bool) async throws -> Never {

@@ -166,6 +166,8 @@ struct BrokerMemory: Sendable {
   }
 
   private mutating func move(to state: BrokerView.State, because reason: String, at: Int64) {
+    // A round may find a broker silent just before the supervisor reports its pause.
+    if reason == Self.paused { view.transition = reason }
     guard state != view.state else { return }
     view.wasSeenToBegin = view.state != .unknown
     view.state = state

@@ -260,8 +260,10 @@ struct Judgement {
   /// The facts in one sentence.
   static func sentence(_ word: Verdict.Word, since: Int64, _ findings: [Finding], _ facts: Facts) -> String {
     let lasted = facts.at > since ? " for \(duration(facts.at - since))" : ""
-    var parts = facts.platform.prefix(2).map(\.text)
-    if facts.platform.count > 2 { parts.append(count(facts.platform.count - 2, "more problem") + " for users") }
+    // If the cluster is in trouble, too, leave room for the cause.
+    let told = Self.word(findings) == .healthy ? 2 : 1
+    var parts = facts.platform.prefix(told).map(\.text)
+    if facts.platform.count > told { parts.append(count(facts.platform.count - told, "more problem") + " for users") }
     // Brokers that never left only wait for the others.
     let waiting = facts.brokers.contains(where: \.isDead) ? facts.brokers.filter { $0.isAlive && !$0.isComingBack } : []
     // If no broker serves, do not list single brokers.

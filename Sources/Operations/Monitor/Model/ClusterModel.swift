@@ -63,7 +63,9 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   }
 
   /// Without groups that read something and left. Their lag grows forever, and would hide that of the others.
-  var readingGroups: [GroupView] { groups.filter { $0.progress != .ended } }
+  var readingGroups: [GroupView] {
+    groups.filter { group in group.progress != .ended || (consumers ?? []).contains { $0.name == group.name } }
+  }
 
   /// Whether the lag of a group is unknown, so that the total is unknown, too.
   var hidesLag: Bool { groups.contains { $0.isSilent || $0.committedPartitions != 0 && $0.lag == nil } }
