@@ -15,7 +15,7 @@ private let secure = """
   @Test(arguments: [
     "log.retention.hours=0", "log.retention.minutes=0", "log.retention.ms=0", "log.retention.ms=7d",
     "log.retention.hours=99999999999", "log.retention.check.interval.ms=-1", "log.cleanup.policy=Compact,delete",
-    "log.cleanup.policy=compact,delte", "log.cleanup.policy=delete,compact # keep the last", "log.segment.bytes=1024",
+    "log.cleanup.policy=compact,delte", "log.cleanup.policy=delete,compact # keep the last",
     "log.roll.hours=-1", "log.cleaner.delete.retention.ms=-1", "log.cleaner.max.compaction.lag.ms=-1",
     "log.cleaner.min.compaction.lag.ms=9\nlog.cleaner.max.compaction.lag.ms=8", "log.cleaner.min.cleanable.ratio=50",
     "offsets.retention.minutes=-1", "producer.id.expiration.ms=0", "min.insync.replicas=-1",
@@ -58,7 +58,7 @@ private let secure = """
 
   @Test(arguments: [
     "fetch.max.bytes=0", "num.network.thread=3", "log.level=INFO", "ssl.client.auth=REQUIRED",
-    "socket.send.buffer.bytes=1",
+    "socket.send.buffer.bytes=1", "log.segment.bytes=1024",
     "ssl.enabled.protocols=TLSv1.2,TLSv1.1", "sasl.enabled.mechanisms=GSSAPI,PLAIN", "log.cleaner.enable=true",
     "principal.builder.class=org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
     "create.topic.policy.class.name=", "metadata.log.dir=/data", "zookeeper.connect=zk:2181", "port=9092",

@@ -82,7 +82,8 @@ extension Setting {
     "controlled.shutdown.", "controller.quorum.election.", "controller.quorum.fetch.", "controller.quorum.request.",
     "controller.quota.", "fetch.", "follower.replication.", "group.", "leader.", "log.cleaner.dedupe.",
     "log.cleaner.io.", "log.flush.", "log.index.interval.", "log.level", "log.local.", "log.preallocate",
-    "log.segment.delete.delay.ms", "max.incremental.", "message.max.bytes", "metadata.", "num.", "offset.metadata.",
+    "log.segment.bytes", "log.segment.delete.delay.ms", "max.incremental.", "message.max.bytes", "metadata.", "num.",
+    "offset.metadata.",
     "queued.", "quota.", "replica.fetch.", "replica.high.", "replica.lag.", "sasl.server.max.receive.size", "socket.",
     "streamsocial.groups.", "streamsocial.max.", "streamsocial.queued.",
   ]
