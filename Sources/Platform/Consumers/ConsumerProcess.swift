@@ -2,6 +2,10 @@ import KafkaClient
 import Sinks
 import Social
 
+#if os(Linux)
+  import Glibc
+#endif
+
 /// Runs a sink's consumer on one thread until it is stopped.
 public struct ConsumerProcess: Sendable {
   public var sink: Sink
@@ -67,6 +71,10 @@ public struct ConsumerProcess: Sendable {
       throw .kafka(error)
     }
     defer { member.close() }
+    #if os(Linux)
+      // Users wait for brokers and the gateway, but not for this thread. Elsewhere, this would change the whole process.
+      _ = nice(5)
+    #endif
     let consumer = SinkConsumer(
       sink, counts: counts, directory: directory, instance: instance, source: member,
       now: { MonotonicClock.nanoseconds }, say: say,

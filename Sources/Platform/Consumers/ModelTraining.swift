@@ -38,10 +38,11 @@ final class ModelTraining: Sendable {
 }
 
 /// Decides when to train: every ten minutes, and at first more often, because on a new platform interests change fast.
+/// Early trainings take at most a hundredth of the time.
 package struct TrainingSchedule: Sendable {
   package static let longestPause: Int64 = 600_000_000_000
 
-  private var isTraining = false
+  private var startedAt: Int64?
   private var due = Int64.min
   private var pause: Int64 = 1_000_000_000
 
@@ -49,14 +50,15 @@ package struct TrainingSchedule: Sendable {
 
   /// True if a training must start now. The next one waits for its end. Times are in nanoseconds.
   package mutating func start(at now: Int64) -> Bool {
-    guard !isTraining, now >= due else { return false }
-    isTraining = true
+    guard startedAt == nil, now >= due else { return false }
+    startedAt = now
     return true
   }
 
   package mutating func end(at now: Int64) {
-    isTraining = false
-    due = now + pause
+    let took = now - (startedAt ?? now)
+    startedAt = nil
+    due = now + min(max(pause, 100 * took), Self.longestPause)
     pause = min(2 * pause, Self.longestPause)
   }
 }

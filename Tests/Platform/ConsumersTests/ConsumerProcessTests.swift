@@ -101,7 +101,6 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
   while now < 7200 {
     if schedule.start(at: now * 1_000_000_000) {
       starts.append(now)
-      now += 1
       // Only one training runs at a time, however long it takes.
       let another = schedule.start(at: .max)
       #expect(!another)
@@ -110,6 +109,17 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
     now += 1
   }
   let pauses = zip(starts.dropFirst(), starts).map { $0 - $1 }
-  #expect(pauses.prefix(4) == [2, 3, 5, 9])
-  #expect(pauses.suffix(5) == [601, 601, 601, 601, 601])
+  #expect(pauses.prefix(4) == [1, 2, 4, 8])
+  #expect(pauses.suffix(5) == [600, 600, 600, 600, 600])
+}
+
+@Test(arguments: [(took: 2, pause: 200), (took: 30, pause: 600)] as [(took: Int64, pause: Int64)])
+func aLongTrainingIsFollowedByALongPause(took: Int64, pause: Int64) {
+  let second: Int64 = 1_000_000_000
+  var schedule = TrainingSchedule()
+  let first = schedule.start(at: 0)
+  schedule.end(at: took * second)
+  let early = schedule.start(at: (took + pause - 1) * second)
+  let due = schedule.start(at: (took + pause) * second)
+  #expect(first && !early && due)
 }
