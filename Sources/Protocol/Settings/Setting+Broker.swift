@@ -33,7 +33,7 @@ extension Setting {
   public static let logLevel = Setting("log.level", .oneOf(["debug", "info", "warn", "error"]), "info")
   public static let metadataLogMaxRecordBytesBetweenSnapshots = Setting(
     "metadata.log.max.record.bytes.between.snapshots", .long(from: 1), "20971520")
-  public static let metadataMaxIdleIntervalMs = Setting("metadata.max.idle.interval.ms", .int(from: 0), "5000")
+  public static let metadataMaxIdleIntervalMs = Setting("metadata.max.idle.interval.ms", .int(from: 0), "0")
   public static let nodeID = Setting("node.id", .int(from: 0), nil, isIdentity: true)
   public static let processRoles = Setting(
     "process.roles", .listOf(["broker", "controller"]), "broker,controller", isIdentity: true)
