@@ -13,6 +13,7 @@ import Testing
       node.id=2
       controller.quorum.voters=1@node-1:9093,2@node-2:9093
       listeners=SASL_PLAINTEXT://node-2:9092,CONTROLLER://node-2:9093
+      listener.security.protocol.map=SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT
       log.dirs=/data
       sasl.enabled.mechanisms=SCRAM-SHA-256
       sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256
