@@ -98,6 +98,10 @@ struct ApacheKafkaLauncher: BrokerLauncher {
   private func environment(_ directory: String) -> [(name: String, value: String)] {
     var result = [(name: "LOG_DIR", value: "\(directory)/logs")]
     if getenv("KAFKA_HEAP_OPTS") == nil { result.append(("KAFKA_HEAP_OPTS", "-Xms192M -Xmx512M")) }
+    // On few processors, the optimizing compilers of three JVMs take minutes, and the brokers fall behind meanwhile.
+    if getenv("KAFKA_JVM_PERFORMANCE_OPTS") == nil, sysconf(Int32(_SC_NPROCESSORS_ONLN)) <= 4 {
+      result.append(("KAFKA_JVM_PERFORMANCE_OPTS", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"))
+    }
     return result
   }
 }
