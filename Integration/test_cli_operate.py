@@ -91,13 +91,15 @@ def test_up_says_which_replicas_have_to_catch_up(engine, port, place):
         ok(PROGRAM, *up, "--port", port + 40, limit=180)
         ok(PROGRAM, "topics", "create", "much", "-p", 10, "-r", 3, "--data-dir", place)
         ok(PROGRAM, "kill", 2, "--data-dir", place)
-        producer = confluent_kafka.Producer({"bootstrap.servers": f"127.0.0.1:{port + 40}", "acks": "all"})
+        producer = confluent_kafka.Producer({"bootstrap.servers": f"127.0.0.1:{port + 40}", "batch.num.messages": 1})
         for number in range(30_000):
             producer.produce("much", bytes(1000), partition=number % 10)
             producer.poll(0)
         assert producer.flush(60) == 0
         ok(PROGRAM, "down", "--data-dir", place)
-        ok(PROGRAM, *up, limit=180)
+        # One record for each Fetch: the last controller may have to wait for its old session before `up` returns.
+        slowly = ("--broker-property", "replica.fetch.response.max.bytes=1024")
+        ok(PROGRAM, *up, *slowly, limit=180)
         log = place / "supervisor.log"
         until(lambda: "all 30 replicas are in sync" in log.read_text(), 60, "the replicas are in sync")
         assert (found := re.search(r"Replicas still catching up: (\d+) of 30", log.read_text())), log.read_text()
