@@ -73,27 +73,42 @@ let formats: [Target] = part(
   [
     library("Wire", ["Primitives"]),
     library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
-    library("Settings"),
+    library("Settings", ["Primitives"]),
     library("Security", ["Primitives", "Signatures", "Wire"], settings: testable),
   ])
 
-/// A node: pure cores that decide, logs that store, and the broker that connects them.
+/// A node: pure cores that decide, logs that store, and the shells that connect them.
 let cluster: [Target] = part(
   "Sources/Cluster",
   [
+    library("Metadata", ["Primitives", "Wire", "Settings", "Security"], settings: testable),
     library("Consensus", ["Primitives"]),
-    library("Controller", ["Primitives", "Wire", "Settings", "Security"]),
+    library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata"]),
     library("Replication", ["Primitives"]),
-    library("Groups", ["Primitives", "Wire"], settings: testable),
+    library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
     library("CommitLog", ["Primitives", "Machine", "Records"]),
+    library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
+    library("Peers", ["Primitives", "Machine", "Wire", "Security"], settings: testable),
     library(
-      "BrokerCore",
-      ["Primitives", "Machine", "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups"]),
+      "Quorum",
+      [
+        "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
+        "Consensus", "Controller", "Peers",
+      ], settings: testable),
+    library(
+      "Partitions",
+      [
+        "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Metadata", "CommitLog", "LogStore",
+        "Replication", "Peers",
+      ], settings: testable),
+    library(
+      "Coordination", ["Primitives", "Machine", "Records", "CommitLog", "Partitions"], settings: testable),
     library(
       "Broker",
       [
-        "Primitives", "Wire", "Settings", "Security", "Records", "CommitLog", "Consensus", "Controller", "Replication",
-        "Groups", "BrokerCore", "Machine", "BrokerMetrics", "ProcessResources", "Signatures",
+        "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
+        "LogStore", "Consensus", "Controller", "Groups", "Peers", "Quorum", "Partitions", "Coordination",
+        "ProcessResources", "Signatures",
       ], settings: testable),
     library(
       "BrokerProcess",
@@ -165,7 +180,7 @@ let verification: [Target] = part(
       "Simulator",
       [
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
-        "Checker", "Broker",
+        "Metadata", "Peers", "Checker", "Broker",
       ]),
     library(
       "ConsumerSimulator", ["Simulator", "Sinks", "Database", "Social", "Checker", "CheckerInput", "Primitives"]),
@@ -223,6 +238,12 @@ let testParts: [[Target]] = [
     [
       .target(name: "KafkaVectors", dependencies: ["ProjectFiles", "Wire"], swiftSettings: strict),
       .target(name: "HTTPTestClient", swiftSettings: strict),
+      .target(
+        name: "PartitionBench",
+        dependencies: [
+          "Partitions", "LogStore", "CommitLog", "Metadata", "Peers", "Machine", "Primitives", "Settings",
+          "SimulatedMachine", "Wire",
+        ], swiftSettings: strict),
       .target(name: "ProjectFiles", swiftSettings: strict),
     ]),
   part(
@@ -245,16 +266,38 @@ let testParts: [[Target]] = [
     [
       tests("CommitLogTests", ["CommitLog", "Machine", "SimulatedMachine", "PosixFiles", "Records", "Primitives"]),
       tests("ConsensusTests", ["Consensus", "Simulator", "Primitives"]),
-      tests("ControllerTests", ["Controller", "Security", "Settings", "Wire", "Primitives"]),
-      tests("NodeTests", ["Broker", "Machine", "Primitives", "Records", "SimulatedMachine", "Simulator", "Wire"]),
+      tests("ControllerTests", ["Controller", "Metadata", "Security", "Settings", "Wire", "Primitives"]),
+      tests("ReplicationTests", ["Replication", "Primitives"]),
       tests("GroupsTests", ["Groups", "Wire", "Primitives"]),
+      tests(
+        "LogStoreTests",
+        [
+          "LogStore", "CommitLog", "Metadata", "Machine", "Primitives", "Records", "Settings", "SimulatedMachine",
+          "Wire",
+        ]
+      ),
+      tests("PeersTests", ["Peers", "Primitives"]),
+      tests(
+        "QuorumTests",
+        [
+          "Quorum", "CommitLog", "Consensus", "Metadata", "Machine", "PosixFiles", "Primitives", "Records",
+          "SimulatedMachine", "Wire",
+        ]),
+      tests("PartitionsTests", ["Partitions", "PartitionBench", "Metadata", "Machine", "Primitives", "Records"]),
+      tests(
+        "CoordinationTests",
+        ["Coordination", "PartitionBench", "CommitLog", "Primitives", "Records", "SimulatedMachine"]),
       tests(
         "BrokerTests",
         [
-          "Broker", "BrokerCore", "BrokerProcess", "CommitLog", "Consensus", "Controller", "Machine", "BrokerMetrics",
-          "PosixFiles", "Primitives", "ProcessResources", "Records", "Replication", "Settings", "SimulatedMachine",
-          "Wire",
-          "Security",
+          "Broker", "BrokerProcess", "CommitLog", "Controller", "Metadata", "Partitions", "Machine", "BrokerMetrics",
+          "PosixFiles", "Primitives", "ProcessResources", "Settings", "SimulatedMachine", "Wire", "Security",
+        ]),
+      tests(
+        "NodeTests",
+        [
+          "Broker", "Metadata", "Partitions", "Peers", "Machine", "Primitives", "Records", "SimulatedMachine",
+          "Simulator", "Wire",
         ]),
     ]),
   part(
@@ -293,13 +336,12 @@ let testParts: [[Target]] = [
         name: "HostileBytes",
         dependencies: [
           "KafkaVectors", "Primitives", "Machine", "SimulatedMachine", "Wire", "Settings", "Records", "CommitLog",
-          "Consensus",
-          "Controller", "Groups", "BrokerCore", "Broker",
+          "Consensus", "Controller", "Groups", "Metadata", "Quorum", "Broker",
         ], swiftSettings: strict),
       .executableTarget(
         name: "hostile-bytes", dependencies: ["HostileBytes"], swiftSettings: strict),
       tests("HostileBytesTests", ["HostileBytes"]),
-      tests("SimulatorTests", ["BrokerCore", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
+      tests("SimulatorTests", ["Quorum", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
       tests("CheckerTests", ["Checker", "Primitives"]),
       tests("LabTests", ["Lab", "Checker", "KafkaClient", "Sinks", "Social", "CommandLineTool"]),
       tests("StructureTests", []),

@@ -170,6 +170,18 @@ extension FileSystem {
 }
 
 extension StoredFile {
+  /// Reads `count` bytes. Returns fewer only at its end.
+  public func read(at position: Int, count: Int) throws(FileError) -> [UInt8] {
+    var failure: FileError?
+    let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+      do throws(FileError) {
+        filled = try read(at: position, into: UnsafeMutableRawBufferPointer(buffer))
+      } catch { failure = error }
+    }
+    if let failure { throw failure }
+    return bytes
+  }
+
   /// For disks that cannot take space in another way.
   public func allocate(_ size: Int) throws(FileError) {
     let zeros = [UInt8](repeating: 0, count: 1 << 20)

@@ -1,8 +1,9 @@
-import BrokerCore
 import CommitLog
 import Consensus
 import Machine
 import Primitives
+import Quorum
+import Wire
 
 extension Node {
   /// Declares that this node's metadata is complete, although its disk looks new. For operators who are sure: in a new

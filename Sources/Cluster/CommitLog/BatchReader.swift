@@ -67,14 +67,7 @@ final class BatchReader {
 extension StoredFile {
   /// Reads exactly `count` bytes, or fewer at the end of the file.
   func bytes(at position: Int, count: Int) throws(LogError) -> [UInt8] {
-    var failure: FileError?
-    let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-      do throws(FileError) {
-        filled = try read(at: position, into: UnsafeMutableRawBufferPointer(buffer))
-      } catch { failure = error }
-    }
-    if let failure { throw .file(failure) }
-    return bytes
+    try io { () throws(FileError) in try read(at: position, count: count) }
   }
 }
 

@@ -43,6 +43,12 @@ extension PartitionLog {
     doubtfulFrom = min(doubtfulFrom ?? wrong.startOffset, wrong.startOffset)
   }
 
+  /// Removes the records that are in doubt, so that they are copied again.
+  public func discardDoubt(from offset: Offset) throws(LogError) {
+    try truncate(to: offset)
+    doubtfulFrom = nil
+  }
+
   /// Call it when another replica leads, which has the missing records.
   public func beginMending() { isMending = !damaged.isEmpty }
   /// Call it when this replica leads, or may have to.

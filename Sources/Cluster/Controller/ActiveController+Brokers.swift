@@ -1,3 +1,4 @@
+import Metadata
 import Primitives
 import Wire
 
@@ -33,17 +34,11 @@ extension ActiveController {
     }
     let epoch =
       sameLife ? old?.epoch ?? BrokerEpoch.none : BrokerEpoch((nextOffset + Int64(records.count)).rawValue)
-    let registration = BrokerRegistration(
-      id: id, epoch: epoch, incarnation: request.incarnationId,
-      listeners: request.listeners.map {
-        NodeListener(name: $0.name, host: $0.host, port: $0.port, securityProtocol: $0.securityProtocol)
-      },
-      features: request.features.map {
-        SupportedFeature(name: $0.name, minLevel: $0.minSupportedVersion, maxLevel: $0.maxSupportedVersion)
-      }.sorted { $0.name < $1.name },
-      rack: request.rack, fenced: sameLife ? old?.fenced ?? true : true,
-      inControlledShutdown: sameLife ? old?.inControlledShutdown ?? false : false, logDirs: request.logDirs.sorted(),
-      cordonedLogDirs: old?.cordonedLogDirs)
+    var registration = BrokerRegistration(request, epoch: epoch)
+    registration.cordonedLogDirs = old?.cordonedLogDirs
+    if sameLife, let old {
+      (registration.fenced, registration.inControlledShutdown) = (old.fenced, old.inControlledShutdown)
+    }
     records.append(.registerBroker(MetadataImage.record(registration)))
     if old != registration { append(records, at: now, into: &effects) }
     sessions[id] = BrokerSession(lastContact: now)
@@ -252,14 +247,7 @@ extension ActiveController {
       response.errorMessage = "Node \(request.controllerId) is not one of controller.quorum.voters"
       return response
     }
-    let node = ControllerNode(
-      id: BrokerID(request.controllerId), incarnation: request.incarnationId,
-      listeners: request.listeners.map {
-        NodeListener(name: $0.name, host: $0.host, port: $0.port, securityProtocol: $0.securityProtocol)
-      },
-      features: request.features.map {
-        SupportedFeature(name: $0.name, minLevel: $0.minSupportedVersion, maxLevel: $0.maxSupportedVersion)
-      }.sorted { $0.name < $1.name })
+    let node = ControllerNode(request)
     if image.controllers[node.id] != node {
       append([.registerController(MetadataImage.record(node))], at: now, into: &effects)
     }

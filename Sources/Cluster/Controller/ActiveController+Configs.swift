@@ -1,3 +1,4 @@
+import Metadata
 import Primitives
 import Settings
 import Wire
@@ -92,7 +93,7 @@ extension ActiveController {
   ) {
     var affected: Set<String> = []
     var all = false
-    for case .config(let config) in records where config.name == "min.insync.replicas" {
+    for case .config(let config) in records where config.name == Setting.minInsyncReplicas.name {
       if config.resourceType == 2 { affected.insert(config.resourceName) } else { all = true }
     }
     guard all || !affected.isEmpty else { return append(records, at: now, into: &effects) }
@@ -143,7 +144,7 @@ extension ActiveController {
     if resource == .clusterDefault { return conflict(ofTopic: [:], defaults: settings) }
     guard resource.type == 2 else { return nil }
     if resource.name == TopicName.consumerOffsets {
-      let policy = SettingValue.items(settings["cleanup.policy"] ?? "")
+      let policy = SettingValue.items(settings[TopicSettings.cleanupPolicy.name] ?? "")
       if !policy.contains("compact") || policy.contains("delete") {
         return "\(resource.name) needs cleanup.policy=compact. Otherwise it would lose committed offsets."
       }
@@ -154,9 +155,8 @@ extension ActiveController {
   /// Checks the settings of a topic together with the defaults.
   func conflict(ofTopic own: [String: String], defaults: [String: String]? = nil) -> String? {
     let defaults = defaults ?? image.configs[.clusterDefault] ?? [:]
-    return TopicSettings.conflict { name in
-      guard let setting = TopicSettings.table[name] else { return nil }
-      return own[name].flatMap(setting.usable) ?? setting.inherited(from: defaults) ?? setting.standardValue
+    return TopicSettings.conflict { setting in
+      own[setting.name].flatMap(setting.usable) ?? setting.inherited(from: defaults) ?? setting.standardValue
     }
   }
 

@@ -1,3 +1,4 @@
+import Metadata
 import Primitives
 import Wire
 
@@ -115,7 +116,3 @@ extension ActiveController {
   }
 }
 
-extension PartitionRegistration {
-  /// Whether no replica is known to have all committed records.
-  public var isLastResort: Bool { !hasLeader && isr.isEmpty && elr.isEmpty }
-}

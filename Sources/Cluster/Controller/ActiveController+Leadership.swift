@@ -1,4 +1,6 @@
+import Metadata
 import Primitives
+import Settings
 import Wire
 
 /// The topic settings that matter for elections.
@@ -11,12 +13,13 @@ struct ElectionSettings {
 extension ActiveController {
   /// The topic's effective `min.insync.replicas`.
   func minInSyncReplicas(_ topic: String) -> Int {
-    let value = image.setting("min.insync.replicas", ofTopic: topic)?.number
+    let value = image.setting(TopicSettings.minInsyncReplicas, ofTopic: topic)?.number
     return max(1, value.map { Int($0) } ?? configuration.minInSyncReplicas)
   }
 
   func uncleanElectionAllowed(_ topic: String) -> Bool {
-    image.setting("unclean.leader.election.enable", ofTopic: topic)?.flag ?? configuration.uncleanLeaderElection
+    image.setting(TopicSettings.uncleanLeaderElectionEnable, ofTopic: topic)?.flag
+      ?? configuration.uncleanLeaderElection
   }
 
   /// A builder for one partition with its topic's settings. Nil if the partition does not exist.

@@ -2,7 +2,7 @@ import Primitives
 import Settings
 
 /// The active controller's settings, with their names in `server.properties`.
-public struct ControllerConfiguration: Equatable, Sendable {
+public struct ControllerConfiguration: Sendable {
   /// Brokers with another cluster id are rejected. If empty, all are accepted.
   public var clusterID = ""
   /// The nodes that may register: those in `controller.quorum.voters`, because each is broker and controller. If empty,
@@ -68,18 +68,5 @@ public struct ControllerConfiguration: Equatable, Sendable {
     mutationBurst =
       settings.seconds(.controllerQuotaWindowSizeSeconds)
       * Int64(settings.integer(.controllerQuotaWindowNum))
-  }
-
-  public static func == (a: ControllerConfiguration, b: ControllerConfiguration) -> Bool {
-    a.clusterID == b.clusterID && a.nodes == b.nodes && a.sessionTimeout == b.sessionTimeout
-      && a.imbalanceCheckInterval == b.imbalanceCheckInterval && a.maxIdleInterval == b.maxIdleInterval
-      && a.defaultReplicationFactor == b.defaultReplicationFactor && a.defaultPartitions == b.defaultPartitions
-      && a.minInSyncReplicas == b.minInSyncReplicas && a.uncleanLeaderElection == b.uncleanLeaderElection
-      && a.lastLeaderPatience == b.lastLeaderPatience && a.allowsTopicDeletion == b.allowsTopicDeletion
-      && a.maxRecordsPerBatch == b.maxRecordsPerBatch
-      && a.maxBytesPerBatch == b.maxBytesPerBatch && a.maxPartitions == b.maxPartitions
-      && a.maxPartitionsPerTurn == b.maxPartitionsPerTurn
-      && a.producerIDBlockSize == b.producerIDBlockSize && a.mutationBurst == b.mutationBurst
-      && a.bootstrapFeatures.elementsEqual(b.bootstrapFeatures) { $0 == $1 } && a.seed == b.seed
   }
 }

@@ -1,3 +1,4 @@
+import Metadata
 import Primitives
 
 /// Distributes new partitions evenly over racks and brokers. Each round starts at another broker, so leaders and

@@ -1,3 +1,4 @@
+import Metadata
 import Primitives
 import Settings
 
@@ -36,7 +37,7 @@ struct SettingChange {
     if table?[name]?.change == .atStart {
       throw Refusal(code: code, message: "Cannot update these configs dynamically: [\(name)]")
     }
-    if name == "min.insync.replicas", resource.type == 4, !resource.name.isEmpty {
+    if name == Setting.minInsyncReplicas.name, resource.type == 4, !resource.name.isEmpty {
       throw Refusal(
         code: .invalidConfig, message: "Broker-level min.insync.replicas cannot be altered while ELR is enabled.")
     }

@@ -3,50 +3,62 @@
 public enum TopicSettings {
   private static let hour: Int64 = 3_600_000
 
+  public static let cleanupPolicy = topic("cleanup.policy", .cleanupPolicies, "delete", .logCleanupPolicy)
+  public static let compressionType = topic("compression.type", .codecs, "producer", .compressionType)
+  public static let deleteRetentionMs = topic(
+    "delete.retention.ms", .long(from: 0), "86400000", .logCleanerDeleteRetentionMs)
+  public static let flushMessages = topic(
+    "flush.messages", .long(from: 1), "9223372036854775807", .logFlushIntervalMessages)
+  public static let flushMs = topic("flush.ms", .long(from: 0), "9223372036854775807", .logFlushIntervalMs)
+  public static let indexIntervalBytes = topic("index.interval.bytes", .int(from: 0), "4096", .logIndexIntervalBytes)
+  public static let maxCompactionLagMs = topic(
+    "max.compaction.lag.ms", .long(from: 1), "9223372036854775807", .logCleanerMaxCompactionLagMs)
+  public static let maxMessageBytes = topic("max.message.bytes", .int(from: 0), "1048588", .messageMaxBytes)
+  public static let messageTimestampAfterMaxMs = topic(
+    "message.timestamp.after.max.ms", .long(from: 0), "3600000", .logMessageTimestampAfterMaxMs)
+  public static let messageTimestampBeforeMaxMs = topic(
+    "message.timestamp.before.max.ms", .long(from: 0), "9223372036854775807", .logMessageTimestampBeforeMaxMs)
+  public static let messageTimestampType = topic(
+    "message.timestamp.type", .timestampTypes, "CreateTime", .logMessageTimestampType)
+  public static let minCleanableDirtyRatio = topic(
+    "min.cleanable.dirty.ratio", .double(0...1), "0.5", .logCleanerMinCleanableRatio)
+  public static let minCompactionLagMs = topic(
+    "min.compaction.lag.ms", .long(from: 0), "0", .logCleanerMinCompactionLagMs)
+  public static let minInsyncReplicas = topic("min.insync.replicas", .int(from: 1), "1", .minInsyncReplicas)
+  public static let remoteStorageEnable = topic(
+    "remote.storage.enable", .boolean, "false", withoutEffect: NoEffect.tiers)
+  public static let retentionBytes = topic("retention.bytes", .anyLong, "-1", .logRetentionBytes)
+  public static let retentionMs = Setting(
+    "retention.ms", .long(from: -1), "604800000", .anyTime,
+    inherits: [(.logRetentionMs, 1), (.logRetentionMinutes, 60_000), (.logRetentionHours, hour)])
+  public static let segmentBytes = topic("segment.bytes", .int(from: 1_048_576), "1073741824", .logSegmentBytes)
+  public static let segmentIndexBytes = topic("segment.index.bytes", .int(from: 4), "10485760", .logIndexSizeMaxBytes)
+  public static let segmentJitterMs = Setting(
+    "segment.jitter.ms", .long(from: 0), "0", .anyTime, inherits: [(.logRollJitterMs, 1), (.logRollJitterHours, hour)])
+  public static let segmentMs = Setting(
+    "segment.ms", .long(from: 1), "604800000", .anyTime, inherits: [(.logRollMs, 1), (.logRollHours, hour)])
+  public static let uncleanLeaderElectionEnable = topic(
+    "unclean.leader.election.enable", .boolean, "false", .uncleanLeaderElectionEnable)
+
   public static let table = SettingTable([
-    topic("cleanup.policy", .cleanupPolicies, "delete", .logCleanupPolicy),
+    cleanupPolicy, compressionType, deleteRetentionMs, flushMessages, flushMs, indexIntervalBytes, maxCompactionLagMs,
+    maxMessageBytes, messageTimestampAfterMaxMs, messageTimestampBeforeMaxMs, messageTimestampType,
+    minCleanableDirtyRatio, minCompactionLagMs, minInsyncReplicas, remoteStorageEnable, retentionBytes, retentionMs,
+    segmentBytes, segmentIndexBytes, segmentJitterMs, segmentMs, uncleanLeaderElectionEnable,
     topic("compression.gzip.level", .gzipLevels, "-1", .compressionGzipLevel, withoutEffect: NoEffect.levels),
     topic("compression.lz4.level", .lz4Levels, "9", .compressionLz4Level, withoutEffect: NoEffect.levels),
-    topic("compression.type", .codecs, "producer", .compressionType),
     topic("compression.zstd.level", .zstdLevels, "3", .compressionZstdLevel, withoutEffect: NoEffect.levels),
-    topic("delete.retention.ms", .long(from: 0), "86400000", .logCleanerDeleteRetentionMs),
     topic(
       "file.delete.delay.ms", .long(from: 0), "60000", .logSegmentDeleteDelayMs,
       withoutEffect: NoEffect.deletionDelay),
-    topic("flush.messages", .long(from: 1), "9223372036854775807", .logFlushIntervalMessages),
-    topic("flush.ms", .long(from: 0), "9223372036854775807", .logFlushIntervalMs),
     topic("follower.replication.throttled.replicas", .throttledReplicas, "", withoutEffect: NoEffect.throttles),
-    topic("index.interval.bytes", .int(from: 0), "4096", .logIndexIntervalBytes),
     topic("leader.replication.throttled.replicas", .throttledReplicas, "", withoutEffect: NoEffect.throttles),
     topic(
       "local.retention.bytes", .long(from: -2), "-2", .logLocalRetentionBytes, withoutEffect: NoEffect.tiers),
     topic("local.retention.ms", .long(from: -2), "-2", .logLocalRetentionMs, withoutEffect: NoEffect.tiers),
-    topic("max.compaction.lag.ms", .long(from: 1), "9223372036854775807", .logCleanerMaxCompactionLagMs),
-    topic("max.message.bytes", .int(from: 0), "1048588", .messageMaxBytes),
-    topic(
-      "message.timestamp.after.max.ms", .long(from: 0), "3600000", .logMessageTimestampAfterMaxMs),
-    topic(
-      "message.timestamp.before.max.ms", .long(from: 0), "9223372036854775807", .logMessageTimestampBeforeMaxMs),
-    topic("message.timestamp.type", .timestampTypes, "CreateTime", .logMessageTimestampType),
-    topic("min.cleanable.dirty.ratio", .double(0...1), "0.5", .logCleanerMinCleanableRatio),
-    topic("min.compaction.lag.ms", .long(from: 0), "0", .logCleanerMinCompactionLagMs),
-    topic("min.insync.replicas", .int(from: 1), "1", .minInsyncReplicas),
     topic("preallocate", .boolean, "false", .logPreallocate, withoutEffect: NoEffect.preallocation),
     topic("remote.log.copy.disable", .boolean, "false", withoutEffect: NoEffect.tiers),
     topic("remote.log.delete.on.disable", .boolean, "false", withoutEffect: NoEffect.tiers),
-    topic("remote.storage.enable", .boolean, "false", withoutEffect: NoEffect.tiers),
-    topic("retention.bytes", .anyLong, "-1", .logRetentionBytes),
-    Setting(
-      "retention.ms", .long(from: -1), "604800000", .anyTime,
-      inherits: [(.logRetentionMs, 1), (.logRetentionMinutes, 60_000), (.logRetentionHours, hour)]),
-    topic("segment.bytes", .int(from: 1_048_576), "1073741824", .logSegmentBytes),
-    topic("segment.index.bytes", .int(from: 4), "10485760", .logIndexSizeMaxBytes),
-    Setting(
-      "segment.jitter.ms", .long(from: 0), "0", .anyTime,
-      inherits: [(.logRollJitterMs, 1), (.logRollJitterHours, hour)]),
-    Setting(
-      "segment.ms", .long(from: 1), "604800000", .anyTime, inherits: [(.logRollMs, 1), (.logRollHours, hour)]),
-    topic("unclean.leader.election.enable", .boolean, "false", .uncleanLeaderElectionEnable),
   ])
 
   private static func topic(
@@ -58,13 +70,11 @@ public enum TopicSettings {
 
   /// The error if a topic's settings contradict each other, in Kafka's words. `value` returns the value that will apply
   /// to a setting.
-  public static func conflict(_ value: (String) -> SettingValue?) -> String? {
-    if let least = value("min.compaction.lag.ms")?.number, let most = value("max.compaction.lag.ms")?.number,
-      least > most
-    {
+  public static func conflict(_ value: (Setting) -> SettingValue?) -> String? {
+    if let least = value(minCompactionLagMs)?.number, let most = value(maxCompactionLagMs)?.number, least > most {
       return "conflict topic config setting min.compaction.lag.ms (\(least)) > max.compaction.lag.ms (\(most))"
     }
-    if value("remote.storage.enable")?.flag == true {
+    if value(remoteStorageEnable)?.flag == true {
       return
         "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
     }

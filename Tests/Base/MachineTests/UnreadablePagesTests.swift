@@ -1,3 +1,5 @@
+import Machine
+
 #if os(Linux)
   import Glibc
   import Machine

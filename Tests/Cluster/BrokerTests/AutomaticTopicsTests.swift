@@ -19,7 +19,7 @@ import Testing
     let names = (0..<4000).map { "topic-\($0)" }
     var asked: [String] = []
     while asked.count < names.count {
-      let request = CreatableTopics.firstRequest(for: names[asked.count...], configuration)
+      let request = CreatableTopics.firstRequest(for: names[asked.count...], configuration.sources)
       try #require(!request.topics.isEmpty)
       #expect(request.topics.count * (1 + partitions) <= ControllerConfiguration.mostRecordsPerBatch)
       asked += request.topics.map(\.name)

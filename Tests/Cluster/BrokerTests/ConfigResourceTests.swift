@@ -1,4 +1,4 @@
-import Controller
+import Metadata
 import Primitives
 import Testing
 import Wire
@@ -18,7 +18,7 @@ import Wire
     try image.apply(.config(record), at: image.offset + 1)
   }
   func listed(_ types: Set<Int8>) -> [String] {
-    DataPlane.configResources(types, in: image).configResources.map { "\($0.resourceType) \($0.resourceName)" }
+    ConfigsHandler.configResources(types, in: image).configResources.map { "\($0.resourceType) \($0.resourceName)" }
   }
   try configure(32, "readers", "consumer.session.timeout.ms", "50000")
   try configure(16, "latency", "interval.ms", "60000")

@@ -1,11 +1,9 @@
-import Controller
 import Machine
+import Metadata
 import Primitives
 import Security
-import Settings
 import SimulatedMachine
 import Testing
-import Wire
 
 @testable import Broker
 
@@ -15,9 +13,8 @@ import Wire
   let world = SimulatedWorld(seed: 1)
   defer { world.end() }
   let process = SimulatedHost("a", in: world).start()
-  let server = IdleServer()
-  let control = AccessControl(Authorizer(), process.data, server.log)
-  let access = Access(Principal(user: "eve"), host: "10.0.0.1", at: server, control)
+  let control = AccessControl(Authorizer(), process.data, Logger(level: .error, node: 1) { _ in })
+  let access = Access(Principal(user: "eve"), host: "10.0.0.1", at: NoMetadata(), control)
   let names = (0..<35_000).map { "topic-\($0)" } + [String](repeating: "topic-7", count: 5000)
   var steps = 0
   var denied = 0
@@ -41,7 +38,7 @@ import Wire
       stepsForNobody = 0
     }
   }
-  _ = withExtendedLifetime(server) { world.run(for: .seconds(10)) }
+  world.run(for: .seconds(10))
   #expect(steps == 4 && denied == 40_000)
   #expect(stepsForNobody == 2)
   #expect(control.counts.denied == 35_000 + 20_000)
@@ -62,19 +59,8 @@ import Wire
   #expect(control.mayRemember(after: 999))
 }
 
-/// A listener that serves nothing.
-private final class IdleServer: RequestServer {
-  let settings = SettingSources()
+private final class NoMetadata: MetadataSource {
   let image = MetadataImage()
   let securityGeneration = 0
-  let accessControl: AccessControl? = nil
-  let throttle: ClientThrottle? = nil
-  let log = Logger(level: .error, node: 1) { _ in }
-  let requestMetrics = RequestMetrics()
-
-  func serves(_ api: ServedApi) -> Bool { false }
-  func serve(
-    _ api: ServedApi, _ context: RequestContext, _ frame: UnsafeMutableRawBufferPointer, bodyStart: Int
-  ) {}
-  func sessionEnded(_ session: ClientSession) {}
+  let hasQuotas = false
 }

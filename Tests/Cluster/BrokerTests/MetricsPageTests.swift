@@ -2,12 +2,12 @@ import BrokerMetrics
 import Foundation
 import PosixFiles
 import Primitives
-import ProcessResources
 import ProjectFiles
 import Security
 import Testing
 
 @testable import Broker
+@testable import Partitions
 @testable import BrokerProcess
 
 /// Metrics with names that differ from the JMX exporter's example rules: those in Strimzi's rules, and connection
@@ -33,14 +33,14 @@ private struct RealMetrics {
   }
 }
 
-private func partition(_ topic: String, _ id: Int32, leads: Bool = true, inSync: Int = 3) -> DataSnapshot.Partition {
-  DataSnapshot.Partition(
+private func partition(_ topic: String, _ id: Int32, leads: Bool = true, inSync: Int = 3) -> PartitionFigures {
+  PartitionFigures(
     name: TopicPartition(topic, PartitionID(id)), isLeader: leads, follows: leads ? .none : BrokerID(2),
     replicas: 3, inSync: inSync, minInSync: 2, isReassigning: false, logStart: 3, logEnd: 10, stableLag: 0,
     lag: leads ? 0 : 4, bytes: 700, segments: 1, producers: 1)
 }
 
-private func facts(_ partitions: [DataSnapshot.Partition]) -> MetricsPage.Facts {
+private func facts(_ partitions: [PartitionFigures]) -> MetricsPage.Facts {
   let requests = RequestMetrics()
   let start: Int64 = 1_000_000_000
   func request(_ kind: RequestKind, version: Int16, waited: Int64) {

@@ -1,10 +1,10 @@
 import CommitLog
-import Controller
 import Primitives
 import Settings
 import Testing
 
 @testable import Broker
+@testable import Partitions
 
 private func configuration(_ lines: String...) throws -> BrokerConfiguration {
   let text = """

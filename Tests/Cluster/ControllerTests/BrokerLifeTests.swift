@@ -1,4 +1,3 @@
-import Controller
 import Primitives
 import Testing
 import Wire

@@ -1,4 +1,5 @@
 import Controller
+import Metadata
 import Primitives
 import Testing
 import Wire

@@ -1,5 +1,7 @@
 import Controller
+import Metadata
 import Primitives
+import Settings
 import Testing
 import Wire
 
@@ -298,7 +300,7 @@ extension [BrokerID] {
 func checkInvariants(_ image: MetadataImage, minInSyncReplicas: Int, _ context: @autoclosure () -> String) {
   let elrEnabled = (image.features["eligible.leader.replicas.version"] ?? 0) > 0
   for topic in image.sortedTopics {
-    let minimum = image.setting("min.insync.replicas", ofTopic: topic.name)?.number.map { Int($0) }
+    let minimum = image.setting(TopicSettings.minInsyncReplicas, ofTopic: topic.name)?.number.map { Int($0) }
     for (index, p) in topic.partitions.enumerated() {
       let name = "\(topic.name)-\(index): \(p)\n\(context())"
       #expect(!p.replicas.isEmpty && Set(p.replicas).count == p.replicas.count, "\(name)")

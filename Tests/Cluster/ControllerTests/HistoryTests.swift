@@ -1,4 +1,4 @@
-import Controller
+import Metadata
 import Primitives
 import Testing
 import Wire

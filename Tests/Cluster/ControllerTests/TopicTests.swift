@@ -1,7 +1,9 @@
 import Controller
 import Foundation
+import Metadata
 import Primitives
 import ProjectFiles
+import Settings
 import Testing
 import Wire
 
@@ -188,7 +190,7 @@ import Wire
       return response.responses.first?.errorCode
     }
     #expect(delete("a") == 0 && h.image.topicID("a") == nil)
-    #expect(h.image.setting("retention.ms", ofTopic: "a") == nil, "a topic's settings are deleted with it")
+    #expect(h.image.setting(TopicSettings.retentionMs, ofTopic: "a") == nil, "a topic's settings are deleted with it")
     h.create("a")
     #expect(h.image.topicID("a") != old)
     #expect(delete(nil, old ?? .zero) == ErrorCode.unknownTopicId.rawValue)
@@ -328,20 +330,20 @@ import Wire
     #expect(h.setConfig(.topic("x"), "retention.ms", "10") == ErrorCode.unknownTopicOrPartition.rawValue)
     #expect(h.setConfig(.broker(BrokerID(9)), "log.retention.ms", "1") == ErrorCode.brokerIdNotRegistered.rawValue)
     #expect(h.setConfig(.clusterDefault, "log.retention.ms", "7") == 0)
-    #expect(h.image.setting("retention.ms", ofTopic: "t") == .number(7))
+    #expect(h.image.setting(TopicSettings.retentionMs, ofTopic: "t") == .number(7))
     #expect(h.setConfig(.topic("t"), "retention.ms", "9") == 0)
-    #expect(h.image.setting("retention.ms", ofTopic: "t") == .number(9))
+    #expect(h.image.setting(TopicSettings.retentionMs, ofTopic: "t") == .number(9))
     #expect(h.setConfig(.topic("t"), "retention.ms", nil, operation: 1) == 0)
-    #expect(h.image.setting("retention.ms", ofTopic: "t") == .number(7))
+    #expect(h.image.setting(TopicSettings.retentionMs, ofTopic: "t") == .number(7))
   }
 
   @Test func listsGrowAndShrink() {
     var h = Harness.cluster()
     h.create("t")
     #expect(h.setConfig(.topic("t"), "cleanup.policy", "compact", operation: 2) == 0)
-    #expect(h.image.setting("cleanup.policy", ofTopic: "t") == .list(["delete", "compact"]))
+    #expect(h.image.setting(TopicSettings.cleanupPolicy, ofTopic: "t") == .list(["delete", "compact"]))
     #expect(h.setConfig(.topic("t"), "cleanup.policy", "delete", operation: 3) == 0)
-    #expect(h.image.setting("cleanup.policy", ofTopic: "t") == .list(["compact"]))
+    #expect(h.image.setting(TopicSettings.cleanupPolicy, ofTopic: "t") == .list(["compact"]))
     #expect(h.setConfig(.topic("t"), "retention.ms", "1", operation: 2) == ErrorCode.invalidConfig.rawValue)
   }
 

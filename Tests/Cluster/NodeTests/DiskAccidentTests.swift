@@ -1,4 +1,3 @@
-import Machine
 import Primitives
 import SimulatedMachine
 import Simulator
@@ -61,7 +60,7 @@ extension NodeClusters {
     if isClean {
       for index in stopped {
         let node = cluster.nodes[index]
-        node?.control.loop.submit { node?.stop("test") }
+        node?.quorum.loop.submit { node?.stop("test") }
       }
       #expect(cluster.world.run(for: .seconds(20)) { hosts.allSatisfy { $0.process == nil } })
     }

@@ -1,3 +1,4 @@
+import Peers
 import Primitives
 import Simulator
 import Testing
@@ -21,7 +22,7 @@ extension NodeClusters {
     defer { cluster.end() }
     for index in 0..<3 { try cluster.start(index) }
     try makeTopic(cluster)
-    let controller = try #require(cluster.nodes.firstIndex { $0?.control.controller.isActive == true })
+    let controller = try #require(cluster.nodes.firstIndex { $0?.isActiveController == true })
     cluster.hosts[controller].process?.pause(for: .seconds(2))
     var codes: [String: Int16] = [:]
     var channels: [PeerChannel] = []

@@ -1,3 +1,4 @@
+import Peers
 import Primitives
 import Records
 import Simulator
@@ -34,7 +35,7 @@ extension NodeClusters {
     let channel = cluster.makeChannel(1)
     channel.send(creation, version: 7, timeout: .seconds(10)) { _ in }
     let isKnown = cluster.world.run(for: .seconds(10)) {
-      node.data.image.topic(named: topic)?.partitions.count == Int(partitions)
+      node.broker.data.cluster.image.topic(named: topic)?.partitions.count == Int(partitions)
     }
     #expect(isKnown)
     channel.close()
@@ -45,7 +46,7 @@ extension NodeClusters {
   /// has written the first one. It compresses one after the other.
   private func beginWriting(_ cluster: NodeCluster) throws -> (node: Node, client: PeerChannel) {
     let node = try makeCompressedTopic(cluster, partitions: 100)
-    try untilDone(cluster, "have all logs") { node.data.partitions.count == 100 }
+    try untilDone(cluster, "have all logs") { node.broker.partitions.all.count == 100 }
     var batch = RecordBatchBuilder(codec: .gzip)
     batch.append(key: nil, value: [1], timestamp: 1_700_000_000_000)
     let bytes = try batch.build()
@@ -64,7 +65,7 @@ extension NodeClusters {
   }
 
   private func writtenPartitions(_ node: Node) -> Int {
-    node.data.partitions.values.filter { $0.log.logEndOffset > .zero }.count
+    node.broker.partitions.all.filter { $0.log.logEndOffset > .zero }.count
   }
 
   /// Goal: a node that stops writes nothing into logs that it has closed. Method: it stops while it compresses batches.
@@ -73,7 +74,7 @@ extension NodeClusters {
     let cluster = try NodeCluster(seed: seed, narrates: true, settings: "controlled.shutdown.enable=false")
     defer { cluster.end() }
     let (node, client) = try beginWriting(cluster)
-    node.control.loop.submit { node.stop("test") }
+    node.quorum.loop.submit { node.stop("test") }
     #expect(cluster.world.run(for: .seconds(20)) { cluster.hosts[0].process == nil })
     client.close()
 
@@ -118,7 +119,7 @@ extension NodeClusters {
       }
     }
     cluster.world.run(for: .milliseconds(4))
-    #expect(offsets.isEmpty && node.data.partitions.count < 500)
+    #expect(offsets.isEmpty && node.broker.partitions.all.count < 500)
     cluster.world.run(for: .seconds(12)) { offsets.count == 2 }
     #expect(offsets == [0, 1])
     channel.close()

@@ -211,7 +211,7 @@ import Wire
   @Test func theMetadataLogReachesBackToTheOlderSnapshot() throws {
     let cluster = try startCluster(settings: "metadata.log.max.record.bytes.between.snapshots=1000")
     defer { cluster.end() }
-    let log = try #require(cluster.nodes[0]).control.quorum.metadataLog
+    let log = try #require(cluster.nodes[0]).quorum.metadataLog
     var count = 0
     try untilDone(cluster, "have two snapshots") {
       var wanted = CreateTopicsRequest.CreatableTopic()
@@ -271,14 +271,17 @@ import Wire
       let cluster = try startCluster()
       #expect(try write(cluster, "a", to: 0) == 0)
       for node in cluster.nodes {
-        let parts: [AnyObject?] = [node, node?.control, node?.data, node?.control.quorum, node?.data.groups]
+        let parts: [AnyObject?] = [node, node?.controller, node?.controller.server, node?.quorum, node?.broker]
+          + [node?.broker.server, node?.broker.partitions, node?.broker.data, node?.broker.handlers.groupHost]
         left += parts.map { Weak($0) }
-        for partition in node?.data.partitions.values ?? [:].values { left += [Weak(partition), Weak(partition.log)] }
+        for partition in node.map({ Array($0.broker.partitions.all) }) ?? [] {
+          left += [Weak(partition), Weak(partition.log)]
+        }
       }
       left.append(Weak(cluster.world))
       #expect(left.count > 20 && left.allSatisfy { $0.object != nil })
       if isStopped {
-        for node in cluster.nodes { node?.control.loop.submit { node?.stop("test") } }
+        for node in cluster.nodes { node?.quorum.loop.submit { node?.stop("test") } }
         #expect(cluster.world.run(for: .seconds(20)) { cluster.hosts.allSatisfy { $0.process == nil } })
       }
       cluster.end()

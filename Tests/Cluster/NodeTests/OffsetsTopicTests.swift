@@ -1,9 +1,11 @@
+import Metadata
 import Primitives
 import Simulator
 import Testing
 import Wire
 
 @testable import Broker
+@testable import Partitions
 
 /// `__consumer_offsets` is deleted and created again.
 extension NodeClusters {
@@ -36,7 +38,9 @@ extension NodeClusters {
     try untilDone(cluster, "commit an offset") { try commit(5, cluster, at: coordinator()) == 0 }
     deleteOffsetsTopic(cluster, at: 0)
     try untilDone(cluster, "remove the topic's logs") {
-      cluster.nodes.allSatisfy { node in node?.data.partitions.values.contains { $0.isInternal } == false }
+      cluster.nodes.allSatisfy { node in
+        node?.broker.partitions.all.contains { InternalTopics.contains($0.name.topic) } == false
+      }
     }
     try untilDone(cluster, "have no offsets") {
       let response = try cluster.ask(coordinator(), allOffsets, version: 7)
@@ -60,11 +64,11 @@ extension NodeClusters {
       try untilDone(cluster, "load the groups") { cluster.ask(coordinator, allOffsets, version: 7)?.errorCode == 0 }
     }
     try loadGroups()
-    let data = try #require(cluster.nodes[coordinator]).data
-    let old = try #require(data.partitions.values.first { $0.isInternal })
-    let controller = try #require(cluster.nodes.firstIndex { $0?.control.controller.isActive == true })
+    let partitions = try #require(cluster.nodes[coordinator]).broker.partitions
+    let old = try #require(partitions.all.first { InternalTopics.contains($0.name.topic) })
+    let controller = try #require(cluster.nodes.firstIndex { $0?.isActiveController == true })
     // Each of these takes a turn of the loop, and all together more than two seconds.
-    for _ in 0..<400 { data.acknowledgements.add { for _ in 0..<6000 { _ = data.now } } }
+    for _ in 0..<400 { old.parts.acknowledgements.paced.add { for _ in 0..<6000 { _ = partitions.data.now } } }
     // The commit waits for this node's copy.
     let paused = try #require((0..<3).first { $0 != coordinator && $0 != controller })
     let other = 3 - coordinator - paused
@@ -90,11 +94,11 @@ extension NodeClusters {
     creation.timeoutMs = 5000
     #expect(cluster.ask(other, creation, version: 7)?.topics.first?.errorCode == 0)
     let isThere = cluster.world.run(for: .seconds(1)) {
-      data.partitions.values.contains { $0.isInternal && $0.id != old.id }
+      partitions.all.contains { InternalTopics.contains($0.name.topic) && $0.id != old.id }
     }
     #expect(isThere)
     try loadGroups()
-    #expect(data.acknowledgements.isBusy)
+    #expect(old.parts.acknowledgements.paced.isBusy)
     #expect(commit(2, cluster, at: coordinator) == 0)
     client.close()
   }

@@ -1,4 +1,5 @@
 import Machine
+import Peers
 import Primitives
 import SimulatedMachine
 import Testing
@@ -31,7 +32,8 @@ import Testing
     configuration.interBrokerListener, configuration, on: process.data, process.files, secrets: RandomSource(seed: 1),
     log: log)
   let channel = PeerChannel(
-    process.data, peer: BrokerID(1), host: "node-1", port: 9092, clientId: "test", security: security, log: log)
+    process.data, peer: BrokerID(1), host: "node-1", port: 9092, clientId: "test", security: security.toPeers,
+    log: log)
   // A follower retries, and sends no request before its login.
   for _ in 0..<300 {
     channel.connect()

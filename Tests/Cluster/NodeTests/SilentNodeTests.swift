@@ -13,11 +13,11 @@ extension NodeClusters {
     try makeTopic(cluster)
     // Each seed stops a node at another moment between two heartbeats.
     cluster.world.run(for: .milliseconds(1000 + 37 * Int64(seed)))
-    return (cluster, try #require(cluster.nodes.firstIndex { $0?.control.controller.isActive == true }))
+    return (cluster, try #require(cluster.nodes.firstIndex { $0?.isActiveController == true }))
   }
 
   private func fenced(seenBy index: Int, in cluster: NodeCluster) -> [Int32] {
-    cluster.nodes[index]?.control.image.sortedBrokers.filter(\.fenced).map(\.id.rawValue) ?? []
+    cluster.nodes[index]?.quorum.image.sortedBrokers.filter(\.fenced).map(\.id.rawValue) ?? []
   }
 
   /// The rest of two seconds is for the clients. Some of these seeds have a split vote.
@@ -42,7 +42,7 @@ extension NodeClusters {
     for seed in 1...UInt64(10) {
       let (cluster, controller) = try runningCluster(seed: seed)
       defer { cluster.end() }
-      let epoch = cluster.nodes[controller]?.control.quorum.raft.epoch
+      let epoch = cluster.nodes[controller]?.quorum.raft.epoch
       for (index, host) in cluster.hosts.enumerated() {
         host.process?.pause(for: .milliseconds(5000 + 200 * Int64((index + Int(seed)) % 3)))
       }
@@ -50,7 +50,7 @@ extension NodeClusters {
         (0..<3).contains { !fenced(seenBy: $0, in: cluster).isEmpty }
       }
       #expect(!wasAnyFenced, "seed \(seed)")
-      #expect(cluster.nodes[controller]?.control.controller.epoch == epoch, "seed \(seed)")
+      #expect(cluster.nodes[controller]?.quorumLeadership == epoch, "seed \(seed)")
     }
   }
 

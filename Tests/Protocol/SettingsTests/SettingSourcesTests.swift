@@ -51,7 +51,7 @@ import Testing
   }
 
   @Test func whatDoesNotGoTogetherIsNamed() {
-    func conflict(_ values: [String: SettingValue]) -> String? { TopicSettings.conflict { values[$0] } }
+    func conflict(_ values: [String: SettingValue]) -> String? { TopicSettings.conflict { values[$0.name] } }
     #expect(conflict(["min.compaction.lag.ms": .number(5), "max.compaction.lag.ms": .number(5)]) == nil)
     #expect(
       conflict(["min.compaction.lag.ms": .number(6), "max.compaction.lag.ms": .number(5)])

@@ -1,10 +1,10 @@
-import BrokerCore
 import CommitLog
 import Consensus
 import Controller
 import Groups
 import KafkaVectors
 import Primitives
+import Quorum
 import SimulatedMachine
 import Wire
 

@@ -1,9 +1,9 @@
-import BrokerCore
 import CommitLog
 import Foundation
 import KafkaVectors
 import Machine
 import Primitives
+import Quorum
 import Records
 import SimulatedMachine
 

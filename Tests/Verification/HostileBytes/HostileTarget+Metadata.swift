@@ -1,7 +1,7 @@
-import BrokerCore
-import Controller
 import KafkaVectors
+import Metadata
 import Primitives
+import Quorum
 import Records
 import Settings
 import Wire

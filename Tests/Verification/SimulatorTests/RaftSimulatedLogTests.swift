@@ -1,6 +1,6 @@
-import BrokerCore
 import Consensus
 import Primitives
+import Quorum
 import Records
 import SimulatedMachine
 import Simulator

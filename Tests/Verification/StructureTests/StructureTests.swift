@@ -7,14 +7,16 @@ private let cores: Set<String> = [
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [
-  "Primitives", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine",
+  "Primitives", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine", "Metadata",
 ]
 /// The other modules of a broker.
 private let broker: Set<String> = [
   "BrokerProcess", "EventLoop", "PosixFiles", "ProcessResources", "TLS", "streamsocial-broker",
 ]
 /// Modules that connect the cores to a node, on any machine. They must be as pure as the cores.
-private let composition: Set<String> = ["Broker", "BrokerCore", "SimulatedMachine", "Simulator"]
+private let composition: Set<String> = [
+  "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator",
+]
 private let system: Set<String> = ["Glibc", "Darwin", "Musl", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
 
@@ -59,6 +61,22 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
   }
 }
 
+/// Logs, partitions and coordinators cannot name their server, its connections or the controller.
+@Test func partitionsDoNotKnowTheirServer() throws {
+  for name in ["LogStore", "Partitions", "Coordination"] {
+    let module = try #require(try table().module(name))
+    #expect(Set(module.dependencies).isDisjoint(with: ["Broker", "Quorum", "Controller", "Groups"]), "\(name)")
+  }
+}
+
+/// Only the node knows the objects that put a broker and a controller together.
+@Test func nothingPointsBackAtTheRoles() throws {
+  let owners = ["Node.swift", "Node+Inspection.swift", "Role.swift", "Snapshot.swift"]
+  for file in try SourceText.files(of: "Broker") where !owners.contains(where: file.path.hasSuffix) {
+    #expect(file.lines(with: "BrokerRole").isEmpty && file.lines(with: "ControllerRole").isEmpty, "\(file.path)")
+  }
+}
+
 /// The checker does not share code with the code that it checks.
 @Test func theCheckerStandsAlone() throws {
   #expect(try table().module("Checker")?.dependencies == ["Primitives"])
@@ -80,7 +98,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
     "Date", "SystemRandomNumberGenerator", "Task", "async", "await", "actor", "ContinuousClock", "SuspendingClock",
     "DispatchQueue", "Thread", "print", "getenv", "fatalError", "try!", "as!",
   ]
-  for core in cores.sorted() + composition.sorted() + ["Machine", "Settings", "Security"] {
+  for core in cores.sorted() + composition.sorted() + ["Machine", "Settings", "Security", "Metadata"] {
     for file in try SourceText.files(of: core) {
       for word in banned {
         let lines = file.lines(with: word)
@@ -116,7 +134,8 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 
 /// The modules of a broker that handle numbers from outside.
 private let reached = [
-  "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "BrokerCore", "Broker",
+  "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Metadata", "LogStore", "Peers",
+  "Quorum", "Partitions", "Coordination", "Broker",
 ]
 
 /// Numbers from outside may have any value. Plain arithmetic with them traps, and `&+` can turn the future into the
@@ -221,7 +240,7 @@ private func unseeded(_ file: SourceText) -> [Int] {
   }
 }
 
-/// The two walks in docs/internals/walks.md have at most eight steps, and each names functions that are in its file.
+/// The two walks in docs/internals/walks.md have twelve steps, and each names functions that are in its file.
 @Test func theWalksThroughTheCodeLeadSomewhere() throws {
   let page = try String(contentsOf: SourceText.root.appendingPathComponent("docs/internals/walks.md"), encoding: .utf8)
   var steps: [Int] = []
@@ -237,9 +256,11 @@ private func unseeded(_ file: SourceText) -> [Int] {
       try SourceText.folder(of: String(module)) + path.dropFirst(module.count))
     let code = SourceText(path: path, text: try String(contentsOf: file, encoding: .utf8)).code
     #expect(names.count > 1, "step \(number) names no function of \(path)")
-    for name in names.dropFirst() { #expect(code.contains("func \(name)("), "\(path) has no function \(name)") }
+    for name in names.dropFirst() {
+      #expect(code.contains("func \(name)(") || code.contains("func \(name)<"), "\(path) has no function \(name)")
+    }
   }
-  #expect(steps == Array(1...8) + Array(1...8))
+  #expect(steps == Array(1...12) + Array(1...12))
 }
 
 // MARK: the rules find violations

@@ -1,4 +1,3 @@
-import Controller
 import Machine
 import Primitives
 import Security
@@ -67,8 +66,7 @@ final class Access {
   private let control: AccessControl
   private let isSuperUser: Bool
   /// The metadata of the listener that the client uses.
-  private let security: () -> SecurityMetadata
-  private let generation: () -> Int
+  private let metadata: any MetadataSource
   private var answers: [Question: Bool] = [:]
   private var answersGeneration = -1
   private var remembers: Bool
@@ -97,15 +95,15 @@ final class Access {
   private static let longestName = 249
 
   init(
-    _ principal: Principal, host: String, at server: any RequestServer, _ control: AccessControl, remembers: Bool = true
+    _ principal: Principal, host: String, at metadata: any MetadataSource, _ control: AccessControl,
+    remembers: Bool = true
   ) {
     self.remembers = remembers
     self.principal = principal
     self.host = host
     self.control = control
     isSuperUser = control.authorizer.isSuperUser(principal)
-    security = { [unowned server] in server.image.security }
-    generation = { [unowned server] in server.securityGeneration }
+    self.metadata = metadata
   }
 
   /// `quietly`: a denial is neither counted nor logged, because it only hides something or leads to another check.
@@ -142,11 +140,11 @@ final class Access {
 
   private func decide(_ question: Question) -> Bool {
     control.authorizer.isAllowed(
-      question.operation, question.type, question.name, to: principal, from: host, by: security().acls)
+      question.operation, question.type, question.name, to: principal, from: host, by: metadata.image.security.acls)
   }
 
   private func forgetOldAnswers() {
-    let generation = generation()
+    let generation = metadata.securityGeneration
     guard generation != answersGeneration || answers.count >= Self.maxAnswers else { return }
     control.forgot(answers.count)
     answers = [:]
@@ -197,7 +195,7 @@ final class Access {
     let question = Question(operation: operation, type: type, name: "")
     if let known = answersAboutTypes[question] { return known }
     let isAllowed = control.authorizer.isAllowedSomewhere(
-      operation, type, to: principal, from: host, by: security().acls)
+      operation, type, to: principal, from: host, by: metadata.image.security.acls)
     answersAboutTypes[question] = isAllowed
     return isAllowed
   }

@@ -1,4 +1,3 @@
-import Controller
 import Primitives
 import Security
 import Wire

@@ -1,5 +1,6 @@
-import Controller
+import Machine
 import Primitives
+import Quorum
 import Security
 import Settings
 

@@ -1,12 +1,6 @@
 import Primitives
+import Quorum
 import Settings
-
-/// A voter as in `controller.quorum.voters`: `id@host:port`.
-struct QuorumVoter: Equatable, Sendable {
-  var id: BrokerID
-  var host: String
-  var port: UInt16
-}
 
 /// The node, and the cluster that it belongs to.
 extension StatedSettings {

@@ -1,7 +1,7 @@
 import CommitLog
 import Machine
+import Partitions
 import Primitives
-import Records
 import Wire
 
 /// One Fetch request. It is evaluated when it arrives, when one of its partitions changes, and when its time is up.
@@ -37,7 +37,9 @@ final class FetchOperation {
   }
 
   private let context: RequestContext
-  private let plane: DataPlane
+  private let partitions: HostedPartitions
+  private let data: DataLoop
+  private let sessions: FetchSessions
   private let kind: Kind
   private let session: FetchSession
   private let minBytes: Int
@@ -57,15 +59,17 @@ final class FetchOperation {
 
   init(
     _ context: RequestContext, _ request: FetchRequest, kind: Kind, session: FetchSession, replica: BrokerID,
-    plane: DataPlane
+    _ partitions: HostedPartitions, _ sessions: FetchSessions
   ) {
     self.context = context
-    self.plane = plane
+    self.partitions = partitions
+    self.sessions = sessions
+    data = partitions.data
     self.kind = kind
     self.session = session
     self.replica = replica
     minBytes = Int(max(0, request.minBytes))
-    maxBytes = min(Int(max(0, request.maxBytes)), plane.fetchMaxBytes)
+    maxBytes = min(Int(max(0, request.maxBytes)), sessions.maxBytes)
     maxWait = .milliseconds(Int64(max(0, request.maxWaitMs)))
     replicaEpoch = BrokerEpoch(context.version >= 15 ? request.replicaState.replicaEpoch : -1)
     isReadCommitted = request.isolationLevel == 1
@@ -76,7 +80,7 @@ final class FetchOperation {
 
   /// From time to time, checks partitions without a known change, too.
   func refresh(at now: Instant) {
-    guard kind == .incremental, session.isRefreshDue(at: now, lagMax: plane.replicaLagTimeMax) else { return }
+    guard kind == .incremental, session.isRefreshDue(at: now, lagMax: partitions.replicaLagTimeMax) else { return }
     let news = session.partitions.values.filter { !$0.isPending && probe($0).isNews }
     for part in news.sorted(by: { $0.key < $1.key }) { session.markPending(part) }
   }
@@ -87,18 +91,18 @@ final class FetchOperation {
     context.session.waitingFetch = self
     isParked = true
     self.deadline = deadline
-    plane.metrics.counts.waitingFetches += 1
-    for part in session.pending { part.watch(on: plane) }
-    session.armDeadline(on: plane)
+    data.metrics.counts.waitingFetches += 1
+    for part in session.pending { part.watch(in: partitions) }
+    session.armDeadline(on: data)
   }
 
   /// Ends the long poll, because its time is over.
   func expire() {
     guard !isDone else { return }
     if session.isFollower {
-      plane.metrics.counts.expiredFollowerFetches += 1
+      data.metrics.counts.expiredFollowerFetches += 1
     } else {
-      plane.metrics.counts.expiredConsumerFetches += 1
+      data.metrics.counts.expiredConsumerFetches += 1
     }
     _ = tryToComplete(isLast: true)
   }
@@ -111,7 +115,7 @@ final class FetchOperation {
     {
       return
     }
-    part.watch(on: plane)
+    part.watch(in: partitions)
   }
 
   /// Whether there may be enough data to answer. Only then are all partitions checked: there may be thousands, and a
@@ -119,7 +123,7 @@ final class FetchOperation {
   private func isEnough(with part: FetchedPartition) -> Bool {
     guard minBytes > 1 else { return true }
     let others = gathered - part.gathered
-    let answer = answer(part, budget: limit - others, isFirst: others == 0, at: plane.turnBegan)
+    let answer = answer(part, budget: limit - others, isFirst: others == 0, at: data.turnBegan)
     part.gathered = answer.slice?.length ?? 0
     gathered = others + part.gathered
     return answer.isUrgent || gathered >= min(minBytes, limit)
@@ -127,19 +131,19 @@ final class FetchOperation {
 
   /// The largest size of an answer. It is known before any file is read. There is always room for one batch, so that
   /// every client makes progress.
-  private var limit: Int { min(maxBytes, plane.connections.roomForAnswer(isFollower: session.isFollower)) }
+  private var limit: Int { min(maxBytes, context.session.connections.roomForAnswer(isFollower: session.isFollower)) }
 
   /// Answers if there is enough data, or if the request must not wait any longer (`isLast`). Returns whether it has
   /// ended. `decision` was just made about `changed`, and need not be made again.
   func tryToComplete(
-    isLast: Bool, after decision: HostedPartition.FetchDecision? = nil, about changed: FetchedPartition? = nil
+    isLast: Bool, after decision: FetchDecision? = nil, about changed: FetchedPartition? = nil
   ) -> Bool {
     if isDone { return true }
     if context.session.isEnded {
       end()
       return true
     }
-    let now = plane.turnBegan
+    let now = data.turnBegan
     let parts = kind == .incremental ? session.takePending() : session.takeNamed()
     var answers: [Answer] = []
     answers.reserveCapacity(parts.count)
@@ -158,11 +162,11 @@ final class FetchOperation {
       gathered = bytes
       return false
     }
-    if parts.count > DataPlane.manyPartitions, bytes == 0 {
+    if parts.count > FetchHandler.manyPartitions, bytes == 0 {
       // Encoding so many rows takes a turn of its own. The client's next request must get what changes until then.
       isDone = true
-      if kind != .sessionless { for part in parts { part.watch(on: plane) } }
-      plane.loop.nextTurn("answer of a Fetch") { [answers] in self.finish(parts, answers) }
+      if kind != .sessionless { for part in parts { part.watch(in: partitions) } }
+      data.loop.nextTurn("answer of a Fetch") { [answers] in self.finish(parts, answers) }
     } else {
       finish(parts, answers)
     }
@@ -178,7 +182,7 @@ final class FetchOperation {
 
   private func end() {
     isDone = true
-    if isParked { plane.metrics.counts.waitingFetches -= 1 }
+    if isParked { data.metrics.counts.waitingFetches -= 1 }
     isParked = false
     if session.operation === self { session.operation = nil }
     if context.session.waitingFetch === self { context.session.waitingFetch = nil }
@@ -195,7 +199,7 @@ final class FetchOperation {
       if answers[index].isUnfinished || (!areTold && isNews(answers[index], to: part)) || length != nil {
         session.markPending(part)
       } else {
-        part.watch(on: plane)
+        part.watch(in: partitions)
       }
     }
     guard areTold else { return }
@@ -211,17 +215,15 @@ final class FetchOperation {
     case news
     /// There are records, or something that the client must react to. Nil if the client may not read the partition, or
     /// if it is not here.
-    case something(HostedPartition.FetchDecision?)
+    case something(FetchDecision?)
 
     var isNews: Bool { if case .nothing = self { false } else { true } }
   }
 
-  private func decide(
-    _ part: FetchedPartition, _ partition: HostedPartition, at now: Instant
-  ) -> HostedPartition.FetchDecision {
+  private func decide(_ part: FetchedPartition, _ partition: HostedPartition, at now: Instant) -> FetchDecision {
     session.isFollower
       ? partition.followerFetch(part.wanted, from: replica, brokerEpoch: replicaEpoch, at: now)
-      : partition.consumerFetch(part.wanted, rack: rack, isReadCommitted: isReadCommitted, at: now)
+      : partition.consumerFetch(part.wanted, rack: rack, isReadCommitted: isReadCommitted)
   }
 
   /// Whether the client may read the partition. Followers may read all partitions, consumers those that they have
@@ -230,14 +232,14 @@ final class FetchOperation {
     guard let access = context.access else { return true }
     if session.isFollower { return access.allowsOnCluster(.clusterAction) }
     // An unknown id reveals nothing.
-    let name = session.usesTopicIDs ? plane.cluster.image.topic(part.key.topicID)?.name : part.key.topic
+    let name = session.usesTopicIDs ? data.cluster.topic(part.key.topicID)?.name : part.key.topic
     return name.map { access.allows(.read, topic: $0) } ?? true
   }
 
   /// Whether there is something new, without locating the records. For a follower, this counts as a fetch.
   private func probe(_ part: FetchedPartition) -> Finding {
-    guard isAllowed(part), let partition = part.partition(on: plane) else { return .something(nil) }
-    let decision = decide(part, partition, at: plane.turnBegan)
+    guard isAllowed(part), let partition = part.partition(in: partitions) else { return .something(nil) }
+    let decision = decide(part, partition, at: data.turnBegan)
     guard case .read(let from, let upTo) = decision, from >= upTo else { return .something(decision) }
     let isKnown =
       partition.highWatermark.rawValue == part.toldHighWatermark
@@ -251,21 +253,21 @@ final class FetchOperation {
   }
 
   private func answer(
-    _ part: FetchedPartition, _ known: HostedPartition.FetchDecision? = nil, budget: Int, isFirst: Bool, at now: Instant
+    _ part: FetchedPartition, _ known: FetchDecision? = nil, budget: Int, isFirst: Bool, at now: Instant
   ) -> Answer {
     var answer = Answer()
     guard isAllowed(part) else {
       fail(&answer, .topicAuthorizationFailed)
       return answer
     }
-    guard let partition = part.partition(on: plane) else {
+    guard let partition = part.partition(in: partitions) else {
       fail(&answer, missing(part.key))
       return answer
     }
     switch known ?? decide(part, partition, at: now) {
     case .error(let code):
       fail(&answer, code)
-      if let leader = partition.leaderHint(with: code, for: context) {
+      if let leader = partition.leaderHint(with: code, for: context.listener.name) {
         answer.leader = leader.id
         answer.leaderEpoch = leader.epoch
       }
@@ -290,10 +292,10 @@ final class FetchOperation {
       } catch .offsetOutOfRange {
         fail(&answer, .offsetOutOfRange)
       } catch .damaged(let segment, let position, let reason) {
-        plane.logFailures.storageFailed(partition, .damaged(segment: segment, position: position, reason: reason))
+        partition.storageFailed(.damaged(segment: segment, position: position, reason: reason))
         fail(&answer, partition.hasOtherReplicas ? .kafkaStorageError : .corruptMessage)
       } catch {
-        plane.logFailures.storageFailed(partition, error)
+        partition.storageFailed(error)
         fail(&answer, .kafkaStorageError)
       }
     }
@@ -316,18 +318,16 @@ final class FetchOperation {
 
   /// The error for a partition that this broker does not have.
   private func missing(_ key: FetchedPartitionKey) -> ErrorCode {
-    let topic =
-      session.usesTopicIDs ? plane.cluster.image.topic(key.topicID) : plane.cluster.image.topic(named: key.topic)
+    let topic = session.usesTopicIDs ? data.cluster.topic(key.topicID) : data.cluster.topic(named: key.topic)
     guard let topic else { return session.usesTopicIDs ? .unknownTopicId : .unknownTopicOrPartition }
-    let exists = key.partition >= 0 && Int(key.partition) < topic.partitions.count
-    return exists ? .notLeaderOrFollower : .unknownTopicOrPartition
+    return data.cluster.absence(of: key.partition, in: topic)
   }
 
   // MARK: the answer
 
   private func reply(_ parts: [FetchedPartition], _ answers: [Answer]) {
     var response = FetchResponse()
-    if kind == .full, plane.fetchSessions.keep(session, at: plane.now) { response.sessionId = session.id }
+    if kind == .full, sessions.keep(session, at: data.now) { response.sessionId = session.id }
     if kind == .incremental { response.sessionId = session.id }
     // Topics are in the order of their first rows, and payloads in the order of the rows. The rows of a topic usually
     // follow one another. So the places of the others are stored only when the topic changes.
@@ -336,10 +336,11 @@ final class FetchOperation {
     var places: [FetchedPartitionKey: Int] = [:]
     var payloads: [[OutputBuffer]] = []
     for (index, part) in parts.enumerated() {
-      let partition = part.partition(on: plane)
+      let partition = part.partition(in: partitions)
       var answer = answers[index]
       var payload: OutputBuffer?
-      if let slice = answer.slice, slice.length > 0, let found = read(slice, of: partition) {
+      if let slice = answer.slice, slice.length > 0, let found = partition?.read(slice, forFollower: session.isFollower)
+      {
         if found.count > 0 {
           payload = found
         } else {
@@ -348,12 +349,12 @@ final class FetchOperation {
         }
       }
       if payload == nil, kind == .incremental, !isNews(answer, to: part) { continue }
-      plane.metrics.counts.all.fetchRequests += 1
+      data.metrics.counts.all.fetchRequests += 1
       partition?.topicMetrics.counters.fetchRequests += 1
       // After an error, the client must get the high watermark again.
       part.toldHighWatermark = answer.errorCode == 0 ? answer.highWatermark : -1
       part.toldLogStart = answer.logStartOffset
-      if answer.leader.rawValue >= 0, let leader = partition?.knownLeader(for: context.listener) {
+      if answer.leader.rawValue >= 0, let leader = partition?.knownLeader(for: context.listener.name) {
         addNode(leader, &response)
       }
       if last?.key.hasSameTopic(as: part.key) != true {
@@ -375,7 +376,7 @@ final class FetchOperation {
       fill(&response.responses[place].partitions[row], answer, payload, of: part, on: partition)
     }
     let inOrder = payloads.count == 1 ? payloads[0] : payloads.flatMap { $0 }
-    if parts.count > DataPlane.manyPartitions {
+    if parts.count > FetchHandler.manyPartitions {
       context.reply(large: response, payloads: inOrder)
     } else {
       context.reply(response, payloads: inOrder)
@@ -400,37 +401,7 @@ final class FetchOperation {
     if isReadCommitted, let slice = answer.slice { partition?.fillAborted(&row, slice) }
   }
 
-  /// The bytes of a slice. Nil if there are none, and an empty buffer if they are damaged.
-  private func read(_ slice: LogSlice, of partition: HostedPartition?) -> OutputBuffer? {
-    let payload = plane.loop.buffer(slice.length)
-    do throws(FileError) {
-      let space = UnsafeMutableRawBufferPointer(rebasing: payload.bytes[..<slice.length])
-      let isCopied = partition?.log.copyUncommitted(slice, into: space) ?? false
-      payload.count = try isCopied ? slice.length : slice.read(into: space)
-      if partition?.configuration.log.compacts == true {
-        payload.count = RecordBatch.makeEmptyBatchesPlain(
-          UnsafeMutableRawBufferPointer(rebasing: payload.bytes[..<payload.count]))
-      }
-      if session.isFollower {
-        plane.metrics.counts.replicationBytesOut += payload.count
-      } else {
-        plane.metrics.counts.all.bytesOut += payload.count
-        partition?.topicMetrics.counters.bytesOut += payload.count
-      }
-      guard payload.count > 0 else { return nil }
-      // The disk cannot have damaged what comes from memory.
-      if !isCopied, let partition {
-        payload.count = partition.sendable(
-          UnsafeRawBufferPointer(rebasing: payload.bytes[..<payload.count]), of: slice, toFollower: session.isFollower)
-      }
-      return payload
-    } catch {
-      if let partition { plane.logFailures.storageFailed(partition, .file(error)) }
-      return nil
-    }
-  }
-
-  private func addNode(_ leader: HostedPartition.KnownLeader, _ response: inout FetchResponse) {
+  private func addNode(_ leader: KnownLeader, _ response: inout FetchResponse) {
     guard !response.nodeEndpoints.contains(where: { $0.nodeId == leader.id.rawValue }) else { return }
     var node = FetchResponse.NodeEndpoint()
     node.nodeId = leader.id.rawValue
@@ -439,4 +410,19 @@ final class FetchOperation {
     node.rack = leader.rack
     response.nodeEndpoints.append(node)
   }
+}
+
+extension FetchedPartition: PartitionWatcher {
+  func noteChange() {
+    isWatching = false
+    session?.markPending(self)
+  }
+
+  func staysForHighWatermark() -> Bool {
+    guard isWatching, let session, session.isFollower else { return false }
+    session.markPending(self)
+    return true
+  }
+
+  func wakeFetch() { session?.operation?.partitionChanged(self) }
 }

@@ -1,4 +1,5 @@
-import Controller
+import Metadata
+import Partitions
 import Primitives
 import Wire
 
@@ -37,7 +38,7 @@ final class FetchedPartition {
   let key: FetchedPartitionKey
   @exclusivity(unchecked) var wanted: FetchRequest.FetchPartition
   /// Nil once the session has forgotten this partition.
-  @exclusivity(unchecked) private var session: FetchSession?
+  @exclusivity(unchecked) private(set) var session: FetchSession?
   /// The high watermark that the client last received. −1 if it must get the current one.
   @exclusivity(unchecked) var toldHighWatermark: Int64 = -1
   @exclusivity(unchecked) var toldLogStart: Int64 = -1
@@ -45,7 +46,7 @@ final class FetchedPartition {
   @exclusivity(unchecked) var gathered = 0
   @exclusivity(unchecked) fileprivate(set) var isPending = false
   @exclusivity(unchecked) private var hosted: HostedPartition?
-  @exclusivity(unchecked) private(set) var isWatching = false
+  @exclusivity(unchecked) var isWatching = false
 
   fileprivate init(_ key: FetchedPartitionKey, _ wanted: FetchRequest.FetchPartition, of session: FetchSession) {
     self.key = key
@@ -63,17 +64,17 @@ final class FetchedPartition {
   }
 
   /// The partition, if this broker has a replica of it.
-  func partition(on plane: DataPlane) -> HostedPartition? {
-    if let hosted, !hosted.isRemoved { return hosted }
-    let id = key.topic.isEmpty ? key.topicID : plane.cluster.image.topic(named: key.topic)?.id
-    hosted = id.flatMap { plane.partitions[TopicIDPartition($0, PartitionID(key.partition))] }
+  func partition(in partitions: HostedPartitions) -> HostedPartition? {
+    if let hosted, hosted.isHosted { return hosted }
+    let id = key.topic.isEmpty ? key.topicID : partitions.data.cluster.topic(named: key.topic)?.id
+    hosted = id.flatMap { partitions[TopicIDPartition($0, PartitionID(key.partition))] }
     return hosted
   }
 
-  func watch(on plane: DataPlane) {
-    guard !isWatching, !isForgotten, let partition = partition(on: plane) else { return }
+  func watch(in partitions: HostedPartitions) {
+    guard !isWatching, !isForgotten, let partition = partition(in: partitions) else { return }
     isWatching = true
-    partition.watchers.append(self)
+    partition.watch(self)
   }
 
   func unwatch() {
@@ -81,22 +82,6 @@ final class FetchedPartition {
     isWatching = false
     hosted?.watcherLeft()
   }
-
-  /// The partition has changed, and has removed this watcher.
-  func noteChange() {
-    isWatching = false
-    session?.markPending(self)
-  }
-
-  /// Only the partition's high watermark has changed. Returns whether this is a follower's, which continues to watch.
-  func staysForHighWatermark() -> Bool {
-    guard isWatching, let session, session.isFollower else { return false }
-    session.markPending(self)
-    return true
-  }
-
-  /// Lets the waiting request check the change.
-  func wakeFetch() { session?.operation?.partitionChanged(self) }
 }
 
 /// The partitions that one client fetches over several requests (KIP-227), or those of a single request.
@@ -209,17 +194,17 @@ final class FetchSession {
 
   /// Sets one deadline for all long polls of the session. Most are answered long before their deadlines, and a timer
   /// for each would wake the loop for nothing.
-  func armDeadline(on plane: DataPlane) {
+  func armDeadline(on data: DataLoop) {
     guard let operation, !operation.isDone, operation.deadline < armedFor else { return }
     let due = operation.deadline
     armedFor = due
     // Without weak references, which would make each use of the session slower. `close` leaves little to keep.
     let isWanted = { self.armedFor == due }
-    plane.deadlines.add(due, isWanted: isWanted) {
+    data.deadlines.add(due, isWanted: isWanted) {
       guard self.armedFor == due else { return }
       self.armedFor = .distantFuture
-      if let operation = self.operation, operation.deadline <= plane.now { operation.expire() }
-      self.armDeadline(on: plane)
+      if let operation = self.operation, operation.deadline <= data.now { operation.expire() }
+      self.armDeadline(on: data)
     }
   }
 

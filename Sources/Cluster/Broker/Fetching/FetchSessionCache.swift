@@ -110,17 +110,3 @@ package struct FetchSessionCache<Session: AnyObject> {
     return least.key
   }
 }
-
-/// The numbers of a session's requests.
-package enum FetchEpoch {
-  /// Requests all partitions and a session.
-  package static let initial: Int32 = 0
-  /// Requests all partitions, without a session.
-  package static let final: Int32 = -1
-
-  /// After the largest number comes 1. After `final` comes nothing.
-  package static func next(after epoch: Int32) -> Int32 {
-    if epoch < 0 { return final }
-    return epoch == .max ? 1 : epoch + 1
-  }
-}

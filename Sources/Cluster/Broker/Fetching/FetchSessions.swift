@@ -1,14 +1,20 @@
+import Partitions
 import Primitives
+import Settings
 import Wire
 
 /// Finds, creates and closes the fetch sessions that the broker keeps (KIP-227).
 final class FetchSessions {
   @exclusivity(unchecked) private(set) var cache: FetchSessionCache<FetchSession>
+  /// `fetch.max.bytes`
+  let maxBytes: Int
 
   /// One session may have more partitions than this, but all sessions together have at most this many for each slot.
   private static let partitionsPerSlot = 200
 
-  init(slots: Int, random: RandomSource) {
+  init(_ settings: SettingSources, random: RandomSource) {
+    let slots = settings.integer(.maxIncrementalFetchSessionCacheSlots)
+    maxBytes = settings.integer(.fetchMaxBytes)
     cache = FetchSessionCache(slots: slots, partitionLimit: max(1, slots) * Self.partitionsPerSlot, random: random)
   }
 

@@ -1,4 +1,5 @@
 import Machine
+import Partitions
 import Primitives
 import Records
 import Wire
@@ -6,7 +7,18 @@ import Wire
 /// Produce, versions 3–13. ApiVersions also lists 0–2 for old versions of librdkafka, but they are refused, as in
 /// Kafka. Transactional batches are refused, because there are no transactions. Other batches are checked and appended
 /// unchanged.
-extension DataPlane {
+final class ProduceHandler {
+  private let partitions: HostedPartitions
+  private let largeBatches: LargeBatchWork
+  private let data: DataLoop
+  private var lastToken: UInt64 = 0
+
+  init(_ partitions: HostedPartitions, _ largeBatches: LargeBatchWork) {
+    self.partitions = partitions
+    self.largeBatches = largeBatches
+    data = partitions.data
+  }
+
   func produce(_ context: RequestContext, _ frame: UnsafeMutableRawBufferPointer, bodyStart: Int) throws {
     let request: ProduceRequest = try context.decode(frame, bodyStart)
     let operation = ProduceOperation(context, acks: request.acks, request.topicData)
@@ -18,15 +30,16 @@ extension DataPlane {
       operation.failAll(.transactionalIdNotFound)
       return operation.finish()
     }
-    let started = now
+    let started = data.now
     let deadline = started + .milliseconds(Int64(max(0, request.timeoutMs)))
-    let token = nextToken()
+    lastToken += 1
+    let token = lastToken
     var places = PartitionPlaces(request.topicData)
     let limit = started + Self.longestTurn
     while true {
       let rest = places
       guard let place = places.next() else { break }
-      if rest.count > 0, now > limit {
+      if rest.count > 0, data.now > limit {
         let kept = operation.keep(frame)
         return produceInTurns(kept, request, from: rest, deadline: deadline, token, operation)
       }
@@ -46,20 +59,20 @@ extension DataPlane {
   ) {
     var places = places
     let context = operation.context
-    let cluster = cluster
+    let cluster = data.cluster
     context.session.hold()
     // Another request may write to the same partition in between. So the token no longer shows whether a partition is
     // named twice.
     var named: Set<TopicIDPartition> = []
     func isNews(_ place: (Int, Int)) -> Bool {
       let topic = request.topicData[place.0]
-      let id = context.version >= 13 ? topic.topicId : cluster.image.topic(named: topic.name)?.id
+      let id = context.version >= 13 ? topic.topicId : cluster.topic(named: topic.name)?.id
       guard let id else { return true }
       return named.insert(TopicIDPartition(id, PartitionID(topic.partitionData[place.1].index))).inserted
     }
     var done = PartitionPlaces(request.topicData)
     while done.count < places.count, let place = done.next() { _ = isNews(place) }
-    loop.inTurns("partitions of a Produce") { [weak self] in
+    data.loop.inTurns("partitions of a Produce") { [weak self] in
       guard let self, let place = places.next() else { return false }
       if isNews(place) {
         self.produce(frame.bytes, request, place, deadline: deadline, token, operation)
@@ -79,8 +92,9 @@ extension DataPlane {
     _ token: UInt64, _ operation: ProduceOperation
   ) {
     let context = operation.context
-    let data = request.topicData[place.0].partitionData[place.1]
-    metrics.counts.all.produceRequests += 1
+    let wanted = request.topicData[place.0].partitionData[place.1]
+    let cluster = data.cluster
+    data.metrics.counts.all.produceRequests += 1
     let usesTopicID = context.version >= 13
     let topic =
       usesTopicID
@@ -92,22 +106,19 @@ extension DataPlane {
       if let name, !access.allows(.write, topic: name) { return operation.fail(place, .topicAuthorizationFailed) }
     }
     guard let topic else { return operation.fail(place, usesTopicID ? .unknownTopicId : .unknownTopicOrPartition) }
-    let id = TopicIDPartition(topic.id, PartitionID(data.index))
-    if !metadataChanges.areHandled { metadataChanges.lookAtChange(of: id) }
-    guard let partition = partitions[id] else {
-      if case .slice(let range) = data.records, opener.isOpeningAsLeader(id) {
+    let id = TopicIDPartition(topic.id, PartitionID(wanted.index))
+    guard let partition = partitions.current(id) else {
+      if case .slice(let range) = wanted.records, partitions.isOpeningAsLeader(id) {
         let batch = Array(UnsafeRawBufferPointer(rebasing: frame[range]))
         context.keep(batch.count)
         return produceOnceOpen(batch, to: id, acks: request.acks, deadline: deadline, operation, place)
       }
-      let exists = data.index >= 0 && Int(data.index) < topic.partitions.count
-      return operation.fail(place, exists ? .notLeaderOrFollower : .unknownTopicOrPartition)
+      return operation.fail(place, cluster.absence(of: wanted.index, in: topic))
     }
-    guard case .slice(let range) = data.records else {
-      return operation.fail(place, .invalidRecord, "Partition \(data.index) has no records")
+    guard case .slice(let range) = wanted.records else {
+      return operation.fail(place, .invalidRecord, "Partition \(wanted.index) has no records")
     }
-    guard partition.lastProduce != token else { return operation.failRepeated(place, data.index) }
-    partition.lastProduce = token
+    if partition.isNamedAgain(by: token) { return operation.failRepeated(place, wanted.index) }
     let batch = UnsafeMutableRawBufferPointer(rebasing: frame[range])
     produce(batch, to: partition, acks: request.acks, deadline: deadline, operation, place)
   }
@@ -121,7 +132,7 @@ extension DataPlane {
     operation.wait()
     // The client's next request has to wait. It would overtake this batch if another thread has to check the batch.
     operation.context.session.hold()
-    opener.whenOpen(id) { [weak self] in
+    partitions.whenOpen(id) { [weak self] in
       guard let self else { return }
       if let partition = self.partitions[id] {
         var batch = batch
@@ -141,55 +152,73 @@ extension DataPlane {
     _ operation: ProduceOperation, _ place: (Int, Int), checked: Result<CheckedBatch, RecordError>? = nil
   ) {
     if checked == nil { partition.topicMetrics.counters.produceRequests += 1 }
-    switch partition.produce(batch, acks: acks, checked: checked, at: turnBegan, wallClock: wallClock) {
-    case nil:
-      // See `LargeBatchWork.forget`.
-      guard !operation.context.session.isEnded else { return }
-      let kept = operation.keep(batch)
-      let bytes = Parcel(UnsafeRawBufferPointer(kept.bytes))
-      operation.wait()
-      // The client's next request has to wait, so that its batches are appended in order.
-      operation.context.session.hold()
-      largeBatches.add(for: operation.context.session.number) {
-        [time = wallClock, rules = partition.rules] () -> Result<CheckedBatch, RecordError> in
-        do throws(RecordError) {
-          return .success(try CheckedBatch(bytes.open(), rules: rules, now: time))
-        } catch { return .failure(error) }
-      } then: { [weak self] result in
-        if let self, self.partitions[partition.id] === partition {
-          self.produce(kept.bytes, to: partition, acks: acks, deadline: deadline, operation, place, checked: result)
-        } else {
-          // Meanwhile the partition has moved away, or the broker has begun to close its logs.
-          operation.fail(place, .notLeaderOrFollower, by: partition)
-        }
-        operation.done()
-        operation.context.session.release()
-      }
+    let replicated = acks == -1 ? awaitReplication(of: partition, operation, place) : nil
+    switch partition.append(batch, from: .client(checked: checked), deadline: deadline, replicated: replicated) {
+    case .appended(let base, _, let appendTime):
+      operation.succeed(place, base: base, appendTime: appendTime, logStart: partition.logStartOffset)
+      if partition.isAwaitingSync(then: operation.done) { operation.wait() }
       return
     case .failed(let code, let message, let records):
       countFailure(code, of: partition, bytes: batch.count)
       operation.fail(place, code, message, records, by: partition)
-    case .appended(let base, let end, let appendTime):
-      operation.succeed(place, base: base, appendTime: appendTime, logStart: partition.logStartOffset)
-      if flusher.isAwaited(partition, then: operation.done) { operation.wait() }
-      guard acks == -1, !flaw("records are acknowledged before replication") else { break }
-      let token = nextToken()
-      operation.wait()
-      waitingProduces.add(token, operation, place, partition)
-      partition.awaitReplication(token, upTo: end, deadline: deadline)
+    case .needsCheck(let rules):
+      check(batch, by: rules, operation) { [weak self] kept, result in
+        // Meanwhile the partition may have moved away, or the broker may have begun to close its logs.
+        guard let self, partition.isHosted else { return operation.fail(place, .notLeaderOrFollower, by: partition) }
+        self.produce(kept, to: partition, acks: acks, deadline: deadline, operation, place, checked: result)
+      }
     }
-    settle(partition)
+    // Nothing was appended, so there is nothing to wait for.
+    replicated?(.none)
+  }
+
+  /// Makes the request wait until the result is called.
+  private func awaitReplication(
+    of partition: HostedPartition, _ operation: ProduceOperation, _ place: (Int, Int)
+  ) -> (ErrorCode) -> Void {
+    let metrics = data.metrics
+    metrics.counts.waitingProduces += 1
+    operation.wait()
+    return { code in
+      metrics.counts.waitingProduces -= 1
+      if code == .requestTimedOut { metrics.counts.expiredProduces += 1 }
+      if code != .none { operation.fail(place, code, by: partition) }
+      operation.done()
+    }
+  }
+
+  /// Lets another thread check a batch. The client's next request has to wait, so that its batches stay in order.
+  private func check(
+    _ batch: UnsafeMutableRawBufferPointer, by rules: RecordBatchRules, _ operation: ProduceOperation,
+    then done: @escaping (UnsafeMutableRawBufferPointer, Result<CheckedBatch, RecordError>) -> Void
+  ) {
+    let session = operation.context.session
+    // See `LargeBatchWork.forget`.
+    guard !session.isEnded else { return }
+    let kept = operation.keep(batch)
+    let bytes = Parcel(UnsafeRawBufferPointer(kept.bytes))
+    operation.wait()
+    session.hold()
+    largeBatches.add(for: session.number) { [time = data.wallClock] () -> Result<CheckedBatch, RecordError> in
+      do throws(RecordError) {
+        return .success(try CheckedBatch(bytes.open(), rules: rules, now: time))
+      } catch { return .failure(error) }
+    } then: { result in
+      withExtendedLifetime(kept) { done(kept.bytes, result) }
+      operation.done()
+      session.release()
+    }
   }
 
   /// Counts a refused batch. As in Kafka, the usual errors do not count as failed requests.
   private func countFailure(_ code: ErrorCode, of partition: HostedPartition, bytes: Int) {
     switch code {
     case .messageTooLarge, .recordListTooLarge:
-      metrics.counts.all.bytesRejected += bytes
+      data.metrics.counts.all.bytesRejected += bytes
       partition.topicMetrics.counters.bytesRejected += bytes
     case .unknownTopicOrPartition, .notLeaderOrFollower, .corruptMessage, .kafkaStorageError, .unknownTopicId: break
     default:
-      metrics.counts.all.failedProduceRequests += 1
+      data.metrics.counts.all.failedProduceRequests += 1
       partition.topicMetrics.counters.failedProduceRequests += 1
     }
   }
@@ -213,42 +242,6 @@ private struct PartitionPlaces: IteratorProtocol {
     defer { (partition, count) = (partition + 1, count + 1) }
     return (topic, partition)
   }
-}
-
-/// Batches of Produce requests with acks=all that wait until their partitions' replicas have them.
-final class WaitingProduces {
-  private struct Batch {
-    let operation: ProduceOperation
-    let place: (Int, Int)
-    let partition: HostedPartition
-  }
-
-  private let metrics: DataMetrics
-  // Each change ends before other code runs.
-  @exclusivity(unchecked) private var batches: [UInt64: Batch] = [:]
-
-  init(_ metrics: DataMetrics) { self.metrics = metrics }
-
-  var count: Int { batches.count }
-
-  /// The replication core knows the batch by `token`.
-  func add(_ token: UInt64, _ operation: ProduceOperation, _ place: (Int, Int), _ partition: HostedPartition) {
-    batches[token] = Batch(operation: operation, place: place, partition: partition)
-  }
-
-  /// A batch was replicated, or will not be.
-  func acknowledged(_ token: UInt64, _ code: ErrorCode) {
-    guard let index = batches.index(forKey: token) else { return }
-    let batch = batches.remove(at: index).value
-    if code != .none {
-      if code == .requestTimedOut { metrics.counts.expiredProduces += 1 }
-      batch.operation.fail(batch.place, code, by: batch.partition)
-    }
-    batch.operation.done()
-  }
-
-  /// Forgets the batches, because their partitions hold the data plane.
-  func release() { batches = [:] }
 }
 
 /// One Produce request. It is answered when the results of all its partitions are known.
@@ -301,6 +294,8 @@ final class ProduceOperation {
 
   func succeed(_ place: (Int, Int), base: Offset, appendTime: Int64, logStart: Offset) {
     change(place) { row in
+      // Its replication may have failed at once.
+      guard row.errorCode == 0 else { return }
       row.baseOffset = base.rawValue
       row.logAppendTimeMs = appendTime
       row.logStartOffset = logStart.rawValue
@@ -343,7 +338,7 @@ final class ProduceOperation {
     by partition: HostedPartition
   ) {
     fail(place, code, message, records)
-    guard let leader = partition.leaderHint(with: code, for: context) else { return }
+    guard let leader = partition.leaderHint(with: code, for: context.listener.name) else { return }
     change(place) { row in
       row.currentLeader.leaderId = leader.id.rawValue
       row.currentLeader.leaderEpoch = leader.epoch.rawValue

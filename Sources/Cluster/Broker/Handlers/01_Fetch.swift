@@ -1,12 +1,22 @@
+import Partitions
 import Primitives
 import Wire
 
 /// Fetch, versions 4–18, for consumers and followers, with fetch sessions (KIP-227). There is no tiered storage.
-extension DataPlane {
+final class FetchHandler {
+  private let partitions: HostedPartitions
+  private let sessions: FetchSessions
+
+  init(_ partitions: HostedPartitions, _ sessions: FetchSessions) {
+    self.partitions = partitions
+    self.sessions = sessions
+  }
+
   /// A request with more partitions than this is handled in several turns of the loop.
   static let manyPartitions = 2000
 
-  func fetch(_ context: RequestContext, _ request: FetchRequest) {
+  func fetch(_ context: RequestContext, _ frame: UnsafeMutableRawBufferPointer, bodyStart: Int) throws {
+    let request: FetchRequest = try context.decode(frame, bodyStart)
     let replica = BrokerID(context.version >= 15 ? request.replicaState.replicaId : request.replicaId)
     // Followers are exempt from quotas and connection limits, so a client must not pass for one.
     if replica.rawValue >= 0, context.access?.allowsOnCluster(.clusterAction, quietly: true) ?? true {
@@ -16,10 +26,10 @@ extension DataPlane {
     guard count > Self.manyPartitions else { return startFetch(context, findSession(context, request, replica)) }
     // Decoding the request, finding its partitions and answering each take a turn.
     context.session.hold()
-    loop.nextTurn("partitions of a Fetch") { [weak self] in
+    partitions.data.loop.nextTurn("partitions of a Fetch") { [weak self] in
       guard let self else { return }
       let operation = self.findSession(context, request, replica)
-      self.loop.nextTurn("answers of a Fetch") { [weak self] in
+      self.partitions.data.loop.nextTurn("answers of a Fetch") { [weak self] in
         self?.startFetch(context, operation)
         context.session.release()
       }
@@ -35,17 +45,17 @@ extension DataPlane {
     let isFollower = replica.rawValue >= 0
     let session: FetchSession
     let kind: FetchOperation.Kind
-    switch fetchSessions.find(request, version: context.version, isFollower: isFollower, at: turnBegan) {
+    switch sessions.find(request, version: context.version, isFollower: isFollower, at: partitions.data.turnBegan) {
     case .refused(let code): return .failure(code)
-    case .full(let partitions, let keeps):
-      session = partitions
+    case .full(let new, let keeps):
+      session = new
       kind = keeps ? .full : .sessionless
     case .incremental(let known):
       session = known
       kind = .incremental
     }
     return .success(
-      FetchOperation(context, request, kind: kind, session: session, replica: replica, plane: self))
+      FetchOperation(context, request, kind: kind, session: session, replica: replica, partitions, sessions))
   }
 
   private func startFetch(_ context: RequestContext, _ found: Result<FetchOperation, ErrorCode>) {
@@ -55,7 +65,7 @@ extension DataPlane {
       response.errorCode = code.rawValue
       context.reply(response)
     case .success(let operation):
-      let now = turnBegan
+      let now = partitions.data.turnBegan
       operation.refresh(at: now)
       guard !operation.tryToComplete(isLast: operation.maxWait == .zero) else { return }
       operation.park(until: now + operation.maxWait)

@@ -1,40 +1,32 @@
 import CommitLog
+import Partitions
 import Primitives
 import Wire
 
 /// ListOffsets, versions 1–11. There is no tiered storage, so "earliest local" is the log start, and the times that
 /// stand for tiered offsets find nothing. As in Kafka, a partition that is named twice is refused.
-extension DataPlane {
+final class ListOffsetsHandler {
+  private let partitions: HostedPartitions
+  private let largeBatches: LargeBatchWork
+
+  init(_ partitions: HostedPartitions, _ largeBatches: LargeBatchWork) {
+    self.partitions = partitions
+    self.largeBatches = largeBatches
+  }
+
   func listOffsets(_ context: RequestContext, _ request: ListOffsetsRequest) {
     let operation = ListOffsetsOperation(context, request)
     var seen: Set<TopicIDPartition> = []
-    eachPartition(context, of: request.topics, count: \.partitions.count) { [unowned self] topic, index in
+    context.eachPartition(of: request.topics, count: \.partitions.count) { [unowned self] topic, index in
       let wanted = request.topics[topic].partitions[index]
       let place = operation.add(wanted.partitionIndex, to: topic)
-      switch self.hosted(request.topics[topic].name, wanted.partitionIndex, once: &seen) {
+      switch self.partitions.find(request.topics[topic].name, wanted.partitionIndex, once: &seen) {
       case .failure(let code): operation.fail(place, code)
       case .success(let partition): self.list(wanted, partition, operation, place)
       }
     } then: {
       operation.done()
     }
-  }
-
-  /// A partition of this broker, or the error if it does not have it.
-  func hosted(_ topic: String, _ index: Int32) -> Result<HostedPartition, ErrorCode> {
-    guard let found = image.topic(named: topic) else { return .failure(.unknownTopicOrPartition) }
-    if let partition = partitions[TopicIDPartition(found.id, PartitionID(index))] { return .success(partition) }
-    let exists = index >= 0 && Int(index) < found.partitions.count
-    return .failure(exists ? .notLeaderOrFollower : .unknownTopicOrPartition)
-  }
-
-  /// The same, but a partition that is already in `seen` is an error.
-  func hosted(
-    _ topic: String, _ index: Int32, once seen: inout Set<TopicIDPartition>
-  ) -> Result<HostedPartition, ErrorCode> {
-    let found = hosted(topic, index)
-    if case .success(let partition) = found, !seen.insert(partition.id).inserted { return .failure(.invalidRequest) }
-    return found
   }
 
   private func list(
@@ -77,7 +69,7 @@ extension DataPlane {
     var search = search
     var large: TimestampSearch?
     operation.wait()
-    loop.inTurns("look-up of a time") { [weak self] in
+    partitions.data.loop.inTurns("look-up of a time") { [weak self] in
       guard let self, self.isWanted(operation, partition, place) else { return false }
       do throws(LogError) {
         let before = search
@@ -134,7 +126,7 @@ extension DataPlane {
   private func isWanted(
     _ operation: ListOffsetsOperation, _ partition: HostedPartition, _ place: ListOffsetsOperation.Place
   ) -> Bool {
-    if !isClosed, !partition.isRemoved, !operation.context.session.isEnded { return true }
+    if partition.isHosted, !operation.context.session.isEnded { return true }
     operation.fail(place, .notLeaderOrFollower)
     return false
   }
@@ -144,7 +136,7 @@ extension DataPlane {
     _ error: LogError, _ partition: HostedPartition, _ operation: ListOffsetsOperation,
     _ place: ListOffsetsOperation.Place
   ) {
-    if !isClosed, !partition.isRemoved { logFailures.storageFailed(partition, error) }
+    if partition.isHosted { partition.storageFailed(error) }
     if case .damaged = error { return operation.fail(place, .corruptMessage) }
     operation.fail(place, .kafkaStorageError)
   }

@@ -1,9 +1,23 @@
-import Controller
+import Metadata
+import Partitions
 import Primitives
 import Wire
 
 /// Metadata, versions 0–13. The response is never REBOOTSTRAP_REQUIRED (version 13).
-extension DataPlane {
+final class MetadataHandler {
+  private let data: DataLoop
+  private let clusterID: String
+  private let leaderAnswers: LeaderAnswers
+  private let automaticTopics: AutomaticTopics
+  private var cluster: ClusterView { data.cluster }
+
+  init(_ data: DataLoop, _ clusterID: String, _ leaderAnswers: LeaderAnswers, _ automaticTopics: AutomaticTopics) {
+    self.data = data
+    self.clusterID = clusterID
+    self.leaderAnswers = leaderAnswers
+    self.automaticTopics = automaticTopics
+  }
+
   func metadata(_ context: RequestContext, _ request: MetadataRequest) {
     leaderAnswers.tell(context) { [weak self] in self?.answer(context, request, mayCreate: true) }
   }
@@ -21,9 +35,9 @@ extension DataPlane {
     // Any live broker, not the quorum's leader. Clients send requests for the controller there, and the broker forwards
     // them (KIP-590).
     response.controllerId = cluster.anyLiveBroker.rawValue
-    response.brokers = image.liveBrokers.map { broker in
+    response.brokers = cluster.image.liveBrokers.map { broker in
       var entry = MetadataResponse.MetadataResponseBroker()
-      let endpoint = cluster.endpoint(of: broker, context.listener)
+      let endpoint = cluster.endpoint(of: broker, listener: context.listener.name)
       entry.nodeId = broker.id.rawValue
       entry.host = endpoint.host
       entry.port = Int32(endpoint.port)
@@ -40,7 +54,7 @@ extension DataPlane {
     if all {
       // The response must not show that there are other topics.
       let access = context.access
-      return each(context, image.sortedTopics) { [unowned self] topic in
+      return context.each(cluster.image.sortedTopics) { [unowned self] topic in
         if access?.allows(.describe, topic: topic.name, quietly: true) == false { return }
         response.topics.append(self.topic(topic, operations(topic.name)))
       } then: {
@@ -48,7 +62,7 @@ extension DataPlane {
       }
     }
     var missing: [String] = []
-    each(context, named) { [unowned self] wanted in
+    context.each(named) { [unowned self] wanted in
       if let topic = self.topic(wanted: wanted) {
         response.topics.append(self.topic(topic, operations(topic.name)))
       } else if let name = wanted.name {
@@ -65,13 +79,13 @@ extension DataPlane {
     } then: { [unowned self] in
       let isWanted = context.version < 4 || request.allowAutoTopicCreation
       let room = self.automaticTopics.room
-      guard !missing.isEmpty, room > 0, mayCreate, isWanted, self.configuration.flag(.autoCreateTopicsEnable)
+      guard !missing.isEmpty, room > 0, mayCreate, isWanted, self.cluster.file.flag(.autoCreateTopicsEnable)
       else { return reply() }
       // The client asks again for the rest.
       let next = Array(missing.prefix(room))
       // The response waits a moment for the new topics, so that the client need not ask again.
-      self.automaticTopics.create(next, for: self.namedSender(of: context))
-      self.answerWhenThere(next, context, request, until: self.now + Self.autoCreateWait)
+      self.automaticTopics.create(next, for: context.namedSender)
+      self.answerWhenThere(next, context, request, until: self.data.now + Self.autoCreateWait)
     }
   }
 
@@ -81,7 +95,7 @@ extension DataPlane {
   }
 
   private func topic(wanted: MetadataRequest.MetadataRequestTopic) -> TopicRegistration? {
-    if let name = wanted.name { image.topic(named: name) } else { image.topic(wanted.topicId) }
+    if let name = wanted.name { cluster.image.topic(named: name) } else { cluster.image.topic(wanted.topicId) }
   }
 
   private static let autoCreateWait = TimeSpan.milliseconds(300)
@@ -90,10 +104,10 @@ extension DataPlane {
     _ names: [String], _ context: RequestContext, _ request: MetadataRequest, until deadline: Instant
   ) {
     let isThere = names.allSatisfy { name in
-      image.topic(named: name)?.partitions.allSatisfy { cluster.liveLeader(of: $0) != nil } ?? false
+      cluster.image.topic(named: name)?.partitions.allSatisfy { cluster.liveLeader(of: $0) != nil } ?? false
     }
-    guard !isThere, now < deadline else { return answer(context, request, mayCreate: false) }
-    deadlines.add(now + .milliseconds(2)) { [weak self] in
+    guard !isThere, data.now < deadline else { return answer(context, request, mayCreate: false) }
+    data.deadlines.add(data.now + .milliseconds(2)) { [weak self] in
       self?.answerWhenThere(names, context, request, until: deadline)
     }
   }
@@ -123,21 +137,5 @@ extension DataPlane {
       return row
     }
     return entry
-  }
-}
-
-/// Topics that the cluster uses itself.
-enum InternalTopics {
-  static let offsets = TopicName.consumerOffsets
-  static let transactions = "__transaction_state"
-
-  static let shareGroups = "__share_group_state"
-
-  /// As Kafka lists them. `__cluster_metadata` is not one of them, because it is not a topic.
-  static func contains(_ name: String) -> Bool { name == offsets || name == transactions || name == shareGroups }
-
-  /// Whether a client's request may create the topic. An internal topic that nothing here writes to is not created.
-  static func mayBeMade(_ name: String) -> Bool {
-    name != TopicName.clusterMetadata && (!contains(name) || name == offsets)
   }
 }

@@ -1,19 +1,29 @@
-import Groups
+import Metadata
+import Partitions
 import Primitives
 import Wire
 
 /// OffsetCommit (8), versions 2–10, and OffsetFetch (9), versions 1–10. They name topics or, since version 10, topic
 /// ids.
-extension DataPlane {
+final class OffsetsHandler {
+  private let cluster: ClusterView
+  private let groups: GroupHost
+
+  init(_ cluster: ClusterView, _ groups: GroupHost) {
+    self.cluster = cluster
+    self.groups = groups
+  }
+
   func offsetCommit(_ context: RequestContext, _ request: OffsetCommitRequest) {
     var known = request
     known.topics = []
     var refused: [OffsetCommitResponse.OffsetCommitResponseTopic] = []
     // The connection's next request waits. Otherwise this commit could replace a later one.
     context.session.hold()
-    each(context, request.topics) { [unowned self] topic in
+    context.each(request.topics) { [unowned self] topic in
       var topic = topic
-      let found = context.version >= 10 ? self.image.topic(topic.topicId) : self.image.topic(named: topic.name)
+      let found =
+        context.version >= 10 ? self.cluster.topic(topic.topicId) : self.cluster.topic(named: topic.name)
       guard let found else {
         let code = context.version >= 10 ? ErrorCode.unknownTopicId : .unknownTopicOrPartition
         return refused.append(self.refusal(topic, topic.partitions, code))
@@ -53,7 +63,7 @@ extension DataPlane {
       }
       context.reply(response, rows: response.topics.reduce(0) { $0 + 1 + $1.partitions.count })
     }
-    guard let groups, !known.topics.isEmpty else { return answer(OffsetCommitResponse()) }
+    guard !known.topics.isEmpty else { return answer(OffsetCommitResponse()) }
     // One batch has to contain all of these offsets. Kafka finds out if they fit when it creates the batch.
     let size = Self.leastSize(of: known)
     if size > 64 << 10, size > cluster.logConfig(InternalTopics.offsets).maxMessageBytes {
@@ -112,7 +122,7 @@ extension DataPlane {
       let count = rows.reduce(0) { $0 + 1 + $1.topics.reduce(0) { $0 + $1.partitions.count } }
       context.reply(response, rows: count)
     }
-    each(context, request.groups.once(by: \.groupId)) { [unowned self] group in
+    context.each(request.groups.once(by: \.groupId)) { [unowned self] group in
       let place = answers.expect()
       var single = request
       single.groups = [self.resolved(group, context.version)]
@@ -120,7 +130,7 @@ extension DataPlane {
         var row = response.groups.first ?? OffsetFetchResponse.OffsetFetchResponseGroup()
         row.groupId = group.groupId
         for position in row.topics.indices where row.topics[position].topicId == .zero {
-          row.topics[position].topicId = self.image.topicID(row.topics[position].name) ?? .zero
+          row.topics[position].topicId = self.cluster.image.topicID(row.topics[position].name) ?? .zero
         }
         answers.take(row, place)
       }
@@ -140,9 +150,9 @@ extension DataPlane {
         var topic = topic
         topic.partitionIndexes = topic.partitionIndexes.once { $0 }
         if version >= 10 {
-          topic.name = image.topic(topic.topicId)?.name ?? topic.name
+          topic.name = cluster.topic(topic.topicId)?.name ?? topic.name
         } else {
-          topic.topicId = image.topicID(topic.name) ?? .zero
+          topic.topicId = cluster.image.topicID(topic.name) ?? .zero
         }
         return topic
       }
@@ -154,11 +164,8 @@ extension DataPlane {
     _ request: OffsetFetchRequest, _ group: String, _ context: RequestContext,
     reply: @escaping (OffsetFetchResponse) -> Void
   ) {
-    func answer(_ response: GroupResponse) {
-      if case .offsetFetch(let response) = response { reply(response) }
+    groups.request(.offsetFetch(request), group: group, context) {
+      if case .offsetFetch(let response) = $0 { reply(response) }
     }
-    let request = GroupRequest.offsetFetch(request)
-    guard let groups else { return answer(request.refusal(.notCoordinator, version: context.version)) }
-    groups.request(request, group: group, context, answer)
   }
 }

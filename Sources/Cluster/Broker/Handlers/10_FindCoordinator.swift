@@ -1,11 +1,21 @@
-import Controller
-import Groups
+import Metadata
+import Partitions
 import Primitives
 import Wire
 
 /// FindCoordinator, versions 0–6, for groups. The first request creates `__consumer_offsets`. For transactional ids,
 /// the broker names itself. There are no coordinators for share groups.
-extension DataPlane {
+final class FindCoordinatorHandler {
+  private let cluster: ClusterView
+  private let leaderAnswers: LeaderAnswers
+  private let automaticTopics: AutomaticTopics
+
+  init(_ cluster: ClusterView, _ leaderAnswers: LeaderAnswers, _ automaticTopics: AutomaticTopics) {
+    self.cluster = cluster
+    self.leaderAnswers = leaderAnswers
+    self.automaticTopics = automaticTopics
+  }
+
   func findCoordinator(_ context: RequestContext, _ request: FindCoordinatorRequest) {
     leaderAnswers.tell(context) { [weak self] in self?.answer(context, request) }
   }
@@ -14,7 +24,7 @@ extension DataPlane {
     let keys = (context.version < 4 ? [request.key] : request.coordinatorKeys).once { $0 }
     var isHeld = false
     var rows: [FindCoordinatorResponse.Coordinator] = []
-    each(context, keys) { [unowned self] key in
+    context.each(keys) { [unowned self] key in
       guard !isHeld else { return }
       if request.keyType == 0, let leader = self.offsetsPartition(of: key)?.leader {
         isHeld = self.leaderAnswers.holdIfLeaderIsLost(leader) { [weak self] in self?.answer(context, request) }
@@ -36,11 +46,8 @@ extension DataPlane {
     }
   }
 
-  /// The partition of `__consumer_offsets` whose leader coordinates the group. Nil while this topic does not exist.
   private func offsetsPartition(of group: String) -> PartitionRegistration? {
-    guard let topic = image.topic(named: InternalTopics.offsets), !topic.partitions.isEmpty else { return nil }
-    return image.partition(
-      TopicIDPartition(topic.id, coordinatorPartition(for: group, count: Int32(topic.partitions.count))))
+    cluster.offsetsPartition(of: group).flatMap { cluster.image.partition($0) }
   }
 
   private func coordinator(
@@ -66,14 +73,14 @@ extension DataPlane {
     case 1:
       // There are no transactions. Each broker says so in DescribeTransactions, and rejects producers in
       // InitProducerId. After an error here, clients would ask again until their time is up, or report missing rights.
-      coordinator = nodeID
+      coordinator = cluster.nodeID
     default:
       return fail(.invalidRequest, "There is no coordinator of type \(type)")
     }
-    guard let broker = coordinator.flatMap({ image.broker($0) }) else {
+    guard let broker = coordinator.flatMap({ cluster.image.broker($0) }) else {
       return fail(.coordinatorNotAvailable, "The partition of \(InternalTopics.offsets) for \(key) has no leader now")
     }
-    let endpoint = cluster.endpoint(of: broker, context.listener)
+    let endpoint = cluster.endpoint(of: broker, listener: context.listener.name)
     row.nodeId = broker.id.rawValue
     row.host = endpoint.host
     row.port = Int32(endpoint.port)

@@ -1,13 +1,16 @@
-import Groups
 import Primitives
 import Wire
 
 /// The classic group protocol: JoinGroup (11) 0–9, Heartbeat (12) 0–4, LeaveGroup (13) 0–5, SyncGroup (14) 0–5,
 /// OffsetCommit (8) 2–10, OffsetFetch (9) 1–10, DescribeGroups (15) 0–6, ListGroups (16) 0–5, DeleteGroups (42) 0–2,
 /// OffsetDelete (47) 0. The consumer protocol of KIP-848 is not served.
-extension DataPlane {
+final class GroupsHandler {
+  private let groups: GroupHost
+
+  init(_ groups: GroupHost) { self.groups = groups }
+
   func joinGroup(_ context: RequestContext, _ request: JoinGroupRequest) {
-    one(context, .joinGroup(request), request.groupId) {
+    groups.request(.joinGroup(request), group: request.groupId, context) {
       guard case .joinGroup(let response) = $0 else { return }
       // The leader gets the data of all members, which may be many megabytes.
       context.reply(response, rows: response.members.reduce(0) { $0 + 1 + $1.metadata.count / 1000 })
@@ -15,19 +18,19 @@ extension DataPlane {
   }
 
   func syncGroup(_ context: RequestContext, _ request: SyncGroupRequest) {
-    one(context, .syncGroup(request), request.groupId) {
+    groups.request(.syncGroup(request), group: request.groupId, context) {
       if case .syncGroup(let response) = $0 { context.reply(response) }
     }
   }
 
   func heartbeat(_ context: RequestContext, _ request: HeartbeatRequest) {
-    one(context, .heartbeat(request), request.groupId) {
+    groups.request(.heartbeat(request), group: request.groupId, context) {
       if case .heartbeat(let response) = $0 { context.reply(response) }
     }
   }
 
   func leaveGroup(_ context: RequestContext, _ request: LeaveGroupRequest) {
-    one(context, .leaveGroup(request), request.groupId) {
+    groups.request(.leaveGroup(request), group: request.groupId, context) {
       if case .leaveGroup(let response) = $0 { context.reply(response) }
     }
   }
@@ -36,7 +39,7 @@ extension DataPlane {
     // The connection's next request waits. Otherwise this one could delete a later commit.
     context.session.hold()
     // Decoding very many topics has taken most of this turn.
-    loop.nextTurn("topics of an OffsetDelete") { [weak self] in self?.deleteOffsets(context, request) }
+    context.session.loop.nextTurn("topics of an OffsetDelete") { [weak self] in self?.deleteOffsets(context, request) }
   }
 
   private func deleteOffsets(_ context: RequestContext, _ request: OffsetDeleteRequest) {
@@ -44,31 +47,24 @@ extension DataPlane {
     known.topics = []
     var missing: [OffsetDeleteResponse.OffsetDeleteResponseTopic] = []
     var names: Set<String> = []
-    each(context, request.topics) { [unowned self] topic in
+    context.each(request.topics) { topic in
       guard names.insert(topic.name).inserted else { return }
       var topic = topic
       topic.partitions = topic.partitions.once(by: \.partitionIndex)
-      let indices = self.image.topic(named: topic.name)?.partitions.indices ?? 0..<0
+      let indices = context.image.topic(named: topic.name)?.partitions.indices ?? 0..<0
       let unknown = topic.partitions.withdraw { indices.contains(Int($0.partitionIndex)) }
       if !unknown.isEmpty {
         missing.append(.init(topic.name, unknown, failed: ErrorCode.unknownTopicOrPartition.rawValue))
       }
       if !topic.partitions.isEmpty { known.topics.append(topic) }
     } then: { [unowned self] in
-      self.one(context, .offsetDelete(known), known.groupId) {
+      self.groups.request(.offsetDelete(known), group: known.groupId, context) {
         guard case .offsetDelete(var response) = $0 else { return }
         if response.errorCode == 0 { response.topics += missing }
         context.reply(response, rows: response.topics.reduce(0) { $0 + 1 + $1.partitions.count })
       }
       context.session.release()
     }
-  }
-
-  private func one(
-    _ context: RequestContext, _ request: GroupRequest, _ group: String, reply: @escaping (GroupResponse) -> Void
-  ) {
-    guard let groups else { return reply(request.refusal(.notCoordinator, version: context.version)) }
-    groups.request(request, group: group, context, reply)
   }
 
   func describeGroups(_ context: RequestContext, _ request: DescribeGroupsRequest) {
@@ -80,9 +76,9 @@ extension DataPlane {
       let size = members.reduce(0) { $0 + 1 + ($1.memberMetadata.count + $1.memberAssignment.count) / 1000 }
       context.reply(response, rows: rows.count + size)
     }
-    each(context, request.groups.once { $0 }) { [unowned self] group in
+    context.each(request.groups.once { $0 }) { [unowned self] group in
       let place = answers.expect()
-      self.one(context, .describeGroup(group), group) {
+      self.groups.request(.describeGroup(group), group: group, context) {
         guard case .describeGroup(var row) = $0 else { return }
         if request.includeAuthorizedOperations, row.errorCode == 0 {
           row.authorizedOperations = context.authorizedOperations(group: group)
@@ -100,9 +96,9 @@ extension DataPlane {
       response.results = rows
       context.reply(response, rows: rows.count)
     }
-    each(context, request.groupsNames.once { $0 }) { [unowned self] group in
+    context.each(request.groupsNames.once { $0 }) { [unowned self] group in
       let place = answers.expect()
-      self.one(context, .deleteGroup(group), group) {
+      self.groups.request(.deleteGroup(group), group: group, context) {
         if case .deleteGroup(let row) = $0 { answers.take(row, place) }
       }
     } then: {
@@ -111,7 +107,6 @@ extension DataPlane {
   }
 
   func listGroups(_ context: RequestContext, _ request: ListGroupsRequest) {
-    guard let groups else { return context.reply(ListGroupsResponse()) }
     groups.list(request, context) { answers in
       context.reply(of: answers) { answers in
         var response = ListGroupsResponse()

@@ -1,12 +1,10 @@
-import Machine
 import Primitives
-import Security
 import Wire
 
 /// SaslHandshake, versions 0–1, and SaslAuthenticate (key 36), versions 0–2: how clients log in to a listener with
 /// SASL. After version 0 of SaslHandshake, tokens come without a request header.
-extension RequestServer {
-  func saslHandshake(_ context: RequestContext, _ request: SaslHandshakeRequest) {
+enum LoginHandler {
+  static func saslHandshake(_ context: RequestContext, _ request: SaslHandshakeRequest) {
     var response = SaslHandshakeResponse()
     let code = context.session.chooseMechanism(request.mechanism, version: context.version)
     response.errorCode = code.rawValue
@@ -17,7 +15,7 @@ extension RequestServer {
     }
   }
 
-  func saslAuthenticate(_ context: RequestContext, _ request: SaslAuthenticateRequest) {
+  static func saslAuthenticate(_ context: RequestContext, _ request: SaslAuthenticateRequest) {
     var response = SaslAuthenticateResponse()
     response.errorMessage = nil
     let session = context.session

@@ -1,18 +1,17 @@
-import Controller
 import Primitives
 import Wire
 
 /// ApiVersions, versions 0–4. Each listener lists the APIs that it serves. The client's software name is checked
 /// (KIP-511), but not used.
-extension RequestServer {
-  func apiVersions(_ context: RequestContext, _ request: ApiVersionsRequest) {
+enum ApiVersionsHandler {
+  static func apiVersions(_ context: RequestContext, _ request: ApiVersionsRequest) {
     let version = context.version
     var response = ApiVersionsResponse()
     if version >= 3, !isSoftwareName(request.clientSoftwareName) || !isSoftwareName(request.clientSoftwareVersion) {
       response.errorCode = ErrorCode.invalidRequest.rawValue
       return context.reply(response)
     }
-    response.apiKeys = ServedApis.all.filter(serves).map { api in
+    response.apiKeys = context.session.server.apis.map { api in
       var entry = ApiVersionsResponse.ApiVersion()
       entry.apiKey = api.key.rawValue
       entry.minVersion = api.announced.lowerBound
@@ -28,14 +27,14 @@ extension RequestServer {
       key.maxVersion = feature.range.upperBound
       return key
     }
-    response.finalizedFeatures = image.features.sorted { $0.key < $1.key }.map { name, level in
+    response.finalizedFeatures = context.image.features.sorted { $0.key < $1.key }.map { name, level in
       var key = ApiVersionsResponse.FinalizedFeatureKey()
       key.name = name
       key.maxVersionLevel = level
       key.minVersionLevel = level
       return key
     }
-    response.finalizedFeaturesEpoch = image.offset.rawValue
+    response.finalizedFeaturesEpoch = context.image.offset.rawValue
     context.reply(response)
   }
 }

@@ -1,11 +1,17 @@
-import CommitLog
+import Metadata
+import Partitions
 import Primitives
 import Wire
 
 /// DeleteRecords, versions 0–2: raises the log start offset. As in Kafka, the response waits until all live replicas
 /// have done the same. Otherwise a follower without the new log start would bring the records back if it became leader.
 /// Followers learn it from their next Fetch.
-extension DataPlane {
+final class DeleteRecordsHandler {
+  private let partitions: HostedPartitions
+  private var now: Instant { partitions.data.now }
+
+  init(_ partitions: HostedPartitions) { self.partitions = partitions }
+
   func deleteRecords(_ context: RequestContext, _ request: DeleteRecordsRequest) {
     var response = DeleteRecordsResponse()
     response.topics = request.topics.map { topic in
@@ -16,18 +22,18 @@ extension DataPlane {
     var seen: Set<TopicIDPartition> = []
     var deletions: [RecordDeletion] = []
     let deadline = now + .milliseconds(Int64(max(0, request.timeoutMs)))
-    eachPartition(context, of: request.topics, count: \.partitions.count) { [unowned self] topic, index in
+    context.eachPartition(of: request.topics, count: \.partitions.count) { [unowned self] topic, index in
       let wanted = request.topics[topic].partitions[index]
       var answer = DeleteRecordsResponse.DeleteRecordsPartitionResult()
       answer.partitionIndex = wanted.partitionIndex
       answer.lowWatermark = -1
-      switch self.hosted(request.topics[topic].name, wanted.partitionIndex, once: &seen) {
+      switch self.partitions.find(request.topics[topic].name, wanted.partitionIndex, once: &seen) {
       case _ where InternalTopics.contains(request.topics[topic].name):
         answer.errorCode = ErrorCode.invalidTopicException.rawValue
       case .failure(let code): answer.errorCode = code.rawValue
       case .success(let partition):
         let offset = wanted.offset == -1 ? partition.highWatermark : Offset(wanted.offset)
-        answer.errorCode = self.delete(before: offset, partition).rawValue
+        answer.errorCode = partition.deleteRecords(before: offset).rawValue
         if answer.errorCode == 0 {
           deletions.append(RecordDeletion(topic: topic, row: index, partition: partition, offset: offset))
         }
@@ -64,26 +70,8 @@ extension DataPlane {
     }
     guard !waiting.isEmpty else { return context.reply(response) }
     let (rest, left) = (response, waiting)
-    deadlines.add(min(deadline, now + .milliseconds(20 + Int64(waiting.count / 50)))) { [weak self] in
+    partitions.data.deadlines.add(min(deadline, now + .milliseconds(20 + Int64(waiting.count / 50)))) { [weak self] in
       self?.answer(context, rest, after: left, deadline: deadline)
-    }
-  }
-
-  private func delete(before offset: Offset, _ partition: HostedPartition) -> ErrorCode {
-    if let code = partition.checkLeader(currentEpoch: .none) { return code }
-    guard partition.log.config.deletes else { return .policyViolation }
-    guard offset.rawValue >= 0, offset <= partition.highWatermark else { return .offsetOutOfRange }
-    guard offset > partition.logStartOffset else { return .none }
-    do throws(LogError) {
-      try partition.log.advanceLogStart(to: offset)
-      endOfTurn.partitionMoved(partition)
-      // Retention removes the remaining segments later.
-      _ = try partition.log.deleteOldSegments(
-        now: storage.retentionClock.now, highWatermark: partition.highWatermark, limit: 4)
-      return .none
-    } catch {
-      logFailures.storageFailed(partition, error)
-      return .kafkaStorageError
     }
   }
 }

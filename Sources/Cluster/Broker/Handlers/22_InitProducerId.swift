@@ -1,9 +1,22 @@
+import Partitions
 import Primitives
 import Wire
 
 /// InitProducerId, versions 0–5, for idempotent producers. Transactional ids are refused, because there are no
-/// transactions.
-extension DataPlane {
+/// transactions. The controller gives this broker blocks of ids that no other producer has had.
+final class ProducerIDHandler {
+  private let cluster: ClusterView
+  private let controller: ControllerCalls
+  private var next: Int64 = 0
+  private var end: Int64 = 0
+  private var isAsking = false
+  private var waiting: [(ProducerID?) -> Void] = []
+
+  init(_ cluster: ClusterView, _ controller: ControllerCalls) {
+    self.cluster = cluster
+    self.controller = controller
+  }
+
   func initProducerId(_ context: RequestContext, _ request: InitProducerIdRequest) {
     var response = InitProducerIdResponse()
     response.producerId = -1
@@ -12,7 +25,7 @@ extension DataPlane {
       response.errorCode = ErrorCode.transactionalIdAuthorizationFailed.rawValue
       return context.reply(response)
     }
-    producerIDs.allocate { id in
+    allocate { id in
       if let id {
         response.producerId = id.rawValue
         response.producerEpoch = 0
@@ -22,20 +35,9 @@ extension DataPlane {
       context.reply(response)
     }
   }
-}
-
-/// Producer ids that no other producer has had. The controller gives them to this broker in blocks.
-final class ProducerIDs {
-  private unowned let plane: DataPlane
-  private var next: Int64 = 0
-  private var end: Int64 = 0
-  private var isAsking = false
-  private var waiting: [(ProducerID?) -> Void] = []
-
-  init(_ plane: DataPlane) { self.plane = plane }
 
   /// Calls `done` with a new id, now or later, or with nil if there is none in time.
-  func allocate(_ done: @escaping (ProducerID?) -> Void) {
+  private func allocate(_ done: @escaping (ProducerID?) -> Void) {
     if next < end {
       next += 1
       return done(ProducerID(next - 1))
@@ -44,11 +46,9 @@ final class ProducerIDs {
     guard !isAsking else { return }
     isAsking = true
     var request = AllocateProducerIdsRequest()
-    request.brokerId = plane.nodeID.rawValue
-    request.brokerEpoch = plane.cluster.brokerEpoch.rawValue
-    plane.callController(request, timeout: .seconds(10)) { [weak plane = self.plane] response in
-      plane?.producerIDs.received(response)
-    }
+    request.brokerId = cluster.nodeID.rawValue
+    request.brokerEpoch = cluster.brokerEpoch.rawValue
+    controller.call(request, timeout: .seconds(10)) { [weak self] in self?.received($0) }
   }
 
   private func received(_ response: AllocateProducerIdsResponse?) {

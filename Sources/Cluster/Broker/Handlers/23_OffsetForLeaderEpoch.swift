@@ -1,9 +1,14 @@
+import Partitions
 import Primitives
 import Wire
 
 /// OffsetForLeaderEpoch, versions 2–4: where a leader epoch ends. Followers need it to truncate their logs, and
 /// consumers to validate their positions.
-extension DataPlane {
+final class LeaderEpochHandler {
+  private let partitions: HostedPartitions
+
+  init(_ partitions: HostedPartitions) { self.partitions = partitions }
+
   func offsetForLeaderEpoch(_ context: RequestContext, _ request: OffsetForLeaderEpochRequest) {
     var response = OffsetForLeaderEpochResponse()
     response.topics = request.topics.map { topic in
@@ -11,13 +16,13 @@ extension DataPlane {
       row.topic = topic.topic
       return row
     }
-    eachPartition(context, of: request.topics, count: \.partitions.count) { [unowned self] topic, index in
+    context.eachPartition(of: request.topics, count: \.partitions.count) { [unowned self] topic, index in
       let wanted = request.topics[topic].partitions[index]
       var answer = OffsetForLeaderEpochResponse.EpochEndOffset()
       answer.partition = wanted.partition
       answer.leaderEpoch = -1
       answer.endOffset = -1
-      switch self.hosted(request.topics[topic].topic, wanted.partition) {
+      switch self.partitions.find(request.topics[topic].topic, wanted.partition) {
       case .failure(let code): answer.errorCode = code.rawValue
       case .success(let partition):
         if let code = partition.checkLeader(currentEpoch: LeaderEpoch(wanted.currentLeaderEpoch)) {

@@ -1,14 +1,13 @@
-import Controller
 import Primitives
 import Security
 import Wire
 
 /// DescribeAcls, versions 1–3: the access control entries that match a filter, grouped by resource.
-extension RequestServer {
-  func describeAcls(_ context: RequestContext, _ request: DescribeAclsRequest) {
+enum AclsHandler {
+  static func describeAcls(_ context: RequestContext, _ request: DescribeAclsRequest) {
     var response = DescribeAclsResponse()
     response.errorMessage = nil
-    if accessControl == nil {
+    if context.access == nil {
       response.errorCode = ErrorCode.securityDisabled.rawValue
       response.errorMessage = noAuthorizer
       return context.reply(response)
@@ -20,7 +19,7 @@ extension RequestServer {
       return context.reply(response)
     }
     // There may be hundreds of thousands of entries, so another thread creates the response.
-    context.reply(of: image.security.acls) { [response] acls in
+    context.reply(of: context.image.security.acls) { [response] acls in
       var response = response
       var places: [ResourcePattern: Int] = [:]
       for (_, entry) in acls.matches(of: filter) {

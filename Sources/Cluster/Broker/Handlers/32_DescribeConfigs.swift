@@ -1,11 +1,16 @@
-import Controller
+import Metadata
+import Partitions
 import Primitives
 import Settings
 import Wire
 
 /// DescribeConfigs, versions 1–4: settings of topics, brokers, groups and client metrics, with sources and synonyms.
 /// The values are those in effect, which are always of the right type and in range. There are no documentation texts.
-extension DataPlane {
+final class ConfigsHandler {
+  private let cluster: ClusterView
+
+  init(_ cluster: ClusterView) { self.cluster = cluster }
+
   private typealias Row = DescribeConfigsResponse.DescribeConfigsResourceResult
   private typealias Found = SettingSources.Found
 
@@ -16,7 +21,7 @@ extension DataPlane {
     }
     var response = DescribeConfigsResponse()
     var rows = 0
-    each(context, request.resources.once { Resource(type: $0.resourceType, name: $0.resourceName) }) {
+    context.each(request.resources.once { Resource(type: $0.resourceType, name: $0.resourceName) }) {
       [unowned self] resource in
       let result = self.describe(resource, request)
       rows += result.configs.count
@@ -52,11 +57,11 @@ extension DataPlane {
   private func problem(
     withDescribing resource: DescribeConfigsRequest.DescribeConfigsResource
   ) -> (ErrorCode, String)? {
-    let name = resource.resourceName
+    let (name, nodeID) = (resource.resourceName, cluster.nodeID)
     switch resource.resourceType {
     case 2:
       if let problem = TopicName.problem(name) { return (.invalidTopicException, problem) }
-      return image.topicID(name) == nil ? (.unknownTopicOrPartition, "The topic '\(name)' does not exist.") : nil
+      return cluster.topic(named: name) == nil ? (.unknownTopicOrPartition, "The topic '\(name)' does not exist.") : nil
     case 4:
       if name.isEmpty || name == "\(nodeID)" { return nil }
       return (.invalidRequest, "Unexpected broker id, expected \(nodeID) or empty string, but received \(name)")
@@ -67,8 +72,8 @@ extension DataPlane {
   }
 
   private func rows(of resource: ConfigResource, _ names: Set<String>?, withSynonyms: Bool) -> [Row] {
-    let own = image.configs[resource] ?? [:]
-    let sources = settings
+    let own = cluster.image.configs[resource] ?? [:]
+    let sources = cluster.settings
     func rows(_ table: SettingTable, _ found: (Setting) -> [Found]) -> [Row] {
       table.all.filter { names?.contains($0.name) ?? true }.map { row($0, found($0), withSynonyms: withSynonyms) }
     }
@@ -109,7 +114,7 @@ extension DataPlane {
   func listConfigResources(_ context: RequestContext, _ request: ListConfigResourcesRequest) {
     let types: Set<Int8> = context.version == 0 ? [16] : Set(request.resourceTypes)
     // Any number of groups may have settings, so another thread lists them.
-    context.reply(of: image) { DataPlane.configResources(types, in: $0) }
+    context.reply(of: cluster.image) { Self.configResources(types, in: $0) }
   }
 
   /// All topics and brokers are listed, but groups and client metrics only if they have settings of their own. Without

@@ -1,17 +1,26 @@
+import Partitions
 import Primitives
 import Wire
 
 /// DescribeLogDirs, versions 1–5: the sizes and lags of the partitions in this broker's only log directory.
-extension DataPlane {
+final class LogsHandler {
+  private let partitions: HostedPartitions
+  private let logDirectory: String
+
+  init(_ partitions: HostedPartitions, _ logDirectory: String) {
+    self.partitions = partitions
+    self.logDirectory = logDirectory
+  }
+
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
     var result = DescribeLogDirsResponse.DescribeLogDirsResult()
-    result.logDir = configuration.logDirectory
-    if let disk = storage.space {
+    result.logDir = logDirectory
+    if let disk = partitions.data.storage.space {
       result.totalBytes = disk.totalBytes
       result.usableBytes = disk.freeBytes
     }
     var rows: [(topic: String, row: DescribeLogDirsResponse.DescribeLogDirsPartition)] = []
-    for partition in partitions.values {
+    for partition in partitions.all {
       var row = DescribeLogDirsResponse.DescribeLogDirsPartition()
       row.partitionIndex = partition.id.partition.rawValue
       row.partitionSize = Int64(partition.log.sizeInBytes)
@@ -48,11 +57,11 @@ extension DataPlane {
       return row
     }
     var seen: Set<TopicIDPartition> = []
-    eachPartition(context, of: request.topics, count: \.partitionIndexes.count) { [unowned self] topic, place in
+    context.eachPartition(of: request.topics, count: \.partitionIndexes.count) { [unowned self] topic, place in
       let index = request.topics[topic].partitionIndexes[place]
       var answer = DescribeProducersResponse.PartitionResponse()
       answer.partitionIndex = index
-      switch self.hosted(request.topics[topic].name, index, once: &seen) {
+      switch self.partitions.find(request.topics[topic].name, index, once: &seen) {
       case .failure(let code): answer.errorCode = code.rawValue
       case .success(let partition):
         if let code = partition.checkLeader(currentEpoch: .none) {
@@ -86,17 +95,6 @@ extension DataPlane {
       state.coordinatorEpoch = producer.coordinatorEpoch
       state.currentTxnStartOffset = producer.currentTransactionFirstOffset?.rawValue ?? -1
       return state
-    }
-  }
-
-  /// DescribeQuorum, versions 0–2. It is forwarded to the quorum's leader.
-  func describeQuorum(_ context: RequestContext, _ request: DescribeQuorumRequest) {
-    let control = control
-    let loop = loop
-    control.loop.submit {
-      control.describeQuorum(request, version: context.version, deadline: control.now + .seconds(5)) { response in
-        loop.submit { context.reply(response) }
-      }
     }
   }
 }

@@ -1,12 +1,11 @@
-import Controller
 import Primitives
 import Security
 import Wire
 
 /// DescribeClientQuotas, versions 0–1 (KIP-546): the quotas of entities that match all components of the filter. With
 /// `strict`, they must have no other parts.
-extension RequestServer {
-  func describeClientQuotas(_ context: RequestContext, _ request: DescribeClientQuotasRequest) {
+enum QuotasHandler {
+  static func describeClientQuotas(_ context: RequestContext, _ request: DescribeClientQuotasRequest) {
     var response = DescribeClientQuotasResponse()
     response.errorMessage = nil
     if let (code, message) = problem(with: request.components) {
@@ -16,7 +15,7 @@ extension RequestServer {
       return context.reply(response)
     }
     // There may be hundreds of thousands of quotas, so another thread creates the response.
-    context.reply(of: image.security.quotas) { [response] quotas in
+    context.reply(of: context.image.security.quotas) { [response] quotas in
       var response = response
       response.entries = quotas.sorted(where: request.wants).map { entity, values in
         var entry = DescribeClientQuotasResponse.EntryData()
@@ -38,7 +37,7 @@ extension RequestServer {
     }
   }
 
-  private func problem(with components: [DescribeClientQuotasRequest.ComponentData]) -> (ErrorCode, String)? {
+  private static func problem(with components: [DescribeClientQuotasRequest.ComponentData]) -> (ErrorCode, String)? {
     var types: Set<String> = []
     for component in components {
       let type = component.entityType

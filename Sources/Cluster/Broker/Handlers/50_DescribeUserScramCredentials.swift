@@ -1,14 +1,13 @@
-import Controller
 import Primitives
 import Security
 import Wire
 
 /// DescribeUserScramCredentials, version 0 (KIP-554): which users have a password, for which mechanisms, and with how
 /// many iterations. Salts and keys are never sent.
-extension RequestServer {
-  func describeScramCredentials(_ context: RequestContext, _ request: DescribeUserScramCredentialsRequest) {
+enum CredentialsHandler {
+  static func describeScramCredentials(_ context: RequestContext, _ request: DescribeUserScramCredentialsRequest) {
     // There may be hundreds of thousands of users, so another thread creates the response.
-    context.reply(of: image.security.credentials) { credentials in
+    context.reply(of: context.image.security.credentials) { credentials in
       var named = (request.users ?? []).map(\.name)
       if named.isEmpty { named = Set(credentials.values.flatMap(\.keys)).sorted() }
       var counts: [String: Int] = [:]

@@ -1,9 +1,14 @@
 import Consensus
+import Quorum
 import Wire
 
 /// Requests between the quorum's voters: Vote (52) 0–2, BeginQuorumEpoch (53) 0–1, EndQuorumEpoch (54) 0–1, Fetch (1)
 /// 4–18 and FetchSnapshot (59) 0–1 of `__cluster_metadata`.
-extension ControlPlane {
+final class QuorumHandler {
+  let quorum: QuorumNode
+
+  init(_ quorum: QuorumNode) { self.quorum = quorum }
+
   func vote(_ context: RequestContext, _ request: Wire.VoteRequest) {
     ask(context, QuorumWire.core(request).map(RaftRequest.vote)) {
       if case .vote(let response) = $0 { QuorumWire.wire(response) } else { nil }
@@ -22,7 +27,8 @@ extension ControlPlane {
     }
   }
 
-  func fetch(_ context: RequestContext, _ request: Wire.FetchRequest) {
+  func fetch(_ context: RequestContext, _ frame: UnsafeMutableRawBufferPointer, bodyStart: Int) throws {
+    let request: Wire.FetchRequest = try context.decode(frame, bodyStart)
     if let access = context.access, !access.allowsOnCluster(.clusterAction) {
       return context.reply(Wire.FetchResponse(.clusterAuthorizationFailed))
     }
@@ -36,6 +42,10 @@ extension ControlPlane {
     ask(context, QuorumWire.core(request).map(RaftRequest.fetchSnapshot)) {
       if case .fetchSnapshot(let response) = $0 { QuorumWire.wire(response) } else { nil }
     }
+  }
+
+  func describeQuorum(_ context: RequestContext, _ request: DescribeQuorumRequest) {
+    context.reply(quorum.describe(request, version: context.version))
   }
 
   private func ask<Response: ResponseMessage>(

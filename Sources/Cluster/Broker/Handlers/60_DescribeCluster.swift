@@ -1,9 +1,17 @@
-import Controller
+import Partitions
 import Primitives
 import Wire
 
 /// DescribeCluster, versions 0–2. As in Kafka, the clients' listener describes only brokers (endpoint type 1).
-extension DataPlane {
+final class ClusterHandler {
+  private let cluster: ClusterView
+  private let clusterID: String
+
+  init(_ cluster: ClusterView, _ clusterID: String) {
+    self.cluster = cluster
+    self.clusterID = clusterID
+  }
+
   func describeCluster(_ context: RequestContext, _ request: DescribeClusterRequest) {
     var response = DescribeClusterResponse()
     response.clusterId = clusterID
@@ -17,10 +25,10 @@ extension DataPlane {
       response.clusterAuthorizedOperations = context.authorizedOperationsOnCluster()
     }
     response.controllerId = cluster.anyLiveBroker.rawValue
-    let brokers = request.includeFencedBrokers ? image.sortedBrokers : image.liveBrokers
+    let brokers = request.includeFencedBrokers ? cluster.image.sortedBrokers : cluster.image.liveBrokers
     response.brokers = brokers.map { broker in
       var entry = DescribeClusterResponse.DescribeClusterBroker()
-      let endpoint = cluster.endpoint(of: broker, context.listener)
+      let endpoint = cluster.endpoint(of: broker, listener: context.listener.name)
       entry.brokerId = broker.id.rawValue
       entry.host = endpoint.host
       entry.port = Int32(endpoint.port)
@@ -33,10 +41,10 @@ extension DataPlane {
 }
 
 /// The controllers' listener describes only controllers (endpoint type 2).
-extension ControlPlane {
+extension QuorumHandler {
   func describeCluster(_ context: RequestContext, _ request: DescribeClusterRequest) {
     var response = DescribeClusterResponse()
-    response.clusterId = clusterID
+    response.clusterId = quorum.members.clusterID
     response.endpointType = 2
     if context.version < 1 || request.endpointType != 2 {
       response.errorCode = ErrorCode.mismatchedEndpointType.rawValue
@@ -47,7 +55,7 @@ extension ControlPlane {
       response.clusterAuthorizedOperations = context.authorizedOperationsOnCluster()
     }
     response.controllerId = quorum.raft.leaderID?.rawValue ?? -1
-    response.brokers = configuration.voters.map { voter in
+    response.brokers = quorum.members.voters.map { voter in
       var entry = DescribeClusterResponse.DescribeClusterBroker()
       entry.brokerId = voter.id.rawValue
       entry.host = voter.host

@@ -1,12 +1,11 @@
 import Primitives
-import Security
 import Wire
 
 /// DescribeTransactions, version 0. There are no transactions, so every transactional id is unknown.
-extension DataPlane {
-  func describeTransactions(_ context: RequestContext, _ request: DescribeTransactionsRequest) {
+enum TransactionsHandler {
+  static func describeTransactions(_ context: RequestContext, _ request: DescribeTransactionsRequest) {
     var response = DescribeTransactionsResponse()
-    each(context, request.transactionalIds.once { $0 }) { id in
+    context.each(request.transactionalIds.once { $0 }) { id in
       response.transactionStates.append(.init(id, failed: id.isEmpty ? .invalidRequest : .transactionalIdNotFound))
     } then: {
       context.reply(response, rows: response.transactionStates.count)

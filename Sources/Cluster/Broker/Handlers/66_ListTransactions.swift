@@ -2,8 +2,8 @@ import Wire
 
 /// ListTransactions, versions 0–2. The list is empty, because there are no transactions. Some of Kafka's tools ask for
 /// it.
-extension DataPlane {
-  func listTransactions(_ context: RequestContext, _ request: ListTransactionsRequest) {
+extension TransactionsHandler {
+  static func listTransactions(_ context: RequestContext, _ request: ListTransactionsRequest) {
     var response = ListTransactionsResponse()
     response.unknownStateFilters = request.stateFilters.once { $0 }.filter { !Self.transactionStates.contains($0) }
     context.reply(response)

@@ -1,16 +1,21 @@
-import Controller
+import Metadata
+import Partitions
 import Primitives
 import Wire
 
 /// DescribeTopicPartitions, version 0: topics sorted by name, in pages of at most 2,000 partitions. The response
 /// always has the authorized operations, and Java's admin client takes them from here.
-extension DataPlane {
+final class TopicPartitionsHandler {
+  private let cluster: ClusterView
+
+  init(_ cluster: ClusterView) { self.cluster = cluster }
+
   func describeTopicPartitions(_ context: RequestContext, _ request: DescribeTopicPartitionsRequest) {
-    let names = request.topics.isEmpty ? Array(image.topicIDs.keys) : request.topics.map(\.name)
+    let names = request.topics.isEmpty ? Array(cluster.image.topicIDs.keys) : request.topics.map(\.name)
     let first = request.cursor?.topicName ?? ""
     let sort = { @Sendable in Set(names).filter { $0 >= first }.sorted() }
     guard names.count > Self.quicklyHandled else { return describe(sort(), context, request) }
-    loop.offload(sort) { [weak self] names in
+    context.session.loop.offload(sort) { [weak self] names in
       if !context.session.isEnded { self?.describe(names, context, request) }
     }
   }
@@ -25,7 +30,7 @@ extension DataPlane {
     var next = 0
     // The response to a request for all topics must not show that there are others. Neither must its cursor.
     let access = request.topics.isEmpty ? context.access : nil
-    loop.inTurns("topics of a DescribeTopicPartitions") { [weak self] in
+    context.session.loop.inTurns("topics of a DescribeTopicPartitions") { [weak self] in
       guard let self, next < names.count, response.nextCursor == nil, !context.session.isEnded else { return false }
       let name = names[next]
       next += 1
@@ -33,7 +38,7 @@ extension DataPlane {
         start = 0
         return true
       }
-      guard let topic = self.image.topic(named: name) else {
+      guard let topic = self.cluster.image.topic(named: name) else {
         var entry = DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic()
         entry.name = name
         entry.errorCode =

@@ -1,43 +1,38 @@
 import Controller
-import Wire
 
 /// Requests that name many things. No request may block the loop for long. So the work is split over several turns of
 /// the loop, and duplicates are handled once.
-extension DataPlane {
+extension RequestContext {
   /// Calls `body` with the indices of each partition in `topics`, then `done`. Stops if the client disconnects.
   func eachPartition<Topic>(
-    _ context: RequestContext, of topics: [Topic], count: @escaping (Topic) -> Int,
+    of topics: [Topic], count: @escaping (Topic) -> Int,
     _ body: @escaping (_ topic: Int, _ partition: Int) -> Void, then done: @escaping () -> Void
   ) {
     var (topic, partition) = (0, 0)
-    loop.inTurns("partitions of a request") {
+    session.loop.inTurns("partitions of a request") {
       while topic < topics.count, partition >= count(topics[topic]) { (topic, partition) = (topic + 1, 0) }
-      guard topic < topics.count, !context.session.isEnded else { return false }
+      guard topic < topics.count, !session.isEnded else { return false }
       body(topic, partition)
       partition += 1
       return true
     } then: {
-      if !context.session.isEnded { done() }
+      if !session.isEnded { done() }
     }
   }
 
   /// The same for a list without topics.
-  func each<Item>(
-    _ context: RequestContext, _ items: [Item], _ body: @escaping (Item) -> Void, then done: @escaping () -> Void
-  ) {
+  func each<Item>(_ items: [Item], _ body: @escaping (Item) -> Void, then done: @escaping () -> Void) {
     var next = 0
-    loop.inTurns("items of a request") {
-      guard next < items.count, !context.session.isEnded else { return false }
+    session.loop.inTurns("items of a request") {
+      guard next < items.count, !session.isEnded else { return false }
       body(items[next])
       next += 1
       return true
     } then: {
-      if !context.session.isEnded { done() }
+      if !session.isEnded { done() }
     }
   }
-}
 
-extension RequestContext {
   /// Refuses a request that names more than the controller handles in one turn. The response repeats all names, so
   /// another thread creates it.
   func refusesSize<Request: ControllerRequest>(of request: Request) -> Bool {

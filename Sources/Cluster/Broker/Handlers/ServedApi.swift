@@ -6,12 +6,12 @@ import Wire
 package final class ServedApi: Sendable {
   /// Decodes the request from its frame, which is valid only during the call. Answers with `context.reply`, now or
   /// later.
-  typealias Handler<Server> =
-    @Sendable (
-      _ server: Server, _ context: RequestContext, _ frame: UnsafeMutableRawBufferPointer, _ bodyStart: Int
-    ) throws -> Void
-  /// Handles a decoded request, for example `DataPlane.listOffsets`.
-  typealias Method<Server, Request> = @Sendable (Server) -> (RequestContext, Request) -> Void
+  typealias Handler = (_ context: RequestContext, _ frame: UnsafeMutableRawBufferPointer, _ bodyStart: Int) throws ->
+    Void
+  /// Picks the API's handler among those of a listener, once.
+  typealias Choice<Handlers> = @Sendable (Handlers) -> Handler
+  /// The same for a function that takes the decoded request.
+  typealias Method<Handlers, Request> = @Sendable (Handlers) -> (RequestContext, Request) -> Void
 
   package let key: ApiKey
   /// The versions that are served.
@@ -22,9 +22,9 @@ package final class ServedApi: Sendable {
   /// What Kafka supports and this broker does not, for `docs/reference/protocol-support.md`.
   package let without: String
   /// The handler on the listeners for clients and other brokers. Nil if the API is not served there.
-  let clients: Handler<DataPlane>?
+  let clients: Choice<BrokerHandlers>?
   /// The handler on the controllers' listener. Nil if the API is not served there.
-  let controllers: Handler<ControlPlane>?
+  let controllers: Choice<ControllerHandlers>?
 
   /// Whether any broker forwards the request to the active controller.
   let isForwarded: Bool
@@ -40,7 +40,7 @@ package final class ServedApi: Sendable {
   /// `versions` are all versions of the schema by default. `announcedFrom` is the first version that ApiVersions lists,
   /// if that is not the first one served.
   init<Request: RequestMessage>(
-    _: Request.Type, clients: Handler<DataPlane>? = nil, controllers: Handler<ControlPlane>? = nil,
+    _: Request.Type, clients: Choice<BrokerHandlers>? = nil, controllers: Choice<ControllerHandlers>? = nil,
     _ size: RequestSize = .naming, versions: ClosedRange<Int16>? = nil, announcedFrom: Int16? = nil,
     without: String = "", isForwarded: Bool = false
   ) {
@@ -57,7 +57,7 @@ package final class ServedApi: Sendable {
 
   /// Served on the listener for clients and other brokers.
   static func clients<Request: AuthorizedRequest>(
-    _ request: Request.Type, _ handler: @escaping Method<DataPlane, Request>, _ size: RequestSize = .naming,
+    _ request: Request.Type, _ handler: @escaping Method<BrokerHandlers, Request>, _ size: RequestSize = .naming,
     versions: ClosedRange<Int16>? = nil, without: String = ""
   ) -> ServedApi {
     ServedApi(request, clients: reading(handler), size, versions: versions, without: without)
@@ -66,11 +66,12 @@ package final class ServedApi: Sendable {
   /// Requests about the state of the cluster. As in Kafka, they are handled when the connection's earlier requests are
   /// answered. Otherwise the response could be outdated when it is sent, because an earlier Produce may wait for long.
   static func questions<Request: AuthorizedRequest>(
-    _ request: Request.Type, _ handler: @escaping Method<DataPlane, Request>, _ size: RequestSize = .naming,
+    _ request: Request.Type, _ handler: @escaping Method<BrokerHandlers, Request>, _ size: RequestSize = .naming,
     without: String = ""
   ) -> ServedApi {
-    let inTurn: Method<DataPlane, Request> = { plane in
-      { context, question in context.inTurn { handler(plane)(context, question) } }
+    let inTurn: Method<BrokerHandlers, Request> = { handlers in
+      let answer = handler(handlers)
+      return { context, question in context.inTurn { answer(context, question) } }
     }
     return .clients(request, inTurn, size, without: without)
   }
@@ -78,20 +79,22 @@ package final class ServedApi: Sendable {
   /// Requests with data of a group's member. `tooLarge` is the error for more data than any group may have. Such a
   /// request is not even decoded, because copying a hundred megabytes takes longer than a turn may.
   static func members<Request: MemberRequest>(
-    _ request: Request.Type, _ handler: @escaping Method<DataPlane, Request>, tooLarge: ErrorCode
+    _ request: Request.Type, _ handler: @escaping Method<BrokerHandlers, Request>, tooLarge: ErrorCode
   ) -> ServedApi {
-    let read: Handler<DataPlane> = reading(handler)
-    return ServedApi(
+    ServedApi(
       request,
-      clients: { plane, context, frame, bodyStart in
-        guard frame.count <= RequestLimits.memberBytes else { return context.reply(Request.Response(tooLarge)) }
-        try read(plane, context, frame, bodyStart)
+      clients: { handlers in
+        let read = reading(handler)(handlers)
+        return { context, frame, bodyStart in
+          guard frame.count <= RequestLimits.memberBytes else { return context.reply(Request.Response(tooLarge)) }
+          try read(context, frame, bodyStart)
+        }
       }, .large)
   }
 
   /// Served on the controllers' listener.
   static func controllers<Request: AuthorizedRequest>(
-    _ request: Request.Type, _ handler: @escaping Method<ControlPlane, Request>, _ size: RequestSize = .naming,
+    _ request: Request.Type, _ handler: @escaping Method<ControllerHandlers, Request>, _ size: RequestSize = .naming,
     without: String = ""
   ) -> ServedApi {
     ServedApi(request, controllers: reading(handler), size, without: without)
@@ -99,36 +102,50 @@ package final class ServedApi: Sendable {
 
   /// Served on both listeners.
   static func both<Request: AuthorizedRequest>(
-    _ request: Request.Type, _ clients: @escaping Method<DataPlane, Request>,
-    _ controllers: @escaping Method<ControlPlane, Request>, _ size: RequestSize = .naming, without: String = ""
+    _ request: Request.Type, _ clients: @escaping Method<BrokerHandlers, Request>,
+    _ controllers: @escaping Method<ControllerHandlers, Request>, _ size: RequestSize = .naming, without: String = ""
   ) -> ServedApi {
     ServedApi(request, clients: reading(clients), controllers: reading(controllers), size, without: without)
+  }
+
+  /// Served on both listeners by a function that needs only the request's context.
+  static func both<Request: AuthorizedRequest>(
+    _ request: Request.Type, _ handler: @escaping @Sendable (RequestContext, Request) -> Void,
+    _ size: RequestSize = .naming
+  ) -> ServedApi {
+    .both(request, { _ in handler }, { _ in handler }, size)
   }
 
   /// A request that nodes send to the active controller, on the controllers' listener.
   static func nodes<Request: ControllerRequest & AuthorizedRequest>(
     _ request: Request.Type, _ size: RequestSize = .naming, without: String = ""
   ) -> ServedApi {
-    .controllers(request, ControlPlane.decide, size, without: without)
+    .controllers(request, { $0.controller.decide }, size, without: without)
   }
 
   /// A request that operators send to the active controller. Any broker forwards it.
   static func operators<Request: ControllerRequest & AuthorizedRequest>(
     _ request: Request.Type, _ size: RequestSize = .naming, without: String = ""
   ) -> ServedApi {
-    let forward: Method<DataPlane, Request> = DataPlane.forward
-    let decide: Method<ControlPlane, Request> = ControlPlane.decide
+    let forward: Method<BrokerHandlers, Request> = { $0.forwarding.forward }
+    let decide: Method<ControllerHandlers, Request> = { $0.controller.decide }
     return ServedApi(
       request, clients: reading(forward), controllers: reading(decide), size, without: without, isForwarded: true)
   }
 
+  private static func reading<Handlers, Request: AuthorizedRequest>(
+    _ method: @escaping Method<Handlers, Request>
+  ) -> Choice<Handlers> {
+    { decoding(for: method($0)) }
+  }
+
   /// Decodes the request. With an authorizer, removes what its sender may not do.
-  private static func reading<Server: Sendable, Request: AuthorizedRequest>(
-    _ handler: @escaping Method<Server, Request>
-  ) -> Handler<Server> {
-    { server, context, frame, bodyStart in
+  private static func decoding<Request: AuthorizedRequest>(
+    for handler: @escaping (RequestContext, Request) -> Void
+  ) -> Handler {
+    { context, frame, bodyStart in
       let request: Request = try context.decode(frame, bodyStart)
-      guard let access = context.access else { return handler(server)(context, request) }
+      guard let access = context.access else { return handler(context, request) }
       func decide() -> AuthorizedPart<Request> {
         var allowed = request
         let permission = allowed.authorize(access, context)
@@ -136,8 +153,8 @@ package final class ServedApi: Sendable {
       }
       func handle(_ part: AuthorizedPart<Request>) {
         switch part.permission {
-        case .granted: handler(server)(context, part.request)
-        case .partly(let complete): handler(server)(context.completing(complete), part.request)
+        case .granted: handler(context, part.request)
+        case .partly(let complete): handler(context.completing(complete), part.request)
         case .refused(let response): context.reply(response)
         }
       }
@@ -160,7 +177,7 @@ package final class ServedApi: Sendable {
 }
 
 extension ServedApis {
-  private static let byKey: [ServedApi?] = {
+  static let byKey: [ServedApi?] = {
     var table = [ServedApi?](repeating: nil, count: 1 + (all.map { Int($0.key.rawValue) }.max() ?? 0))
     for api in all { table[Int(api.key.rawValue)] = api }
     return table

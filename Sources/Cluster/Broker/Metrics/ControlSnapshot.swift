@@ -1,6 +1,7 @@
 import Consensus
-import Controller
+import Metadata
 import Primitives
+import Quorum
 
 /// The control loop's metrics at one moment. Another thread writes them to the page.
 package struct ControlSnapshot: Sendable {
@@ -33,20 +34,21 @@ package struct ControlSnapshot: Sendable {
   var at = Instant.zero
 }
 
-extension ControlPlane {
+extension Node {
   /// Must be called on the control loop. It only copies some values.
-  func snapshot() -> ControlSnapshot {
+  func controlSnapshot() -> ControlSnapshot {
     var result = ControlSnapshot()
     let raft = quorum.raft
     let log = quorum.metadataLog
-    result.at = now
-    result.counts = metrics.counts
-    result.connections = connections.counts
-    result.access = accessControl?.counts
-    result.turns = turns.figures(at: loop.wokenAt.nanoseconds)
-    result.requests = requestMetrics.snapshot
-    result.image = image
-    result.isActiveController = controller.isActive
+    let server = controller.server
+    result.at = quorum.loop.now
+    result.counts = quorum.metrics.counts
+    result.connections = server.connections.counts
+    result.access = server.accessControl?.counts
+    result.turns = server.turns
+    result.requests = server.requestMetrics.snapshot
+    result.image = quorum.image
+    result.isActiveController = controller.host.isActive
     result.epoch = raft.epoch
     result.leader = raft.leaderID ?? .none
     result.votedFor = raft.votedFor?.id ?? .none
@@ -60,8 +62,8 @@ extension ControlPlane {
     result.voters = raft.voters.count
     result.observers = raft.role == .leader ? raft.observerProgress.count : nil
     result.appliedOffset = (quorum.appliedOffset - 1).rawValue
-    result.brokerEpoch = lifecycle?.epoch ?? .none
-    result.idle = idleMeter.ratio(idle: loop.slept.nanoseconds, at: result.at)
+    result.brokerEpoch = broker.lifecycle.epoch
+    result.idle = server.idleRatio
     return result
   }
 }

@@ -1,32 +1,10 @@
 import Groups
+import Partitions
 import Primitives
-import Replication
 import Security
 
 /// The data loop's metrics at one moment. Another thread writes them to the page.
 package struct DataSnapshot: Sendable {
-  /// A partition that this broker replicates.
-  struct Partition: Sendable {
-    var name: TopicPartition
-    var isLeader: Bool
-    /// −1 if it follows no leader.
-    var follows: BrokerID
-    var replicas: Int
-    /// Only a leader knows this.
-    var inSync: Int
-    var minInSync: Int
-    var isReassigning: Bool
-    var logStart: Int64
-    var logEnd: Int64
-    /// How far the last stable offset is behind the high watermark.
-    var stableLag: Int64
-    /// How far a follower is behind its leader's high watermark.
-    var lag: Int64
-    var bytes: Int
-    var segments: Int
-    var producers: Int
-  }
-
   var counts = DataCounters()
   var connections = ConnectionCounts()
   /// Nil without an authorizer.
@@ -40,10 +18,8 @@ package struct DataSnapshot: Sendable {
   var answerBytes = 0
   var topics: [(name: String, counters: TopicCounters)] = []
   var requests = RequestFigures()
-  var partitions: [Partition] = []
+  var partitions: [PartitionFigures] = []
   var groups = GroupCounts()
-  /// Batches that wait for replicas.
-  var waitingProduces = 0
   var fetchSessions = 0
   var fetchSessionPartitions = 0
   var fetchSessionEvictions = 0
@@ -52,46 +28,29 @@ package struct DataSnapshot: Sendable {
   var at = Instant.zero
 }
 
-extension DataPlane {
+extension BrokerRole {
   /// Must be called on the data loop. It copies some values of each partition. All other data is copied only when it
   /// changes.
   func snapshot() -> DataSnapshot {
     var result = DataSnapshot()
-    result.at = now
-    result.counts = metrics.counts
-    result.connections = connections.counts
-    result.access = accessControl?.counts
-    result.throttled = clientThrottle.throttled
-    result.quotas = clientThrottle.meters
-    result.turns = turns.figures(at: loop.wokenAt.nanoseconds)
-    result.requestBytes = loop.incomingBytes + connections.waitingBytes
-    result.answerBytes = loop.outgoingBytes
-    result.topics = metrics.topics.values.map { ($0.name, $0.counters) }
-    result.requests = requestMetrics.snapshot
-    result.partitions.reserveCapacity(partitions.count)
-    for partition in partitions.values { result.partitions.append(facts(of: partition)) }
-    if let groups { result.groups = groups.counts }
-    result.waitingProduces = waitingProduces.count
-    result.fetchSessions = fetchSessions.cache.count
-    result.fetchSessionPartitions = fetchSessions.cache.partitionCount
-    result.fetchSessionEvictions = fetchSessions.cache.evictions
-    result.appliedOffset = image.offset
-    result.idle = idleMeter.ratio(idle: loop.slept.nanoseconds, at: result.at)
+    result.at = data.now
+    result.counts = data.metrics.counts
+    result.connections = server.connections.counts
+    result.access = server.accessControl?.counts
+    result.throttled = server.clientThrottle.throttled
+    result.quotas = server.clientThrottle.meters
+    result.turns = server.turns
+    result.requestBytes = data.loop.incomingBytes + server.connections.waitingBytes
+    result.answerBytes = data.loop.outgoingBytes
+    result.topics = data.metrics.topics.values.map { ($0.name, $0.counters) }
+    result.requests = server.requestMetrics.snapshot
+    result.partitions = partitions.all.map(\.figures)
+    result.groups = handlers.groupHost.counts
+    result.fetchSessions = handlers.fetchSessions.cache.count
+    result.fetchSessionPartitions = handlers.fetchSessions.cache.partitionCount
+    result.fetchSessionEvictions = handlers.fetchSessions.cache.evictions
+    result.appliedOffset = data.cluster.image.offset
+    result.idle = server.idleRatio
     return result
-  }
-
-  private func facts(of partition: HostedPartition) -> DataSnapshot.Partition {
-    let replica = partition.replica
-    let log = partition.log
-    return DataSnapshot.Partition(
-      name: partition.name, isLeader: replica.isLeader, follows: partition.follows ?? .none,
-      replicas: replica.metadata?.replicas.count ?? 0, inSync: replica.isr.count,
-      minInSync: replica.effectiveMinInSyncReplicas,
-      isReassigning: image.partition(partition.id)?.isReassigning ?? false,
-      logStart: log.logStartOffset.rawValue, logEnd: log.logEndOffset.rawValue,
-      stableLag: max(
-        0, partition.highWatermark - log.lastStableOffset(highWatermark: partition.highWatermark)),
-      lag: partition.lag, bytes: log.sizeInBytes, segments: log.segmentCount,
-      producers: log.producers.count)
   }
 }

@@ -1,5 +1,4 @@
 import BrokerMetrics
-import Controller
 import Primitives
 
 /// The quorum, the controller and the metadata.

@@ -1,4 +1,5 @@
 import BrokerMetrics
+import Partitions
 import Primitives
 
 /// Topics, replicas and groups.
@@ -113,7 +114,7 @@ extension MetricsPage {
       "kafka_server_delayedoperationpurgatory_purgatorysize", .gauge,
       "Waiting operations: batches that wait for their replicas (Produce), long polls that wait for data (Fetch).")
     page.sample(data.counts.waitingFetches, PrometheusLabels("delayedOperation", "Fetch"))
-    page.sample(data.waitingProduces, PrometheusLabels("delayedOperation", "Produce"))
+    page.sample(data.counts.waitingProduces, PrometheusLabels("delayedOperation", "Produce"))
     let sessions = "kafka_server_fetchsessioncache_"
     gauge(sessions + "numincrementalfetchsessions", data.fetchSessions, "Fetch sessions that this broker keeps.")
     gauge(

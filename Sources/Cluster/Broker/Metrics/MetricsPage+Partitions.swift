@@ -1,5 +1,8 @@
 import BrokerMetrics
+import Partitions
 import Primitives
+import Quorum
+import Wire
 
 /// Every partition's own figures.
 extension MetricsPage {
@@ -7,7 +10,7 @@ extension MetricsPage {
     let partitions = (facts.data?.partitions ?? []).sorted { $0.name < $1.name }
     let labels = partitions.map { Self.labels($0.name.topic, $0.name.partition) }
     writeLogs(partitions, labels)
-    let metrics: [(String, (DataSnapshot.Partition) -> Int64, String)] = [
+    let metrics: [(String, (PartitionFigures) -> Int64, String)] = [
       (
         "atminisr", { $0.isLeader && $0.inSync == $0.minInSync ? 1 : 0 },
         "1 if the loss of one more replica stops writes; 0 on followers"
@@ -31,9 +34,9 @@ extension MetricsPage {
     }
   }
 
-  private mutating func writeLogs(_ partitions: [DataSnapshot.Partition], _ labels: [PrometheusLabels]) {
+  private mutating func writeLogs(_ partitions: [PartitionFigures], _ labels: [PrometheusLabels]) {
     let metadata = Self.labels(QuorumWire.topic, PartitionID(0))
-    let metrics: [(String, (DataSnapshot.Partition) -> Int64, (ControlSnapshot) -> Int64, String)] = [
+    let metrics: [(String, (PartitionFigures) -> Int64, (ControlSnapshot) -> Int64, String)] = [
       ("logendoffset", { $0.logEnd }, { $0.logEnd }, "The offset of the log's next record."),
       ("logstartoffset", { $0.logStart }, { $0.logStart }, "The offset of the log's first record."),
       ("numlogsegments", { Int64($0.segments) }, { Int64($0.logSegments) }, "Number of segments."),

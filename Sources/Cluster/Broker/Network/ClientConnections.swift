@@ -1,4 +1,3 @@
-import Controller
 import Machine
 import Primitives
 import Security
@@ -32,7 +31,7 @@ final class ClientConnections {
 
   private let loop: any Loop
   private let configuration: BrokerConfiguration
-  private unowned let server: any RequestServer
+  private unowned let server: RequestServer
   private let log: Logger
   /// Connections to this port leave 1 / `descriptorsLeft` of the process' descriptors to others.
   private let descriptorsLeft: Int
@@ -74,7 +73,7 @@ final class ClientConnections {
   ///     wrong value could separate the controllers for good, and nobody could change it back.
   ///   - descriptorsLeft: 4 leaves a quarter of the process' descriptors to files and other ports.
   init(
-    _ loop: any Loop, _ configuration: BrokerConfiguration, _ server: any RequestServer, isForClients: Bool,
+    _ loop: any Loop, _ configuration: BrokerConfiguration, _ server: RequestServer, isForClients: Bool,
     descriptorsLeft: Int
   ) {
     self.isForClients = isForClients
@@ -130,7 +129,7 @@ final class ClientConnections {
     let wait = quotas.created(at: loop.wokenAt.nanoseconds)
     if wait > 0 { for listener in listeners { listener.rest(.milliseconds(wait)) } }
     if isForClients {
-      let quotas = server.image.security.quotas
+      let quotas = server.metadata.image.security.quotas
       let delay = newConnections.connected(from: connection.peer, by: quotas, at: loop.now)
       if delay > .zero { return turnAway(connection, after: delay) }
     }
@@ -280,17 +279,17 @@ final class ClientConnections {
     guard !isReleasing else { return }
     let (requests, answers) = (loop.incomingBytes + waitingBytes, loop.outgoingBytes)
     if requests > memoryLimits.requests {
-      release(requests, "queued.max.request.bytes", memoryLimits.requests) { $0.requestMemory }
+      release(requests, .queuedMaxRequestBytes, memoryLimits.requests) { $0.requestMemory }
     }
     if answers > memoryLimits.answers {
-      release(answers, "streamsocial.queued.max.response.bytes", memoryLimits.answers) { $0.answerMemory }
+      release(answers, .streamsocialQueuedMaxResponseBytes, memoryLimits.answers) { $0.answerMemory }
     }
   }
 
   /// How much memory a session uses, and since when it has made no progress.
   typealias Kept = (bytes: Int, since: Instant)
 
-  private func release(_ used: Int, _ setting: String, _ limit: Int, _ kept: (ClientSession) -> Kept?) {
+  private func release(_ used: Int, _ setting: Setting, _ limit: Int, _ kept: (ClientSession) -> Kept?) {
     let oldest = sessions.values.compactMap { session in kept(session).map { (kept: $0, session: session) } }
       .sorted { ($0.kept.since, $0.session.number) < ($1.kept.since, $1.session.number) }
     // Frees a little more than needed, so that the next few bytes do not cause this again.

@@ -1,32 +1,8 @@
-import Controller
 import Machine
+import Metadata
 import Primitives
 import Security
-import Settings
 import Wire
-
-/// Handles the requests that arrive on a listener.
-protocol RequestServer: AnyObject {
-  /// Whether this listener serves the API.
-  func serves(_ api: ServedApi) -> Bool
-  /// Handles a request and answers it with `context.reply`, now or later. `frame` is valid only during the call.
-  func serve(
-    _ api: ServedApi, _ context: RequestContext, _ frame: UnsafeMutableRawBufferPointer, bodyStart: Int
-  ) throws
-  func sessionEnded(_ session: ClientSession)
-  /// The broker's current settings.
-  var settings: SettingSources { get }
-  /// The cluster's metadata, as the listener's loop knows it.
-  var image: MetadataImage { get }
-  /// `image.security.generation`, without a copy of the image.
-  var securityGeneration: Int { get }
-  /// Nil without an authorizer: then everybody may do everything.
-  var accessControl: AccessControl? { get }
-  /// Nil if this listener has no quotas.
-  var throttle: ClientThrottle? { get }
-  var log: Logger { get }
-  var requestMetrics: RequestMetrics { get }
-}
 
 /// The connection of one client: reads requests, and sends the responses in the order of the requests.
 ///
@@ -67,7 +43,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   /// everything else at once by itself.
   @exclusivity(unchecked) private var isAcknowledged = false
   /// The server refers to its sessions, too, but only until they end.
-  private let server: any RequestServer
+  let server: RequestServer
   private let metrics: RequestMetrics
   private let accessControl: AccessControl?
   unowned let connections: ClientConnections
@@ -98,7 +74,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
 
   init(
     _ connection: any Connection, _ security: ListenerSecurity, number: Int, on loop: any Loop,
-    server: any RequestServer, connections: ClientConnections, maxFrameBytes: Int
+    server: RequestServer, connections: ClientConnections, maxFrameBytes: Int
   ) {
     self.connection = connection
     self.security = security
@@ -134,7 +110,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
     }
     let slot = responses.nextNumber
     if !isUnknown, prefix.apiKey != ApiKey.apiVersions.rawValue { hasAsked = true }
-    guard let served = ServedApis[prefix.apiKey], server.serves(served) else {
+    guard let served = ServedApis[prefix.apiKey], let handler = server.handler(of: served) else {
       return end("API key \(prefix.apiKey) is not served here")
     }
     let (api, versions) = (served.key, served.versions)
@@ -162,7 +138,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
       if clientId == nil, let id = header.clientId, id.utf8.count <= Self.longestKeptId { clientId = id }
       begin(api, prefix.apiVersion, bytes: frame.count, arrived: arrived, at: started)
       let context = RequestContext(session: self, slot: slot, api: api, header: header)
-      try server.serve(served, context, frame, bodyStart: bodyStart)
+      try handler(context, frame, bodyStart)
       if isOnTrial, hasAsked { return connections.noRoom(for: self) }
       let ended = loop.now
       returned(slot, at: ended)
@@ -198,7 +174,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   var access: Access? {
     guard let accessControl else { return nil }
     if let knownAccess { return knownAccess }
-    let access = Access(principal, host: host, at: server, accessControl, remembers: !isEnded)
+    let access = Access(principal, host: host, at: server.metadata, accessControl, remembers: !isEnded)
     knownAccess = access
     return access
   }
@@ -208,11 +184,10 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
 
   /// The rights of a client whose request another node has forwarded.
   func access(of principal: Principal, host: String) -> Access? {
-    accessControl.map { Access(principal, host: host, at: server, $0, remembers: false) }
+    accessControl.map { Access(principal, host: host, at: server.metadata, $0, remembers: false) }
   }
 
-  var image: MetadataImage { server.image }
-  var settings: SettingSources { server.settings }
+  var image: MetadataImage { server.metadata.image }
 
   private func begin(_ api: ApiKey, _ version: Int16, bytes: Int, arrived: Instant, at started: Instant) {
     let timing = RequestMetrics.Timing(
@@ -333,7 +308,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
     inTurn = []
     postponed = [:]
     connections.ended(self)
-    server.sessionEnded(self)
+    server.sessionEnded?(self)
   }
 
   // MARK: Responses
@@ -347,7 +322,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   ) -> TimeSpan {
     guard let request = responses[slot], request.timing.kind != .followerFetch else { return .zero }
     let timing = request.timing
-    let (now, quotas) = (loop.now, server.image.security.quotas)
+    let (now, quotas) = (loop.now, image.security.quotas)
     func record(_ amount: Double, _ quota: ClientQuotaKey) -> TimeSpan {
       throttle.record(
         amount, quota, user: principal.name, alias: principal.alias, clientID: clientID ?? "", by: quotas, at: now)

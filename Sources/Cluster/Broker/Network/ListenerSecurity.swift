@@ -1,6 +1,8 @@
 import Machine
+import Peers
 import Primitives
 import Security
+import Settings
 
 /// The TLS and logins of one listener's connections, and of this node's connections to the same listener of other
 /// nodes.
@@ -11,11 +13,11 @@ package final class ListenerSecurity {
   /// For connections that the listener accepts. Nil if they are not encrypted.
   let server: (any TransportSecurity)?
   /// For connections to other nodes. Nil if they are not encrypted.
-  let client: (any TransportSecurity)?
+  private let client: (any TransportSecurity)?
   /// The logins of a listener with SASL. Nil without SASL.
   let login: ListenerLogin?
   /// How this node logs in to the same listener of other nodes. Nil without SASL, or if nodes do not use this listener.
-  let nodeLogin: NodeLogin?
+  private let nodeLogin: NodeLogin?
   /// How the subject of a certificate becomes the name of a user.
   let names: PrincipalMapping?
   /// The names that nodes must have. Nil if any client may act as a node.
@@ -57,6 +59,8 @@ package final class ListenerSecurity {
     } catch { throw ConfigurationError("\(listener.name): \(error)") }
   }
 
+  var toPeers: PeerSecurity { PeerSecurity(client, nodeLogin) }
+
   /// Uses certificates that were replaced in the meantime. Existing connections keep the old ones. If the new ones are
   /// invalid, the log says why, and nothing changes.
   func refresh() {
@@ -76,5 +80,25 @@ package final class ListenerSecurity {
       lastProblem = problem
       log.error("new certificates cannot be used; the old ones stay", "listener=\(listener.name) reason=\"\(problem)\"")
     }
+  }
+}
+
+extension NodeLogin {
+  fileprivate convenience init(
+    _ listener: Endpoint, _ configuration: BrokerConfiguration, secrets: any RandomNumberGenerator
+  ) throws(ConfigurationError) {
+    let isForControllers = listener.name == configuration.controllerListener.name
+    let setting: Setting = isForControllers ? .saslMechanismControllerProtocol : .saslMechanismInterBrokerProtocol
+    let name = configuration.string(setting) ?? ""
+    let enabled = configuration.value(.saslEnabledMechanisms, of: listener)?.list ?? []
+    guard let mechanism = SaslMechanism(name: name), enabled.contains(name) else {
+      throw ConfigurationError("\(listener.name): \(setting)=\(name) must be one of sasl.enabled.mechanisms")
+    }
+    guard let login = configuration.loginModule(name, of: listener).flatMap({ LoginModule($0)?.login }) else {
+      throw ConfigurationError(
+        "\(listener.name): other nodes use this listener, so sasl.jaas.config for \(name) needs username=\"…\" "
+          + "password=\"…\", with which this node logs in to them")
+    }
+    self.init(mechanism, user: login.0, password: login.1, secrets: secrets)
   }
 }

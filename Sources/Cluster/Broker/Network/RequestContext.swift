@@ -1,6 +1,7 @@
-import Controller
 import Machine
+import Metadata
 import Primitives
+import Quorum
 import Security
 import Settings
 import Wire
@@ -35,9 +36,15 @@ struct RequestContext: Sendable {
   var sender: Sender {
     envelope?.sender ?? Sender(principal: session.principal, host: session.host, clientId: clientId)
   }
+  /// The sender that a forwarded request names. Nil if neither rights nor quotas depend on it.
+  var namedSender: Sender? {
+    let (quotas, client) = (image.security.quotas, sender.client)
+    let quota = quotas.limit(.controllerMutationRate, user: client.user, alias: client.alias, clientID: client.clientID)
+    return access == nil && quota == nil ? nil : sender
+  }
   /// The cluster's metadata, as the listener's loop knows it.
   var image: MetadataImage { session.image }
-  func setting(_ setting: Setting) -> SettingValue? { session.settings.value(setting) }
+  func setting(_ setting: Setting) -> SettingValue? { session.server.settings.value(setting) }
 
   /// The same request, but `change` is applied to its response before it is sent.
   func completing<Response: ResponseMessage>(_ change: @escaping (inout Response) -> Void) -> RequestContext {
@@ -203,16 +210,4 @@ private final class Envelope: @unchecked Sendable {
 private final class Completion: @unchecked Sendable {
   let apply: (any ResponseMessage) -> any ResponseMessage
   init(_ apply: @escaping (any ResponseMessage) -> any ResponseMessage) { self.apply = apply }
-}
-
-/// Moves a value to another thread, which then frees it.
-final class Parcel<Value>: @unchecked Sendable {
-  private var value: Value?
-  init(_ value: Value) { self.value = value }
-
-  func open() -> Value {
-    defer { value = nil }
-    guard let value else { preconditionFailure("a parcel is opened once") }
-    return value
-  }
 }

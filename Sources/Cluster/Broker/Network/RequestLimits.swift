@@ -1,3 +1,6 @@
+import Coordination
+import Groups
+
 /// How large an API's requests may be. Only Produce brings records, and only members of groups bring data of their own.
 /// All other requests just name things, and a few hundred kilobytes can name all partitions of a cluster.
 package enum RequestSize: Sendable {
@@ -15,7 +18,7 @@ enum RequestLimits {
   /// The limit for a request that names at most one thing, in bytes.
   static let smallBytes = 64 << 10
   /// Larger requests of groups' members are refused. No batch of `__consumer_offsets` may be larger, either.
-  static let memberBytes = 16 << 20
+  static let memberBytes = Coordinator<GroupShard>.mostBatchBytes
   /// The most bytes that a node adds to a request that it forwards to the controller: its own name and the sender's.
   static let senderBytes = 128 << 10
   /// The limit for the arrays of a decoded request, in bytes. Enough for a hundred thousand names, or for fifty

@@ -1,5 +1,6 @@
 import Broker
 import Machine
+import Peers
 import Primitives
 import SimulatedMachine
 import Wire

@@ -1,7 +1,7 @@
 import Broker
 import Checker
 import CommitLog
-import Controller
+import Metadata
 import Primitives
 import Records
 

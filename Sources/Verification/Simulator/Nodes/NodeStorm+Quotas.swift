@@ -1,5 +1,3 @@
-import Broker
-import Controller
 import Primitives
 import Wire
 

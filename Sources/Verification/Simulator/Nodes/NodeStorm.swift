@@ -1,9 +1,4 @@
-import Broker
-import Controller
-import Machine
 import Primitives
-import Records
-import SimulatedMachine
 import Wire
 
 /// Three nodes with the shipped code, their clients, and the faults that they experience.

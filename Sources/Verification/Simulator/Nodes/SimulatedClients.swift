@@ -1,4 +1,5 @@
 import Broker
+import Peers
 import Primitives
 import SimulatedMachine
 import Wire

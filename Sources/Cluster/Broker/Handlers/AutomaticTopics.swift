@@ -1,0 +1,92 @@
+import Controller
+import Metadata
+import Partitions
+import Primitives
+import Quorum
+import Settings
+import Wire
+
+/// Topics that this broker asks the controller to create, because clients have named them.
+final class AutomaticTopics {
+  private let data: DataLoop
+  private let controller: ControllerCalls
+  /// Topics that the controller was asked for. They are forgotten when it has answered.
+  private var underWay: Set<String> = []
+  private var nextLogLine = Instant.zero
+
+  init(_ data: DataLoop, _ controller: ControllerCalls) {
+    self.data = data
+    self.controller = controller
+  }
+
+  /// How many more topics the controller can be asked for now.
+  var room: Int { ControllerConfiguration.mostRecordsPerBatch - underWay.count }
+
+  /// Asks the controller to create topics that a client named. Clients ask again until they exist. `sender` is that
+  /// client; nil for the cluster's own topics.
+  func create(_ names: [String], for sender: Sender? = nil) {
+    let fresh = names.filter { underWay.insert($0).inserted }
+    createNext(fresh[...], for: sender, until: data.now + .seconds(5))
+  }
+
+  /// Creates these topics, a limited number with each request. Forgets those that are not created in time.
+  private func createNext(_ names: ArraySlice<String>, for sender: Sender?, until deadline: Instant) {
+    guard !names.isEmpty, data.now < deadline else { return underWay.subtract(names) }
+    let request = CreatableTopics.firstRequest(for: names, data.cluster.file)
+    let count = request.topics.count
+    controller.call(request, from: sender, timeout: deadline - data.now) { [weak self] response in
+      guard let self else { return }
+      self.logRefusal(in: response)
+      self.underWay.subtract(names.prefix(count))
+      self.createNext(names.dropFirst(count), for: sender, until: deadline)
+    }
+  }
+
+  /// A producer only times out if there are too few brokers for its topic, so the log must have the reason.
+  private func logRefusal(in response: CreateTopicsResponse?) {
+    let code = ErrorCode.invalidReplicationFactor.rawValue
+    guard data.now >= nextLogLine, let topic = response?.topics.first(where: { $0.errorCode == code }) else { return }
+    nextLogLine = data.now + .seconds(10)
+    let setting = topic.name == InternalTopics.offsets ? "offsets.topic" : "default"
+    data.log.warn(
+      "topic cannot be created",
+      "topic=\(topic.name) reason=\"\(topic.errorMessage ?? "")\" "
+        + "next=\"start more brokers, or lower \(setting).replication.factor\"")
+  }
+}
+
+/// Requests to create topics that a client has named.
+enum CreatableTopics {
+  /// A request for the first of these topics. The controller rejects a request for too many partitions.
+  static func firstRequest(
+    for names: ArraySlice<String>, _ configuration: SettingSources
+  ) -> CreateTopicsRequest {
+    let count = max(1, partitionsPerRequest / max(1, configuration.integer(.numPartitions)))
+    var request = CreateTopicsRequest()
+    request.timeoutMs = 5000
+    request.topics = names.prefix(count).map { automatic($0, configuration) }
+    return request
+  }
+
+  private static let partitionsPerRequest = 1000
+
+  static func automatic(_ name: String, _ configuration: SettingSources) -> CreateTopicsRequest.CreatableTopic {
+    var topic = CreateTopicsRequest.CreatableTopic()
+    topic.name = name
+    topic.numPartitions = -1
+    topic.replicationFactor = -1
+    guard name == InternalTopics.offsets else { return topic }
+    topic.numPartitions = Int32(configuration.integer(.offsetsTopicNumPartitions))
+    topic.replicationFactor = Int16(configuration.integer(.offsetsTopicReplicationFactor))
+    for (setting, value) in [
+      (TopicSettings.cleanupPolicy, "compact"), (TopicSettings.compressionType, "producer"),
+      (TopicSettings.segmentBytes, "\(configuration.integer(.offsetsTopicSegmentBytes))"),
+    ] {
+      var config = CreateTopicsRequest.CreatableTopicConfig()
+      config.name = setting.name
+      config.value = value
+      topic.configs.append(config)
+    }
+    return topic
+  }
+}

@@ -1,0 +1,94 @@
+import Machine
+import Partitions
+import Peers
+import Primitives
+import Quorum
+
+extension MetadataChanges: MetadataSubscriber {}
+
+/// Puts a broker together: its partitions, its listeners and its registration. No part refers back to this object.
+///
+/// It follows the quorum's metadata, and needs only a client of the controller. Unchecked: `lifecycle` is used on the
+/// control loop, and everything else on the data loop.
+final class BrokerRole: @unchecked Sendable {
+  let lifecycle: BrokerLifecycle
+  let partitions: HostedPartitions
+  let handlers: BrokerHandlers
+  let server: RequestServer
+  /// One for each clients' listener, in the same order.
+  private let securities: [ListenerSecurity]
+  private var state = BrokerState.starting
+  private var isOpen = false
+
+  /// Opens the partitions' logs.
+  init(
+    _ directory: NodeDirectory, on machine: Machine, _ quorum: QuorumNode, _ controller: ControllerClient,
+    random: RandomSource
+  ) throws {
+    let (configuration, loop, log) = (directory.configuration, machine.data, directory.log)
+    var random = random
+    let storage = try directory.openLogs(on: machine, random: random.stream("storage"))
+    securities = try configuration.clientListeners.map {
+      try ListenerSecurity($0, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
+    }
+    let cluster = ClusterView(
+      nodeID: configuration.nodeID, incarnation: .random(using: &random), file: configuration.values)
+    lifecycle = BrokerLifecycle(
+      directory, controller, quorum, incarnation: cluster.incarnation,
+      previousEpoch: storage.isWhole ? directory.cleanEpoch ?? .none : .none)
+    let data = DataLoop(loop, cluster, storage, log: log)
+    let (calls, leaders) = (ControllerCalls(loop, controller, lifecycle), LeaderAnswers(data))
+    let toBrokers = configuration.interBrokerListener.name
+    let security = securities.first { $0.listener.name == toBrokers }?.toPeers ?? PeerSecurity()
+    partitions = HostedPartitions(
+      data, BrokerNetwork(listener: toBrokers, security: security, controller: calls, leaders: leaders))
+    let handlers = BrokerHandlers(directory, partitions, calls, leaders, random: random)
+    self.handlers = handlers
+    server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
+    // A long poll would otherwise stay until its time is up.
+    server.sessionEnded = { [largeBatches = handlers.largeBatches] session in
+      _ = session.waitingFetch?.tryToComplete(isLast: true)
+      largeBatches.forget(session.number)
+    }
+    partitions.metadata.handled = { [weak self] in self?.openToClients() }
+    quorum.subscriber = partitions.metadata
+  }
+
+  var data: DataLoop { partitions.data }
+
+  /// Binds the clients' ports. An error names the port that is not available. Connections are refused until the broker
+  /// is registered.
+  func bind() throws(NetworkError) { for security in securities { try server.connections.bind(security) } }
+
+  func entered(_ state: BrokerState, _ epoch: BrokerEpoch) {
+    self.state = state
+    partitions.isRunning = state == .running
+    data.cluster.brokerEpoch = epoch
+    openToClients()
+  }
+
+  /// Lets clients in once the controller has registered this start of the broker and its metadata includes that, as
+  /// Apache Kafka does. Until then its metadata may predate the restart.
+  private func openToClients() {
+    guard !isOpen, !data.isClosed, data.cluster.knowsThisStart, partitions.metadata.areHandled,
+      state == .recovering || state == .running
+    else { return }
+    isOpen = true
+    do throws(NetworkError) { try server.connections.listen() } catch { data.failed?("\(error)") }
+  }
+
+  /// Ends all connections, closes the logs, and then runs `done`.
+  func close(epoch: BrokerEpoch, done: @escaping () -> Void) {
+    server.close()
+    partitions.close()
+    data.storage.close(brokerEpoch: epoch, done: done)
+  }
+
+  /// Breaks the reference cycles. Nothing may run on the loops any more.
+  func release() {
+    server.release()
+    handlers.release()
+    partitions.release()
+    lifecycle.release()
+  }
+}

@@ -1,0 +1,97 @@
+import CommitLog
+import LogStore
+import Machine
+import Primitives
+import Quorum
+import Wire
+
+/// A node's directory at its start: whose it is, how the last process ended, and the metadata in it.
+struct NodeDirectory {
+  let configuration: BrokerConfiguration
+  let log: Logger
+  let clusterID: String
+  let id: UUID128
+  /// The broker's epoch at its last shutdown. Nil if that was not clean.
+  let cleanEpoch: BrokerEpoch?
+  /// For files that may use the disk's reserve: all but the partitions' logs.
+  let files: any FileSystem
+  let stateFile: QuorumStateFile
+  let metadataLog: MetadataLog
+  private let reserve: DiskReserve
+  private let directory: LogDirectory
+
+  /// The directory must exist and belong to no other node.
+  init(_ configuration: BrokerConfiguration, on machine: Machine, random seed: inout RandomSource, log: Logger) throws {
+    let (loop, path) = (machine.control, configuration.logDirectory)
+    let reserve = DiskReserve(machine.files, in: path)
+    if let missing = reserve.missingToStart {
+      throw ConfigurationError(
+        "the disk of \(path) is full; free at least \(missing) bytes on it, then start the broker again")
+    }
+    let files = reserve.files(forLogs: false)
+    let directory = LogDirectory(path: path, fileSystem: files)
+    for obstacle in directory.setAsideObstacles() {
+      log.warn("renamed, because a file needs this name", "path=\"\(obstacle)\"")
+    }
+    let clusterID = try configuration.clusterID(in: directory, files, random: seed, log)
+    let metadataPath = "\(path)/\(QuorumWire.topic)-0"
+    let stateFile = QuorumStateFile(
+      path: "\(metadataPath)/quorum-state", files: files, voters: configuration.voters.map(\.id),
+      clusterID: clusterID)
+    // Before `open`, which writes this cluster's name into a directory that has none.
+    try stateFile.checkCluster()
+    let owner = try? directory.properties()
+    let isOwn = owner?.clusterID == clusterID && owner?.nodeID == configuration.nodeID
+    id = try directory.open(
+      clusterID: clusterID, nodeID: configuration.nodeID, newDirectoryID: .random(using: &seed)
+    ).directoryID
+    try stateFile.checkVoters()
+    let isCopy = stateFile.isCopy
+    if isCopy || (!isOwn && stateFile.exists) {
+      log.warn(
+        isCopy ? "metadata was copied or restored, and may be old" : "metadata may be another node's",
+        "next=\"it is compared with the other voters'\"")
+      // Somebody may have copied the files while the broker wrote them.
+      try directory.forgetBoot()
+      try stateFile.markIncomplete()
+    } else {
+      try stateFile.renew()
+    }
+    let cleanEpoch = try directory.takeCleanShutdown()
+    log.info("starting", "cluster=\(clusterID) directory=\"\(path)\" clean_shutdown=\(cleanEpoch != nil)")
+
+    let metadataName = TopicPartition(QuorumWire.topic, PartitionID(0))
+    if let obstacle = directory.clearPlace(of: metadataName) {
+      log.warn("renamed, because a folder belongs in this place", "path=\"\(obstacle)\"")
+    }
+    if !files.exists(metadataPath) { try directory.createFolder(of: metadataName, topicID: .metadataTopic) }
+    let newestEpoch = try stateFile.newestEpoch()
+    let metadataLog = try MetadataLog(
+      directory: metadataPath, files: files, wasCleanShutdown: cleanEpoch != nil, wallClock: { loop.wallClock },
+      newestEpoch: newestEpoch, beforeLoss: { () throws(FileError) in try stateFile.markIncomplete() })
+    if let damage = metadataLog.damage {
+      log.warn("metadata log was damaged, and is copied again from the quorum's leader", "reason=\"\(damage)\"")
+    }
+    if let newestEpoch, metadataLog.lastEpoch > newestEpoch {
+      log.warn(
+        "quorum-state is older than the metadata log, so votes may be missing",
+        "epoch=\(newestEpoch) next=\"the metadata is compared with the other voters'\"")
+      try stateFile.markIncomplete()
+    }
+    (self.configuration, self.log, self.clusterID, self.cleanEpoch) = (configuration, log, clusterID, cleanEpoch)
+    (self.files, self.reserve, self.directory) = (files, reserve, directory)
+    (self.stateFile, self.metadataLog) = (stateFile, metadataLog)
+  }
+
+  /// Opens the partitions' logs, and recovers those that were not closed cleanly.
+  func openLogs(on machine: Machine, random: RandomSource) throws(LogError) -> LogStore {
+    // Logs may use a quarter of the files and sockets that the process may have open.
+    let storage = LogStore(
+      directory: directory, files: reserve.files(forLogs: true),
+      openFiles: OpenFiles(limit: min(machine.control.descriptorLimit / 4, 1 << 16)), reserve: reserve,
+      nodeID: configuration.nodeID, configuration: configuration.sources, wasCleanShutdown: cleanEpoch != nil,
+      boot: machine.boot, random: random, log: log)
+    try storage.load(wallClock: machine.control.wallClock)
+    return storage
+  }
+}

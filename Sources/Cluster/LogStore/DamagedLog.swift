@@ -1,0 +1,144 @@
+import CommitLog
+import Metadata
+import Primitives
+
+/// Decides what happens to a log that has damaged records or may lack some: it is cut, copied again, counts as
+/// complete, or restarts its broker. A restart takes the broker out of ISR and ELR, so that it can copy the records.
+///
+/// A pure state machine. The log knows its `LogCondition`, and `LogStore.step` carries out the effects.
+///
+/// Each `assigned` event takes the first row that fits:
+///
+/// | the log | the partition | effects |
+/// |---|---|---|
+/// | replaces one that is gone | others are in sync | unclean restart |
+/// | has new damage, found by upkeep | all replicas are in sync, and there are others | restart |
+/// | has new damage, found by a consumer | others are in sync | restart |
+/// | has new damage, found by a follower | there are other replicas | restart |
+/// | has new damage | | none yet |
+/// | has holes | this replica and others are in sync | restart |
+/// | has holes | only this replica is in sync, but there are others | it leads, and nobody reads past a hole |
+/// | has holes | there is no other replica | complete; the records are lost |
+/// | is in doubt | this replica is in sync | complete |
+/// | has holes or is in doubt | another replica leads | cut where the doubt begins; the holes are copied |
+///
+/// A leader gives up a hole once all other replicas wait for its records.
+package struct DamagedLog {
+  /// Who found damage in a log that is in use. Later cases are more urgent.
+  package enum Finder: Comparable, Sendable {
+    /// Nobody needs the damaged records yet.
+    case upkeep
+    case consumer
+    /// It cannot copy the rest of the log.
+    case follower
+  }
+
+  package enum Event {
+    /// The metadata of the partition, whose replica `node` has this log.
+    case assigned(PartitionRegistration, node: BrokerID)
+    /// The log has recorded new damage. The next `assigned` decides about it.
+    case damageFound(by: Finder)
+    /// The next records that a follower needs are in this hole, or in none. `others` are all replicas but this one.
+    case followerWaits(BrokerID, for: Range<Offset>?, others: [BrokerID])
+  }
+
+  package enum Effect: Equatable {
+    /// No checksum covers epochs, so a flipped bit can make one higher than the partition's.
+    case correctEpochs(above: LeaderEpoch)
+    /// After an unclean restart, the broker does not lead even if it was the last replica in sync.
+    case restart(isUnclean: Bool)
+    case forgetLostEnd
+    case truncate(to: Offset)
+    case beginMending
+    case endMending
+    case countAsComplete(losesRecords: Bool)
+    case continueWithout(Range<Offset>)
+  }
+
+  /// Who found damage since the log was opened. Nil if nobody did.
+  package private(set) var finder: Finder?
+  /// The log is new, because its folder belonged to another topic, but the metadata counts on its records.
+  private var isReplacement: Bool
+  /// Followers that lack damaged records, too, and the offset where these records end.
+  private var lacking: [BrokerID: Offset] = [:]
+
+  init(isReplacement: Bool = false) { self.isReplacement = isReplacement }
+
+  mutating func handle(_ event: Event, _ log: LogCondition) -> [Effect] {
+    switch event {
+    case .assigned(let partition, let node):
+      guard let wrong = log.epochs.first(where: { $0.epoch > partition.leaderEpoch }) else {
+        return assigned(partition, node, log)
+      }
+      var corrected = log
+      corrected.doubtfulFrom = min(log.doubtfulFrom ?? wrong.startOffset, wrong.startOffset)
+      return [.correctEpochs(above: partition.leaderEpoch)] + assigned(partition, node, corrected)
+    case .damageFound(let found):
+      finder = max(finder ?? found, found)
+      return []
+    case .followerWaits(let id, let hole, let others):
+      lacking[id] = hole?.upperBound
+      guard let hole, others.allSatisfy({ lacking[$0] == hole.upperBound }) else { return [] }
+      return [.continueWithout(hole)]
+    }
+  }
+
+  private mutating func assigned(_ partition: PartitionRegistration, _ node: BrokerID, _ log: LogCondition) -> [Effect]
+  {
+    let isInSync = partition.isr.contains(node)
+    let hasOthersInSync = partition.isr.contains { $0 != node }
+    let hasOtherReplicas = partition.replicas.count > 1
+    defer { isReplacement = false }
+    if isReplacement, hasOthersInSync { return [.restart(isUnclean: true)] }
+    if log.hasNewDamage {
+      let restarts =
+        switch finder ?? .upkeep {
+        // If several brokers find damage at the same time, they restart one after the other.
+        case .upkeep: hasOthersInSync && partition.isr.count == partition.replicas.count
+        case .consumer: hasOthersInSync
+        case .follower: hasOtherReplicas
+        }
+      return restarts ? [.restart(isUnclean: false)] : []
+    }
+    var effects: [Effect] = log.hasLostItsEnd && isInSync ? [.forgetLostEnd] : []
+    guard log.hasHoles || log.doubtfulFrom != nil else { return effects }
+    if isInSync {
+      effects.append(.endMending)
+      if !log.hasHoles || !hasOtherReplicas {
+        effects.append(.countAsComplete(losesRecords: log.hasHoles))
+      } else if hasOthersInSync {
+        effects.append(.restart(isUnclean: false))
+      }
+    } else if partition.hasLeader {
+      if let first = log.doubtfulFrom { effects.append(.truncate(to: first)) }
+      effects.append(.beginMending)
+    }
+    return effects
+  }
+
+  /// Where a read that starts at an offset must end. A reader that went past a hole would lack the same records.
+  package static func end(of read: Offset, upTo end: Offset, _ holes: [Range<Offset>]) -> Offset {
+    guard let hole = holes.first(where: { read < $0.upperBound }) else { return end }
+    return min(end, max(read, hole.lowerBound))
+  }
+}
+
+/// What is wrong with a log; see the properties of `PartitionLog`.
+package struct LogCondition {
+  var hasHoles = false
+  var hasNewDamage = false
+  var hasLostItsEnd = false
+  var doubtfulFrom: Offset?
+  var epochs: [EpochCache.Entry] = []
+
+  /// Whether the log has everything that it ever had.
+  package var isWhole: Bool { !hasHoles && !hasNewDamage && !hasLostItsEnd && doubtfulFrom == nil }
+}
+
+extension LogCondition {
+  package init(_ log: PartitionLog) {
+    self.init(
+      hasHoles: !log.damaged.isEmpty, hasNewDamage: log.hasDamageToMend, hasLostItsEnd: log.hasLostItsEnd,
+      doubtfulFrom: log.doubtfulFrom, epochs: log.epochs.entries)
+  }
+}

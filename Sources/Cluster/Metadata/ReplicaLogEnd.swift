@@ -1,0 +1,92 @@
+import Primitives
+import Wire
+
+/// The end of a replica's log. Brokers report it for each partition without leader, ISR and ELR. No replica is known to
+/// have all committed records, so the controller compares the logs (unclean recovery, KIP-966).
+///
+/// It is sent in BrokerHeartbeat, in a tagged field of our own that Apache Kafka's controllers ignore.
+public struct ReplicaLogEnd: WireStruct {
+  var topicId = UUID128.zero
+  var partitionId: Int32 = 0
+  /// The partition's current leader epoch, in which it has no leader and its log cannot grow.
+  package var leaderEpoch: Int32 = -1
+  /// The epoch of the log's last record.
+  package var lastEpoch: Int32 = -1
+  package var endOffset: Int64 = 0
+  /// Whether the log has lost nothing through damage or a crash, as far as the broker can tell.
+  package var isWhole = false
+
+  public init() {}
+
+  public init(
+    _ id: TopicIDPartition, leaderEpoch: LeaderEpoch, lastEpoch: LeaderEpoch, endOffset: Offset, isWhole: Bool
+  ) {
+    topicId = id.topic
+    partitionId = id.partition.rawValue
+    self.leaderEpoch = leaderEpoch.rawValue
+    self.lastEpoch = lastEpoch.rawValue
+    self.endOffset = endOffset.rawValue
+    self.isWhole = isWhole
+  }
+
+  public var id: TopicIDPartition { TopicIDPartition(topicId, PartitionID(partitionId)) }
+
+  public mutating func code(_ c: inout Coder) throws(DecodeError) {
+    try c.uuid(&topicId)
+    try c.int32(&partitionId)
+    try c.int32(&leaderEpoch)
+    try c.int32(&lastEpoch)
+    try c.int64(&endOffset)
+    try c.bool(&isWhole)
+  }
+
+  /// Whether this log is longer. If any log has all committed records, it is the longest one.
+  package func goesFurther(than other: ReplicaLogEnd) -> Bool {
+    (lastEpoch, endOffset) > (other.lastEpoch, other.endOffset)
+  }
+
+  package func isBetter(than other: ReplicaLogEnd) -> Bool {
+    goesFurther(than: other) || (isWhole && !other.isWhole && !other.goesFurther(than: self))
+  }
+}
+
+extension BrokerHeartbeatRequest {
+  private static let logEndsTag: UInt32 = 10_000
+  /// The largest accepted heartbeat has 64 KiB, and this many fit into it.
+  public static let mostLogEnds = 1000
+
+  /// The log ends in the heartbeat. Empty if they cannot be read.
+  public var logEnds: [ReplicaLogEnd] {
+    get {
+      guard let field = unknownTags.fields.first(where: { $0.tag == Self.logEndsTag }) else { return [] }
+      return field.bytes.withUnsafeBytes { bytes in
+        var coder = Coder(reading: bytes, version: 0, flexible: true)
+        var ends: [ReplicaLogEnd] = []
+        do throws(DecodeError) { try coder.structures(&ends) } catch { return [] }
+        return ends
+      }
+    }
+    set {
+      unknownTags = UnknownTags()
+      guard !newValue.isEmpty else { return }
+      var ends = newValue
+      var writer = Coder(writing: [], version: 0, flexible: true)
+      do throws(DecodeError) {
+        try writer.beginTags()
+        if writer.tag(Self.logEndsTag, when: true) {
+          try writer.structures(&ends)
+          try writer.endTag()
+        }
+        try writer.endTags(&unknownTags)
+      } catch { invariant(false, "cannot write log ends: \(error)") }
+      let section = writer.takeOutput()
+      section.withUnsafeBytes { bytes in
+        var reader = Coder(reading: bytes, version: 0, flexible: true)
+        do throws(DecodeError) {
+          try reader.beginTags()
+          try reader.endTags(&unknownTags)
+        } catch { invariant(false, "cannot read log ends: \(error)") }
+      }
+    }
+  }
+}

@@ -1,0 +1,118 @@
+import CommitLog
+import Metadata
+import Primitives
+import Settings
+import Wire
+
+/// What this broker knows of the cluster: the metadata that it has applied, its own registration, and the settings that
+/// follow from the metadata and its file.
+package final class ClusterView {
+  package let nodeID: BrokerID
+  /// The settings in the broker's file, which do not change while it runs.
+  package let file: SettingSources
+  private let fileValues: [String: String]
+  /// Every request reads it. It is only read, replaced, or changed by functions that know nothing of this object.
+  @exclusivity(unchecked) package private(set) var image = MetadataImage()
+  /// The topic that was last looked up by its name. Most requests name the same one. Nil after each change of `image`.
+  @exclusivity(unchecked) private var lastTopic: TopicRegistration?
+  /// Identifies this start of the process in its registration.
+  package let incarnation: UUID128
+  /// None until the controller has registered this start of the process.
+  @exclusivity(unchecked) package var brokerEpoch = BrokerEpoch.none
+  /// The settings of topics that have no values of their own.
+  private var topicDefaults: TopicConfiguration
+
+  package init(nodeID: BrokerID, incarnation: UUID128, file values: [String: String]) {
+    self.nodeID = nodeID
+    self.incarnation = incarnation
+    fileValues = values
+    file = SettingSources(file: values)
+    topicDefaults = TopicConfiguration(file)
+  }
+
+  // MARK: changes
+
+  func apply(_ record: MetadataRecord, at offset: Offset, into delta: inout MetadataDelta) throws(MetadataError) {
+    lastTopic = nil
+    try image.apply(record, at: offset, into: &delta)
+  }
+
+  func replace(with fresh: MetadataImage) {
+    lastTopic = nil
+    image = fresh.replacing(image)
+  }
+
+  /// Whether the metadata includes the registration of this start of the process. Earlier records about partitions were
+  /// meant for an earlier start, and missing partitions may still follow. So until then, partitions are neither led,
+  /// followed nor removed.
+  package var knowsThisStart: Bool { image.knows(nodeID, incarnation) || flaw("a broker acts before it is registered") }
+
+  /// The metadata may be here before the answer to the registration. Leaders count only fetches with the right epoch.
+  func takeEpochFromMetadata() {
+    if image.knows(nodeID, incarnation), let own = image.broker(nodeID) { brokerEpoch = own.epoch }
+  }
+
+  // MARK: topics
+
+  // The image has the same functions, but calling them copies the whole image.
+
+  package func topic(_ id: TopicID) -> TopicRegistration? { image.topics[id] }
+  package func topic(named name: String) -> TopicRegistration? {
+    if lastTopic?.name == name { return lastTopic }
+    let found = image.topicIDs[name].flatMap { image.topics[$0] }
+    lastTopic = found
+    return found
+  }
+
+  /// The error for a partition of which this broker has no replica.
+  package func absence(of index: Int32, in topic: TopicRegistration) -> ErrorCode {
+    topic.partitions.indices.contains(Int(index)) ? .notLeaderOrFollower : .unknownTopicOrPartition
+  }
+
+  // These two do not copy the image, either.
+  package var securityGeneration: Int { image.security.generation }
+  package var hasQuotas: Bool { !image.security.quotas.values.isEmpty }
+
+  // MARK: brokers
+
+  package func isLive(_ id: BrokerID) -> Bool { image.broker(id).map { !$0.fenced } ?? false }
+
+  /// The partition's leader. Nil if it has none, or if its leader is fenced.
+  package func liveLeader(of partition: PartitionRegistration) -> BrokerID? {
+    isLive(partition.leader) ? partition.leader : nil
+  }
+
+  package var anyLiveBroker: BrokerID {
+    if isLive(nodeID) { return nodeID }
+    return image.liveBrokers.first?.id ?? .none
+  }
+
+  /// The address of another broker, for clients that use one of this broker's listeners: its listener of the same name.
+  package func endpoint(of broker: BrokerRegistration, listener name: String) -> (host: String, port: UInt16) {
+    // Older versions registered names as they were written.
+    let listener =
+      broker.listener(name) ?? broker.listeners.first { $0.name.uppercased() == name } ?? broker.listeners.first
+    return (listener?.host ?? "", listener?.port ?? 0)
+  }
+
+  // MARK: settings
+
+  /// The sources of this broker's settings and of the topics' defaults. Their values are always in range.
+  package var settings: SettingSources { image.settings(of: nodeID, file: fileValues) }
+
+  /// Must be called when settings of brokers have changed. Returns whether that changes settings of topics.
+  @discardableResult
+  func updateTopicDefaults() -> Bool {
+    let defaults = TopicConfiguration(settings)
+    guard defaults != topicDefaults else { return false }
+    topicDefaults = defaults
+    return true
+  }
+
+  /// The topic's own settings, and the defaults for the rest.
+  func topicConfiguration(_ topic: String) -> TopicConfiguration {
+    image.configs[.topic(topic)].map(topicDefaults.with) ?? topicDefaults
+  }
+
+  package func logConfig(_ topic: String) -> LogConfig { topicConfiguration(topic).log }
+}

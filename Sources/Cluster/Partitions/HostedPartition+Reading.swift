@@ -1,0 +1,144 @@
+import CommitLog
+import LogStore
+import Machine
+import Primitives
+import Records
+import Wire
+
+/// What a Fetch gets of one partition.
+package enum FetchDecision {
+  case read(from: Offset, upTo: Offset)
+  case diverging(LeaderEpoch, Offset)
+  case preferred(BrokerID)
+  case error(ErrorCode)
+}
+
+/// A partition's leader as this broker knows it, and its address.
+package struct KnownLeader {
+  package let id: BrokerID
+  package let epoch: LeaderEpoch
+  package let host: String
+  package let port: UInt16
+  package let rack: String?
+}
+
+/// What clients read of a partition, and ask about it.
+extension HostedPartition {
+  package func consumerFetch(
+    _ wanted: FetchRequest.FetchPartition, rack: String, isReadCommitted: Bool
+  ) -> FetchDecision {
+    let epoch = LeaderEpoch(wanted.currentLeaderEpoch)
+    let offset = Offset(wanted.fetchOffset)
+    switch replica.consumerFetch(currentLeaderEpoch: epoch, offset: offset, log: ReplicaLogAdapter(log)) {
+    case .error(let code): return .error(code)
+    case .read(let from, let upTo, _, _):
+      if isLeader, !rack.isEmpty, let nearest = nearestReplica(rack) { return .preferred(nearest) }
+      let end = isReadCommitted ? min(upTo, log.lastStableOffset(highWatermark: upTo)) : upTo
+      return .read(from: from, upTo: DamagedLog.end(of: from, upTo: end, log.damaged))
+    }
+  }
+
+  /// KIP-392: a live member of the ISR in the consumer's rack. Nil unless the broker is configured to direct consumers
+  /// there.
+  private func nearestReplica(_ rack: String) -> BrokerID? {
+    guard data.cluster.file.value(.replicaSelectorClass)?.text?.hasSuffix("RackAwareReplicaSelector") == true,
+      data.cluster.file.value(.brokerRack)?.text != rack
+    else { return nil }
+    let cluster = data.cluster
+    return replica.isr.first {
+      $0 != data.cluster.nodeID && cluster.image.broker($0)?.rack == rack && cluster.isLive($0)
+    }
+  }
+
+  package func fillAborted(_ row: inout FetchResponse.PartitionData, _ slice: LogSlice) {
+    guard let found = try? log.abortedTransactions(from: slice.baseOffset, to: highWatermark) else { return }
+    row.abortedTransactions = found.map { aborted in
+      var entry = FetchResponse.AbortedTransaction()
+      entry.producerId = aborted.producerID.rawValue
+      entry.firstOffset = aborted.firstOffset.rawValue
+      return entry
+    }
+  }
+
+  /// The bytes of a slice. Nil if there are none, and an empty buffer if they are damaged.
+  package func read(_ slice: LogSlice, forFollower: Bool) -> OutputBuffer? {
+    let payload = data.loop.buffer(slice.length)
+    let space = UnsafeMutableRawBufferPointer(rebasing: payload.bytes[..<slice.length])
+    let isCopied = log.copyUncommitted(slice, into: space)
+    do throws(FileError) { payload.count = try isCopied ? slice.length : slice.read(into: space) } catch {
+      storageFailed(.file(error))
+      return nil
+    }
+    if log.config.compacts {
+      payload.count = RecordBatch.makeEmptyBatchesPlain(
+        UnsafeMutableRawBufferPointer(rebasing: space[..<payload.count]))
+    }
+    if forFollower {
+      data.metrics.counts.replicationBytesOut += payload.count
+    } else {
+      data.metrics.counts.all.bytesOut += payload.count
+      topicMetrics.counters.bytesOut += payload.count
+    }
+    guard payload.count > 0 else { return nil }
+    // The disk cannot have damaged what comes from memory.
+    if !isCopied {
+      let bytes = UnsafeRawBufferPointer(rebasing: space[..<payload.count])
+      payload.count = sendable(bytes, of: slice, to: forFollower ? .follower : .consumer)
+    }
+    return payload
+  }
+
+  /// `watcher` hears of the next change, once.
+  package func watch(_ watcher: any PartitionWatcher) { watchers.add(watcher) }
+  package func watcherLeft() { watchers.oneLeft() }
+
+  /// - Parameter listener: the name of the listener that the client uses.
+  package func knownLeader(for listener: String) -> KnownLeader? {
+    let cluster = data.cluster
+    guard let registration = cluster.image.partition(id), let broker = cluster.image.broker(registration.leader) else {
+      return nil
+    }
+    let endpoint = cluster.endpoint(of: broker, listener: listener)
+    return KnownLeader(
+      id: broker.id, epoch: registration.leaderEpoch, host: endpoint.host, port: endpoint.port, rack: broker.rack)
+  }
+
+  /// The leader, for a client that asked the wrong broker and therefore gets `code` (KIP-951). Nil for other errors.
+  package func leaderHint(with code: ErrorCode, for listener: String) -> KnownLeader? {
+    code == .notLeaderOrFollower || code == .fencedLeaderEpoch ? knownLeader(for: listener) : nil
+  }
+
+  package func checkLeader(currentEpoch: LeaderEpoch) -> ErrorCode? {
+    checkListOffsets(currentEpoch: currentEpoch, needsHighWatermark: false)
+  }
+
+  /// A new leader's high watermark may be too low at first. Answers that do not depend on it need not wait.
+  package func checkListOffsets(currentEpoch: LeaderEpoch, needsHighWatermark: Bool) -> ErrorCode? {
+    let log = ReplicaLogAdapter(log)
+    return switch replica.listOffsets(currentLeaderEpoch: currentEpoch, forReplica: !needsHighWatermark, log: log) {
+    case .success: nil
+    case .failure(let code): code
+    }
+  }
+
+  /// No live replica has records below this offset. Nil unless this broker leads.
+  package var lowWatermark: Offset? { replica.lowWatermark(logStart: log.logStartOffset, isLive: data.cluster.isLive) }
+
+  /// Raises the log start offset. Followers learn it from their next Fetch.
+  package func deleteRecords(before offset: Offset) -> ErrorCode {
+    if let code = checkLeader(currentEpoch: .none) { return code }
+    guard log.config.deletes else { return .policyViolation }
+    guard offset.rawValue >= 0, offset <= highWatermark else { return .offsetOutOfRange }
+    guard offset > logStartOffset else { return .none }
+    do throws(LogError) {
+      try log.advanceLogStart(to: offset)
+      data.endOfTurn.partitionMoved(self)
+      // Retention removes the remaining segments later.
+      _ = try log.deleteOldSegments(now: data.storage.retentionTime, highWatermark: highWatermark, limit: 4)
+      return .none
+    } catch {
+      storageFailed(error)
+      return .kafkaStorageError
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import Primitives
+
+/// The state of a partition that this broker replicates, for metrics.
+package struct PartitionFigures: Sendable {
+  package var name: TopicPartition
+  package var isLeader: Bool
+  /// −1 if it follows no leader.
+  package var follows: BrokerID
+  package var replicas: Int
+  /// Only a leader knows this.
+  package var inSync: Int
+  package var minInSync: Int
+  package var isReassigning: Bool
+  package var logStart: Int64
+  package var logEnd: Int64
+  /// How far the last stable offset is behind the high watermark.
+  package var stableLag: Int64
+  /// How far a follower is behind its leader's high watermark.
+  package var lag: Int64
+  package var bytes: Int
+  package var segments: Int
+  package var producers: Int
+}
+
+extension HostedPartition {
+  package var figures: PartitionFigures {
+    PartitionFigures(
+      name: name, isLeader: isLeader, follows: follows ?? .none, replicas: replica.metadata?.replicas.count ?? 0,
+      inSync: isr.count, minInSync: replica.effectiveMinInSyncReplicas,
+      isReassigning: data.cluster.image.partition(id)?.isReassigning ?? false, logStart: logStartOffset.rawValue,
+      logEnd: log.logEndOffset.rawValue,
+      stableLag: max(0, highWatermark - log.lastStableOffset(highWatermark: highWatermark)), lag: lag,
+      bytes: log.sizeInBytes, segments: log.segmentCount, producers: log.producers.count)
+  }
+
+  /// The brokers that this leader has asked the controller to add to the ISR.
+  package var joiners: [BrokerID] { (replica.proposalToSend?.isr ?? []).map(\.id).filter { !isr.contains($0) } }
+}

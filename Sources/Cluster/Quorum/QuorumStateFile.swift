@@ -1,0 +1,172 @@
+import Consensus
+import Machine
+import Primitives
+import Records
+
+/// `quorum-state` exists, but cannot be read.
+package struct QuorumStateError: Error, CustomStringConvertible, Sendable {
+  package let description: String
+  init(_ description: String) { self.description = description }
+}
+
+/// `quorum-state`: this node's epoch and vote, in Kafka's JSON format (`QuorumStateData` version 0, static voters).
+///
+/// Nothing else contains this data, and a node that forgets its vote could vote twice. So if the file is damaged, the
+/// node counts as incomplete (``QuorumState/isIncomplete``).
+package struct QuorumStateFile {
+  let path: String
+  let files: any FileSystem
+  let voters: [BrokerID]
+  /// Empty if it is unknown, or if it would need escapes in JSON.
+  private let clusterID: String
+
+  package init(path: String, files: any FileSystem, voters: [BrokerID], clusterID: String = "") {
+    self.path = path
+    self.files = files
+    self.voters = voters
+    let isPlain = clusterID.utf8.allSatisfy { (33...126).contains($0) && $0 != 34 && $0 != 92 }
+    self.clusterID = isPlain ? clusterID : ""
+  }
+
+  package var exists: Bool { files.exists(path) }
+
+  /// The stored state. It is marked as incomplete if the file is damaged. Nil if there is no file yet.
+  package func read() throws(QuorumStateError) -> QuorumState? {
+    guard files.exists(path) else { return nil }
+    let content: [UInt8]?
+    do { content = try files.contents(of: path, upTo: 1 << 20) } catch {
+      throw QuorumStateError("\(path) cannot be read. Check the disk and the file's permissions")
+    }
+    // A file that is far too long is damaged.
+    let text = String(decoding: content ?? [], as: UTF8.self)
+    // Apache Kafka's file has no checksum, but ends in the same way.
+    let checksum = Self.number("checksum", in: text)
+    guard checksum == nil || checksum == Self.checksum(of: text), Self.number("data_version", in: text) != nil,
+      text.last(where: { !$0.isWhitespace }) == "}",
+      let epoch = Self.number("leaderEpoch", in: text).flatMap({ Int32(exactly: $0) }), epoch >= 0,
+      let leader = Self.number("leaderId", in: text).flatMap({ Int32(exactly: $0) }),
+      let voted = Self.number("votedId", in: text).flatMap({ Int32(exactly: $0) })
+    else { return QuorumState(isIncomplete: true) }
+    return QuorumState(
+      epoch: LeaderEpoch(epoch), leaderID: leader >= 0 ? BrokerID(leader) : nil,
+      votedFor: voted >= 0 ? ReplicaKey(id: BrokerID(voted)) : nil, isIncomplete: text.contains(Self.incomplete))
+  }
+
+  /// The newest epoch that a record of the log can have: an epoch is stored before its first record is written. Nil if
+  /// the file is missing or damaged.
+  package func newestEpoch() throws(QuorumStateError) -> LeaderEpoch? {
+    guard let state = try read(), !state.isIncomplete else { return nil }
+    // A single voter needs no votes, so it may end before it has stored its new epoch.
+    return voters.count > 1 ? state.epoch : state.epoch.next
+  }
+
+  /// Throws if the node took part in a quorum of other voters than the settings name. If an entry of that list was
+  /// lost, this node could otherwise elect a controller without the rest. Apache Kafka refuses this, too.
+  package func checkVoters() throws(QuorumStateError) {
+    guard try read()?.isIncomplete == false, let bytes = try? files.contents(of: path, limit: 1 << 20) else { return }
+    let text = String(decoding: bytes, as: UTF8.self)
+    guard let start = text.firstRange(of: "\"currentVoters\":[")?.upperBound,
+      let end = text[start...].firstIndex(of: "]")
+    else { return }
+    let known = text[start..<end].split(separator: "}").compactMap { Self.number("voterId", in: String($0)) }.sorted()
+    let wanted = voters.map { Int64($0.rawValue) }.sorted()
+    guard !known.isEmpty, known != wanted else { return }
+    throw QuorumStateError(
+      "The cluster was created with the voters \(known), but controller.quorum.voters has \(wanted). They cannot "
+        + "change, so correct the setting")
+  }
+
+  /// Throws if the metadata belongs to another cluster. `meta.properties` may be missing, and records of another
+  /// cluster must not replace those of this one.
+  package func checkCluster() throws(QuorumStateError) {
+    guard let text = soundText, let start = text.firstRange(of: "\"clusterId\":\"")?.upperBound,
+      let end = text[start...].firstIndex(of: "\"")
+    else { return }
+    let owner = text[start..<end]
+    guard !owner.isEmpty, !clusterID.isEmpty, owner != clusterID else { return }
+    throw QuorumStateError(
+      "\(path) belongs to cluster \(owner), not to \(clusterID). Correct cluster.id, or set log.dirs to this node's "
+        + "own folder or to an empty one")
+  }
+
+  /// Whether the metadata was copied since the file was written, for example from a backup. Then it may lack votes and
+  /// records that others rely on, although nothing in it is damaged.
+  package var isCopy: Bool {
+    guard let text = soundText else { return false }
+    if let written = Self.number("born", in: text), let birth = files.birth(of: path) {
+      return birth.subtracting(clamping: written).magnitude > Self.inexactness
+    }
+    guard let place, text.contains(Self.placeField) else { return false }
+    return !text.contains(place)
+  }
+
+  /// In nanoseconds. CephFS first reports its client's time of creation, and later its server's.
+  private static let inexactness: UInt64 = 100_000_000
+
+  /// Writes the file again if it can say when it was created. So a backup that is restored over existing files counts
+  /// as a copy, too, unless it was made since the last start.
+  package func renew() throws {
+    guard files.birth(of: path) != nil, let state = try read(), !state.isIncomplete else { return }
+    try write(state)
+  }
+
+  /// Our own field, for disks that do not know when a file was created: the serial numbers of the metadata's folder and
+  /// of a file in it that is never replaced. A restored backup may get the same numbers. Nil if the disk has none.
+  private var place: String? {
+    let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
+    guard let number = files.serial(of: folder) else { return nil }
+    return Self.placeField + "\"\(number)-\(files.serial(of: folder + "/partition.metadata") ?? 0)\""
+  }
+
+  private static let placeField = ",\"place\":"
+
+  /// The file's text if it exists and its checksum is right.
+  private var soundText: String? {
+    guard files.exists(path), let bytes = try? files.contents(of: path, limit: 1 << 20) else { return nil }
+    let text = String(decoding: bytes, as: UTF8.self)
+    return Self.number("checksum", in: text) == Self.checksum(of: text) ? text : nil
+  }
+
+  /// Our own field, written only if it is true. Apache Kafka ignores it.
+  private static let incomplete = "\"incomplete\":true"
+
+  /// Records durably that this node may lack votes or records that others rely on. Call this before the loss happens,
+  /// for example before a damaged metadata log is truncated. The quorum removes the mark once the node has copied
+  /// everything again.
+  package func markIncomplete() throws(FileError) {
+    var state = QuorumState()
+    if let known = try? read() { state = known }
+    state.isIncomplete = true
+    // An earlier vote says nothing about what the node has now.
+    state.votedFor = nil
+    try write(state)
+  }
+
+  /// The state is durable when this returns.
+  package func write(_ state: QuorumState) throws(FileError) {
+    let names = voters.map { "{\"voterId\":\($0)}" }.joined(separator: ",")
+    let text =
+      "{\"clusterId\":\"\(clusterID)\",\"leaderId\":\(state.leaderID?.rawValue ?? -1),\"leaderEpoch\":\(state.epoch),"
+      + "\"votedId\":\(state.votedFor?.id.rawValue ?? -1),\"appliedOffset\":0,\"currentVoters\":[\(names)],"
+      + "\"data_version\":0\(state.isIncomplete ? "," + Self.incomplete : "")\(place ?? "")"
+    try files.replace(path, durable: true) { file in
+      // Our own field: when this very file was created. A copy of it is a new file.
+      let all = text + (files.birth(of: file).map { ",\"born\":\($0)" } ?? "")
+      return Array("\(all)\(Self.checksumField)\(Self.checksum(of: all))}".utf8)
+    }
+  }
+
+  private static let checksumField = ",\"checksum\":"
+
+  /// The checksum of everything before the checksum field.
+  private static func checksum(of text: String) -> Int64 {
+    let end = text.firstRange(of: checksumField)?.lowerBound ?? text.endIndex
+    return Int64(Array(text[..<end].utf8).withUnsafeBytes { CRC32C.checksum($0) })
+  }
+
+  private static func number(_ key: String, in text: String) -> Int64? {
+    guard let found = text.firstRange(of: "\"\(key)\":") else { return nil }
+    let digits = text[found.upperBound...].drop { $0 == " " }.prefix { $0 == "-" || $0.isNumber }
+    return Int64(digits)
+  }
+}
