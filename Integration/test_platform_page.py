@@ -27,6 +27,7 @@ def gateway(cluster, scratch, port):
     gateway = Gateway(cluster.bootstrap, scratch, port + 81, "--create-topics")
     groups = ("timeline", "search-index", "notifications", "analytics", "recommendations")
     consumers = [Consumer(group, cluster, scratch) for group in groups]
+    gateway.timeline = consumers[0].process
     yield gateway
     assert gateway.end() == 0, gateway.log.read_text()
     for consumer in consumers:
@@ -114,6 +115,20 @@ def test_likes_from_elsewhere_are_shown(browser, gateway, address):
         like.click()
         expect(like).to_have_text("")
     until(lambda: gateway.get(f"/v1/posts/{made['post_id']}")["post"]["likes"] == 0, 10, "the like is taken back")
+
+
+def test_a_post_from_elsewhere_shows_although_the_stream_was_faster_than_the_timeline(browser, gateway, address):
+    with browser.page(address) as page:
+        with page.expect_response("**/v1/stream?home=714"):
+            act_as(page, 714)
+        expect(page.locator("#view .empty")).to_be_visible()
+        gateway.timeline.send_signal(signal.SIGSTOP)
+        try:
+            with page.expect_request(re.compile(r"/users/714/timeline\?after=")):
+                gateway.post(post(714, "Written on a telephone"))
+        finally:
+            gateway.timeline.send_signal(signal.SIGCONT)
+        expect(words(page)).to_have_text(["Written on a telephone"])
 
 
 def test_posts_from_an_outage_are_sent_once(browser, gateway, address):

@@ -181,6 +181,7 @@ outbox.addEventListener("kept", ({ detail: { event, kept } }) => {
 
 let stream;
 let pause;
+let newest;
 let reopening;
 
 function listen() {
@@ -189,12 +190,13 @@ function listen() {
   // A browser opens only six connections to a server for all its tabs, so hidden ones must not keep theirs.
   if (document.hidden) return;
   stream = new EventSource(`v1/stream?home=${me()}`);
-  // An event is only a signal to reload the data.
-  stream.onmessage = () => {
+  // An event is only a signal to reload the data. The stream may be ahead of the results, so the load waits for it.
+  stream.onmessage = ({ data }) => {
+    newest = JSON.parse(data).at;
     // A slow gateway is asked less often.
     pause ??= setTimeout(() => {
       pause = null;
-      refresh();
+      refresh(newest);
     }, Math.min(3000, Math.max(300, 5 * duration)));
   };
   // After an error response, the browser does not connect again by itself.
