@@ -86,7 +86,7 @@ let cluster: [Target] = part(
     library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata"]),
     library("Replication", ["Primitives"]),
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
-    library("CommitLog", ["Primitives", "Machine", "Records"]),
+    library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
     library("Peers", ["Primitives", "Machine", "Wire", "Security"], settings: testable),
     library(

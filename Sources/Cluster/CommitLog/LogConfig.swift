@@ -1,13 +1,14 @@
 import Machine
+import Settings
 
-/// The settings of a partition's log, with the names and defaults of Kafka's topic settings. Times are in milliseconds.
+/// The settings of a partition's log, with the names of Kafka's topic settings. Times are in milliseconds.
 ///
 /// `file.delete.delay.ms` is not here, because files are removed at once. Slices of them can then no longer be read.
 public struct LogConfig: Equatable, Sendable {
   /// `segment.bytes`.
-  public var segmentBytes = 1 << 30
+  public var segmentBytes = 0
   /// `segment.ms`.
-  public var segmentMs: Int64 = 604_800_000
+  public var segmentMs: Int64 = 0
   /// `segment.jitter.ms`: `segment.ms` is shortened by up to this much, so that not all logs begin a new segment at
   /// once.
   public var segmentJitterMs: Int64 = 0
@@ -15,36 +16,69 @@ public struct LogConfig: Equatable, Sendable {
   public var minCompactionLagMs: Int64 = 0
   /// `max.compaction.lag.ms`: older records are compacted even if there are few. After this time, a compacted log also
   /// begins a new segment.
-  public var maxCompactionLagMs: Int64 = .max
+  public var maxCompactionLagMs: Int64 = 0
   /// `min.cleanable.dirty.ratio`: the log is compacted when at least this part of its bytes is new.
-  public var minCleanableDirtyRatio = 0.5
+  public var minCleanableDirtyRatio = 0.0
   /// `segment.index.bytes`: when an index has this size, a new segment begins. Values outside of 4 KB to 32 MB count as
   /// the nearest of these.
-  public var segmentIndexBytes = 10 << 20
+  public var segmentIndexBytes = 0
   /// `index.interval.bytes`.
-  public var indexIntervalBytes = 4096
+  public var indexIntervalBytes = 0
   /// `retention.ms`. −1 means for ever.
-  public var retentionMs: Int64 = 604_800_000
+  public var retentionMs: Int64 = 0
   /// `retention.bytes`. −1 means no limit.
-  public var retentionBytes: Int64 = -1
+  public var retentionBytes: Int64 = 0
   /// `delete.retention.ms`: how long a tombstone stays in a compacted log.
-  public var deleteRetentionMs: Int64 = 86_400_000
+  public var deleteRetentionMs: Int64 = 0
   /// `max.message.bytes`.
-  public var maxMessageBytes = 1_048_588
+  public var maxMessageBytes = 0
   /// Whether `cleanup.policy` contains `delete`.
-  public var deletes = true
+  public var deletes = false
   /// Whether `cleanup.policy` contains `compact`.
   public var compacts = false
   /// Whether `message.timestamp.type` is `LogAppendTime`.
   public var stampsAppendTime = false
   /// `flush.messages`: the log is synced when it has this many unsynced records.
-  public var flushMessages: Int64 = .max
+  public var flushMessages: Int64 = 0
   /// `flush.ms`: the longest time until a record is synced.
-  public var flushMs: Int64 = .max
+  public var flushMs: Int64 = 0
   /// `producer.id.expiration.ms`, a broker setting.
-  public var producerIDExpirationMs: Int64 = 86_400_000
+  public var producerIDExpirationMs: Int64 = 0
 
-  public init() {}
+  /// The defaults.
+  public init() { self = Self.standard }
+  private static let standard = LogConfig(SettingSources())
+
+  /// The settings of topics that have no values of their own.
+  public init(_ sources: SettingSources) {
+    set { sources.found($0, ofTopic: nil).first?.value }
+    producerIDExpirationMs = Int64(sources.integer(.producerIDExpirationMs))
+  }
+
+  /// Takes the settings that have a value. The others stay.
+  public mutating func set(_ value: (Setting) -> SettingValue?) {
+    func set<Number: BinaryInteger>(_ number: inout Number, _ setting: Setting) {
+      if let found = value(setting)?.number { number = Number(clamping: found) }
+    }
+    if let policies = value(TopicSettings.cleanupPolicy)?.list {
+      (compacts, deletes) = (policies.contains("compact"), policies.contains("delete"))
+    }
+    if let type = value(TopicSettings.messageTimestampType)?.text { stampsAppendTime = type == "LogAppendTime" }
+    if let ratio = value(TopicSettings.minCleanableDirtyRatio)?.fraction { minCleanableDirtyRatio = ratio }
+    set(&deleteRetentionMs, TopicSettings.deleteRetentionMs)
+    set(&flushMessages, TopicSettings.flushMessages)
+    set(&flushMs, TopicSettings.flushMs)
+    set(&indexIntervalBytes, TopicSettings.indexIntervalBytes)
+    set(&maxCompactionLagMs, TopicSettings.maxCompactionLagMs)
+    set(&maxMessageBytes, TopicSettings.maxMessageBytes)
+    set(&minCompactionLagMs, TopicSettings.minCompactionLagMs)
+    set(&retentionBytes, TopicSettings.retentionBytes)
+    set(&retentionMs, TopicSettings.retentionMs)
+    set(&segmentBytes, TopicSettings.segmentBytes)
+    set(&segmentIndexBytes, TopicSettings.segmentIndexBytes)
+    set(&segmentJitterMs, TopicSettings.segmentJitterMs)
+    set(&segmentMs, TopicSettings.segmentMs)
+  }
 }
 
 /// An error of a partition's log.

@@ -118,20 +118,6 @@ public struct ProducerStateTable: Equatable, Sendable {
     return .append
   }
 
-  /// Decides whether to append a transaction marker from the coordinator.
-  public func checkMarker(_ header: RecordBatchHeader, coordinatorEpoch: Int32) -> Verdict {
-    guard let producer = producers[header.producerID] else { return .append }
-    if header.producerEpoch < producer.epoch {
-      return .refuse(.invalidProducerEpoch, "Marker of epoch \(header.producerEpoch), current is \(producer.epoch)")
-    }
-    if coordinatorEpoch < producer.coordinatorEpoch {
-      return .refuse(
-        .transactionCoordinatorFenced,
-        "Coordinator epoch \(coordinatorEpoch) is smaller than the current \(producer.coordinatorEpoch)")
-    }
-    return .append
-  }
-
   /// Records an appended data batch. Its header must have the final offsets.
   public mutating func update(_ header: RecordBatchHeader) {
     guard header.hasProducerID, !header.isControl else { return }

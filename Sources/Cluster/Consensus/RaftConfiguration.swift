@@ -1,16 +1,16 @@
 import Primitives
 
-/// The quorum's times and sizes. Names follow Kafka's `controller.quorum.*`; the defaults are Kafka's.
+/// The quorum's times and sizes. Names follow Kafka's `controller.quorum.*`.
 public struct RaftConfiguration: Hashable, Sendable {
   /// `controller.quorum.election.timeout.ms`: a voter without a leader waits between one and two times as long.
-  public var electionTimeout: TimeSpan = .milliseconds(1000)
+  public var electionTimeout: TimeSpan
   /// `controller.quorum.fetch.timeout.ms`: a follower without a successful fetch for this long starts an election. A
   /// leader resigns if a majority has not fetched for 1.5 times as long.
-  public var fetchTimeout: TimeSpan = .milliseconds(2000)
+  public var fetchTimeout: TimeSpan
   /// `controller.quorum.election.backoff.max.ms`: the longest wait after a lost election.
-  public var electionBackoffMax: TimeSpan = .milliseconds(1000)
+  public var electionBackoffMax: TimeSpan
   /// `controller.quorum.request.timeout.ms`: a request without a response fails after this time.
-  public var requestTimeout: TimeSpan = .milliseconds(2000)
+  public var requestTimeout: TimeSpan
   /// The pause before a failed request is sent again. No setting changes it.
   public var retryBackoff: TimeSpan = .milliseconds(20)
   /// How long the leader may delay the response to a Fetch while it has no news. At most half the fetch timeout.
@@ -22,5 +22,10 @@ public struct RaftConfiguration: Hashable, Sendable {
   /// at the same moment and split the votes.
   public var leaderGoneJitter: TimeSpan = .milliseconds(8)
 
-  public init() {}
+  public init(
+    electionTimeout: TimeSpan, fetchTimeout: TimeSpan, electionBackoffMax: TimeSpan, requestTimeout: TimeSpan
+  ) {
+    (self.electionTimeout, self.fetchTimeout) = (electionTimeout, fetchTimeout)
+    (self.electionBackoffMax, self.requestTimeout) = (electionBackoffMax, requestTimeout)
+  }
 }

@@ -56,8 +56,7 @@ package final class HostedPartition {
     rules = BatchRules(configuration, topic: topic)
     repair = data.storage.repair(of: name)
     let replication = ReplicationConfiguration(
-      replicaLagTimeMax: parts.replicaLagTimeMax, minInSyncReplicas: configuration.minInSyncReplicas,
-      alterPartitionRetry: .milliseconds(100))
+      replicaLagTimeMax: parts.replicaLagTimeMax, minInSyncReplicas: configuration.minInSyncReplicas)
     let stored = data.storage.checkpoints.highWatermarksAtStart[name] ?? .zero
     replica = PartitionReplica(
       partition: id, localID: data.cluster.nodeID, brokerEpoch: data.cluster.brokerEpoch, configuration: replication,

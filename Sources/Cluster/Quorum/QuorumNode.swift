@@ -72,11 +72,10 @@ package final class QuorumNode {
     self.stateFile = stateFile
     requestTimeout = settings.span(.controllerQuorumRequestTimeoutMs)
     snapshotAfterBytes = settings.integer(.metadataLogMaxRecordBytesBetweenSnapshots)
-    var configuration = RaftConfiguration()
-    configuration.electionTimeout = settings.span(.controllerQuorumElectionTimeoutMs)
-    configuration.fetchTimeout = settings.span(.controllerQuorumFetchTimeoutMs)
-    configuration.electionBackoffMax = settings.span(.controllerQuorumElectionBackoffMaxMs)
-    configuration.requestTimeout = requestTimeout
+    var configuration = RaftConfiguration(
+      electionTimeout: settings.span(.controllerQuorumElectionTimeoutMs),
+      fetchTimeout: settings.span(.controllerQuorumFetchTimeoutMs),
+      electionBackoffMax: settings.span(.controllerQuorumElectionBackoffMaxMs), requestTimeout: requestTimeout)
     // A leader may stand still for the rest of the timeout without losing its role.
     configuration.fetchMaxWait = min(configuration.fetchMaxWait, configuration.fetchTimeout / 6)
     raft = RaftNode(

@@ -47,8 +47,6 @@ public struct PartitionReplica: Sendable {
 
   @inlinable public var isLeader: Bool { if case .leader = role { true } else { false } }
   public var isFollower: Bool { if case .follower = role { true } else { false } }
-  /// Whether a proposed ISR change waits for the controller.
-  public var awaitsController: Bool { if case .leader(let leader) = role { leader.pending != nil } else { false } }
   @inlinable public var leaderEpoch: LeaderEpoch { metadata?.leaderEpoch ?? .none }
   /// The ISR that the controller last confirmed.
   public var isr: [BrokerID] { if case .leader(let leader) = role { leader.isr } else { metadata?.isr ?? [] } }

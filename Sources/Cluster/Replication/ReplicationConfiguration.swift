@@ -7,14 +7,10 @@ public struct ReplicationConfiguration: Hashable, Sendable {
   /// `min.insync.replicas`. The number of replicas limits it.
   public var minInSyncReplicas: Int
   /// How long to wait for a response to AlterPartition, or before repeating it after a temporary error.
-  public var alterPartitionRetry: TimeSpan
+  let alterPartitionRetry = TimeSpan.milliseconds(100)
 
-  public init(
-    replicaLagTimeMax: TimeSpan = .seconds(30), minInSyncReplicas: Int = 1,
-    alterPartitionRetry: TimeSpan = .seconds(1)
-  ) {
+  public init(replicaLagTimeMax: TimeSpan, minInSyncReplicas: Int) {
     self.replicaLagTimeMax = replicaLagTimeMax
     self.minInSyncReplicas = minInSyncReplicas
-    self.alterPartitionRetry = alterPartitionRetry
   }
 }

@@ -6,7 +6,7 @@ import Primitives
 package struct RaftWorld: Sendable {
   package var voters = 3
   package var observers = 0
-  package var configuration = RaftConfiguration()
+  package var configuration = RaftConfiguration.simulated
   package var delay: ClosedRange<TimeSpan> = .milliseconds(1)...(.milliseconds(1))
   /// The probability that a message is lost. In half of these cases, its sender is notified.
   package var loss = 0.0
@@ -72,4 +72,11 @@ package struct RaftCounters: SimulationCounters {
       \.proposalsUnknown, \.observerCommits, \.lostDisks, \.forgeries,
     ]
   }
+}
+
+extension RaftConfiguration {
+  /// The times that the faults of a `RaftWorld` are made for.
+  package static let simulated = RaftConfiguration(
+    electionTimeout: .seconds(1), fetchTimeout: .seconds(2), electionBackoffMax: .seconds(1),
+    requestTimeout: .seconds(2))
 }

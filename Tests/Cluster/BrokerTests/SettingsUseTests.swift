@@ -71,8 +71,10 @@ private func configuration(_ lines: String...) throws -> BrokerConfiguration {
     #expect(own.log.retentionMs == 3_600_000)
   }
 
-  /// The default settings of a topic are equal to the defaults of `LogConfig`.
-  @Test func defaultsAreTheLogsOwn() {
-    #expect(TopicConfiguration(SettingSources()).log == LogConfig())
+  @Test func aLogsDefaultsAreKafkas() {
+    let log = LogConfig()
+    #expect(log.segmentBytes == 1 << 30 && log.retentionMs == 604_800_000 && log.retentionBytes == -1)
+    #expect(log.deletes && !log.compacts && log.flushMessages == .max && log.flushMs == .max)
+    #expect(log.maxMessageBytes == 1_048_588 && log.producerIDExpirationMs == 86_400_000)
   }
 }

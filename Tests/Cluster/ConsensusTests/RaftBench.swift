@@ -15,7 +15,7 @@ struct RaftBench {
   init(voters: [Int32] = [1, 2, 3], persisted: QuorumState = QuorumState()) {
     node = RaftNode(
       identity: ReplicaKey(id: BrokerID(1), directoryID: Self.directory), clusterID: "here",
-      voters: voters.map { Voter(id: BrokerID($0)) }, configuration: RaftConfiguration(), persisted: persisted,
+      voters: voters.map { Voter(id: BrokerID($0)) }, configuration: .simulated, persisted: persisted,
       log: log, random: RandomSource(seed: 1), now: .zero)
   }
 

@@ -23,7 +23,7 @@ import Testing
   private mutating func leader(since now: Instant) -> PartitionReplica {
     var replica = PartitionReplica(
       partition: TopicIDPartition(UUID128(high: 1, low: 1), PartitionID(0)), localID: BrokerID(1),
-      brokerEpoch: BrokerEpoch(5), configuration: ReplicationConfiguration())
+      brokerEpoch: BrokerEpoch(5), configuration: .init(replicaLagTimeMax: .seconds(30), minInSyncReplicas: 1))
     replica.apply(
       PartitionMetadata(
         replicas: [1, 2].map { ReplicaBroker(id: BrokerID($0), brokerEpoch: BrokerEpoch(5), isEligible: true) },
@@ -93,7 +93,7 @@ import Testing
     var effects: [ReplicationEffect] = []
     var replica = PartitionReplica(
       partition: TopicIDPartition(UUID128(high: 1, low: 1), PartitionID(0)), localID: BrokerID(1),
-      brokerEpoch: BrokerEpoch(5), configuration: ReplicationConfiguration(minInSyncReplicas: 2))
+      brokerEpoch: BrokerEpoch(5), configuration: .init(replicaLagTimeMax: .seconds(30), minInSyncReplicas: 2))
     var metadata = PartitionMetadata(
       replicas: [1, 2, 3].map { ReplicaBroker(id: BrokerID($0), brokerEpoch: BrokerEpoch(5), isEligible: true) },
       isr: [1, 2, 3].map { BrokerID($0) }, leader: BrokerID(1), leaderEpoch: LeaderEpoch(3),

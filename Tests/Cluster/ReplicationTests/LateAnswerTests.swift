@@ -21,7 +21,7 @@ import Testing
     let brokers = [BrokerID(1), BrokerID(2)]
     var replica = PartitionReplica(
       partition: TopicIDPartition(.metadataTopic, PartitionID(0)), localID: BrokerID(2), brokerEpoch: BrokerEpoch(1),
-      configuration: ReplicationConfiguration())
+      configuration: .init(replicaLagTimeMax: .seconds(30), minInSyncReplicas: 1))
     var effects: [ReplicationEffect] = []
     replica.apply(
       PartitionMetadata(

@@ -44,7 +44,9 @@ extension HostileTarget {
       var now = Cluster.now
       var node = RaftNode(
         identity: Voter(id: BrokerID(1), directoryID: UUID128(high: 2, low: 1)), clusterID: "c", voters: voters,
-        configuration: RaftConfiguration(), persisted: QuorumState(epoch: LeaderEpoch(3)), log: log,
+        configuration: RaftConfiguration(
+          electionTimeout: .seconds(1), fetchTimeout: .seconds(2), electionBackoffMax: .seconds(1),
+          requestTimeout: .seconds(2)), persisted: QuorumState(epoch: LeaderEpoch(3)), log: log,
         random: RandomSource(seed: 1), now: now)
       RequestFrames.each(in: bytes) { request, _ in
         guard let core = core(request) else { return }

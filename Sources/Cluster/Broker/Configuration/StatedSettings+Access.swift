@@ -80,7 +80,7 @@ extension StatedSettings {
   /// A setting for one listener has no effect if it does not name the listener, and the mechanism, exactly.
   private mutating func checkListener(in name: String, _ listeners: [Endpoint]) {
     guard let setting = ListenerSettings.setting(name)?.name else { return }
-    let mechanisms = setting == "sasl.jaas.config" ? ["plain.", "scram-sha-256.", "scram-sha-512."] : []
+    let mechanisms = setting == Setting.saslJaasConfig.name ? ["plain.", "scram-sha-256.", "scram-sha-512."] : []
     let foreign = mechanisms.isEmpty ? [] : ["gssapi.", "oauthbearer."]
     func names(_ listeners: [Endpoint], _ mechanisms: [String]) -> [String] {
       listeners.flatMap { listener in mechanisms.map { ListenerSettings.name($0 + setting, of: listener.name) } }

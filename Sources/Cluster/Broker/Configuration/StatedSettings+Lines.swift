@@ -21,7 +21,7 @@ extension StatedSettings {
     var value = entry.value
     if let problem = setting.problem(with: value) {
       // Without the mechanisms and protocols that we do not have, fewer clients get in.
-      let isNarrower = ["sasl.enabled.mechanisms", "ssl.enabled.protocols"].contains(setting.name)
+      let isNarrower = [Setting.saslEnabledMechanisms.name, Setting.sslEnabledProtocols.name].contains(setting.name)
       guard let nearest = setting.usable(value)?.description,
         setting.toleratesGuesses || isNarrower || nearest.lowercased() == value.lowercased()
       else { return refuse(line: name, problem) }
@@ -45,10 +45,11 @@ extension StatedSettings {
   /// Syntax of shells and other formats, which in a properties file becomes a part of the value.
   private static func slip(in value: String, of setting: Setting, isFolder: (String) -> Bool) -> String? {
     // Any text can be a password or an id. A wrong path of a file is noticed when the file is read.
-    guard setting.rule.kind != .password, setting.name != "cluster.id", !setting.name.hasSuffix(".location") else {
+    guard setting.rule.kind != .password, setting.name != Setting.clusterID.name, !setting.name.hasSuffix(".location")
+    else {
       return nil
     }
-    let isPath = ["log.dirs", "log.dir"].contains(setting.name)
+    let isPath = [Setting.logDirs.name, Setting.logDir.name].contains(setting.name)
     if isPath, isFolder(value) { return nil }
     if value.hasPrefix("#") || value.contains(" #") || value.contains("\t#") || (isPath && value.contains(" //")) {
       return "has a comment after its value; move the comment to a line of its own"
