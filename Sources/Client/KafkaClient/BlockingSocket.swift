@@ -2,8 +2,6 @@ import TLS
 
 #if canImport(Darwin)
   import Darwin
-#elseif canImport(Musl)
-  import Musl
 #else
   import Glibc
 #endif
@@ -91,8 +89,6 @@ struct BlockingSocket: ~Copyable {
     #if canImport(Darwin)
       setsockopt(socket, SOL_SOCKET, SO_NOSIGPIPE, &one, socklen_t(MemoryLayout<Int32>.size))
       let status = Darwin.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
-    #elseif canImport(Musl)
-      let status = Musl.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
     #else
       let status = Glibc.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
     #endif
@@ -160,8 +156,6 @@ struct BlockingSocket: ~Copyable {
       #endif
       #if canImport(Darwin)
         let count = Darwin.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, flags)
-      #elseif canImport(Musl)
-        let count = Musl.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, flags)
       #else
         let count = Glibc.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, flags)
       #endif

@@ -4,8 +4,6 @@ import Synchronization
 
 #if canImport(Darwin)
   import Darwin
-#elseif canImport(Musl)
-  import Musl
 #else
   import Glibc
 #endif
@@ -152,8 +150,6 @@ package final class ControlServer: Sendable {
   private static func shut(_ descriptor: Int32) {
     #if canImport(Darwin)
       Darwin.close(descriptor)
-    #elseif canImport(Musl)
-      Musl.close(descriptor)
     #else
       Glibc.close(descriptor)
     #endif
@@ -241,8 +237,6 @@ enum UnixSocket {
       // The client may have gone. This must not kill a demo, which does not ignore SIGPIPE.
       #if canImport(Darwin)
         let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      #elseif canImport(Musl)
-        let count = rest.withUnsafeBytes { Musl.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
       #else
         let count = rest.withUnsafeBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
       #endif

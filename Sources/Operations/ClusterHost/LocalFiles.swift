@@ -2,8 +2,6 @@ import Primitives
 
 #if canImport(Darwin)
   import Darwin
-#elseif canImport(Musl)
-  import Musl
 #else
   import Glibc
 #endif
@@ -90,8 +88,6 @@ package enum LocalFiles {
       let count = bytes.withUnsafeBytes { raw in
         #if canImport(Darwin)
           Darwin.write(descriptor, raw.baseAddress?.advanced(by: written), raw.count - written)
-        #elseif canImport(Musl)
-          Musl.write(descriptor, raw.baseAddress?.advanced(by: written), raw.count - written)
         #else
           Glibc.write(descriptor, raw.baseAddress?.advanced(by: written), raw.count - written)
         #endif

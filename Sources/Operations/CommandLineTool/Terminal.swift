@@ -2,8 +2,6 @@ import Primitives
 
 #if canImport(Darwin)
   import Darwin
-#elseif canImport(Musl)
-  import Musl
 #else
   import Glibc
 #endif
@@ -70,8 +68,6 @@ public enum Terminal {
       while !rest.isEmpty {
         #if canImport(Darwin)
           let count = Darwin.write(descriptor, rest.baseAddress, rest.count)
-        #elseif canImport(Musl)
-          let count = Musl.write(descriptor, rest.baseAddress, rest.count)
         #else
           let count = Glibc.write(descriptor, rest.baseAddress, rest.count)
         #endif
