@@ -62,7 +62,7 @@ let systemLibraries: [Target] = [
 let base: [Target] = part(
   "Sources/Base",
   [
-    library("Primitives"),
+    library("Primitives", ["Libc"]),
     library("Machine", ["Primitives"]),
     library("BrokerMetrics", ["Primitives"], settings: testable),
   ])
@@ -175,6 +175,7 @@ let verification: [Target] = part(
 let host: [Target] = part(
   "Sources/Host",
   [
+    library("Libc"),
     library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
     library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "CMicroHTTPD"], settings: testable),

@@ -1,19 +1,11 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Libc
 
 /// The file descriptors of this process.
 public enum Descriptors {
   /// The most that the process may have. `Int.max` if unknown.
   public static var limit: Int {
     var limit = rlimit()
-    #if canImport(Glibc)
-      guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return .max }
-    #else
-      guard getrlimit(RLIMIT_NOFILE, &limit) == 0 else { return .max }
-    #endif
+    guard getrlimit(openFilesResource, &limit) == 0 else { return .max }
     return Int(clamping: limit.rlim_cur)
   }
 

@@ -1,8 +1,4 @@
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Where the values of placeholders come from. Each function returns nil for something that does not exist.
 public struct PlaceholderSources: Sendable {
@@ -16,11 +12,5 @@ public struct PlaceholderSources: Sendable {
 
   /// The environment of this process, and the files of this machine.
   public static let system = PlaceholderSources(
-    variable: { getenv($0).map { String(cString: $0) } },
-    text: { SmallFile.text(of: $0) },
-    realPath: { path in
-      guard let resolved = realpath(path, nil) else { return nil }
-      defer { free(resolved) }
-      return String(cString: resolved)
-    })
+    variable: { environmentVariable($0) }, text: { SmallFile.text(of: $0) }, realPath: { resolvedPath($0) })
 }

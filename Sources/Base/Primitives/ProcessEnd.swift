@@ -1,8 +1,4 @@
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Writes out what was printed and ends the process. Use it instead of `exit`, which first clears the memory of C
 /// libraries: a thread that still uses OpenSSL then crashes, and the process seems to have failed.

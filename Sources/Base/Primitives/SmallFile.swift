@@ -1,8 +1,4 @@
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Text files that are read as a whole, such as settings. Also those in `/proc`, which report no size.
 public enum SmallFile {

@@ -1,10 +1,5 @@
+import Libc
 import TLS
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// A TCP connection with blocking calls, with TLS if wanted. Every call ends at a deadline.
 struct BlockingSocket: ~Copyable {
@@ -32,11 +27,7 @@ struct BlockingSocket: ~Copyable {
   private static func connect(to address: ServerAddress, by deadline: Deadline) throws(BrokerError) -> Int32 {
     var hints = addrinfo()
     hints.ai_family = AF_UNSPEC
-    #if canImport(Glibc)
-      hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-    #else
-      hints.ai_socktype = SOCK_STREAM
-    #endif
+    hints.ai_socktype = streamSocket
     var found: UnsafeMutablePointer<addrinfo>?
     let failure = getaddrinfo(address.host, "\(address.port)", &hints, &found)
     guard failure == 0 else {
@@ -88,10 +79,8 @@ struct BlockingSocket: ~Copyable {
     setsockopt(socket, Int32(IPPROTO_TCP), TCP_NODELAY, &one, socklen_t(MemoryLayout<Int32>.size))
     #if canImport(Darwin)
       setsockopt(socket, SOL_SOCKET, SO_NOSIGPIPE, &one, socklen_t(MemoryLayout<Int32>.size))
-      let status = Darwin.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
-    #else
-      let status = Glibc.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
     #endif
+    let status = Libc.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
     let code = errno
     if status == 0 || code == EINPROGRESS { return (socket, 0) }
     close(socket)
@@ -108,7 +97,7 @@ struct BlockingSocket: ~Copyable {
   private static func unreachable(_ address: ServerAddress, _ code: Int32) -> BrokerError {
     code == ECONNREFUSED
       ? .connectionRefused(address: address.description)
-      : .unreachable(address: address.description, reason: String(cString: strerror(code)))
+      : .unreachable(address: address.description, reason: errorText(code))
   }
 
   private static func wait(
@@ -149,16 +138,7 @@ struct BlockingSocket: ~Copyable {
   ) throws(BrokerError) {
     var sent = 0
     while sent < bytes.count {
-      #if canImport(Darwin)
-        let flags: Int32 = 0
-      #else
-        let flags = Int32(MSG_NOSIGNAL)
-      #endif
-      #if canImport(Darwin)
-        let count = Darwin.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, flags)
-      #else
-        let count = Glibc.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, flags)
-      #endif
+      let count = Libc.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, withoutSignal)
       if count > 0 {
         sent += count
       } else if errno == EAGAIN {

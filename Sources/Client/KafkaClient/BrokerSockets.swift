@@ -1,10 +1,5 @@
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// The sockets of one client of librdkafka, by the address that they lead to. Called from any thread.
 final class BrokerSockets: Sendable {
@@ -21,13 +16,13 @@ final class BrokerSockets: Sendable {
     state.withLock { state in
       guard !state.barred.contains(address) else { return EHOSTUNREACH }
       state.addresses[socket] = address
-      return connectSocket(socket, peer, socklen_t(length)) == 0 || errno == EINPROGRESS ? 0 : errno
+      return Libc.connect(socket, peer, socklen_t(length)) == 0 || errno == EINPROGRESS ? 0 : errno
     }
   }
 
   func close(_ socket: Int32) -> Int32 {
     state.withLock { $0.addresses[socket] = nil }
-    return closeSocket(socket)
+    return Libc.close(socket)
   }
 
   /// Breaks all connections to these addresses, and refuses new ones until the next call.
@@ -40,9 +35,3 @@ final class BrokerSockets: Sendable {
     }
   }
 }
-
-private func connectSocket(_ socket: Int32, _ peer: UnsafePointer<sockaddr>, _ length: socklen_t) -> Int32 {
-  connect(socket, peer, length)
-}
-
-private func closeSocket(_ socket: Int32) -> Int32 { close(socket) }

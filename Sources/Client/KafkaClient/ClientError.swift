@@ -1,4 +1,5 @@
 import CRDKafka
+import Libc
 import Primitives
 import TLS
 
@@ -90,7 +91,7 @@ enum ClientConfiguration {
     for setting in security.settings + settings {
       if rd_kafka_conf_set(configuration, setting.name, setting.value, &text, text.count) != RD_KAFKA_CONF_OK {
         rd_kafka_conf_destroy(configuration)
-        throw ClientError(code: -186, message(text))
+        throw ClientError(code: -186, String(nullTerminated: text))
       }
     }
     return configuration
@@ -102,12 +103,8 @@ enum ClientConfiguration {
     let client = LibraryEncryption.completing(configuration) { rd_kafka_new(type, configuration, &text, text.count) }
     guard let client else {
       rd_kafka_conf_destroy(configuration)
-      throw ClientError(code: rd_kafka_last_error().rawValue, message(text))
+      throw ClientError(code: rd_kafka_last_error().rawValue, String(nullTerminated: text))
     }
     return client
-  }
-
-  static func message(_ text: [CChar]) -> String {
-    String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 }

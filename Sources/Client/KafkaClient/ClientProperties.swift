@@ -1,10 +1,5 @@
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Client properties, often from a file. No error quotes a value that could contain a password.
 struct ClientProperties {
@@ -21,7 +16,7 @@ struct ClientProperties {
   /// The bytes of a store. The error is the system's reason.
   static func contents(of path: String) throws -> [UInt8] {
     errno = EFBIG
-    guard let bytes = SmallFile.bytes(of: path) else { throw ClientError(code: -186, String(cString: strerror(errno))) }
+    guard let bytes = SmallFile.bytes(of: path) else { throw ClientError(code: -186, errorText()) }
     return bytes
   }
 

@@ -1,11 +1,6 @@
 import CRDKafka
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// The result of sending one record.
 public struct Delivery: Sendable, Equatable {
@@ -47,11 +42,7 @@ package struct DeliveryReport: Sendable, Equatable {
 
 /// The clock for all times of a run.
 public enum MonotonicClock {
-  public static var nanoseconds: Int64 {
-    var time = timespec()
-    clock_gettime(CLOCK_MONOTONIC, &time)
-    return Int64(time.tv_sec) &* 1_000_000_000 &+ Int64(time.tv_nsec)
-  }
+  public static var nanoseconds: Int64 { clockNanoseconds(CLOCK_MONOTONIC) }
 
   /// Blocks this thread until a time. Returns at once if it has passed.
   package static func sleep(until deadline: Int64) {

@@ -1,12 +1,7 @@
 import CRDKafka
+import Libc
 import Primitives
 import TLS
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Makes librdkafka's connections accept and show the same certificates as our own.
 enum LibraryEncryption {
@@ -68,6 +63,6 @@ enum LibraryEncryption {
     guard rd_kafka_conf_get(configuration, name, nil, &size) == RD_KAFKA_CONF_OK, size > 0 else { return "" }
     var text = [CChar](repeating: 0, count: size)
     rd_kafka_conf_get(configuration, name, &text, &size)
-    return ClientConfiguration.message(text)
+    return String(nullTerminated: text)
   }
 }

@@ -1,4 +1,5 @@
 import CRDKafka
+import Libc
 import Synchronization
 
 /// A record to send with a number.
@@ -214,8 +215,7 @@ public final class Producer: Sendable {
     var text = [CChar](repeating: 0, count: 512)
     let code = rd_kafka_fatal_error(handles.client, &text, text.count)
     guard code != RD_KAFKA_RESP_ERR_NO_ERROR else { return nil }
-    return ClientError(
-      code: code.rawValue, String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self))
+    return ClientError(code: code.rawValue, String(nullTerminated: text))
   }
 
   package var acknowledgedCount: Int { book.acknowledged.load(ordering: .acquiring) }

@@ -1,10 +1,5 @@
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Runs blocking work on a separate thread, so that it never blocks one of the few threads that Swift's tasks share.
 package enum WorkerThread {
@@ -12,8 +7,14 @@ package enum WorkerThread {
   ///
   /// - Parameter givesWay: whether other threads go first, also those of other processes. For long calculations.
   package static func start(givesWay: Bool = false, _ work: @escaping @Sendable () -> Void) {
-    let box = Unmanaged.passRetained(Work(givesWay, work)).toOpaque()
-    if !startThread(box) { perform(box) }
+    let failure = startThread {
+      #if os(Linux)
+        // On other systems, this would change the whole process.
+        if givesWay { _ = nice(10) }
+      #endif
+      work()
+    }
+    if failure != 0 { work() }
   }
 
   /// Runs blocking work and waits for its result without blocking the caller's thread.
@@ -21,11 +22,7 @@ package enum WorkerThread {
     _ work: @escaping @Sendable () throws(Failure) -> Value
   ) async throws(Failure) -> Value {
     let result: Result<Value, Failure> = await withCheckedContinuation { continuation in
-      start {
-        do throws(Failure) { continuation.resume(returning: .success(try work())) } catch {
-          continuation.resume(returning: .failure(error))
-        }
-      }
+      start { continuation.resume(returning: Result(catching: work)) }
     }
     return try result.get()
   }
@@ -38,9 +35,7 @@ package enum WorkerThread {
     // A loop that retries in a cancelled task must not start a thread each time.
     if Task.isCancelled { throw cancelled }
     let (results, tell) = AsyncStream.makeStream(of: Result<Value, Failure>.self)
-    start {
-      do throws(Failure) { tell.yield(.success(try work())) } catch { tell.yield(.failure(error)) }
-    }
+    start { tell.yield(Result(catching: work)) }
     var result = results.makeAsyncIterator()
     guard let first = await result.next() else { throw cancelled }
     return try first.get()
@@ -60,51 +55,3 @@ package enum WorkerThread {
     }
   }
 }
-
-private final class Work: Sendable {
-  let givesWay: Bool
-  let run: @Sendable () -> Void
-
-  init(_ givesWay: Bool, _ run: @escaping @Sendable () -> Void) {
-    self.givesWay = givesWay
-    self.run = run
-  }
-}
-
-private func performOnNewThread(_ box: UnsafeMutableRawPointer) {
-  #if os(Linux)
-    // On other systems, this would change the whole process.
-    if Unmanaged<Work>.fromOpaque(box).takeUnretainedValue().givesWay { _ = nice(10) }
-  #endif
-  perform(box)
-}
-
-private func perform(_ box: UnsafeMutableRawPointer) {
-  Unmanaged<Work>.fromOpaque(box).takeRetainedValue().run()
-}
-
-#if canImport(Darwin)
-  private func startThread(_ box: UnsafeMutableRawPointer) -> Bool {
-    var thread: pthread_t?
-    let failure = pthread_create(
-      &thread, nil,
-      {
-        performOnNewThread($0)
-        return nil
-      }, box)
-    if let thread { pthread_detach(thread) }
-    return failure == 0
-  }
-#else
-  private func startThread(_ box: UnsafeMutableRawPointer) -> Bool {
-    var thread = pthread_t()
-    let failure = pthread_create(
-      &thread, nil,
-      { box in
-        if let box { performOnNewThread(box) }
-        return nil
-      }, box)
-    if failure == 0 { pthread_detach(thread) }
-    return failure == 0
-  }
-#endif

@@ -1,10 +1,5 @@
+import Libc
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// The ports of a broker. They stay the same when the broker is started again.
 struct BrokerAddress: Sendable {
@@ -35,11 +30,7 @@ final class ReservedPort: Sendable {
   var text: String { "127.0.0.1:\(number)" }
 
   init() throws(TestClusterError) {
-    #if canImport(Glibc)
-      let socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    #else
-      let socket = Darwin.socket(AF_INET, SOCK_STREAM, 0)
-    #endif
+    let socket = Libc.socket(AF_INET, streamSocket, 0)
     var isOn: Int32 = 1
     setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout.size(ofValue: isOn)))
     _ = fcntl(socket, F_SETFD, FD_CLOEXEC)
@@ -53,7 +44,7 @@ final class ReservedPort: Sendable {
       }
     }
     guard isBound else {
-      let reason = String(cString: strerror(errno))
+      let reason = errorText()
       close(socket)
       throw TestClusterError("cannot reserve a port on 127.0.0.1: \(reason)")
     }

@@ -1,12 +1,7 @@
 import Broker
+import Libc
 import Primitives
 import ProcessResources
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// Kafka brokers for tests. They run in the test's own process, on free ports of this machine, and store their data in
 /// a temporary folder.

@@ -1,12 +1,7 @@
 import CUV
+import Libc
 import Machine
 import Primitives
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// An error of libuv or the operating system, with its text.
 public struct IOError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -157,11 +152,7 @@ public final class EventLoop: Loop, @unchecked Sendable {
   public var wallClock: Int64 { Self.wallClockMilliseconds }
 
   /// Milliseconds since 1970.
-  public static var wallClockMilliseconds: Int64 {
-    var time = timespec()
-    clock_gettime(CLOCK_REALTIME, &time)
-    return Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000
-  }
+  public static var wallClockMilliseconds: Int64 { clockNanoseconds(CLOCK_REALTIME) / 1_000_000 }
 
   public func submit(_ work: @escaping @Sendable () -> Void) {
     let isFirst = inbox.withLock { queue in

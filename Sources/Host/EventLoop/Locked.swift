@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Libc
 
 /// A value with a mutex, for the few places where several threads use it. Never on the data path.
 ///

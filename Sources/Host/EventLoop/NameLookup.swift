@@ -1,10 +1,5 @@
 import CUV
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Libc
 
 /// Finds the addresses of host names for one loop.
 ///
@@ -47,7 +42,7 @@ public final class NameLookup {
   /// The name of the first address of this machine's name, as Java's `getCanonicalHostName` finds it. Blocks.
   public static func canonicalHostName() -> String {
     var name = [CChar](repeating: 0, count: 1025)
-    func text() -> String { String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self) }
+    func text() -> String { String(nullTerminated: name) }
     gethostname(&name, name.count - 1)
     let own = text()
     guard var address = try? addresses(of: own).get().first else { return own }

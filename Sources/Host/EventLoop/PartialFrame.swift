@@ -1,10 +1,5 @@
+import Libc
 import Machine
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// The received part of an incomplete frame, in its own buffer.
 ///

@@ -1,4 +1,5 @@
 import CUV
+import Libc
 import Machine
 import Primitives
 import TLS
@@ -69,7 +70,7 @@ public final class TCPConnection: Handle<uv_tcp_t>, Connection {
     guard peer.isEmpty else { return }
     var name = [CChar](repeating: 0, count: 64)
     cuv_peer_name(raw, &name, 64)
-    peer = String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    peer = String(nullTerminated: name)
   }
 
   public var descriptor: Int {

@@ -1,12 +1,7 @@
 import CUV
+import Libc
 import Machine
 import Primitives
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// A TCP socket for incoming connections. It is bound at once, but accepts connections only after `listen`.
 ///
@@ -53,7 +48,7 @@ public final class TCPListener: Handle<uv_tcp_t>, Listener {
     keepSpare()
   }
 
-  deinit { if spare >= 0 { Self.closeDescriptor(spare) } }
+  deinit { if spare >= 0 { Libc.close(spare) } }
 
   public func listen() throws(NetworkError) {
     let code = uv_listen(cuv_stream(raw), 1024) { server, status in
@@ -107,7 +102,7 @@ public final class TCPListener: Handle<uv_tcp_t>, Listener {
   private func failedToAccept(_ status: Int32) {
     guard status == UV_EMFILE.rawValue || status == UV_ENFILE.rawValue else { return }
     if spare >= 0 {
-      Self.closeDescriptor(spare)
+      Libc.close(spare)
       spare = -1
     } else {
       // Another thread has taken the descriptor. Wait until one is closed.
@@ -118,13 +113,5 @@ public final class TCPListener: Handle<uv_tcp_t>, Listener {
 
   private func keepSpare() {
     if spare < 0 { spare = open("/dev/null", O_RDONLY | O_CLOEXEC) }
-  }
-
-  private static func closeDescriptor(_ number: Int32) {
-    #if canImport(Glibc)
-      Glibc.close(number)
-    #else
-      Darwin.close(number)
-    #endif
   }
 }

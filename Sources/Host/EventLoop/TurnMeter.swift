@@ -1,11 +1,6 @@
+import Libc
 import Machine
 import Primitives
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// Measures a loop's turns by the processor time of its thread. Waiting needs none, so one measurement for each turn is
 /// enough.
@@ -15,11 +10,7 @@ struct TurnMeter {
   private static let shortest = TimeSpan.milliseconds(5)
   var longest: (name: String, took: Int64) = ("", 0)
 
-  private var now: Int64 {
-    var time = timespec()
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
-    return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
-  }
+  private var now: Int64 { clockNanoseconds(CLOCK_THREAD_CPUTIME_ID) }
 
   /// The processor time of this turn so far. The largest number before the first turn was measured.
   var spent: Int64 { last.map { now - $0.processorTime } ?? .max }

@@ -1,12 +1,7 @@
 import CLinuxFiles
+import Libc
 import Machine
 import Primitives
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// The real disk of a machine.
 ///
@@ -92,21 +87,11 @@ public final class PosixFileSystem: FileSystem, Sendable {
   }
 
   public func rename(_ from: String, to: String) throws(FileError) {
-    #if canImport(Glibc)
-      let status = Glibc.rename(from, to)
-    #else
-      let status = Darwin.rename(from, to)
-    #endif
-    guard status == 0 else { throw PosixCall.error("rename", from) }
+    guard Libc.rename(from, to) == 0 else { throw PosixCall.error("rename", from) }
   }
 
   public func unlink(_ path: String) throws(FileError) {
-    #if canImport(Glibc)
-      let status = Glibc.unlink(path)
-    #else
-      let status = Darwin.unlink(path)
-    #endif
-    guard status == 0 else { throw PosixCall.error("unlink", path) }
+    guard Libc.unlink(path) == 0 else { throw PosixCall.error("unlink", path) }
   }
 
   public func syncDirectory(_ path: String) throws(FileError) {
@@ -146,10 +131,10 @@ public enum MachineBoot {
   public static var identity: String? {
     var bytes = [UInt8](repeating: 0, count: 64)
     #if canImport(Glibc)
-      let descriptor = Glibc.open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)
+      let descriptor = Libc.open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)
       guard descriptor >= 0 else { return nil }
       defer { close(descriptor) }
-      guard Glibc.read(descriptor, &bytes, bytes.count) > 0 else { return nil }
+      guard Libc.read(descriptor, &bytes, bytes.count) > 0 else { return nil }
     #else
       var size = bytes.count
       guard sysctlbyname("kern.bootsessionuuid", &bytes, &size, nil, 0) == 0 else { return nil }
@@ -301,11 +286,7 @@ public final class LockedDirectory {
 enum PosixCall {
   static func open(_ path: String, _ flags: Int32) throws(FileError) -> Int32 {
     while true {
-      #if canImport(Glibc)
-        let descriptor = Glibc.open(path, flags, 0o644)
-      #else
-        let descriptor = Darwin.open(path, flags, 0o644)
-      #endif
+      let descriptor = Libc.open(path, flags, 0o644)
       if descriptor >= 0 { return descriptor }
       let number = errno
       if number == EMFILE || number == ENFILE, SpareDescriptors.release() { continue }

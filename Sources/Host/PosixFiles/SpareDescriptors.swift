@@ -1,10 +1,5 @@
+import Libc
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// Reserves file descriptors for files, so that sockets cannot use up all of them. A broker that cannot open files
 /// could not store records.

@@ -1,10 +1,5 @@
+import Libc
 import Primitives
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// A file system's space below a directory.
 public struct DiskFigures: Sendable {

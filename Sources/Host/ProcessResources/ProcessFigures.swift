@@ -1,10 +1,5 @@
+import Libc
 import Primitives
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// The operating system's figures about this process. Nil if unknown.
 public struct ProcessFigures: Sendable {
@@ -36,10 +31,8 @@ public struct ProcessFigures: Sendable {
         + Double(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6
     }
     var limit = rlimit()
+    if getrlimit(openFilesResource, &limit) == 0 { result.maxOpenFiles = Int64(clamping: limit.rlim_cur) }
     #if canImport(Glibc)
-      if getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 {
-        result.maxOpenFiles = Int64(clamping: limit.rlim_cur)
-      }
       let pages = text("/proc/self/statm").split(separator: " ")
       if pages.count >= 2, let all = Int64(pages[0]), let resident = Int64(pages[1]) {
         let page = Int64(sysconf(Int32(_SC_PAGESIZE)))
@@ -51,8 +44,6 @@ public struct ProcessFigures: Sendable {
         if line.hasPrefix("read_bytes: ") { result.diskReadBytes = Int64(line.dropFirst(12)) }
         if line.hasPrefix("write_bytes: ") { result.diskWriteBytes = Int64(line.dropFirst(13)) }
       }
-    #else
-      if getrlimit(RLIMIT_NOFILE, &limit) == 0 { result.maxOpenFiles = Int64(clamping: limit.rlim_cur) }
     #endif
     result.openFiles = Descriptors.count()
     return result

@@ -1,8 +1,4 @@
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Apache Kafka's brokers, from an official distribution in `KAFKA_HOME`.
 struct ApacheKafkaLauncher: BrokerLauncher {
@@ -14,7 +10,7 @@ struct ApacheKafkaLauncher: BrokerLauncher {
   let agent: MetricsAgent?
 
   init() {
-    home = getenv("KAFKA_HOME").map { String(cString: $0) }
+    home = environmentVariable("KAFKA_HOME")
     agent = home.flatMap { MetricsAgent(home: $0) }
   }
 
@@ -31,11 +27,11 @@ struct ApacheKafkaLauncher: BrokerLauncher {
     guard LocalFiles.isExecutable("\(home)/bin/kafka-server-start.sh") else {
       return ClusterError(.environment, "KAFKA_HOME is \(home), but there is no bin/kafka-server-start.sh in it")
     }
-    if let java = getenv("JAVA_HOME").map({ String(cString: $0) }), !java.isEmpty {
+    if let java = environmentVariable("JAVA_HOME"), !java.isEmpty {
       return LocalFiles.isExecutable("\(java)/bin/java")
         ? nil : ClusterError(.environment, "JAVA_HOME is \(java), but there is no bin/java in it")
     }
-    let path = getenv("PATH").map { String(cString: $0) } ?? ""
+    let path = environmentVariable("PATH") ?? ""
     guard path.split(separator: ":").contains(where: { LocalFiles.isExecutable("\($0)/java") }) else {
       return ClusterError(.environment, "--engine kafka needs Java 17 or newer, and there is no java on the PATH")
     }
@@ -85,7 +81,7 @@ struct ApacheKafkaLauncher: BrokerLauncher {
     let directory = options.directory(of: broker)
     var environment = environment(directory)
     if let agent {
-      let own = getenv("KAFKA_OPTS").map { String(cString: $0) + " " } ?? ""
+      let own = environmentVariable("KAFKA_OPTS").map { $0 + " " } ?? ""
       environment.append(("KAFKA_OPTS", own + agent.option(port: options.metricsPort(of: broker))))
     }
     return ChildProcess.Command(

@@ -1,11 +1,6 @@
 import KafkaClient
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  @preconcurrency import Glibc
-#endif
 
 /// A process that we started. We notice its end at once, and signals never reach another process with the same id.
 public final class ChildProcess: Sendable {
@@ -164,7 +159,7 @@ public final class ChildProcess: Sendable {
       throw ClusterError(
         .environment,
         "cannot start \(command.executable) with its output in \(command.outputFile): "
-          + String(cString: strerror(failure)))
+          + errorText(failure))
     }
     return (processID, input[1])
   }

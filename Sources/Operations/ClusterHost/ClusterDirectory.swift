@@ -1,11 +1,6 @@
 import CommandLineTool
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// The files that describe the cluster in a data directory.
 public struct ClusterDirectory: Sendable {

@@ -1,12 +1,7 @@
 import CommandLineTool
 import KafkaClient
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// `--command-config FILE`: the client properties for this process and for the processes that it starts.
 public enum CommandConfig {
@@ -45,7 +40,7 @@ public enum CommandConfig {
   public static var words: String { choice.withLock { $0?.words } ?? "" }
 
   private static func choose(_ arguments: Arguments) throws {
-    let variable = getenv(variable).map { String(cString: $0) }
+    let variable = environmentVariable(variable)
     if let file = arguments.has(option) ? arguments[option] : variable {
       try use(file)
       let words = arguments.has(option) ? " --command-config \(Shell.word(file))" : ""

@@ -1,12 +1,7 @@
 import CommandLineTool
 import KafkaClient
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// The files for communication with a running supervisor.
 public struct SupervisorDirectory: Sendable {
@@ -115,7 +110,7 @@ package final class ControlServer: Sendable {
     // Nobody can connect before `listen`, and after that only the owner.
     guard UnixSocket.with(path, { bind(socket, $0, $1) }) == 0, chmod(path, 0o600) == 0, listen(socket, 16) == 0 else {
       let error = ClusterError.system("cannot listen on \(path)")
-      Self.shut(socket)
+      Libc.close(socket)
       throw error
     }
     WorkerThread.start {
@@ -132,7 +127,7 @@ package final class ControlServer: Sendable {
         #endif
         WorkerThread.start {
           guard let line = UnixSocket.line(from: connection) else {
-            Self.shut(connection)
+            Libc.close(connection)
             return
           }
           Task {
@@ -140,25 +135,17 @@ package final class ControlServer: Sendable {
             // The client reads to the end. `close` alone may not end the connection, because a child process that was
             // just started may have inherited it.
             shutdown(connection, Int32(SHUT_RDWR))
-            Self.shut(connection)
+            Libc.close(connection)
           }
         }
       }
     }
   }
 
-  private static func shut(_ descriptor: Int32) {
-    #if canImport(Darwin)
-      Darwin.close(descriptor)
-    #else
-      Glibc.close(descriptor)
-    #endif
-  }
-
   package func close() {
     unlink(path)
     shutdown(socket, Int32(SHUT_RDWR))
-    Self.shut(socket)
+    Libc.close(socket)
   }
 }
 
@@ -167,11 +154,7 @@ enum UnixSocket {
   static let longestLine = 1 << 20
 
   static func open() throws(ClusterError) -> Int32 {
-    #if canImport(Glibc)
-      let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)
-    #else
-      let descriptor = socket(AF_UNIX, SOCK_STREAM, 0)
-    #endif
+    let descriptor = socket(AF_UNIX, streamSocket, 0)
     guard descriptor >= 0 else { throw .system("socket") }
     _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
     return descriptor
@@ -235,11 +218,7 @@ enum UnixSocket {
     var rest = Array(text.utf8)[...]
     while !rest.isEmpty {
       // The client may have gone. This must not kill a demo, which does not ignore SIGPIPE.
-      #if canImport(Darwin)
-        let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      #else
-        let count = rest.withUnsafeBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
-      #endif
+      let count = rest.withUnsafeBytes { Libc.send(descriptor, $0.baseAddress, $0.count, withoutSignal) }
       if count < 0, errno == EINTR { continue }
       guard count > 0 else { return }
       rest = rest.dropFirst(count)

@@ -1,8 +1,4 @@
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Starts this program again as a supervisor in its own session, which continues after we end.
 public enum DetachedSupervisor {

@@ -1,15 +1,10 @@
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 extension ClusterError {
   /// The last system error, as a sentence about `subject`.
   static func system(_ subject: String, _ code: Int32 = errno) -> ClusterError {
-    ClusterError(.system, "\(subject): \(String(cString: strerror(code)))")
+    ClusterError(.system, "\(subject): \(errorText(code))")
   }
 }
 
@@ -86,11 +81,7 @@ package enum LocalFiles {
     var written = 0
     while written < bytes.count {
       let count = bytes.withUnsafeBytes { raw in
-        #if canImport(Darwin)
-          Darwin.write(descriptor, raw.baseAddress?.advanced(by: written), raw.count - written)
-        #else
-          Glibc.write(descriptor, raw.baseAddress?.advanced(by: written), raw.count - written)
-        #endif
+        Libc.write(descriptor, raw.baseAddress?.advanced(by: written), raw.count - written)
       }
       if count < 0, errno == EINTR { continue }
       guard count > 0 else {

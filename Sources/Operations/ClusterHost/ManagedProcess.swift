@@ -1,11 +1,6 @@
 import KafkaClient
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// A user's command for a process.
 public enum ProcessCommand: String, Sendable, CaseIterable {

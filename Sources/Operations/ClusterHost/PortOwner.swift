@@ -1,10 +1,5 @@
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Finds the program that uses a port. Linux shows this only for processes of the same user, and to root for all.
 package enum PortOwner {

@@ -1,8 +1,4 @@
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// TCP ports on loopback.
 package enum Ports {
@@ -24,11 +20,7 @@ package enum Ports {
     _ port: Int, _ body: (Int32, UnsafePointer<sockaddr>, socklen_t) -> Bool
   ) -> Bool? {
     guard let port = UInt16(exactly: port) else { return nil }
-    #if canImport(Glibc)
-      let socket = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    #else
-      let socket = socket(AF_INET, SOCK_STREAM, 0)
-    #endif
+    let socket = socket(AF_INET, streamSocket, 0)
     guard socket >= 0 else { return nil }
     defer { close(socket) }
     _ = fcntl(socket, F_SETFD, FD_CLOEXEC)

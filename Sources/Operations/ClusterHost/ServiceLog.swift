@@ -1,16 +1,11 @@
 import CommandLineTool
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Messages of the platform's processes for their operator, on standard error.
 public enum ServiceLog {
   /// The file to which a supervisor redirected our output. Nil without a supervisor.
-  static let file = getenv("STREAMSOCIAL_LOG_FILE").map { String(cString: $0) }
+  static let file = environmentVariable("STREAMSOCIAL_LOG_FILE")
 
   private static let limit = 16 << 20
   private static let turn = Mutex<Void>(())

@@ -1,10 +1,5 @@
 import KafkaClient
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// The pipe to which the signal handler writes. Set once, before the handler is installed.
 private nonisolated(unsafe) var signalPipe: Int32 = -1

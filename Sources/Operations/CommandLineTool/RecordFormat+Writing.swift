@@ -1,10 +1,5 @@
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 extension RecordFormat {
   /// Appends a record's text. `count` is the value of `%i`: the number of records printed so far, including this one.

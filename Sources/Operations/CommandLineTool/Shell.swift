@@ -1,8 +1,4 @@
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Builds commands in messages, so that users can paste them into a shell.
 public enum Shell {
@@ -22,7 +18,7 @@ public enum Shell {
 
   /// Nil if the variable is empty or not set.
   public static func environment(_ name: String) -> String? {
-    getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+    environmentVariable(name).flatMap { $0.isEmpty ? nil : $0 }
   }
 
   /// The word, in single quotes if a shell would change it.

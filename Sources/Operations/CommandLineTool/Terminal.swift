@@ -1,10 +1,5 @@
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Standard output and standard error. Each string is written with one `write`, so lines of several writers do not mix.
 public enum Terminal {
@@ -21,11 +16,7 @@ public enum Terminal {
   /// True only on a terminal, and not if `NO_COLOR` (no-color.org) is set or the terminal is dumb.
   public static let outputHasColour = outputIsTerminal && wantsColour
 
-  private static var wantsColour: Bool {
-    if let value = getenv("NO_COLOR"), value.pointee != 0 { return false }
-    if let term = getenv("TERM"), String(cString: term) == "dumb" { return false }
-    return true
-  }
+  private static var wantsColour: Bool { Shell.environment("NO_COLOR") == nil && Shell.environment("TERM") != "dumb" }
 
   public static func styled(_ text: String, _ style: Style, when coloured: Bool = outputHasColour) -> String {
     coloured ? "\u{1B}[\(style.rawValue)m\(text)\u{1B}[0m" : text
@@ -66,11 +57,7 @@ public enum Terminal {
     bytes.withUnsafeBytes { bytes in
       var rest = UnsafeRawBufferPointer(bytes)
       while !rest.isEmpty {
-        #if canImport(Darwin)
-          let count = Darwin.write(descriptor, rest.baseAddress, rest.count)
-        #else
-          let count = Glibc.write(descriptor, rest.baseAddress, rest.count)
-        #endif
+        let count = Libc.write(descriptor, rest.baseAddress, rest.count)
         if count < 0 && errno == EINTR { continue }
         guard count > 0 else { return false }
         rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(count))

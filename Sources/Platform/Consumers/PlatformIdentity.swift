@@ -1,12 +1,7 @@
 import KafkaClient
+import Libc
 import Primitives
 import Sinks
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Tells one platform from another: by its machine and its folder of results. The consumers have it in their client id.
 ///
@@ -26,11 +21,8 @@ public struct PlatformIdentity: Sendable, Equatable {
     var status = stat()
     var folder = ContentHash()
     if stat(directory, &status) == 0 { folder.add(UInt64(status.st_ino)) }
-    if let path = realpath(directory, nil) {
-      folder.add(String(cString: path).utf8)
-      free(path)
-    }
-    let machine = String(decoding: host.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    if let path = resolvedPath(directory) { folder.add(path.utf8) }
+    let machine = String(nullTerminated: host)
     name = "\(machine)/\(String(folder.value >> 32, radix: 16))"
   }
 

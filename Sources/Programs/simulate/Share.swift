@@ -1,12 +1,7 @@
 import CommandLineTool
+import Libc
 import Primitives
 import Simulator
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// The part of the work that one process does. It prints its results as lines for the process that started it: `seed N`
 /// before each history, `broken …` or `found …`, and at the end `count NAME N`.
@@ -138,7 +133,7 @@ struct Share {
   }
 
   /// The path of this program for a shell, because there `/proc/self` would be the shell itself.
-  private static var path: String { realpath(executable, nil).map { String(cString: $0) } ?? executable }
+  private static var path: String { resolvedPath(executable) ?? executable }
 
   private static func add(_ text: String, to total: inout [(name: String, value: Int)]) {
     let words = text.split(separator: " ")

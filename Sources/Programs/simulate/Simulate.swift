@@ -1,13 +1,8 @@
 import CommandLineTool
 import ConsumerSimulator
+import Libc
 import Primitives
 import Simulator
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Runs seeded histories of three nodes, or of the platform's consumers, with the shipped code and many kinds of faults.
 /// `scripts/simulate` builds it.

@@ -1,12 +1,7 @@
 import ClusterHost
 import CommandLineTool
 import KafkaClient
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Reads a file or standard input in pieces, as data arrives.
 struct InputSource: Sendable {
@@ -43,6 +38,6 @@ struct InputSource: Sendable {
   }
 
   private static func failure(_ name: String) -> ClusterError {
-    ClusterError(.system, "cannot read \(name): \(String(cString: strerror(errno)))")
+    ClusterError(.system, "cannot read \(name): \(errorText())")
   }
 }

@@ -1,13 +1,8 @@
 import ClusterHost
 import CommandLineTool
+import Libc
 import Primitives
 import Records
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// `streamsocial log dump`: prints the batches of a segment file and verifies their checksums.
 enum LogDump {
@@ -48,12 +43,12 @@ enum LogDump {
 
   private static func dump(_ path: String, withRecords: Bool) throws {
     let descriptor = open(path, O_RDONLY)
-    guard descriptor >= 0 else { throw ClusterError(.system, "\(path): \(String(cString: strerror(errno)))") }
+    guard descriptor >= 0 else { throw ClusterError(.system, "\(path): \(errorText())") }
     defer { close(descriptor) }
     let size = Int(lseek(descriptor, 0, SEEK_END))
     guard size > 0 else { return }
     guard let memory = mmap(nil, size, PROT_READ, MAP_PRIVATE, descriptor, 0), memory != MAP_FAILED else {
-      throw ClusterError(.system, "\(path): \(String(cString: strerror(errno)))")
+      throw ClusterError(.system, "\(path): \(errorText())")
     }
     defer { munmap(memory, size) }
     let bytes = UnsafeRawBufferPointer(start: memory, count: size)

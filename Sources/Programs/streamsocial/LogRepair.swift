@@ -1,15 +1,10 @@
 import ClusterHost
 import CommandLineTool
 import CommitLog
+import Libc
 import Machine
 import PosixFiles
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// `streamsocial log check` and `log repair`: find and rewrite stored batches that Java consumers cannot read.
 enum LogRepair {
@@ -66,9 +61,8 @@ enum LogRepair {
     var directories: Set<String> = []
     for batches in found {
       var status = stat()
-      guard stat(batches.path, &status) == 0, let real = realpath(batches.directory + "/..", nil) else { continue }
-      directories.insert(String(cString: real))
-      free(real)
+      guard stat(batches.path, &status) == 0, let real = resolvedPath(batches.directory + "/..") else { continue }
+      directories.insert(real)
       guard status.st_uid == geteuid() else {
         let words = CommandLine.arguments.dropFirst().map { $0.hasPrefix("-") ? $0 : Shell.word($0) }
         throw ClusterError(

@@ -1,12 +1,7 @@
 import ClusterHost
 import CommandLineTool
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 @main
 struct StreamSocial {

@@ -1,13 +1,8 @@
 import CommandLineTool
 import KafkaClient
+import Libc
 import Monitor
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// The terminal while `top` runs: alternate screen, no cursor, single keys. `close` restores the old state.
 final class TopTerminal: Sendable {

@@ -1,11 +1,6 @@
+import Libc
 import Primitives
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// Measures memory and processor time of the brokers with `/proc`, if the system has it. For a dead process, the last
 /// measurement counts.

@@ -15,7 +15,7 @@ private let broker: Set<String> = [
 ]
 /// Modules that connect the cores to a node, on any machine. They must be as pure as the cores.
 private let composition: Set<String> = ["Broker", "BrokerCore", "SimulatedMachine", "Simulator"]
-private let system: Set<String> = ["Glibc", "Darwin", "Synchronization"]
+private let system: Set<String> = ["Libc", "Glibc", "Darwin", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
 
 private func table() throws -> ModuleTable {

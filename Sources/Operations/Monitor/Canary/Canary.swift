@@ -175,10 +175,5 @@ public final class Canary: Sendable {
   /// After an error, the next try uses a new connection.
   private func forget(_ route: Route) { state.withLock { $0.connections[route] = nil } }
 
-  private static func now() -> Instant {
-    let (seconds, attoseconds) = (ContinuousClock.now - origin).components
-    return Instant(nanoseconds: seconds &* 1_000_000_000 &+ attoseconds / 1_000_000_000)
-  }
-
-  private static let origin = ContinuousClock.now
+  private static func now() -> Instant { Instant(nanoseconds: MonotonicClock.nanoseconds) }
 }

@@ -1,4 +1,5 @@
 import CCurl
+import Libc
 
 /// One HTTP request with libcurl, on a new connection.
 ///
@@ -64,7 +65,7 @@ package struct WebRequest {
     }
     let words =
       code == CURLE_OK
-      ? nil : message.first == 0 ? String(cString: curl_easy_strerror(code)) : String(decodingCString: message)
+      ? nil : message.first == 0 ? String(cString: curl_easy_strerror(code)) : String(nullTerminated: message)
     let status = ccurl_status(handle)
     // If there is a status, it is valid even if the body is too long or late.
     guard status >= 200 else {
@@ -121,11 +122,4 @@ package struct WebRequest {
 
   /// Initializes libcurl once in the process, before any other use.
   private static let isReady = ccurl_global_init() == CURLE_OK
-}
-
-extension String {
-  /// Decodes up to the first zero byte.
-  fileprivate init(decodingCString text: [CChar]) {
-    self.init(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-  }
 }

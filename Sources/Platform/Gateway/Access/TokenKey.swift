@@ -1,11 +1,6 @@
+import Libc
 import Primitives
 import Sinks
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// The key that signs tokens, in a file that only its owner may read. All gateways of a platform need the same key.
 public enum TokenKey {
@@ -52,9 +47,9 @@ public enum TokenKey {
     let written = write(descriptor, key, key.count)
     let error = errno
     close(descriptor)
-    guard written == key.count else { throw .file(draft, reason: String(cString: strerror(error))) }
+    guard written == key.count else { throw .file(draft, reason: errorText(error)) }
     if link(draft, path) != 0, errno != EEXIST { throw trouble(path) }
   }
 
-  private static func trouble(_ path: String) -> Trouble { .file(path, reason: String(cString: strerror(errno))) }
+  private static func trouble(_ path: String) -> Trouble { .file(path, reason: errorText()) }
 }

@@ -1,10 +1,5 @@
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#else
-  import Glibc
-#endif
 
 /// A file that names the process that last started as an instance of a sink's consumer.
 ///

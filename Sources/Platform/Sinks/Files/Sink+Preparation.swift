@@ -1,11 +1,6 @@
 import Database
+import Libc
 import Social
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 extension Sink {
   /// Creates the sink's folder. Throws if it cannot be written, or if its files were made with other partition counts.
@@ -14,7 +9,7 @@ extension Sink {
     let folder = SinkDirectory(directory, self)
     folder.create()
     guard access(folder.path, W_OK | X_OK) == 0 else {
-      throw .database(.unreadable(folder.path, reason: String(cString: strerror(errno))))
+      throw .database(.unreadable(folder.path, reason: errorText()))
     }
     let files: [PartitionName: [Int]]
     do throws(DatabaseError) { files = try folder.generations() } catch { throw .database(error) }

@@ -1,11 +1,6 @@
 import Database
+import Libc
 import Social
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// One partition of one topic, for example `user-actions-1`.
 public struct PartitionName: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -66,7 +61,7 @@ public struct SinkDirectory: Sendable {
   func names() throws(DatabaseError) -> [String] {
     guard let folder = opendir(path) else {
       if errno == ENOENT { return [] }
-      throw DatabaseError.unreadable(path, reason: String(cString: strerror(errno)))
+      throw DatabaseError.unreadable(path, reason: errorText())
     }
     defer { closedir(folder) }
     var names: [String] = []

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Libc
 
 /// The errors of a sink's consumer, for dashboards. They are stored beside the results, so they can be read even if the
 /// consumer does not run. Each process has its own file.

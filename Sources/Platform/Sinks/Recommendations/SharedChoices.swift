@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Libc
 
 /// Counts, for each pair of items, how often the same people chose both. This is the input of `ItemModel`. People are
 /// added one by one, so the memory depends only on the number of items.

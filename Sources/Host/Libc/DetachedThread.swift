@@ -1,11 +1,5 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
-
 /// Runs `work` on a new thread that nobody waits for. Returns 0, or the system's error.
-func startThread(_ work: @escaping @Sendable () -> Void) -> Int32 {
+package func startThread(_ work: @escaping @Sendable () -> Void) -> Int32 {
   let start = Unmanaged.passRetained(ThreadStart(work))
   var attributes = pthread_attr_t()
   pthread_attr_init(&attributes)
