@@ -1,9 +1,10 @@
 /// A hash that is the same in every process (FNV-1a, 64 bits). It does not resist chosen input.
 @frozen public struct ContentHash: Sendable {
-  public private(set) var value: UInt64 = 0xcbf2_9ce4_8422_2325
+  @usableFromInline var state: UInt64 = 0xcbf2_9ce4_8422_2325
+  @inlinable public var value: UInt64 { state }
 
   @inlinable public init() {}
 
-  public mutating func add(_ word: UInt64) { value = (value ^ word) &* 0x100_0000_01b3 }
-  public mutating func add(_ bytes: some Sequence<UInt8>) { for byte in bytes { add(UInt64(byte)) } }
+  @inlinable public mutating func add(_ word: UInt64) { state = (state ^ word) &* 0x100_0000_01b3 }
+  @inlinable public mutating func add(_ bytes: some Sequence<UInt8>) { for byte in bytes { add(UInt64(byte)) } }
 }

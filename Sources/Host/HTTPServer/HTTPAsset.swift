@@ -1,3 +1,5 @@
+import Primitives
+
 /// A file of a web page that is part of the binary.
 public struct HTTPAsset: Sendable {
   public let path: String
@@ -10,9 +12,9 @@ public struct HTTPAsset: Sendable {
     self.path = path
     self.contentType = contentType
     self.body = body
-    // FNV-1a (64 bits). It distinguishes versions of our own files, so it need not resist attacks.
-    let hash = body.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
-    entityTag = "\"" + String(hash, radix: 16) + "\""
+    var hash = ContentHash()
+    hash.add(body)
+    entityTag = "\"" + String(hash.value, radix: 16) + "\""
   }
 
   func response(to request: HTTPRequest) -> HTTPResponse {

@@ -1,4 +1,5 @@
 import Database
+import Primitives
 import Social
 
 /// The five consumers of the platform. Each is a consumer group, and has a file for each partition that it reads.
@@ -86,9 +87,9 @@ public struct LogRecord: Sendable, Equatable {
 
   /// Distinguishes this record from another one at the same offset (FNV-1a).
   var fingerprint: Int64 {
-    var hash: UInt64 = 0xcbf2_9ce4_8422_2325 ^ UInt64(bitPattern: timestamp)
-    hash = hash &* 0x100_0000_01b3
-    for byte in value { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-    return Int64(bitPattern: hash)
+    var hash = ContentHash()
+    hash.add(UInt64(bitPattern: timestamp))
+    hash.add(value)
+    return Int64(bitPattern: hash.value)
   }
 }
