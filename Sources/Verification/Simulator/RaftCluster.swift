@@ -10,7 +10,7 @@ final class RaftCluster {
   let invariants: RaftInvariants
   var counters = RaftCounters()
   private(set) var now = Instant.zero
-  private(set) var traceHash: UInt64 = 0xcbf2_9ce4_8422_2325
+  private(set) var traceHash = ContentHash()
   /// Whether to describe all events in `story`.
   var narrates = false
   var story: [String] = []
@@ -72,7 +72,7 @@ final class RaftCluster {
 
   func after(_ span: TimeSpan, _ happening: RaftHappening) { queue.push(happening, at: now + span) }
 
-  func hash(_ value: UInt64) { traceHash = (traceHash ^ value) &* 0x100_0000_01b3 }
+  func hash(_ value: UInt64) { traceHash.add(value) }
 
   // MARK: Events
 

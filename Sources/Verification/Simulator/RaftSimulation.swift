@@ -55,7 +55,8 @@ package struct RaftSimulation: SeededSimulation {
     if cluster.invariants.violation == nil, world.voters > 1 { isolateFollower(cluster) }
     if cluster.invariants.violation == nil, world.voters > 1 { isolateLeader(cluster) }
     return SimulationOutcome(
-      seed: seed, traceHash: cluster.traceHash, violation: cluster.invariants.violation, counters: cluster.counters,
+      seed: seed, traceHash: cluster.traceHash.value, violation: cluster.invariants.violation,
+      counters: cluster.counters,
       story: cluster.story)
   }
 

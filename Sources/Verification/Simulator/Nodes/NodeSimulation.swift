@@ -70,7 +70,7 @@ package struct NodeSimulation: SeededSimulation {
       }
       if storm.invariants.violation == nil { recover(storm) }
       return SimulationOutcome(
-        seed: seed, traceHash: storm.traceHash, violation: storm.invariants.violation,
+        seed: seed, traceHash: storm.traceHash.value, violation: storm.invariants.violation,
         counters: storm.invariants.counters, story: storm.cluster.story)
     } catch {
       return SimulationOutcome(

@@ -29,7 +29,7 @@ final class NodeStorm {
   var awaitedMoments: Set<NodeDisturbance> = []
   private var quorumLeaderships: [LeaderEpoch?] = [nil, nil, nil]
   private var progress = NodeProgress()
-  private(set) var traceHash: UInt64 = 0xcbf2_9ce4_8422_2325
+  private(set) var traceHash = ContentHash()
 
   init(_ world: NodeWorld, seed: UInt64, narrates: Bool) throws {
     var world = world
@@ -55,7 +55,7 @@ final class NodeStorm {
 
   private func turnEnded(_ index: Int, isData: Bool) {
     invariants.counters.turns += 1
-    traceHash = (traceHash ^ UInt64(bitPattern: now.nanoseconds) &+ UInt64(index)) &* 0x100_0000_01b3
+    traceHash.add(UInt64(bitPattern: now.nanoseconds) &+ UInt64(index))
     guard let node = cluster.nodes[index] else { return }
     if isData {
       if node.hasLargeBatch { invariants.counters.turnsWithLargeBatch += 1 }
