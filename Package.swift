@@ -144,7 +144,10 @@ let operations: [Target] = part(
       ],
       exclude: ["Web"]),
     .target(name: "CDashboardWeb"),
-    library("ClusterHost", ["Primitives", "KafkaClient", "TLS", "CommandLineTool"], settings: testable),
+    library(
+      "ClusterHost",
+      ["Primitives", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool"],
+      settings: testable),
     library("CommandLineTool", ["Primitives"], settings: testable),
   ])
 

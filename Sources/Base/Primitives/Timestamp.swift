@@ -27,6 +27,11 @@ public enum Timestamp {
     return text
   }
 
+  /// The same without the fraction: `2026-11-24T19:24:08Z`.
+  package static func wholeSeconds(milliseconds: Int64) -> String {
+    String(decoding: text(milliseconds: milliseconds).prefix(19), as: UTF8.self) + "Z"
+  }
+
   private static func floor(_ value: Int64, _ divisor: Int64) -> Int64 {
     value >= 0 ? value / divisor : -((divisor - 1 - value) / divisor)
   }

@@ -1,5 +1,6 @@
 import EventLoop
 import Primitives
+import ProcessResources
 
 #if canImport(Glibc)
   import Glibc

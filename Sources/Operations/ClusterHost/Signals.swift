@@ -1,5 +1,6 @@
 import KafkaClient
 import Libc
+import ProcessResources
 
 /// The pipe to which the signal handler writes. Set once, before the handler is installed.
 private nonisolated(unsafe) var signalPipe: Int32 = -1
@@ -21,7 +22,7 @@ public enum Signals {
   ///
   /// In a process that `ManagedProcess` started, `handler` is also called when the supervisor has ended.
   public static func onTermination(_ handler: @escaping @Sendable () -> Void) {
-    if ServiceLog.file != nil { onEndOfInput(handler) }
+    if LogRotation.file != nil { onEndOfInput(handler) }
     var ends: [Int32] = [-1, -1]
     guard signalPipe < 0, pipe(&ends) == 0 else { return }
     for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }

@@ -1,7 +1,6 @@
 import Foundation
+import ProcessResources
 import Testing
-
-@testable import BrokerProcess
 
 /// All lines of several threads are written once, to files of limited size.
 @Test func aFullLogMakesWayForANewOne() throws {

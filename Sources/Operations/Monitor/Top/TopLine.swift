@@ -7,7 +7,8 @@ extension TopScreen {
     let model = report.model
     let serving = model.brokers.count(where: \.serves)
     var words = [
-      time(model.at), model.verdict.word.rawValue.uppercased(), "brokers=\(serving)/\(model.brokers.count)",
+      Timestamp.wholeSeconds(milliseconds: model.at), model.verdict.word.rawValue.uppercased(),
+      "brokers=\(serving)/\(model.brokers.count)",
       "controller=\(model.controller.id.map { "\($0)" } ?? "?")", "tolerates=\(number(model.tolerance.failures))",
       "offline=\(number(model.partitions.offline))", "under_min_isr=\(number(model.partitions.underMinISR))",
       "under_replicated=\(number(model.partitions.underReplicated))",
@@ -26,9 +27,4 @@ extension TopScreen {
 
   private static func number(_ value: Int?) -> String { value.map { "\($0)" } ?? "?" }
   private static func number(_ value: Double?) -> String { value.map { Text.number($0, digits: 1) } ?? "?" }
-
-  /// Formats milliseconds since 1970 as `2026-11-24T19:24:08Z`.
-  static func time(_ milliseconds: Int64) -> String {
-    String(decoding: Timestamp.text(milliseconds: milliseconds).prefix(19), as: UTF8.self) + "Z"
-  }
 }

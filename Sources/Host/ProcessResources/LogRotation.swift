@@ -1,16 +1,11 @@
+import Libc
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// Limits the size of the file to which a supervisor has redirected standard output and error.
 ///
 /// The process itself starts new files. So no line is lost or cut, not even the last messages of the Swift runtime in a
 /// crash.
-final class LogRotation: Sendable {
+package final class LogRotation: Sendable {
   private let path: String
   private let limit: Int
   private let kept: Int
@@ -18,7 +13,7 @@ final class LogRotation: Sendable {
   private let descriptors: [Int32]
   private let turn = Mutex<Void>(())
 
-  init(path: String, limit: Int = 16 << 20, kept: Int = 4, descriptors: [Int32] = [1, 2]) {
+  package init(path: String, limit: Int = 16 << 20, kept: Int = 4, descriptors: [Int32] = [1, 2]) {
     self.path = path
     self.limit = limit
     self.kept = kept
@@ -26,11 +21,12 @@ final class LogRotation: Sendable {
   }
 
   /// The file that the supervisor has named. Nil without a supervisor; then we do not rotate the output.
-  static let ofThisProcess = getenv("STREAMSOCIAL_LOG_FILE").map { LogRotation(path: String(cString: $0)) }
+  package static let file = environmentVariable("STREAMSOCIAL_LOG_FILE")
+  package static let ofThisProcess = file.map { LogRotation(path: $0) }
 
   /// Starts a new file when the present one is full. `broker.log` becomes `broker.log.1`, which becomes `broker.log.2`,
   /// and so on. If no new file can be created, the process continues to use the old one.
-  func rotateIfFull() {
+  package func rotateIfFull() {
     guard isFull else { return }
     turn.withLock { _ in
       // Another thread may have done it in the meantime.
