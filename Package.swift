@@ -116,7 +116,7 @@ let platform: [Target] = part(
   "Sources/Platform",
   [
     library("Social", ["Primitives"]),
-    library("Sinks", ["Database", "Social", "Primitives"]),
+    library("Sinks", ["Database", "PosixFiles", "Social", "Primitives"]),
     library("Consumers", ["Sinks", "Social", "KafkaClient", "Primitives"]),
     library(
       "Gateway",
@@ -288,7 +288,7 @@ let testParts: [[Target]] = [
           "Wire",
         ]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
-      tests("ClusterHostTests", ["ClusterHost", "CommandLineTool", "HTTPTestClient", "KafkaClient", "TLS"]),
+      tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS"]),
     ]),
   part(
     "Tests/Verification",

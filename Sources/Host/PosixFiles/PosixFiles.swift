@@ -82,6 +82,24 @@ public final class PosixFileSystem: FileSystem, Sendable {
     guard failure.kind == .exists, isDirectory(path) else { throw failure }
   }
 
+  /// Creates a directory and its parents. The error names the first one that could not be created.
+  public func makeDirectories(_ path: String) throws(FileError) {
+    var made = path.hasPrefix("/") ? "/" : ""
+    for part in path.split(separator: "/") {
+      made += part + "/"
+      if mkdir(made, 0o755) != 0, errno != EEXIST { throw PosixCall.error("mkdir", made) }
+    }
+  }
+
+  /// Renames a folder, or a link that leads nowhere, to `NAME.1.not-a-file`. Returns false if neither is there.
+  public func clearPlace(of file: String) -> Bool {
+    var status = stat()
+    let isBrokenLink = lstat(file, &status) == 0 && !exists(file) && status.st_mode & S_IFMT == S_IFLNK
+    // The slash protects anything that is not a folder, such as the lock of another process.
+    let obstacle = isBrokenLink ? file : file + "/"
+    return (1...9).contains { Libc.rename(obstacle, "\(file).\($0).not-a-file") == 0 }
+  }
+
   public func removeDirectory(_ path: String) throws(FileError) {
     guard rmdir(path) == 0 else { throw PosixCall.error("rmdir", path) }
   }
@@ -119,7 +137,7 @@ public final class PosixFileSystem: FileSystem, Sendable {
       freeBytes: Int64(clamping: status.f_bavail).multiplied(clamping: block))
   }
 
-  private func isDirectory(_ path: String) -> Bool {
+  public func isDirectory(_ path: String) -> Bool {
     var status = stat()
     return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
   }
@@ -225,61 +243,6 @@ final class PosixFile: StoredFile {
       let status = fcntl(number, F_FULLFSYNC)
     #endif
     guard status == 0 else { throw PosixCall.error("fdatasync", path) }
-  }
-}
-
-/// A directory that only this process uses. Holds an exclusive lock on its `.lock` file until it is released or the
-/// process ends in any way.
-public final class LockedDirectory {
-  public let path: String
-  private let descriptor: Int32
-  /// −1 if the folder itself cannot be locked.
-  private let folder: Int32
-
-  /// Throws `locked` if another process holds the lock.
-  public init(_ path: String) throws(FileError) {
-    self.path = path
-    // The folder's lock holds even if people delete the lock file, and also against this process itself. The file gets
-    // no `flock`: on macOS and on NFS, it would keep this process from taking the other lock.
-    let folder = (try? PosixCall.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) ?? -1
-    do throws(FileError) {
-      if folder >= 0, flock(folder, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK {
-        throw FileError(.locked, operation: "flock", path: path, code: EWOULDBLOCK)
-      }
-      descriptor = try Self.lock(path + "/.lock")
-    } catch {
-      if folder >= 0 { close(folder) }
-      throw error
-    }
-    self.folder = folder
-  }
-
-  /// Locks the file with `fcntl`, like Apache Kafka, so that both cannot use the same directory.
-  private static func lock(_ file: String) throws(FileError) -> Int32 {
-    let flags = O_RDWR | O_CREAT | O_CLOEXEC
-    let descriptor: Int32
-    do throws(FileError) { descriptor = try PosixCall.open(file, flags) } catch {
-      // There may be a folder in its place. The slash protects the lock of another process, which is a file. If a file
-      // cannot be created because something was not found, its name is a link that leads nowhere.
-      let obstacle = error.kind == .notFound ? file : file + "/"
-      guard (1...9).contains(where: { rename(obstacle, "\(file).\($0).not-a-file") == 0 }) else { throw error }
-      descriptor = try PosixCall.open(file, flags)
-    }
-    var range = flock()
-    range.l_type = Int16(F_WRLCK)
-    range.l_whence = Int16(SEEK_SET)
-    guard fcntl(descriptor, F_SETLK, &range) == 0 else {
-      let number = errno
-      close(descriptor)
-      throw number == EAGAIN || number == EACCES
-        ? FileError(.locked, operation: "fcntl", path: file, code: number) : PosixCall.error("fcntl", file, number)
-    }
-    return descriptor
-  }
-
-  deinit {
-    close(descriptor)
-    if folder >= 0 { close(folder) }
   }
 }
 

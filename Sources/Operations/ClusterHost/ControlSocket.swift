@@ -1,6 +1,7 @@
 import CommandLineTool
 import KafkaClient
 import Libc
+import PosixFiles
 import Synchronization
 
 /// The files for communication with a running supervisor.
@@ -32,6 +33,21 @@ public struct SupervisorDirectory: Sendable {
 
   package var socketPath: String { "\(path)/control.sock" }
 
+  /// Whether a supervisor has the directory's lock now.
+  public var isInUse: Bool { LockedDirectory.hasSupervisor(path) }
+
+  /// Keeps other supervisors out, as long as the result exists.
+  package func lock() throws(ClusterError) -> LockedDirectory {
+    do { return try LockedDirectory(path, for: .supervisor) } catch {
+      guard error.kind == .locked else { throw .system("cannot write \(error.path)", error.code) }
+      let owner = LocalFiles.read("\(path)/lock").map { "process \($0)" } ?? "another process"
+      throw ClusterError(
+        .environment,
+        "\(path) is in use by \(owner). Stop it: \(ClusterPlace.directory(path).command("down")); or choose "
+          + "another --data-dir (and --port)")
+    }
+  }
+
   /// Writes our process id, so that `processID` returns it.
   func announce() throws(ClusterError) {
     try LocalFiles.write("\(getpid())\n", to: file)
@@ -43,14 +59,14 @@ public struct SupervisorDirectory: Sendable {
   public var processID: Int32? { LocalFiles.read(file).flatMap { Int32($0.prefix { $0 != "\n" }) } }
 
   /// Whether the last supervisor ended without a shutdown, and none has been ready since.
-  public var hasCrashed: Bool { processID != nil && DirectoryLock.isFree(path) }
+  public var hasCrashed: Bool { processID != nil && !isInUse }
 
   /// Records that nothing is meant to run here any more.
   public func forgetCrash() { if hasCrashed { withdraw() } }
 
   /// Shuts the cluster down cleanly, and returns when its supervisor has ended. False if nothing was running.
   @discardableResult public func shutDown() async throws(ClusterError) -> Bool {
-    var wasRunning = !DirectoryLock.isFree(path)
+    var wasRunning = isInUse
     do throws(ClusterError) {
       _ = try await ask("down")
       wasRunning = true
@@ -58,9 +74,8 @@ public struct SupervisorDirectory: Sendable {
       // If the supervisor ended before it could answer, it has done its work.
       guard error.kind == .notPossible else { throw error }
     }
-    let path = path
     let isFree = try await Waiting.until(.seconds(60)) { () throws(ClusterError) -> Bool? in
-      DirectoryLock.isFree(path) ? true : nil
+      isInUse ? nil : true
     }
     if isFree == nil { throw ClusterError(.timeout, "the \(what) in \(path) does not stop") }
     withdraw()
@@ -170,7 +185,7 @@ enum UnixSocket {
     defer { if directory >= 0 { close(directory) } }
     #if os(Linux)
       if bytes.count >= MemoryLayout.size(ofValue: address.sun_path), let slash = path.lastIndex(of: "/") {
-        directory = LocalFiles.openDirectory(String(path[..<slash]))
+        directory = Libc.open(String(path[..<slash]), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard directory >= 0 else { return -1 }
         bytes = Array("/proc/self/fd/\(directory)\(path[slash...])".utf8)
       }

@@ -5,14 +5,14 @@ public enum DetachedSupervisor {
   /// Returns when the supervisor reports that its cluster is ready. Its messages are in `supervisor.log`.
   public static func start(_ words: [String], dataDirectory: String) async throws(ClusterError) {
     try LocalFiles.makeDirectory(dataDirectory)
+    let directory = SupervisorDirectory(dataDirectory)
     // Check that no other supervisor runs here, so that we do not delete its log.
-    do { _ = try DirectoryLock(dataDirectory) }
+    do { _ = try directory.lock() }
     let log = "\(dataDirectory)/supervisor.log"
     // Clear the log, so that it has only errors of this start.
     try LocalFiles.write("", to: log)
     let process = try ChildProcess(
       ChildProcess.Command(try LocalFiles.ownExecutable(), words, outputFile: log, isDetached: true))
-    let directory = SupervisorDirectory(dataDirectory)
     let outcome = try await Waiting.until(.seconds(300), every: .milliseconds(5)) { () throws(ClusterError) -> Bool? in
       if directory.processID == process.processID { return true }
       return process.exit == nil ? nil : false

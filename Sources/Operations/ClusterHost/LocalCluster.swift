@@ -1,4 +1,5 @@
 import KafkaClient
+import PosixFiles
 import Synchronization
 
 /// Brokers as processes on this machine, ours or Apache Kafka's.
@@ -19,7 +20,7 @@ public final class LocalCluster: ClusterEngine, LocalService {
   let state = Mutex(State())
 
   struct State {
-    var lock: DirectoryLock?
+    var lock: LockedDirectory?
     /// Created when the cluster starts.
     var brokers: [Int32: ManagedProcess] = [:]
     var care = ProcessCare()
@@ -56,7 +57,7 @@ public final class LocalCluster: ClusterEngine, LocalService {
   }
 
   public func start() async throws(ClusterError) {
-    let lock = try DirectoryLock(options.dataDirectory)
+    let lock = try self.directory.lock()
     let directory = ClusterDirectory(options.dataDirectory)
     try directory.checkOwner(options)
     try checkPorts()

@@ -1,5 +1,6 @@
 import CommandLineTool
 import KafkaClient
+import PosixFiles
 import Synchronization
 
 /// The options for starting the platform.
@@ -57,7 +58,7 @@ public final class LocalPlatform: LocalService {
   private let state = Mutex(State())
 
   private struct State {
-    var lock: DirectoryLock?
+    var lock: LockedDirectory?
     /// The gateway first, if there is one.
     var processes: [ManagedProcess] = []
     var care = ProcessCare()
@@ -80,7 +81,7 @@ public final class LocalPlatform: LocalService {
   }
 
   public func start() async throws(ClusterError) {
-    let lock = try DirectoryLock(directory.path)
+    let lock = try directory.lock()
     if let obstacle = Self.obstacle(gatewayPort: options.gatewayPort) { throw obstacle }
     let gateway = options.gatewayPort.map { [gatewayIsReady, url] port in
       PlatformProgram(

@@ -116,7 +116,7 @@ enum Demo {
         ? result.json.text() : result.summary(coloured: Terminal.outputHasColour))
     if options.cluster.engine != .external {
       let path = "\(options.cluster.dataDirectory)/demo-report.md"
-      do { try ReportFile.write(result.markdown, to: path) } catch { return Terminal.printError("no report: \(error)") }
+      do { try LocalFiles.write(result.markdown, to: path) } catch { return Terminal.printError("no report: \(error)") }
       if arguments[SharedOptions.output] != "json" { Terminal.print("\nReport: \(path)") }
     }
   }

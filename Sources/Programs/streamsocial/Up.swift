@@ -39,7 +39,7 @@ enum Up {
           + Shell.command("platform -b HOST:PORT"), path: arguments.path)
     }
     let (directory, place) = (options.dataDirectory, ClusterPlace.directory(options.dataDirectory))
-    guard DirectoryLock.isFree(directory) else {
+    guard !SupervisorDirectory(directory).isInUse else {
       throw ClusterError(
         .environment,
         "a cluster is already running in \(directory). To see it: \(place.command("status")). To stop it: "

@@ -2,18 +2,19 @@ import ClusterHost
 import CommandLineTool
 import Foundation
 import HTTPTestClient
+import PosixFiles
 import Testing
 
 @Test func onlyOneProcessCanLockADirectory() async throws {
   let directory = try TemporaryDirectory()
-  var first: DirectoryLock? = try DirectoryLock(directory.path)
+  var first: LockedDirectory? = try SupervisorDirectory(directory.path).lock()
   #expect(first != nil)
-  #expect(!DirectoryLock.isFree(directory.path))
-  #expect { try DirectoryLock(directory.path) } throws: { "\($0)".contains("in use by process") }
+  #expect(SupervisorDirectory(directory.path).isInUse)
+  #expect { try SupervisorDirectory(directory.path).lock() } throws: { "\($0)".contains("in use by process") }
   first = nil
   // A child process of another test may hold a copy of the lock until it runs its program.
-  for _ in 0..<6_000 where !DirectoryLock.isFree(directory.path) { try await Task.sleep(for: .milliseconds(5)) }
-  #expect(DirectoryLock.isFree(directory.path))
+  for _ in 0..<6_000 where SupervisorDirectory(directory.path).isInUse { try await Task.sleep(for: .milliseconds(5)) }
+  #expect(!SupervisorDirectory(directory.path).isInUse)
 }
 
 @Test func aClusterKeepsItsIdentity() throws {
@@ -59,8 +60,8 @@ import Testing
   _ = try cluster.claim(for: ClusterOptions())
   let link = "\(directory.path)/lock"
   try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: "/nowhere/at-all")
-  let lock = try DirectoryLock(directory.path)
-  #expect(!DirectoryLock.isFree(directory.path))
+  let lock = try SupervisorDirectory(directory.path).lock()
+  #expect(SupervisorDirectory(directory.path).isInUse)
   withExtendedLifetime(lock) {}
   for name in ["cluster.json", "cluster.json.copy"] {
     try FileManager.default.removeItem(atPath: "\(directory.path)/\(name)")

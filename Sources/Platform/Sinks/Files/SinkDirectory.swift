@@ -1,5 +1,6 @@
 import Database
 import Libc
+import PosixFiles
 import Social
 
 /// One partition of one topic, for example `user-actions-1`.
@@ -39,39 +40,22 @@ public struct SinkDirectory: Sendable {
 
   /// Distinguishes a file from a later one with the same name. 0 if there is none.
   func inode(_ partition: PartitionName, generation: Int) -> UInt64 {
-    var status = stat()
-    return stat(file(partition, generation: generation), &status) == 0 ? UInt64(status.st_ino) : 0
+    PosixFileSystem().serial(of: file(partition, generation: generation)) ?? 0
   }
 
   /// Creates the folder if it is missing.
   func create() { Self.create(path) }
 
   /// Creates a folder and its parents if they are missing. Errors show later, when a file in it is opened.
-  public static func create(_ path: String) {
-    var end = path.startIndex
-    while let slash = path[end...].dropFirst().firstIndex(of: "/") {
-      mkdir(String(path[..<slash]), 0o755)
-      end = slash
-    }
-    mkdir(path, 0o755)
-  }
+  public static func create(_ path: String) { try? PosixFileSystem().makeDirectories(path) }
 
   /// The names of all files. Throws if the folder cannot be read. If that counted as empty, everything would be
   /// rebuilt.
   func names() throws(DatabaseError) -> [String] {
-    guard let folder = opendir(path) else {
-      if errno == ENOENT { return [] }
-      throw DatabaseError.unreadable(path, reason: errorText())
+    do { return try PosixFileSystem().list(path) } catch {
+      if error.code == ENOENT { return [] }
+      throw DatabaseError.unreadable(path, reason: errorText(error.code))
     }
-    defer { closedir(folder) }
-    var names: [String] = []
-    while let entry = readdir(folder) {
-      names.append(
-        withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-          String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-        })
-    }
-    return names
   }
 
   /// The generations of each partition, the newest first.

@@ -20,7 +20,7 @@ public struct SinkErrors: Equatable, Sendable {
   public init(of sink: Sink, in directory: String) {
     self.init()
     let folder = SinkDirectory(directory, sink)
-    for name in ((try? folder.names()) ?? []).sorted() where name.hasPrefix("errors") {
+    for name in (try? folder.names()) ?? [] where name.hasPrefix("errors") {
       let process = SinkErrors(path: "\(folder.path)/\(name)")
       count += process.count
       present = present ?? process.present
