@@ -64,6 +64,7 @@ let base: [Target] = part(
   [
     library("Primitives", ["Libc"]),
     library("Machine", ["Primitives"]),
+    library("JSON", ["Primitives"]),
     library("BrokerMetrics", ["Primitives"], settings: testable),
   ])
 
@@ -115,14 +116,14 @@ let client: [Target] = part(
 let platform: [Target] = part(
   "Sources/Platform",
   [
-    library("Social", ["Primitives"]),
+    library("Social", ["Primitives", "JSON"]),
     library("Sinks", ["Database", "PosixFiles", "Social", "Primitives"]),
     library("Consumers", ["Sinks", "Social", "KafkaClient", "Primitives"]),
     library(
       "Gateway",
       [
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
-        "BrokerMetrics", "ProcessResources", "Primitives", "CGatewayWeb",
+        "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb",
       ],
       exclude: ["Web", "openapi.json"], settings: testable),
     .target(name: "CGatewayWeb"),
@@ -134,7 +135,10 @@ let operations: [Target] = part(
   [
     library(
       "Monitor",
-      ["Primitives", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures", "CCurl"],
+      [
+        "Primitives", "JSON", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures",
+        "CCurl",
+      ],
       settings: testable),
     library(
       "Dashboard",
@@ -146,7 +150,7 @@ let operations: [Target] = part(
     .target(name: "CDashboardWeb"),
     library(
       "ClusterHost",
-      ["Primitives", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool"],
+      ["Primitives", "JSON", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool"],
       settings: testable),
     library("CommandLineTool", ["Primitives"], settings: testable),
   ])
@@ -156,12 +160,12 @@ let verification: [Target] = part(
   "Sources/Verification",
   [
     library("Checker", ["Primitives"]),
-    library("CheckerInput", ["Checker", "CommandLineTool"]),
+    library("CheckerInput", ["Checker", "JSON"]),
     library(
       "Lab",
       [
         "Primitives", "Social", "Checker", "CheckerInput", "KafkaClient", "ClusterHost", "CommandLineTool", "Consumers",
-        "Sinks", "Database",
+        "Sinks", "Database", "JSON",
       ], settings: testable),
     library("SimulatedMachine", ["Machine", "Primitives"]),
     library(
@@ -181,7 +185,7 @@ let host: [Target] = part(
     library("Libc"),
     library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
     library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
-    library("HTTPServer", ["EventLoop", "Machine", "Primitives", "CMicroHTTPD"], settings: testable),
+    library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),
@@ -198,7 +202,7 @@ let programs: [Target] = part(
       name: "streamsocial",
       dependencies: [
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
-        "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine",
+        "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -233,6 +237,7 @@ let testParts: [[Target]] = [
     "Tests/Base",
     [
       tests("PrimitivesTests", ["Primitives"]),
+      tests("JSONTests", ["JSON"]),
       tests("BrokerMetricsTests", ["BrokerMetrics", "Primitives"]),
       tests("MachineTests", ["EventLoop", "Machine", "PosixFiles", "Primitives", "SimulatedMachine", "TLS"]),
     ]),
@@ -285,7 +290,7 @@ let testParts: [[Target]] = [
         "MonitorTests",
         [
           "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives",
-          "Wire",
+          "Wire", "JSON",
         ]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
       tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS"]),
@@ -305,7 +310,7 @@ let testParts: [[Target]] = [
       tests("HostileBytesTests", ["HostileBytes"]),
       tests("SimulatorTests", ["BrokerCore", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
       tests("CheckerTests", ["Checker", "Primitives"]),
-      tests("LabTests", ["Lab", "Checker", "KafkaClient", "Sinks", "Social", "CommandLineTool"]),
+      tests("LabTests", ["Lab", "Checker", "KafkaClient", "Sinks", "Social", "CommandLineTool", "JSON"]),
       tests("StructureTests", []),
     ]),
   part(

@@ -1,4 +1,4 @@
-import Primitives
+import JSON
 
 /// A response. The server adds the security headers, `Date` and the length.
 public struct HTTPResponse: Sendable {
@@ -27,11 +27,8 @@ public struct HTTPResponse: Sendable {
 
   /// An error as JSON: `{"error": {"code", "message"}}`. The code is for programs, the message for people.
   public static func problem(_ status: Int, _ code: String, _ message: String) -> HTTPResponse {
-    var body = Array("{\"error\":{\"code\":".utf8)
-    JSONText.append(code, to: &body)
-    body.append(contentsOf: ",\"message\":".utf8)
-    JSONText.append(message, to: &body)
-    body.append(contentsOf: "}}".utf8)
-    return .json(body, status: status)
+    var writer = JSONWriter()
+    writer.value(["error": ["code": code.json, "message": message.json]])
+    return .json(writer.bytes, status: status)
   }
 }

@@ -1,4 +1,4 @@
-import CommandLineTool
+import JSON
 
 /// What is known about a cluster on this machine without asking its brokers.
 public enum ClusterInspection {

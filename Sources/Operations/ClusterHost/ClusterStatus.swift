@@ -1,4 +1,5 @@
 import CommandLineTool
+import JSON
 
 /// Facts about a cluster, and their output as text or JSON together with a verdict.
 public struct ClusterStatus: Sendable, Equatable {
@@ -110,19 +111,18 @@ public struct ClusterStatus: Sendable, Equatable {
 
   /// The status as JSON, for programs.
   public func json(_ verdict: Verdict) -> JSON {
-    func ids(_ list: [Int32]) -> JSON { .array(list.map { .integer(Int($0)) }) }
     return [
-      "verdict": .string(verdict.word.rawValue), "reasons": .array(verdict.reasons.map { .string($0) }),
-      "sentence": verdict.sentence.map { .string($0) } ?? .null,
-      "failures_tolerated": verdict.failuresTolerated.map { .integer($0) } ?? .null,
-      "controller": .integer(Int(controller)), "dashboard_url": dashboardURL.map { .string($0) } ?? .null,
+      "verdict": .string(verdict.word.rawValue), "reasons": verdict.reasons.json,
+      "sentence": verdict.sentence.json,
+      "failures_tolerated": verdict.failuresTolerated.json,
+      "controller": .integer(Int(controller)), "dashboard_url": dashboardURL.json,
       "brokers": .array(
         brokers.map { broker in
           [
-            "id": .integer(Int(broker.id)), "pid": broker.processID.map { .integer(Int($0)) } ?? .null,
+            "id": .integer(Int(broker.id)), "pid": broker.processID.json,
             "state": .string(broker.state), "host": .string(broker.host), "port": .integer(broker.port),
             "leaders": .integer(broker.leaders), "replicas": .integer(broker.replicas),
-            "metrics_url": broker.metricsURL.map { .string($0) } ?? .null,
+            "metrics_url": broker.metricsURL.json,
           ]
         }),
       "topics": .array(
@@ -133,7 +133,7 @@ public struct ClusterStatus: Sendable, Equatable {
               topic.partitions.map { partition in
                 [
                   "id": .integer(Int(partition.id)), "leader": .integer(Int(partition.leader)),
-                  "replicas": ids(partition.replicas), "isr": ids(partition.inSync),
+                  "replicas": partition.replicas.json, "isr": partition.inSync.json,
                 ]
               }),
           ]

@@ -1,4 +1,4 @@
-import CommandLineTool
+import JSON
 
 extension LocalCluster {
   /// Executes one line from the control socket: `kill ID`, `pause ID`, `resume ID`, `start ID` or `processes`. The
@@ -26,9 +26,9 @@ extension LocalCluster {
     .array(
       brokerStates().map { broker in
         [
-          "id": .integer(Int(broker.id)), "pid": broker.processID.map { .integer(Int($0)) } ?? .null,
+          "id": .integer(Int(broker.id)), "pid": broker.processID.json,
           "state": .string(broker.state), "port": .integer(broker.port),
-          "ended_in_order": broker.endedInOrder.map { .bool($0) } ?? .null,
+          "ended_in_order": broker.endedInOrder.json,
         ]
       })
   }

@@ -1,4 +1,5 @@
 import CommandLineTool
+import JSON
 
 /// The platform's processes on this machine, as their supervisor reports them.
 public struct PlatformStatus: Sendable, Equatable {
@@ -57,12 +58,12 @@ public struct PlatformStatus: Sendable, Equatable {
 
   public var json: JSON {
     [
-      "url": url.map { .string($0) } ?? .null,
-      "bootstrap_servers": bootstrapServers.map { .string($0) } ?? .null, "stopping": .bool(isStopping),
+      "url": url.json,
+      "bootstrap_servers": bootstrapServers.json, "stopping": .bool(isStopping),
       "processes": .array(
         processes.map { process in
           [
-            "name": .string(process.name), "pid": process.processID.map { .integer(Int($0)) } ?? .null,
+            "name": .string(process.name), "pid": process.processID.json,
             "state": .string(process.state), "unasked_ends": .integer(process.unaskedEnds),
           ]
         }),

@@ -1,4 +1,5 @@
 import Database
+import JSON
 import Sinks
 import Social
 
@@ -12,17 +13,17 @@ struct Answer: Equatable, Sendable {
 extension Question {
   /// `now`: Unix milliseconds.
   func answer(from reader: SocialReader, limit: Int, now: Int64) throws(DatabaseError) -> Answer {
-    var json = JSONOutput(reserving: 4096)
+    var json = JSONWriter(reserving: 4096)
     switch self {
     case .search(let text, let before, let viewer):
       let page = try reader.search(text, limit: limit, before: before)
       let posts = try Self.counted(page.hits, reader)
       json.posts("posts", posts, try Self.marks(of: viewer, on: posts, reader))
-      json.next(page.next?.description)
+      json.member("next", page.next?.description)
     case .timeline(let user, let before):
       let page = try reader.timeline(of: user, limit: limit, before: before)
       json.posts("posts", page.posts, try Self.marks(of: user, on: page.posts, reader))
-      json.next(page.next?.description)
+      json.member("next", page.next?.description)
     case .post(let id, let before, let viewer):
       guard let post = try reader.posts([id]).first else { return Answer(members: [], isMissing: true) }
       let comments = try reader.comments(on: id, limit: limit, before: before)
@@ -30,15 +31,14 @@ extension Question {
       json.name("post")
       json.post(post, marks)
       json.posts("comments", comments.posts, marks)
-      json.next(comments.next?.description)
+      json.member("next", comments.next?.description)
     case .following(let user):
-      json.name("following")
-      json.list(try reader.followed(by: user)) { $0.value($1) }
+      json.member("following", try reader.followed(by: user))
     case .notifications(let user, let before):
       let page = try reader.notifications(of: user, limit: limit, before: before)
       json.name("notifications")
       json.list(page.notices) { $0.notice($1) }
-      json.next(page.next?.description)
+      json.member("next", page.next?.description)
     case .recommendations(let user):
       json.name("recommendations")
       json.list(try reader.recommendations(for: user, limit: min(limit, 100))) { $0.recommendation($1) }
@@ -49,8 +49,8 @@ extension Question {
       json.name("counts")
       json.open("{")
       for (type, count) in try reader.counts(minutes: minutes, now: now).sorted(by: { $0.key < $1.key }) {
-        json.name(type)
-        json.value(count)
+        json.name(escaping: type)
+        json.value(count.json)
       }
       json.close("}")
     }
@@ -79,93 +79,55 @@ extension Question {
   }
 }
 
-extension JSONOutput {
-  fileprivate mutating func list<Element>(_ elements: [Element], _ write: (inout JSONOutput, Element) -> Void) {
-    open("[")
-    for element in elements { write(&self, element) }
-    close("]")
-  }
-
+extension JSONWriter {
   fileprivate mutating func posts(_ name: StaticString, _ posts: [ShownPost], _ marks: OwnMarks?) {
     self.name(name)
     list(posts) { $0.post($1, marks) }
   }
 
-  fileprivate mutating func next(_ next: String?) {
-    name("next")
-    if let next { value(next) } else { null() }
-  }
-
   /// `marks` has the likes and shares of the user who gets the answer.
   fileprivate mutating func post(_ post: ShownPost, _ marks: OwnMarks?) {
     open("{")
-    name("post_id")
-    value(post.post.description)
-    name("text")
-    value(post.text)
-    name("likes")
-    value(post.likes)
-    name("comments")
-    value(post.comments)
-    name("shares")
-    value(post.shares)
-    if let about = post.about {
-      name("about")
-      value(about.description)
-    }
-    if let sharer = post.sharedBy {
-      name("shared_by")
-      value(sharer)
-    }
+    member("post_id", post.post.description)
+    member("text", post.text)
+    member("likes", post.likes)
+    member("comments", post.comments)
+    member("shares", post.shares)
+    if let about = post.about { member("about", about.description) }
+    if let sharer = post.sharedBy { member("shared_by", sharer) }
     if let marks {
-      name("liked")
-      value(marks.liked.contains(post.post))
-      name("shared")
-      value(marks.shared.contains(post.post))
+      member("liked", marks.liked.contains(post.post))
+      member("shared", marks.shared.contains(post.post))
     }
     close("}")
   }
 
   fileprivate mutating func notice(_ notice: Notice) {
     open("{")
-    name("kind")
-    value(notice.kind.rawValue)
-    if let post = notice.post {
-      name("post_id")
-      value(post.description)
-    }
-    name("people")
-    value(notice.people)
-    name("names")
-    list(notice.names) { $0.value($1) }
-    name("time")
-    value(notice.newest.milliseconds)
+    member("kind", notice.kind.rawValue)
+    if let post = notice.post { member("post_id", post.description) }
+    member("people", notice.people)
+    member("names", notice.names)
+    member("time", notice.newest.milliseconds)
     close("}")
   }
 
   fileprivate mutating func recommendation(_ recommendation: Recommendation) {
     open("{")
-    name("user_id")
-    value(recommendation.user)
+    member("user_id", recommendation.user)
     switch recommendation.reason {
-    case .because(let author):
-      name("because")
-      value(author)
-    case .followedBy(let friend):
-      name("followed_by")
-      value(friend)
+    case .because(let author): member("because", author)
+    case .followedBy(let friend): member("followed_by", friend)
     }
     close("}")
   }
 
   fileprivate mutating func trend(_ trend: Trend) {
     open("{")
-    name("tag")
-    value(trend.tag)
-    name("people")
-    value(trend.people)
+    member("tag", trend.tag)
+    member("people", trend.people)
     name("usual")
-    value(trend.usual)
+    splice((trend.usual.isFinite ? "\((trend.usual * 100).rounded() / 100)" : "null").utf8)
     close("}")
   }
 }

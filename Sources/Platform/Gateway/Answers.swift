@@ -1,6 +1,7 @@
 import Database
 import EventLoop
 import HTTPServer
+import JSON
 import KafkaClient
 import Primitives
 import Sinks
@@ -174,10 +175,9 @@ final class Answers {
       refusal.behindMilliseconds = behind
       return refusal.response
     }
-    var json = JSONOutput(reserving: answer.members.count + 40)
+    var json = JSONWriter(reserving: answer.members.count + 40)
     json.open("{")
-    json.name("behind_ms")
-    if let behind { json.value(behind) } else { json.null() }
+    json.member("behind_ms", behind)
     json.splice(answer.members)
     json.close("}")
     return .json(json.bytes)

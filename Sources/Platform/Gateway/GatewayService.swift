@@ -1,6 +1,7 @@
 import BrokerMetrics
 import EventLoop
 import HTTPServer
+import JSON
 import KafkaClient
 import Primitives
 import ProcessResources
@@ -149,14 +150,11 @@ final class GatewayService: @unchecked Sendable {
   private var writeTrouble: String? { intake == nil ? trouble : probe.core.writeTrouble }
 
   private func tellReadiness(_ responder: HTTPResponder) {
-    var json = JSONOutput()
+    var json = JSONWriter()
     json.open("{")
-    json.name("ready")
-    json.value(writeTrouble == nil)
-    json.name("reason")
-    json.value(writeTrouble ?? "")
-    json.name("starting")
-    json.value(intake == nil && probe.core.isStarting)
+    json.member("ready", writeTrouble == nil)
+    json.member("reason", writeTrouble ?? "")
+    json.member("starting", intake == nil && probe.core.isStarting)
     probe.report(to: &json)
     json.close("}")
     responder.respond(.json(json.bytes, status: writeTrouble == nil ? 200 : 503))

@@ -1,4 +1,5 @@
 import HTTPServer
+import JSON
 import Social
 
 /// The error for a rejected event or request: `{"error": {"code", "message", …}}`.
@@ -57,40 +58,26 @@ struct Refusal: Error, Equatable {
     return refusal
   }
 
-  func write(to json: inout JSONOutput) {
+  func write(to json: inout JSONWriter) {
     json.open("{")
     json.name("error")
     json.open("{")
-    json.name("code")
-    json.value(code)
-    json.name("message")
-    json.value(message)
-    if let field {
-      json.name("field")
-      json.value(field)
-    }
+    json.member("code", code)
+    json.member("message", message)
+    if let field { json.member("field", field) }
     if let event {
       json.name("id")
       json.plain { event.write(to: &$0) }
     }
-    if let user {
-      json.name("user_id")
-      json.value(user)
-    }
-    if let time {
-      json.name("time")
-      json.value(time)
-    }
-    if let behindMilliseconds {
-      json.name("behind_ms")
-      json.value(behindMilliseconds)
-    }
+    if let user { json.member("user_id", user) }
+    if let time { json.member("time", time) }
+    if let behindMilliseconds { json.member("behind_ms", behindMilliseconds) }
     json.close("}")
     json.close("}")
   }
 
   var response: HTTPResponse {
-    var json = JSONOutput()
+    var json = JSONWriter()
     write(to: &json)
     var response = HTTPResponse.json(json.bytes, status: status)
     if let retryAfterSeconds { response.headers.append(("Retry-After", "\(retryAfterSeconds)")) }

@@ -1,4 +1,5 @@
 import HTTPServer
+import JSON
 import Social
 
 /// The events of one request while they are written, and the answer.
@@ -57,7 +58,7 @@ final class Submission {
   /// status 207 if one of them was rejected.
   var response: HTTPResponse {
     if isSingle, case .refused(let refusal) = entries.first?.outcome { return refusal.response }
-    var json = JSONOutput(reserving: 16 + entries.count * 160)
+    var json = JSONWriter(reserving: 16 + entries.count * 160)
     var status = 200
     // The longest pause that a rejected event needs.
     var retryAfterSeconds = 0
@@ -77,7 +78,7 @@ final class Submission {
     return response
   }
 
-  private static func write(_ entry: Entry, to json: inout JSONOutput) {
+  private static func write(_ entry: Entry, to json: inout JSONWriter) {
     guard let id = entry.id, case .kept(let partition, let offset) = entry.outcome else { return }
     json.open("{")
     json.name("id")
@@ -85,7 +86,7 @@ final class Submission {
     if entry.author > 0 {
       json.name("post_id")
       json.plain { text in
-        JSONOutput.write(entry.author, to: &text)
+        JSONWriter.write(entry.author, to: &text)
         text.append(UInt8(ascii: "-"))
         id.write(to: &text)
       }
@@ -94,9 +95,9 @@ final class Submission {
     json.plain { text in
       text.append(contentsOf: entry.topic.name.utf8)
       text.append(UInt8(ascii: "-"))
-      JSONOutput.write(Int64(partition), to: &text)
+      JSONWriter.write(Int64(partition), to: &text)
       text.append(UInt8(ascii: "@"))
-      JSONOutput.write(offset, to: &text)
+      JSONWriter.write(offset, to: &text)
     }
     json.close("}")
   }

@@ -1,4 +1,5 @@
 import CommandLineTool
+import JSON
 import KafkaClient
 import Primitives
 import Security

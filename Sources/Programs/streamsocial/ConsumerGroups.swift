@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import JSON
 import KafkaClient
 
 /// `streamsocial groups …`: lists, describes, rewinds and deletes consumer groups.
@@ -147,7 +148,7 @@ enum ConsumerGroups {
       "members": .array(
         group.members.map { member in
           [
-            "id": .string(member.id), "instance_id": member.instanceID.map { .string($0) } ?? .null,
+            "id": .string(member.id), "instance_id": member.instanceID.json,
             "client_id": .string(member.clientID), "host": .string(member.host),
             "partitions": .array(
               member.partitions.map {
@@ -159,8 +160,8 @@ enum ConsumerGroups {
         group.positions.map {
           [
             "topic": .string($0.topic), "partition": .integer(Int($0.partition)),
-            "committed": .integer(Int($0.committed)), "end": $0.end.map { .integer(Int($0)) } ?? .null,
-            "lag": $0.lag.map { .integer(Int($0)) } ?? .null,
+            "committed": .integer(Int($0.committed)), "end": $0.end.json,
+            "lag": $0.lag.json,
           ]
         }),
     ]

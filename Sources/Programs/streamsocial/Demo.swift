@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import JSON
 import KafkaClient
 import Lab
 import Sinks

@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import JSON
 import KafkaClient
 import Primitives
 
@@ -122,7 +123,7 @@ enum GroupSeek {
           changes.map { change in
             [
               "topic": .string(change.partition.topic), "partition": .integer(Int(change.partition.partition.rawValue)),
-              "before": before[change.partition].map { .integer(Int($0)) } ?? .null,
+              "before": before[change.partition].json,
               "after": .integer(Int(change.offset)),
             ]
           }

@@ -1,6 +1,7 @@
 import ClusterHost
 import CommandLineTool
 import CommitLog
+import JSON
 import Libc
 import Machine
 import PosixFiles

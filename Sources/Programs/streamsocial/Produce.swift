@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import JSON
 import KafkaClient
 import Primitives
 import Records

@@ -1,4 +1,5 @@
 import CommandLineTool
+import JSON
 import Primitives
 
 /// Records as JSON. Keys, values and headers are text if they are UTF-8, and otherwise base64 under another name. So

@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import JSON
 import Monitor
 
 /// `streamsocial status`: shows whether a cluster is healthy, once or every second. The monitor decides.
@@ -125,15 +126,15 @@ enum Status {
 
   private static func json(_ gateway: PlatformView.Gateway) -> JSON {
     [
-      "url": gateway.url.map { .string($0) } ?? .null, "state": .string(gateway.state.rawValue),
-      "trouble": gateway.trouble.map { .string($0) } ?? .null,
+      "url": gateway.url.json, "state": .string(gateway.state.rawValue),
+      "trouble": gateway.trouble.json,
     ]
   }
 
   private static func json(_ alert: Alert) -> JSON {
     [
       "name": .string(alert.name), "severity": .string(alert.severity.rawValue),
-      "subject": alert.subject.map { .string($0) } ?? .null, "summary": .string(alert.summary),
+      "subject": alert.subject.json, "summary": .string(alert.summary),
       "action": .string(alert.action), "fired_at": .integer(Int(alert.firedAt)),
     ]
   }
@@ -195,15 +196,14 @@ enum Status {
 
   /// The most important facts of one second, on one line.
   private static func line(_ model: ClusterModel, _ alerts: AlertList) -> JSON {
-    func number(_ value: Int?) -> JSON { value.map { .integer($0) } ?? .null }
     return [
       "at": .integer(Int(model.at)), "verdict": .string(model.verdict.word.rawValue),
       "sentence": .string(model.verdict.sentence),
       "reasons": .array(model.verdict.reasons.map { .string($0.code) }),
-      "failures_tolerated": number(model.tolerance.failures), "controller": number(model.controller.id.map(Int.init)),
-      "partitions": number(model.partitions.total), "offline": number(model.partitions.offline),
-      "under_min_isr": number(model.partitions.underMinISR),
-      "under_replicated": number(model.partitions.underReplicated), "produce_p99_ms": .null,
+      "failures_tolerated": model.tolerance.failures.json, "controller": model.controller.id.json,
+      "partitions": model.partitions.total.json, "offline": model.partitions.offline.json,
+      "under_min_isr": model.partitions.underMinISR.json,
+      "under_replicated": model.partitions.underReplicated.json, "produce_p99_ms": .null,
       "alerts": .array(alerts.firing.map(json)),
       "brokers": .array(
         model.brokers.map { ["id": .integer(Int($0.id)), "state": .string($0.state.rawValue)] }),

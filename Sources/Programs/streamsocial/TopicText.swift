@@ -1,4 +1,5 @@
 import CommandLineTool
+import JSON
 import KafkaClient
 import Primitives
 
@@ -53,8 +54,6 @@ enum TopicText {
   /// `configs` has only the topic's own settings. `settings`, if not empty, has all of them with their sources. Offsets
   /// and sizes are null if the leader did not answer.
   static func json(_ topic: TopicDescription, _ extents: Extents, settings: [TopicSetting] = []) -> JSON {
-    func number(_ value: Int64?) -> JSON { value.map { .integer(Int($0)) } ?? .null }
-    func ids(_ list: [Int32]) -> JSON { .array(list.map { .integer(Int($0)) }) }
     var members: [(String, JSON)] = [
       ("name", .string(topic.name)), ("id", .string(topic.id.description)), ("internal", .bool(topic.isInternal)),
       ("state", .string(state(topic, extents))),
@@ -66,9 +65,9 @@ enum TopicText {
             let extent = extents[TopicPartition(topic.name, PartitionID(partition.id))]
             return [
               "id": .integer(Int(partition.id)), "leader": .integer(Int(partition.leader)),
-              "leader_epoch": .integer(Int(partition.leaderEpoch)), "replicas": ids(partition.replicas),
-              "isr": ids(partition.inSync), "start_offset": number(extent?.start), "end_offset": number(extent?.end),
-              "bytes": number(extent?.bytes),
+              "leader_epoch": .integer(Int(partition.leaderEpoch)), "replicas": partition.replicas.json,
+              "isr": partition.inSync.json, "start_offset": (extent?.start).json, "end_offset": (extent?.end).json,
+              "bytes": (extent?.bytes).json,
             ]
           })
       ),

@@ -1,6 +1,7 @@
 import ClusterHost
 import CommandLineTool
 import Consumers
+import JSON
 import Lab
 import Sinks
 import Synchronization
@@ -64,7 +65,7 @@ enum Verify {
           "consumer": .string(finding.sink.rawValue), "partition": .string("\(finding.partition)"),
           "offset": .integer(Int(finding.next)), "behind": .integer(Int(finding.missing)),
           "equals_log": finding.isChecked ? .bool(finding.difference == nil) : .null,
-          "difference": finding.difference.map { .string($0) } ?? .null,
+          "difference": finding.difference.json,
         ]
       })
   }

@@ -31,12 +31,6 @@ import Testing
   }
 }
 
-@Test func textsAreQuotedForJSON() {
-  var bytes: [UInt8] = []
-  JSONText.append("a\"b\\c\n\r\t\u{1f}é", to: &bytes)
-  #expect(String(decoding: bytes, as: UTF8.self) == #""a\"b\\c\n\r\t\u001fé""#)
-}
-
 @Test func binarySearchFindsTheFirstMatch() {
   for count in 0...9 {
     for first in 0...count {

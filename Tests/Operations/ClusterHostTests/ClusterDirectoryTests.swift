@@ -1,5 +1,4 @@
 import ClusterHost
-import CommandLineTool
 import Foundation
 import HTTPTestClient
 import PosixFiles

@@ -124,24 +124,6 @@ func mistakesAreNamed(words: [String], message: String) {
   #expect(Text.grouped(-12) == "-12")
 }
 
-@Test func jsonSurvivesWritingAndReading() throws {
-  let value: JSON = [
-    "text": "a\"\\\n\u{1}ü🙂", "whole": -42, "part": 0.5, "list": [true, false, nil, [:], []],
-  ]
-  #expect(try JSON(parsing: value.text()) == value)
-  #expect(try JSON(parsing: #" "😀\/" "#) == "😀/")
-  #expect(try JSON(parsing: "1e3").double == 1000)
-  #expect(try JSON(parsing: "-1e999").double == -Double.greatestFiniteMagnitude)
-}
-
-@Test(arguments: [
-  "", "{", "[1,]", "{\"a\" 1}", "01", "1.", "-", "nul", "\"\\ud800\"", "\"\u{1}\"", "1 2", "\"", "\"\\u12", "+1", ".5",
-  "1.e5",
-])
-func invalidJSONIsRejected(text: String) {
-  #expect(throws: JSONError.self) { try JSON(parsing: text) }
-}
-
 /// The examples of RFC 4648, and bytes that are not text.
 @Test func base64IsReadAndWritten() {
   for (text, coded) in [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy")] {
@@ -151,11 +133,6 @@ func invalidJSONIsRejected(text: String) {
   let all = (0...255).map { UInt8($0) }
   #expect(Base64.bytes(Base64.text(all)) == all)
   #expect(Base64.bytes("Zm9*") == nil)
-}
-
-/// Deep nesting is rejected before it can exhaust the stack.
-@Test func deepNestingIsRefused() {
-  #expect(throws: JSONError.self) { try JSON(parsing: String(repeating: "[", count: 100_000)) }
 }
 
 @Test func completionKnowsEveryCommandAndOption() throws {

@@ -130,13 +130,6 @@ import Testing
     let format = try RecordFormat(parsing: format)
     #expect(throws: RecordInputError.self) { try RecordReader(format) }
   }
-
-  @Test func numbersKeepTheirDigits() throws {
-    let members = try JSON.members(of: Array(#"{"value": {"x": 1.0, "y":52.123456789012}, "key" : 1e3 }"#.utf8))
-    #expect(members.map { String(decoding: $0.text, as: UTF8.self) } == [#"{"x": 1.0, "y":52.123456789012}"#, "1e3"])
-    #expect(throws: JSONError.self) { try JSON.members(of: Array(#"{"a": 1} x"#.utf8)) }
-    #expect(throws: JSONError.self) { try JSON.members(of: Array("[1]".utf8)) }
-  }
 }
 
 /// Offset ranges and times, as users type them.

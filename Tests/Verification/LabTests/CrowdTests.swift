@@ -1,4 +1,4 @@
-import CommandLineTool
+import JSON
 import Lab
 import Social
 import Testing

@@ -1,5 +1,6 @@
 import Checker
 import CommandLineTool
+import JSON
 import KafkaClient
 import Lab
 import Sinks

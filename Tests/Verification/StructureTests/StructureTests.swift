@@ -7,7 +7,7 @@ private let cores: Set<String> = [
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [
-  "Primitives", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine",
+  "Primitives", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine", "JSON",
 ]
 /// The other modules of a broker.
 private let broker: Set<String> = [

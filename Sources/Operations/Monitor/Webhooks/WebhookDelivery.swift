@@ -1,4 +1,4 @@
-import CommandLineTool
+import JSON
 
 /// The message for one alert that fired or cleared.
 struct WebhookDelivery: Sendable, Equatable {
@@ -9,17 +9,15 @@ struct WebhookDelivery: Sendable, Equatable {
   init(_ alert: Alert, _ model: ClusterModel) {
     let event = alert.state == .firing ? "fired" : "cleared"
     id = "\(alert.id)-\(event)-\(model.at)"
-    func time(_ value: Int64?) -> JSON { value.map { .integer(Int($0)) } ?? .null }
-    func text(_ value: String?) -> JSON { value.map { .string($0) } ?? .null }
     let json: JSON = [
       "version": 1, "event": .string(event), "at": .integer(Int(model.at)),
-      "cluster": ["id": text(model.clusterID), "bootstrapServers": .string(model.bootstrapServers)],
+      "cluster": ["id": model.clusterID.json, "bootstrapServers": .string(model.bootstrapServers)],
       "verdict": ["word": .string(model.verdict.word.rawValue), "sentence": .string(model.verdict.sentence)],
       "alert": [
         "id": .string(alert.id), "name": .string(alert.name), "severity": .string(alert.severity.rawValue),
-        "state": .string(alert.state.rawValue), "subject": text(alert.subject), "summary": .string(alert.summary),
-        "action": .string(alert.action), "firedAt": time(alert.firedAt), "clearedAt": time(alert.clearedAt),
-        "acknowledgedBy": text(alert.acknowledgedBy),
+        "state": .string(alert.state.rawValue), "subject": alert.subject.json, "summary": .string(alert.summary),
+        "action": .string(alert.action), "firedAt": alert.firedAt.json, "clearedAt": alert.clearedAt.json,
+        "acknowledgedBy": alert.acknowledgedBy.json,
       ],
     ]
     body = Array(json.text().utf8)

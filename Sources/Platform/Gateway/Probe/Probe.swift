@@ -1,4 +1,5 @@
 import EventLoop
+import JSON
 import KafkaClient
 import Machine
 import Primitives
@@ -123,42 +124,29 @@ final class Probe {
   // MARK: - Report
 
   /// Writes the members `results` and `set_aside` of `/health/ready`.
-  func report(to json: inout JSONOutput) {
+  func report(to json: inout JSONWriter) {
     json.name("results")
-    json.open("[")
-    for sink in Sink.allCases { report(sink, to: &json) }
-    json.close("]")
+    json.list(Sink.allCases) { report($1, to: &$0) }
     json.name("set_aside")
-    guard let (count, newest) = asides.recent(at: core.seconds) else { return json.null() }
+    guard let (count, newest) = asides.recent(at: core.seconds) else { return json.value(.null) }
     json.open("{")
-    json.name("count")
-    json.value(count)
-    json.name("topic")
-    json.value(newest.partition.topic.name)
-    json.name("partition")
-    json.value(Int64(newest.partition.partition))
-    json.name("offset")
-    json.value(newest.offset)
-    json.name("reason")
-    json.value(newest.reason)
+    json.member("count", count)
+    json.member("topic", newest.partition.topic.name)
+    json.member("partition", newest.partition.partition)
+    json.member("offset", newest.offset)
+    json.member("reason", newest.reason)
     json.close("}")
   }
 
-  private func report(_ sink: Sink, to json: inout JSONOutput) {
+  private func report(_ sink: Sink, to json: inout JSONWriter) {
     let results = core.results(of: sink)
     json.open("{")
-    json.name("consumer")
-    json.value(sink.rawValue)
-    json.name("behind_ms")
-    if let behind = results.behindMilliseconds { json.value(behind) } else { json.null() }
-    json.name("stale")
-    json.value(results.isStale)
-    json.name("readable")
-    json.value(results.isReadable)
-    json.name("set_aside_total")
-    if let totals = asides.totals[sink] { json.value(totals.values.reduce(0, +)) } else { json.null() }
-    json.name("errors_total")
-    json.value(Int64(errors[sink] ?? 0))
+    json.member("consumer", sink.rawValue)
+    json.member("behind_ms", results.behindMilliseconds)
+    json.member("stale", results.isStale)
+    json.member("readable", results.isReadable)
+    json.member("set_aside_total", asides.totals[sink]?.values.reduce(0, +))
+    json.member("errors_total", errors[sink] ?? 0)
     json.close("}")
   }
 }

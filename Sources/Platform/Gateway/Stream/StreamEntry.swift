@@ -1,3 +1,4 @@
+import JSON
 import KafkaClient
 import Sinks
 import Social
@@ -65,9 +66,9 @@ struct StreamEntry: Sendable {
     lines.append(contentsOf: "data: {\"at\":\"".utf8)
     lines.append(contentsOf: name.topic.name.utf8)
     lines.append(UInt8(ascii: "-"))
-    JSONOutput.write(Int64(name.partition), to: &lines)
+    JSONWriter.write(Int64(name.partition), to: &lines)
     lines.append(UInt8(ascii: "@"))
-    JSONOutput.write(next - 1, to: &lines)
+    JSONWriter.write(next - 1, to: &lines)
     lines.append(contentsOf: "\",\"event\":".utf8)
     // In JSON, line breaks can only be between tokens, so replace them by spaces. Here they would end the line.
     for byte in value { lines.append(byte == 0x0a || byte == 0x0d ? 0x20 : byte) }
@@ -78,14 +79,11 @@ struct StreamEntry: Sendable {
   init(gap lost: Range<Int64>, _ name: PartitionName, _ number: Int) {
     self.init(partition: number, next: lost.upperBound)
     isGap = true
-    var json = JSONOutput(reserving: 96)
+    var json = JSONWriter(reserving: 96)
     json.open("{")
-    json.name("partition")
-    json.value(name.description)
-    json.name("from")
-    json.value(lost.lowerBound)
-    json.name("to")
-    json.value(lost.upperBound)
+    json.member("partition", name.description)
+    json.member("from", lost.lowerBound)
+    json.member("to", lost.upperBound)
     json.close("}")
     lines = Array("event: gap\ndata: ".utf8) + json.bytes + [0x0a, 0x0a]
   }

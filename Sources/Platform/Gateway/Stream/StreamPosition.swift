@@ -1,3 +1,4 @@
+import JSON
 import Sinks
 import Social
 
@@ -32,7 +33,7 @@ struct StreamPosition: Equatable, Sendable {
         let isSameTopic = partitions.names[number].partition > 0
         bytes.append(isSameTopic ? UInt8(ascii: ".") : UInt8(ascii: "-"))
       }
-      JSONOutput.write(offset, to: &bytes)
+      JSONWriter.write(offset, to: &bytes)
     }
     bytes.append(0x0a)
   }

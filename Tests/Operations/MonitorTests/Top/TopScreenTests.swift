@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import Monitor
@@ -83,10 +84,10 @@ struct TopScreenTests {
       TopScreen.line(Self.degraded)
         == "2026-09-21T14:13:34Z DEGRADED brokers=2/3 controller=1 tolerates=0 offline=0 under_min_isr=0 "
         + "under_replicated=38 events_in=3456 events_out=? produce_p50_ms=4 produce_max_ms=? lag=120000 alerts=BrokerDown(broker_2)")
-    #expect(TopScreen.time(0) == "1970-01-01T00:00:00Z")
-    #expect(TopScreen.time(951_782_399_999) == "2000-02-28T23:59:59Z")
-    #expect(TopScreen.time(951_782_400_000) == "2000-02-29T00:00:00Z")
-    #expect(TopScreen.time(4_107_542_400_000) == "2100-03-01T00:00:00Z")
+    #expect(Timestamp.wholeSeconds(milliseconds: 0) == "1970-01-01T00:00:00Z")
+    #expect(Timestamp.wholeSeconds(milliseconds: 951_782_399_999) == "2000-02-28T23:59:59Z")
+    #expect(Timestamp.wholeSeconds(milliseconds: 951_782_400_000) == "2000-02-29T00:00:00Z")
+    #expect(Timestamp.wholeSeconds(milliseconds: 4_107_542_400_000) == "2100-03-01T00:00:00Z")
   }
 
   @Test func nothingKnownIsQuestionMarksAndNeverZero() {

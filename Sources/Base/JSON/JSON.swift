@@ -1,5 +1,3 @@
-import Primitives
-
 /// A JSON value (RFC 8259). Objects keep their order. Use it for commands and reports; it is too slow for events.
 public enum JSON: Sendable, Equatable {
   case null
@@ -56,36 +54,31 @@ extension JSON: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, Express
 }
 
 extension JSON {
-  /// The value as one line. Numbers that JSON does not have (NaN, infinity) become null.
+  /// The value as one line, with a space after each comma and colon.
   public func text() -> String {
-    var out: [UInt8] = []
-    write(into: &out)
-    return String(decoding: out, as: UTF8.self)
+    var writer = JSONWriter(isSpaced: true)
+    writer.value(self)
+    return String(decoding: writer.bytes, as: UTF8.self)
   }
+}
 
-  private func write(into out: inout [UInt8]) {
-    switch self {
-    case .null: out += "null".utf8
-    case .bool(let value): out += (value ? "true" : "false").utf8
-    case .integer(let value): out += "\(value)".utf8
-    case .number(let value): out += (value.isFinite ? Text.number(value, digits: 6) : "null").utf8
-    case .string(let value): JSONText.append(value, to: &out)
-    case .array(let values):
-      out.append(UInt8(ascii: "["))
-      for (index, value) in values.enumerated() {
-        if index > 0 { out += ", ".utf8 }
-        value.write(into: &out)
-      }
-      out.append(UInt8(ascii: "]"))
-    case .object(let members):
-      out.append(UInt8(ascii: "{"))
-      for (index, (name, value)) in members.enumerated() {
-        if index > 0 { out += ", ".utf8 }
-        JSONText.append(name, to: &out)
-        out += ": ".utf8
-        value.write(into: &out)
-      }
-      out.append(UInt8(ascii: "}"))
-    }
-  }
+/// A value that has one obvious form in JSON. Nil becomes null.
+public protocol JSONConvertible {
+  var json: JSON { get }
+}
+
+extension JSON: JSONConvertible { @inlinable public var json: JSON { self } }
+extension Bool: JSONConvertible { @inlinable public var json: JSON { .bool(self) } }
+extension Int: JSONConvertible { @inlinable public var json: JSON { .integer(self) } }
+extension Int32: JSONConvertible { @inlinable public var json: JSON { .integer(Int(self)) } }
+extension Int64: JSONConvertible { @inlinable public var json: JSON { .integer(Int(self)) } }
+extension Double: JSONConvertible { @inlinable public var json: JSON { .number(self) } }
+extension String: JSONConvertible { @inlinable public var json: JSON { .string(self) } }
+
+extension Optional: JSONConvertible where Wrapped: JSONConvertible {
+  @inlinable public var json: JSON { if let self { self.json } else { .null } }
+}
+
+extension Array: JSONConvertible where Element: JSONConvertible {
+  @inlinable public var json: JSON { .array(map(\.json)) }
 }

@@ -1,35 +1,10 @@
-import Primitives
-
-/// Writes one flat JSON object.
-struct JSONBytes {
-  private(set) var bytes: [UInt8] = [UInt8(ascii: "{")]
-
-  init() { bytes.reserveCapacity(320) }
-
-  mutating func member(_ field: EventField, _ value: String) {
-    name(field)
-    JSONText.append(value, to: &bytes)
-  }
-
-  mutating func member(_ field: EventField, _ value: Int64) {
-    name(field)
-    bytes += "\(value)".utf8
-  }
-
-  mutating func close() { bytes.append(UInt8(ascii: "}")) }
-
-  private mutating func name(_ field: EventField) {
-    if bytes.count > 1 { bytes.append(UInt8(ascii: ",")) }
-    bytes.append(UInt8(ascii: "\""))
-    bytes += field.rawValue.utf8
-    bytes += "\":".utf8
-  }
-}
+import JSON
 
 extension Event {
   /// The event as a record's value.
   public var json: [UInt8] {
-    var body = JSONBytes()
+    var body = JSONWriter(reserving: 320)
+    body.open("{")
     body.member(.id, id.description)
     body.member(.type, type.rawValue)
     if topic != .systemEvents { body.member(.userID, user) }
@@ -53,7 +28,14 @@ extension Event {
       body.member(.host, host)
       body.member(.detail, detail)
     }
-    body.close()
+    body.close("}")
     return body.bytes
+  }
+}
+
+extension JSONWriter {
+  fileprivate mutating func member(_ field: EventField, _ value: some JSONConvertible) {
+    name(escaping: field.rawValue)
+    self.value(value.json)
   }
 }
