@@ -285,7 +285,7 @@ let testParts: [[Target]] = [
   part(
     "Tests/Operations",
     [
-      tests("DashboardTests", ["Dashboard", "Monitor", "HTTPServer", "HTTPTestClient"]),
+      tests("DashboardTests", ["Dashboard", "Monitor", "KafkaClient", "HTTPServer", "HTTPTestClient"]),
       tests(
         "MonitorTests",
         [

@@ -24,6 +24,13 @@ public struct ClusterState: Sendable, Equatable {
   /// one.
   package var namedController: Int32?
 
+  package init(clusterID: String?, brokers: [Broker], topics: [TopicDescription], namedController: Int32?) {
+    self.clusterID = clusterID
+    self.brokers = brokers
+    self.topics = topics
+    self.namedController = namedController
+  }
+
   /// Nil if the broker is not in the list.
   public func address(of broker: Int32) -> ServerAddress? { brokers.first { $0.id == broker }?.address }
 }
@@ -39,6 +46,14 @@ public struct TopicDescription: Sendable, Equatable {
     public var replicas: [Int32]
     /// The brokers whose copies are complete.
     public var inSync: [Int32]
+
+    package init(id: Int32, leader: Int32, leaderEpoch: Int32, replicas: [Int32], inSync: [Int32]) {
+      self.id = id
+      self.leader = leader
+      self.leaderEpoch = leaderEpoch
+      self.replicas = replicas
+      self.inSync = inSync
+    }
   }
   public var name: String
   public var id: TopicID
@@ -46,11 +61,14 @@ public struct TopicDescription: Sendable, Equatable {
   public var partitions: [Partition]
   /// The broker's error for this topic. Nil if there is none.
   public var error: ErrorCode?
+  /// `min.insync.replicas`. Metadata does not have it, so it is nil unless the monitor has asked for it.
+  package var minISR: Int?
 
-  package init(name: String, id: TopicID = .zero, isInternal: Bool = false, partitions: [Partition] = []) {
+  package init(name: String, isInternal: Bool = false, minISR: Int? = nil, partitions: [Partition] = []) {
     self.name = name
-    self.id = id
+    id = .zero
     self.isInternal = isInternal
+    self.minISR = minISR
     self.partitions = partitions
   }
 }

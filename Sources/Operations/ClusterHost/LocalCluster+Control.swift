@@ -6,7 +6,7 @@ extension LocalCluster {
   public func carryOut(_ line: String) async -> String {
     let words = line.split(separator: " ")
     do throws(ClusterError) {
-      if words.first == "processes" { return processes().text() }
+      if words.first == "processes" { return brokerStates().json.text() }
       guard words.count == 2, let command = ProcessCommand(rawValue: String(words[0])), let broker = Int32(words[1])
       else { return "error: unknown request: \(line)" }
       try await process(broker).carryOut(command)
@@ -20,16 +20,5 @@ extension LocalCluster {
   /// Sets a handler that is called after a user's command for a broker, from a terminal or the dashboard.
   public func onCommand(_ handler: @escaping @Sendable (ProcessCommand, Int32) -> Void) {
     state.withLock { $0.onCommand = handler }
-  }
-
-  private func processes() -> JSON {
-    .array(
-      brokerStates().map { broker in
-        [
-          "id": .integer(Int(broker.id)), "pid": broker.processID.json,
-          "state": .string(broker.state), "port": .integer(broker.port),
-          "ended_in_order": broker.endedInOrder.json,
-        ]
-      })
   }
 }

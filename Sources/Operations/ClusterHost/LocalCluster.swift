@@ -117,16 +117,15 @@ public final class LocalCluster: ClusterEngine, LocalService {
   public func isPaused(_ broker: Int32) -> Bool { managed(broker)?.activity == .paused }
 
   /// The state of every broker's process: `running`, `starting`, `paused` or `stopped`.
-  public func brokerStates() -> [ClusterStatus.Broker] {
+  public func brokerStates() -> [LocalBroker] {
     let description = try? ClusterDirectory(options.dataDirectory).description()
     return brokerIDs.map { id in
       let process = managed(id)
-      var broker = ClusterStatus.Broker(
-        id: id, processID: process?.processID, state: (process?.activity ?? .stopped).rawValue, host: "127.0.0.1",
-        port: options.clientPort(of: id))
-      broker.metricsURL = description?.metricsURL(of: id)
-      if broker.state == "stopped" { broker.endedInOrder = process?.exit.map(launcher.isOrderly) }
-      return broker
+      let activity = process?.activity ?? .stopped
+      return LocalBroker(
+        id: id, processID: process?.processID, state: activity.rawValue, port: options.clientPort(of: id),
+        metricsURL: description?.metricsURL(of: id),
+        endedInOrder: activity == .stopped ? process?.exit.map(launcher.isOrderly) : nil)
     }
   }
 

@@ -30,11 +30,12 @@ enum Status {
     let target = try await Target(arguments)
     let isJSON = arguments[SharedOptions.output] == "json"
     if arguments[watch] { try await follow(target, isJSON: isJSON) }
-    let (status, verdict, look) = try await judged(target)
+    let (status, look) = try await judged(target)
     let platform = await PlatformWatch.status(arguments)
-    let place = SharedOptions.place(arguments)
     Terminal.printStyled(
-      isJSON ? json(status, verdict, look, platform).text() : text(status, verdict, look.alerts, platform, place))
+      isJSON
+        ? json(status, target, look, platform).text()
+        : text(status, look.alerts, platform, SharedOptions.place(arguments)))
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")
     }
@@ -43,7 +44,7 @@ enum Status {
     if !isJSON, let next = target.directory.flatMap({ next(status, .directory($0)) }) ?? next(forPlatform) {
       Terminal.print("\n\(next.when):\n  \(next.command)")
     }
-    return verdict.word == .healthy ? .success : .unhealthy
+    return look.model.verdict.word == .healthy ? .success : .unhealthy
   }
 
   /// The cluster to look at.
@@ -56,7 +57,7 @@ enum Status {
       if case .directory = SharedOptions.place(arguments), try await PlatformWatch.serversOfLonePlatform(arguments) == nil {
         let path = try Operate.directory(arguments).path
         // If there is no cluster, this error says what to do.
-        _ = try await ClusterInspection.brokers(ofDirectory: path)
+        _ = try await LocalBroker.all(in: path)
         directory = path
       }
       monitoring = try await Watching.monitoring(arguments)
@@ -64,60 +65,22 @@ enum Status {
     }
   }
 
-  private static func judged(_ target: Target) async throws -> (ClusterStatus, ClusterStatus.Verdict, ClusterCheck.Look) {
+  private static func judged(_ target: Target) async throws -> (StatusReport, ClusterCheck.Look) {
     var options = target.monitoring
     options.patience = 2_000
     options.commands.isStatus = true
     guard let look = await ClusterCheck.look(options) else { throw wrongServers }
-    var local: [ClusterStatus.Broker] = []
-    if let directory = target.directory { local = try await ClusterInspection.brokers(ofDirectory: directory) }
-    let controller = look.model.controller.id
-    var status =
-      look.metadata.map { metadata in
-        ClusterStatus(
-          controller: controller, local: local, members: metadata.brokers.map(broker),
-          topics: metadata.topics.map(topic))
-      } ?? ClusterStatus(controller: controller ?? -1, brokers: local, topics: [])
-    if let directory = target.directory, local.contains(where: { $0.processID != nil }) {
-      status.dashboardURL = ClusterDirectory(directory).dashboardURL
-    }
-    return (status, verdict(look.model), look)
-  }
-
-  private static func verdict(_ model: ClusterModel) -> ClusterStatus.Verdict {
-    let reasons = model.verdict.reasons.filter { $0.severity > .info }.map(\.text)
-    let word: ClusterStatus.Verdict.Word
-    switch model.verdict.word {
-    case .healthy: word = .healthy
-    case .degraded: word = .degraded
-    case .unavailable: word = .unavailable
-    // A cluster that cannot be reached cannot be used.
-    case .unknown: return .init(.unavailable, reasons: reasons)
-    }
-    return .init(
-      word, sentence: model.verdict.sentence, reasons: reasons, failuresTolerated: model.tolerance.failures)
+    return (StatusReport(look.model, metadata: look.metadata, local: await options.processes?() ?? []), look)
   }
 
   private static let wrongServers = ClusterError(.notPossible, "--bootstrap-servers must have the form host:port,host:port,…")
 
-  private static func broker(_ member: ClusterObservation.Broker) -> ClusterStatus.Broker {
-    ClusterStatus.Broker(id: member.id, state: "running", host: member.host, port: Int(member.port))
-  }
-
-  private static func topic(_ topic: PartitionMap.Topic) -> ClusterStatus.Topic {
-    ClusterStatus.Topic(
-      name: topic.name,
-      partitions: topic.partitions.map {
-        ClusterStatus.Partition(id: $0.id, leader: $0.leader, replicas: $0.replicas, inSync: $0.isr)
-      })
-  }
-
   private static func json(
-    _ status: ClusterStatus, _ verdict: ClusterStatus.Verdict, _ look: ClusterCheck.Look, _ platform: PlatformStatus?
+    _ status: StatusReport, _ target: Target, _ look: ClusterCheck.Look, _ platform: PlatformStatus?
   ) -> JSON {
-    guard case .object(let fields) = status.json(verdict) else { return status.json(verdict) }
+    let running = status.brokers.contains { $0.processID != nil } ? target.directory : nil
     return .object(
-      fields + [
+      status.members(dashboardURL: running.flatMap { ClusterDirectory($0).dashboardURL }) + [
         ("platform", platform?.json ?? .null), ("produce_p99_ms", .null),
         ("gateways", .array((look.model.platform?.gateways ?? []).map(json))),
         ("alerts", .array(look.alerts.firing.map(json))),
@@ -140,16 +103,15 @@ enum Status {
   }
 
   private static func text(
-    _ status: ClusterStatus, _ verdict: ClusterStatus.Verdict, _ alerts: AlertList?, _ platform: PlatformStatus?,
-    _ place: ClusterPlace
+    _ status: StatusReport, _ alerts: AlertList, _ platform: PlatformStatus?, _ place: ClusterPlace
   ) -> String {
-    var lines = [status.text(verdict, coloured: Terminal.outputHasColour, place: place), ""]
+    var lines = [status.text(coloured: Terminal.outputHasColour, listing: place.command("topics list")), ""]
     if let platform { lines += [platform.text, ""] }
     // If the whole cluster on this machine is stopped, only the command that starts it helps.
     if !status.brokers.isEmpty, status.brokers.allSatisfy({ $0.state == "stopped" }) {
       return lines.dropLast().joined(separator: "\n")
     }
-    if let alerts, let at = alerts.firing.map(\.firedAt).max() {
+    if let at = alerts.firing.map(\.firedAt).max() {
       let screen = TopScreen(
         width: Terminal.outputIsTerminal ? Terminal.width : 120, height: 1_000, coloured: Terminal.outputHasColour)
       lines += screen.lines(alerts, at: at) + [""]
@@ -159,12 +121,12 @@ enum Status {
   }
 
   /// The commands that bring back missing brokers. Nil if none is missing.
-  private static func next(_ status: ClusterStatus, _ place: ClusterPlace) -> (when: String, command: String)? {
+  private static func next(_ status: StatusReport, _ place: ClusterPlace) -> (when: String, command: String)? {
     if status.brokers.allSatisfy({ $0.processID == nil }) { return ("Next", place.command("up")) }
     let paused = status.brokers.filter { $0.state == "paused" }
-    if !paused.isEmpty { return ("Next", paused.map { place.command("resume \($0.id)") }.joined(separator: "\n  ")) }
+    if !paused.isEmpty { return ("Next", paused.map { place.command("resume \($0.broker)") }.joined(separator: "\n  ")) }
     guard let stopped = status.brokers.first(where: { $0.processID == nil && $0.state == "stopped" }) else { return nil }
-    return ("Next, unless `up` restarts it", place.command("start \(stopped.id)"))
+    return ("Next, unless `up` restarts it", place.command("start \(stopped.broker)"))
   }
 
   private static func next(_ commands: [NextCommand]) -> (when: String, command: String)? {

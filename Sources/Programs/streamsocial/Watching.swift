@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import KafkaClient
 import Monitor
 
 /// Options for the monitor, shared by `top` and `dashboard`.
@@ -11,7 +12,7 @@ enum Watching {
     options.commands = Operate.commands(local)
     try PlatformWatch.apply(arguments, to: &options)
     guard let path = local else { return options }
-    options.processes = { (try? await ClusterInspection.brokers(ofDirectory: path)).map { $0.map { .init($0) } } ?? [] }
+    options.processes = { (try? await LocalBroker.all(in: path)).map { $0.map { .init($0) } } ?? [] }
     return options
   }
 
@@ -41,9 +42,9 @@ enum Watching {
 
 extension ClusterObservation.Process {
   /// A broker's process, as its supervisor reports it.
-  init(_ broker: ClusterStatus.Broker) {
+  init(_ broker: LocalBroker) {
     self.init(
       broker: broker.id, processID: broker.processID, state: broker.state, metricsURL: broker.metricsURL,
-      endedInOrder: broker.endedInOrder)
+      address: ServerAddress(host: "127.0.0.1", port: UInt16(clamping: broker.port)), endedInOrder: broker.endedInOrder)
   }
 }

@@ -2,6 +2,7 @@ import Dashboard
 import Foundation
 import HTTPServer
 import HTTPTestClient
+import KafkaClient
 import Monitor
 import Synchronization
 import Testing
@@ -67,9 +68,31 @@ import Testing
       return try JSONDecoder().decode(type, from: Data(answer.body))
     }
     #expect(try await body("model", ClusterModel.self) == report.model)
-    #expect(try await body("partitions", PartitionMap.self) == report.partitions)
     #expect(try await body("timeline", Timeline.self) == report.timeline)
     #expect(try await body("alerts", AlertList.self) == report.alerts)
+  }
+
+  /// The page and other programs depend on these names.
+  @Test func thePartitionMapHasItsPromisedShape() async throws {
+    let served = try Served()
+    var report = StandInSource.report(3, mapVersion: 9)
+    report.partitions.at = 5
+    report.partitions.offlineBrokers = [1, 4]
+    report.partitions.topics = [
+      .init(name: "a", minISR: 2, partitions: [.init(id: 0, leader: 2, leaderEpoch: 7, replicas: [1, 2], inSync: [2])]),
+      .init(name: "b", isInternal: true),
+    ]
+    served.source.publish(report)
+    let expected = """
+      {"version": 9, "at": 5, "topics": [
+        {"name": "a", "isInternal": false, "minISR": 2, "partitions": [
+          {"id": 0, "leader": 2, "leaderEpoch": 7, "replicas": [1, 2], "isr": [2], "offline": [1]}]},
+        {"name": "b", "isInternal": true, "partitions": []}]}
+      """
+    let objects = try await [Data(served.ask("GET /api/v1/partitions").body), Data(expected.utf8)].map {
+      try #require(JSONSerialization.jsonObject(with: $0) as? NSDictionary)
+    }
+    #expect(objects[0] == objects[1])
   }
 
   /// Unknown values are absent, never null or zero.

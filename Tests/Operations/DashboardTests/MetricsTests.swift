@@ -1,3 +1,4 @@
+import KafkaClient
 import Monitor
 import Testing
 
@@ -25,11 +26,11 @@ struct MetricsTests {
     return one
   }
 
-  private func topic(_ name: String, partitions: Int) -> PartitionMap.Topic {
-    PartitionMap.Topic(
+  private func topic(_ name: String, partitions: Int) -> TopicDescription {
+    TopicDescription(
       name: name, isInternal: false, minISR: 2,
       partitions: (0..<Int32(partitions)).map {
-        PartitionMap.Partition(id: $0, leader: 2, leaderEpoch: 1, replicas: [1, 2, 3], isr: [2, 3], offline: [1])
+        TopicDescription.Partition(id: $0, leader: 2, leaderEpoch: 1, replicas: [1, 2, 3], inSync: [2, 3])
       })
   }
 

@@ -255,7 +255,7 @@ import Testing
     cluster.topics.append(
       .init(
         name: "scratch", isInternal: false, minISR: 1,
-        partitions: [.init(id: 0, leader: 3, leaderEpoch: 0, replicas: [3], isr: [3], offline: [])]))
+        partitions: [.init(id: 0, leader: 3, leaderEpoch: 0, replicas: [3], inSync: [3])]))
     let model = second()
     #expect(model.tolerance.failures == 1)
     #expect(model.tolerance.reason.contains("scratch"))

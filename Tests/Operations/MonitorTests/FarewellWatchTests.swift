@@ -8,15 +8,15 @@ import Testing
 @Suite struct FarewellWatchTests {
   private static func partition(
     _ id: Int32, leader: Int32, replicas: [Int32], epoch: Int32 = 0
-  ) -> PartitionMap.Partition {
-    .init(id: id, leader: leader, leaderEpoch: epoch, replicas: replicas, isr: replicas, offline: [])
+  ) -> TopicDescription.Partition {
+    .init(id: id, leader: leader, leaderEpoch: epoch, replicas: replicas, inSync: replicas)
   }
 
-  private static func metadata(_ partitions: [PartitionMap.Partition]) -> ClusterObservation.Metadata {
+  private static func metadata(_ partitions: [TopicDescription.Partition]) -> ClusterState {
     .init(
-      clusterID: "c", controller: 1,
-      brokers: [1, 2, 3].map { .init(id: $0, host: "127.0.0.1", port: 9091 + $0) },
-      topics: [.init(name: "t", isInternal: false, minISR: 2, partitions: partitions)])
+      clusterID: "c",
+      brokers: [1, 2, 3].map { .init(id: $0, address: .init(host: "127.0.0.1", port: UInt16(9091 + $0))) },
+      topics: [.init(name: "t", isInternal: false, minISR: 2, partitions: partitions)], namedController: 1)
   }
 
   private static func ends(_ ends: [Int64]) -> [ClusterObservation.Extent] {

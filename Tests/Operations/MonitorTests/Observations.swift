@@ -1,3 +1,4 @@
+import KafkaClient
 import Monitor
 
 /// Observations of a simulated cluster: three brokers, topics with three replicas, min ISR 2. Tests break it step by
@@ -9,17 +10,17 @@ struct Observations {
   var silent: Set<Int32> = []
   var members: Set<Int32> = [1, 2, 3]
   var controller: Int32? = 1
-  var topics: [PartitionMap.Topic]
+  var topics: [TopicDescription]
   var ends: [Int64] = [0, 0, 0]
 
   init() {
     topics = [
-      PartitionMap.Topic(
+      TopicDescription(
         name: "user-actions", isInternal: false, minISR: 2,
         partitions: (0..<3).map { id in
           let replicas = (0..<3).map { Int32((id + $0) % 3 + 1) }
           return .init(
-            id: Int32(id), leader: replicas[0], leaderEpoch: 0, replicas: replicas, isr: replicas, offline: [])
+            id: Int32(id), leader: replicas[0], leaderEpoch: 0, replicas: replicas, inSync: replicas)
         })
     ]
   }
@@ -30,9 +31,9 @@ struct Observations {
     for topic in topics.indices {
       for index in topics[topic].partitions.indices {
         var partition = topics[topic].partitions[index]
-        if partition.isr.count > 1 { partition.isr.removeAll { $0 == broker } }
+        if partition.inSync.count > 1 { partition.inSync.removeAll { $0 == broker } }
         if partition.leader == broker {
-          partition.leader = partition.isr.first { members.contains($0) } ?? -1
+          partition.leader = partition.inSync.first { members.contains($0) } ?? -1
           partition.leaderEpoch += 1
         }
         topics[topic].partitions[index] = partition
@@ -53,8 +54,9 @@ struct Observations {
     let answering = alive.subtracting(silent)
     if !answering.isEmpty {
       observation.metadata = .init(
-        clusterID: "c", controller: controller,
-        brokers: members.sorted().map { .init(id: $0, host: "127.0.0.1", port: 9091 + $0) }, topics: topics)
+        clusterID: "c",
+        brokers: members.sorted().map { .init(id: $0, address: .init(host: "127.0.0.1", port: UInt16(9091 + $0))) },
+        topics: topics, namedController: controller)
       var quorum = ControllerView()
       quorum.id = controller
       quorum.leaderEpoch = 1

@@ -78,7 +78,7 @@ import Testing
 
   /// A single replica has no other replica that could take over.
   @Test mutating func partitionThatNobodyElseCouldLeadIsOfflineAtOnce() {
-    for index in 0..<3 { cluster.topics[0].partitions[index].isr = [cluster.topics[0].partitions[index].leader] }
+    for index in 0..<3 { cluster.topics[0].partitions[index].inSync = [cluster.topics[0].partitions[index].leader] }
     _ = second()
     cluster.alive = [1, 3]
     #expect(second().partitions.offline == 1)
@@ -95,7 +95,7 @@ import Testing
     #expect(model.partitions.underReplicated == 0)
     // Without a living replica, writes are refused whatever the setting is.
     cluster.alive = [1]
-    cluster.topics[0].partitions[1].isr = [2]
+    cluster.topics[0].partitions[1].inSync = [2]
     model = second()
     #expect(model.partitions.underMinISR == 1)
     #expect(model.tolerance.writesBlocked == true)
@@ -217,7 +217,7 @@ import Testing
     cluster.alive = [1, 3]
     let after = health.observe(cluster.next()).map
     #expect(after.version == before.version + 1)
-    #expect(after.topics[0].partitions.allSatisfy { $0.offline == [2] })
+    #expect(after.offlineBrokers == [2])
   }
 
   @Test mutating func reasonsKeepTheirStartAndEndWithTheirCause() {

@@ -1,11 +1,12 @@
 import BrokerMetrics
+import KafkaClient
 import Monitor
 
 /// The metrics `kafka_topic_…` with the names of `kafka_exporter`.
 extension MonitorMetrics {
   private struct Row {
     var labels: PrometheusLabels
-    var partition: PartitionMap.Partition
+    var partition: TopicDescription.Partition
     var extent: ClusterObservation.Extent?
   }
 
@@ -45,13 +46,13 @@ extension MonitorMetrics {
     write(rows, &page, prefix + "leader", "The leader of a partition; -1 if there is none.") { Int64($0.partition.leader) }
     write(rows, &page, prefix + "replicas", "Number of replicas of a partition.") { Int64($0.partition.replicas.count) }
     write(rows, &page, prefix + "in_sync_replica", "Number of in-sync replicas of a partition.") {
-      Int64($0.partition.isr.count)
+      Int64($0.partition.inSync.count)
     }
     write(rows, &page, prefix + "leader_is_preferred", "1 if a partition is led by its first replica.") {
       $0.partition.replicas.first == $0.partition.leader ? 1 : 0
     }
     write(rows, &page, prefix + "under_replicated_partition", "1 if a replica of the partition is not in sync.") {
-      $0.partition.isr.count < $0.partition.replicas.count ? 1 : 0
+      $0.partition.inSync.count < $0.partition.replicas.count ? 1 : 0
     }
     return leftOut
   }

@@ -131,8 +131,5 @@ extension AlertRule {
     }
   }
 
-  private static func place(_ broker: BrokerView) -> String {
-    guard let host = broker.host, let port = broker.port else { return "" }
-    return " (\(Phrase.clean(host)):\(port))"
-  }
+  private static func place(_ broker: BrokerView) -> String { broker.shownAddress.map { " (\($0))" } ?? "" }
 }

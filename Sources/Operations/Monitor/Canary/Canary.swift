@@ -41,13 +41,11 @@ public final class Canary: Sendable {
   }
 
   /// Updates brokers and leaders. Call it with the metadata of each round. Returns at once.
-  public func update(_ metadata: ClusterObservation.Metadata) {
+  public func update(_ metadata: ClusterState) {
     state.withLock { state in
       for broker in metadata.brokers {
-        guard let port = UInt16(exactly: broker.port) else { continue }
-        let address = ServerAddress(host: broker.host, port: port)
-        guard state.addresses[broker.id] != address else { continue }
-        state.addresses[broker.id] = address
+        guard state.addresses[broker.id] != broker.address else { continue }
+        state.addresses[broker.id] = broker.address
         state.connections = state.connections.filter { $0.key.broker != broker.id }
       }
     }

@@ -1,8 +1,9 @@
+import KafkaClient
 import Primitives
 
 /// Creates the canary's topic, adds partitions for new brokers, and restores preferred leaders.
 extension CanaryCore {
-  mutating func learn(_ metadata: ClusterObservation.Metadata, at now: Instant, into effects: inout [Effect]) {
+  mutating func learn(_ metadata: ClusterState, at now: Instant, into effects: inout [Effect]) {
     let ids = metadata.brokers.map(\.id).sorted()
     if ids != brokers {
       brokers = ids
@@ -19,7 +20,7 @@ extension CanaryCore {
     administer(topic, at: now, into: &effects)
   }
 
-  private mutating func learnLanes(_ topic: PartitionMap.Topic, at now: Instant, into effects: inout [Effect]) {
+  private mutating func learnLanes(_ topic: TopicDescription, at now: Instant, into effects: inout [Effect]) {
     var known: Set<Int32> = []
     for partition in topic.partitions {
       // A broker's lane is the first partition that prefers this broker as its leader.
@@ -51,7 +52,7 @@ extension CanaryCore {
     for id in lanes.keys.sorted() where !known.contains(id) { lanes[id] = nil }
   }
 
-  private mutating func administer(_ topic: PartitionMap.Topic, at now: Instant, into effects: inout [Effect]) {
+  private mutating func administer(_ topic: TopicDescription, at now: Instant, into effects: inout [Effect]) {
     let without = brokers.indices.filter { lanes[brokers[$0]] == nil }
     if !without.isEmpty {
       guard let via = administrator(at: now) else { return }
@@ -61,7 +62,7 @@ extension CanaryCore {
     }
     let strayed = topic.partitions.filter { partition in
       guard let preferred = partition.replicas.first else { return false }
-      return partition.leader != preferred && partition.isr.contains(preferred) && brokers.contains(preferred)
+      return partition.leader != preferred && partition.inSync.contains(preferred) && brokers.contains(preferred)
         && lanes[preferred]?.partition == partition.id
     }
     guard !strayed.isEmpty, let via = administrator(at: now) else { return }
@@ -81,7 +82,7 @@ extension CanaryCore {
   }
 
   /// The replicas of a partition that prefers one broker: this broker and the next ones.
-  static func assignment(_ brokers: [Int32], preferring index: Int, like topic: PartitionMap.Topic? = nil) -> [Int32] {
+  static func assignment(_ brokers: [Int32], preferring index: Int, like topic: TopicDescription? = nil) -> [Int32] {
     // All partitions of a topic have the same number of replicas.
     let count = min(brokers.count, topic?.partitions.first?.replicas.count ?? 3)
     return (0..<count).map { brokers[(index + $0) % brokers.count] }

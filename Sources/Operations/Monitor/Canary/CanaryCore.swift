@@ -1,3 +1,4 @@
+import KafkaClient
 import Primitives
 
 /// Decides what the canary writes and reads, and where, and evaluates the results. Pure: no clock, no I/O.
@@ -20,7 +21,7 @@ import Primitives
 /// own.
 struct CanaryCore: Sendable {
   enum Event: Sendable {
-    case metadata(ClusterObservation.Metadata)
+    case metadata(ClusterState)
     case tick
     case wrote(Attempt, Result<Int64, CanaryError>)
     case read(Attempt, CanaryError?)

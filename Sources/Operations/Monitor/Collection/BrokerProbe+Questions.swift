@@ -29,7 +29,7 @@ extension BrokerProbe {
     var quorumIsUnsupported = false
     /// Why this broker did not return the state of the quorum.
     var quorumFailure: String?
-    var fenced: [ClusterObservation.Broker]?
+    var fenced: [ClusterState.Broker]?
     var replicationFactors: [String: Int]?
     var failures: [String] = []
 
@@ -108,12 +108,14 @@ extension BrokerProbe {
   }
 
   /// Fenced brokers (KIP-1073, version 2). Earlier versions do not return them.
-  private func fenced(by deadline: ContinuousClock.Instant) async throws(BrokerError) -> [ClusterObservation.Broker] {
+  private func fenced(by deadline: ContinuousClock.Instant) async throws(BrokerError) -> [ClusterState.Broker] {
     var request = DescribeClusterRequest()
     request.includeFencedBrokers = true
     let response = try await send(request, timeout: Self.left(until: deadline))
-    return response.brokers.filter(\.isFenced).map {
-      .init(id: $0.brokerId, host: $0.host, port: $0.port, rack: $0.rack)
+    return response.brokers.filter(\.isFenced).compactMap { broker in
+      UInt16(exactly: broker.port).map {
+        .init(id: broker.brokerId, address: ServerAddress(host: broker.host, port: $0), rack: broker.rack)
+      }
     }
   }
 

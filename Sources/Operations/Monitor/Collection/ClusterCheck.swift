@@ -14,7 +14,7 @@ public enum ClusterCheck {
     /// The commands that help the platform's users.
     public var platformCommands: [NextCommand]
     /// The brokers and topics in the cluster's metadata. Nil if no broker answered.
-    public var metadata: ClusterObservation.Metadata?
+    public var metadata: ClusterState?
   }
 
   /// Nil if the bootstrap servers are not a list of addresses. Takes slightly longer than `options.patience` at most,

@@ -33,7 +33,7 @@ actor ClusterCollector {
   private var minISRAskedAt: Int64 = 0
   private var round = 0
   private var largePages: Set<Int32> = []
-  private var lastTopics: [PartitionMap.Topic] = []
+  private var lastTopics: [TopicDescription] = []
   private var starts: [ClusterHealth.TopicPartition: Int64] = [:]
   private var isWhole = true
   /// The broker that returned the metadata may be cut off from the controller. So the next round also asks others for
@@ -92,7 +92,7 @@ actor ClusterCollector {
     return observation
   }
 
-  private func take(_ metadata: ClusterObservation.Metadata, _ observation: inout ClusterObservation) async {
+  private func take(_ metadata: ClusterState, _ observation: inout ClusterObservation) async {
     await meet(metadata.brokers)
     lastTopics = metadata.topics
     observation.metadata = metadata
@@ -115,14 +115,12 @@ actor ClusterCollector {
   }
 
   /// Keeps a probe for every broker, and updates it if the broker's address changed.
-  private func meet(_ brokers: [ClusterObservation.Broker]) async {
+  private func meet(_ brokers: [ClusterState.Broker]) async {
     for broker in brokers {
-      guard let port = UInt16(exactly: broker.port) else { continue }
-      let address = ServerAddress(host: broker.host, port: port)
       if let probe = probes[broker.id] {
-        await probe.move(to: address)
+        await probe.move(to: broker.address)
       } else {
-        probes[broker.id] = BrokerProbe(id: broker.id, address: address)
+        probes[broker.id] = BrokerProbe(id: broker.id, address: broker.address)
       }
     }
   }
@@ -132,7 +130,7 @@ actor ClusterCollector {
   /// Metadata from the first broker that answers. If one is silent for a moment, the next is asked too.
   private func metadata(
     _ observation: inout ClusterObservation, by deadline: ContinuousClock.Instant
-  ) async -> ClusterObservation.Metadata? {
+  ) async -> ClusterState? {
     let known = probes.sorted { $0.key < $1.key }.map(\.value)
     let candidates = (lastAnswering.map { [$0] } ?? []) + (known + strangers).filter { $0 !== lastAnswering }
     let outcome = await FirstAnswer.of(candidates, headStart: .milliseconds(Self.metadataShare)) {
@@ -179,23 +177,11 @@ actor ClusterCollector {
 
   private func metadata(
     _ state: ClusterState, by probe: BrokerProbe, deadline: ContinuousClock.Instant, at: Int64
-  ) async -> ClusterObservation.Metadata {
+  ) async -> ClusterState {
     await learnMinISR(state.topics.map(\.name), from: probe, deadline: deadline, at: at)
-    let alive = Set(state.brokers.map(\.id))
-    let topics = state.topics.map { topic in
-      PartitionMap.Topic(
-        name: topic.name, isInternal: topic.isInternal, minISR: minISR[topic.name],
-        partitions: topic.partitions.map {
-          PartitionMap.Partition(
-            id: $0.id, leader: $0.leader, leaderEpoch: $0.leaderEpoch, replicas: $0.replicas, isr: $0.inSync,
-            offline: $0.replicas.filter { !alive.contains($0) })
-        })
-    }
-    return ClusterObservation.Metadata(
-      clusterID: state.clusterID, controller: state.namedController,
-      brokers: state.brokers.map {
-        .init(id: $0.id, host: $0.address.host, port: Int32($0.address.port), rack: $0.rack)
-      }, topics: topics)
+    var state = state
+    for index in state.topics.indices { state.topics[index].minISR = minISR[state.topics[index].name] }
+    return state
   }
 
   private func learnMinISR(
@@ -331,7 +317,7 @@ actor ClusterCollector {
   }
 
   /// Whether every broker that may coordinate a group has returned its groups.
-  private func knowsCoordinators(_ metadata: ClusterObservation.Metadata?, _ told: Set<Int32>) -> Bool {
+  private func knowsCoordinators(_ metadata: ClusterState?, _ told: Set<Int32>) -> Bool {
     guard let metadata, told.isSuperset(of: metadata.brokers.map(\.id)) else { return false }
     let offsets = metadata.topics.first { $0.name == "__consumer_offsets" }?.partitions ?? []
     return offsets.allSatisfy { $0.leader >= 0 }

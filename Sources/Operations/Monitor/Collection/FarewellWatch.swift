@@ -49,7 +49,7 @@ actor FarewellWatch {
   deinit { for poll in polls.values { poll.cancel() } }
 
   /// Updates the leaders. Call it after each round. Returns at once.
-  func update(_ metadata: ClusterObservation.Metadata, _ extents: [ClusterObservation.Extent]) {
+  func update(_ metadata: ClusterState, _ extents: [ClusterObservation.Extent]) {
     posts = Self.posts(metadata, extents, keeping: posts)
     for id in posts.keys.sorted() where polls[id] == nil && (restUntil[id].map { $0 <= .now } ?? true) {
       polls[id] = Task { [weak self] in
@@ -73,19 +73,16 @@ actor FarewellWatch {
   /// Selects one partition for each leader. It keeps the present one while the broker leads it. Otherwise it takes a
   /// partition that prefers this broker, because it seldom moves, and of these the one with the fewest writes.
   static func posts(
-    _ metadata: ClusterObservation.Metadata, _ extents: [ClusterObservation.Extent], keeping before: [Int32: Post]
+    _ metadata: ClusterState, _ extents: [ClusterObservation.Extent], keeping before: [Int32: Post]
   ) -> [Int32: Post] {
-    var addresses: [Int32: ServerAddress] = [:]
-    for broker in metadata.brokers {
-      addresses[broker.id] = UInt16(exactly: broker.port).map { ServerAddress(host: broker.host, port: $0) }
-    }
     var ends: [ClusterHealth.TopicPartition: Int64] = [:]
     for extent in extents { ends[.init(topic: extent.topic, partition: extent.partition)] = extent.end }
     var best: [Int32: (rank: (Int, Int, Int64), post: Post)] = [:]
     for topic in metadata.topics {
       for partition in topic.partitions {
         let leader = partition.leader
-        guard let address = addresses[leader], let end = ends[.init(topic: topic.name, partition: partition.id)]
+        guard let address = metadata.address(of: leader),
+          let end = ends[.init(topic: topic.name, partition: partition.id)]
         else { continue }
         let isKept = before[leader].map { $0.topic == topic.name && $0.partition == partition.id } ?? false
         let rank = (isKept ? 0 : 1, partition.replicas.first == leader ? 0 : 1, end)

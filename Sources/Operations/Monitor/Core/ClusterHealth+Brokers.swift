@@ -27,8 +27,8 @@ extension ClusterHealth {
       brokers[id] = memory
     }
     for member in knownMembers {
-      brokers[member.id]?.view.host = member.host
-      brokers[member.id]?.view.port = member.port
+      brokers[member.id]?.view.host = member.address.host
+      brokers[member.id]?.view.port = Int32(member.address.port)
       brokers[member.id]?.view.rack = member.rack
     }
     let answers = Dictionary(observation.answers.map { ($0.broker, $0) }, uniquingKeysWith: { first, _ in first })
@@ -60,7 +60,7 @@ extension ClusterHealth {
       for replica in partition.replicas {
         var count = counts[replica] ?? Counts()
         count.replicas += 1
-        let isInSync = partition.isr.contains(replica)
+        let isInSync = partition.inSync.contains(replica)
         if isInSync { count.inSync += 1 }
         if partition.leader == replica { count.leaders += 1 }
         if partition.leader < 0, isInSync { count.leaderless += 1 }

@@ -1,3 +1,5 @@
+import KafkaClient
+
 /// Builds the model of a cluster's health from one observation after another. Pure: no clock, no I/O.
 ///
 /// If an observation lacks some information, the old value is kept where this is safe (brokers, partitions), and a
@@ -18,7 +20,7 @@ public struct ClusterHealth: Sendable {
   var partitionHealth = PartitionHealth()
   var groupProgress = GroupProgress()
   var traffic: Traffic
-  private var metadata: ClusterObservation.Metadata?
+  private var metadata: ClusterState?
   private var map = PartitionMap(version: 0, at: 0, topics: [])
   private var sequence = 0
   private var roundsWithoutMetadata = 0
@@ -121,9 +123,11 @@ public struct ClusterHealth: Sendable {
   private var alive: Set<Int32> { Set(brokers.values.filter(\.isAlive).map(\.view.id)) }
 
   private mutating func observeMap(dead: Set<Int32>, at: Int64) {
-    let topics = dead.isEmpty ? knownTopics : knownTopics.map { $0.marking(dead: dead) }
-    guard metadata != nil, topics != map.topics || map.version == 0 else { return }
-    map = PartitionMap(version: map.version + 1, at: at, topics: topics)
+    guard let metadata else { return }
+    let living = Set(metadata.brokers.map(\.id)).subtracting(dead)
+    let offline = Set(metadata.topics.lazy.flatMap(\.partitions).flatMap(\.replicas)).subtracting(living)
+    guard metadata.topics != map.topics || offline != map.offlineBrokers || map.version == 0 else { return }
+    map = PartitionMap(version: map.version + 1, at: at, topics: metadata.topics, offlineBrokers: offline)
   }
 
   // MARK: - Controller
@@ -144,7 +148,7 @@ public struct ClusterHealth: Sendable {
     let before = controller.id
     controller = ControllerView()
     // Metadata names the real controller only without a quorum. With KRaft it names any broker.
-    guard observation.quorumIsUnsupported, let id = observation.metadata?.controller else { return }
+    guard observation.quorumIsUnsupported, let id = observation.metadata?.namedController else { return }
     controller.id = id
     controller.since = id == before ? since : at
   }
@@ -219,26 +223,13 @@ public struct ClusterHealth: Sendable {
     model.traffic.bytesOutPerSecond = sum(\.bytesOutPerSecond)
   }
 
-  var knownTopics: [PartitionMap.Topic] { metadata?.topics ?? [] }
-  var knownMembers: [ClusterObservation.Broker] { metadata?.brokers ?? [] }
+  var knownTopics: [TopicDescription] { metadata?.topics ?? [] }
+  var knownMembers: [ClusterState.Broker] { metadata?.brokers ?? [] }
   var knownController: Int32? { controller.id }
   /// Nil if unknown.
   var knownVoters: [Int32]? { voters.isEmpty ? nil : voters.map(\.id) }
   /// Whether the quorum has no leader: it reports this, or too many voters are dead.
   var isElecting: Bool {
     quorumSilentSince == nil ? quorumSeenAt != nil && controller.id == nil : isMajorityLost
-  }
-}
-
-extension PartitionMap.Topic {
-  /// The same topic, with replicas on dead brokers marked as offline.
-  fileprivate func marking(dead: Set<Int32>) -> PartitionMap.Topic {
-    var topic = self
-    for index in topic.partitions.indices {
-      topic.partitions[index].offline = topic.partitions[index].replicas.filter {
-        dead.contains($0) || partitions[index].offline.contains($0)
-      }
-    }
-    return topic
   }
 }

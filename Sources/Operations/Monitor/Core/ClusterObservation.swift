@@ -1,36 +1,9 @@
+import KafkaClient
+
 /// The answers of one round: facts without judgement, the input of the pure `ClusterHealth`.
 ///
 /// Missing parts are nil, and `failures` says why.
 public struct ClusterObservation: Sendable, Equatable {
-  public struct Broker: Sendable, Equatable {
-    public var id: Int32
-    public var host: String
-    public var port: Int32
-    public var rack: String?
-
-    public init(id: Int32, host: String, port: Int32, rack: String? = nil) {
-      self.id = id
-      self.host = host
-      self.port = port
-      self.rack = rack
-    }
-  }
-
-  /// Metadata from the first broker that answered.
-  public struct Metadata: Sendable, Equatable {
-    public var clusterID: String?
-    public var controller: Int32?
-    public var brokers: [Broker]
-    public var topics: [PartitionMap.Topic]
-
-    public init(clusterID: String?, controller: Int32?, brokers: [Broker], topics: [PartitionMap.Topic]) {
-      self.clusterID = clusterID
-      self.controller = controller
-      self.brokers = brokers
-      self.topics = topics
-    }
-  }
-
   /// Whether one broker answered in this round, on its own connection.
   public struct Answer: Sendable, Equatable {
     public var broker: Int32
@@ -157,23 +130,28 @@ public struct ClusterObservation: Sendable, Equatable {
     /// `running`, `starting`, `paused`, `stopped`.
     public var state: String
     public var metricsURL: String?
+    /// The address for clients.
+    public var address: ServerAddress?
     /// How the last process ended: true after a clean shutdown, otherwise false. Nil if it runs, or if this is unknown.
     public var endedInOrder: Bool?
 
     public init(
-      broker: Int32, processID: Int32?, state: String, metricsURL: String?, endedInOrder: Bool? = nil
+      broker: Int32, processID: Int32?, state: String, metricsURL: String?, address: ServerAddress? = nil,
+      endedInOrder: Bool? = nil
     ) {
       self.broker = broker
       self.processID = processID
       self.state = state
       self.metricsURL = metricsURL
+      self.address = address
       self.endedInOrder = endedInOrder
     }
   }
 
   /// The end of the round. Milliseconds since 1970.
   public var at: Int64
-  public var metadata: Metadata?
+  /// From the first broker that answered.
+  public var metadata: ClusterState?
   public var answers: [Answer] = []
   public var quorum: ControllerView?
   /// The cluster has no quorum (a Kafka with ZooKeeper), so Metadata names the controller.

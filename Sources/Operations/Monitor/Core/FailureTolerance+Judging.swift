@@ -1,3 +1,5 @@
+import KafkaClient
+
 extension FailureTolerance {
   /// How many more brokers can fail, in the worst case, before acks=all writes to a partition are refused or no
   /// controller can be elected.
@@ -14,7 +16,7 @@ extension FailureTolerance {
   ///     without a quorum) or the next failure stops writes anyway.
   ///   - refusing: the number of partitions that refuse acks=all writes now.
   static func judge(
-    topics: [PartitionMap.Topic]?, dead: Set<Int32>, refusing: Int?, quorum: ControllerView?, needsQuorum: Bool,
+    topics: [TopicDescription]?, dead: Set<Int32>, refusing: Int?, quorum: ControllerView?, needsQuorum: Bool,
     alive: Set<Int32>, at: Int64
   ) -> FailureTolerance {
     guard let topics else {
@@ -25,7 +27,7 @@ extension FailureTolerance {
     var unknown: [String] = []
     for topic in topics {
       for partition in topic.partitions {
-        let living = partition.isr.count { !dead.contains($0) }
+        let living = partition.inSync.count { !dead.contains($0) }
         guard let needed = PartitionHealth.needed(topic, partition) else {
           if unknown.last != topic.name { unknown.append(topic.name) }
           continue

@@ -9,12 +9,12 @@ extension Judgement {
     }
     return facts.brokers.map(\.view).compactMap { broker in
       guard broker.state == .failed, broker.isMember == true, broker.lastSeen == nil, quorum.isCurrent(broker.id),
-        facts.observation.processes == nil, let host = broker.host, let port = broker.port
+        facts.observation.processes == nil, let address = broker.shownAddress
       else { return nil }
       return Finding(
         code: "broker-address", subject: "\(broker.id)", severity: .warning,
         text: "the controller hears from broker \(broker.id), so check whether clients can reach its advertised "
-          + "address \(Phrase.clean(host)):\(port) (advertised.listeners)", word: .degraded)
+          + "address \(address) (advertised.listeners)", word: .degraded)
     }
   }
 
@@ -45,7 +45,7 @@ extension ClusterObservation {
     else { return self }
     let brokers = metadata.brokers.prefix(3).map { broker in
       let reason = answers.first { $0.broker == broker.id }?.reason ?? "no answer"
-      return "broker \(broker.id) at \(Phrase.clean(broker.host)):\(broker.port): \(Phrase.clean(reason))"
+      return "broker \(broker.id) at \(Phrase.clean(broker.address.description)): \(Phrase.clean(reason))"
     }
     var lost = ClusterObservation(at: at)
     lost.platform = platform

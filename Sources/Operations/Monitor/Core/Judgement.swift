@@ -102,7 +102,7 @@ struct Judgement {
       return quorum.id == nil ? none(.critical, .unavailable, "no active controller") : []
     }
     if facts.observation.quorumIsUnsupported {
-      return facts.observation.metadata?.controller == nil
+      return facts.observation.metadata?.namedController == nil
         ? none(.critical, .unavailable, "no active controller") : []
     }
     // While the controller changes, the quorum does not answer for a moment.

@@ -1,3 +1,5 @@
+import KafkaClient
+
 /// Remembers for each partition its leader and ISR when it was last fully replicated, and since when it is not.
 ///
 /// Replicas on brokers that are known to be dead count neither as in sync nor as leaders, even if the controller has
@@ -25,7 +27,7 @@ struct PartitionHealth: Sendable {
   private(set) var awaitingLeader = 0
 
   /// `min.insync.replicas` as Kafka applies it, never more than the number of replicas. Nil if unknown.
-  static func needed(_ topic: PartitionMap.Topic, _ partition: PartitionMap.Partition) -> Int? {
+  static func needed(_ topic: TopicDescription, _ partition: TopicDescription.Partition) -> Int? {
     topic.minISR.map { max(1, min($0, partition.replicas.count)) }
   }
 
@@ -40,7 +42,7 @@ struct PartitionHealth: Sendable {
   }
 
   /// `canElect` is false if there is certainly no controller that could elect a new leader.
-  mutating func observe(_ topics: [PartitionMap.Topic], dead: Set<Int32>, canElect: Bool = true, at: Int64) {
+  mutating func observe(_ topics: [TopicDescription], dead: Set<Int32>, canElect: Bool = true, at: Int64) {
     var counts = (total: 0, offline: 0, under: 0, atMin: 0, behind: 0, moved: 0, refusing: 0)
     var isMinISRKnown = true
     awaitingLeader = 0
@@ -50,7 +52,7 @@ struct PartitionHealth: Sendable {
       let before = memories[topic.name] ?? [:]
       var after: [Int32: Memory] = [:]
       for partition in topic.partitions {
-        let living = dead.isEmpty ? partition.isr : partition.isr.filter { !dead.contains($0) }
+        let living = dead.isEmpty ? partition.inSync : partition.inSync.filter { !dead.contains($0) }
         let needed = Self.needed(topic, partition)
         let known = before[partition.id]
         var memory = known ?? Memory(leader: partition.leader, isr: living, trouble: nil, since: at)

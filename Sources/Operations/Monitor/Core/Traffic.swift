@@ -1,3 +1,5 @@
+import KafkaClient
+
 /// Computes rates of topics and errors from the growth between rounds. Unknown values stay unknown.
 struct Traffic: Sendable {
   /// How long a rate stays valid after the last answer of the partition's leader. Milliseconds.
@@ -32,7 +34,7 @@ struct Traffic: Sendable {
 
   init(unaccountedTopics: Set<String>) { self.unaccountedTopics = unaccountedTopics }
 
-  mutating func observe(_ observation: ClusterObservation, topics: [PartitionMap.Topic], dead: Set<Int32>) {
+  mutating func observe(_ observation: ClusterObservation, topics: [TopicDescription], dead: Set<Int32>) {
     let at = observation.at
     for extent in observation.extents ?? [] {
       let before = logs[extent.topic]?[extent.partition]
@@ -51,7 +53,7 @@ struct Traffic: Sendable {
   }
 
   /// All topics by name.
-  func topics(_ topics: [PartitionMap.Topic], dead: Set<Int32>, at: Int64) -> [TopicView] {
+  func topics(_ topics: [TopicDescription], dead: Set<Int32>, at: Int64) -> [TopicView] {
     topics.map { topic in
       var view = TopicView(
         name: topic.name, isInternal: topic.isInternal, partitions: topic.partitions.count,
@@ -62,7 +64,7 @@ struct Traffic: Sendable {
       var rate: Double?
       for partition in topic.partitions {
         if partition.leader < 0 || dead.contains(partition.leader) { view.offline += 1 }
-        if partition.isr.count(where: { !dead.contains($0) }) < partition.replicas.count { view.underReplicated += 1 }
+        if partition.inSync.count(where: { !dead.contains($0) }) < partition.replicas.count { view.underReplicated += 1 }
         let log = known[partition.id]
         if let log, let start = log.start, at - log.at <= Self.sizeAge {
           events = events.map { $0 + max(0, log.end - start) }

@@ -1,3 +1,5 @@
+import KafkaClient
+
 /// One broker, as seen by the monitor.
 public struct BrokerView: Codable, Sendable, Equatable {
   /// The states of a broker. The dashboard draws them with their transitions. Each second, the state depends on whether
@@ -82,6 +84,12 @@ public struct BrokerView: Codable, Sendable, Equatable {
       self.at = at
       self.reason = reason
     }
+  }
+
+  /// `host:port`, safe to show. Nil if unknown.
+  var shownAddress: String? {
+    guard let host, let port else { return nil }
+    return Phrase.clean("\(ServerAddress(host: host, port: UInt16(clamping: port)))")
   }
 
   /// Whether clients get its address and get answers from it.

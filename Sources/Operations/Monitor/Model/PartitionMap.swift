@@ -1,3 +1,5 @@
+import KafkaClient
+
 /// Counts of all partitions, including those of internal topics.
 public struct PartitionTotals: Codable, Sendable, Equatable {
   /// Absent if not known yet.
@@ -16,65 +18,54 @@ public struct PartitionTotals: Codable, Sendable, Equatable {
 }
 
 /// All partitions with the role of each broker. It is the JSON of `/api/v1/partitions`, and is sent after each change.
-public struct PartitionMap: Codable, Sendable, Equatable {
+public struct PartitionMap: Sendable, Equatable {
   /// Grows with each change.
   public var version: Int
   public var at: Int64
   /// By topic name.
-  public var topics: [Topic]
-
-  public struct Topic: Codable, Sendable, Equatable {
-    public var name: String
-    public var isInternal: Bool
-    public var minISR: Int?
-    /// By partition id.
-    public var partitions: [Partition]
-
-    public init(name: String, isInternal: Bool, minISR: Int?, partitions: [Partition]) {
-      self.name = name
-      self.isInternal = isInternal
-      self.minISR = minISR
-      self.partitions = partitions
-    }
-  }
-
-  public struct Partition: Codable, Sendable, Equatable {
-    public var id: Int32
-    /// −1: none.
-    public var leader: Int32
-    public var leaderEpoch: Int32
-    /// In order of preference.
-    public var replicas: [Int32]
-    public var isr: [Int32]
-    /// The replicas on dead brokers.
-    public var offline: [Int32]
-
-    public init(
-      id: Int32, leader: Int32, leaderEpoch: Int32, replicas: [Int32], isr: [Int32], offline: [Int32]
-    ) {
-      self.id = id
-      self.leader = leader
-      self.leaderEpoch = leaderEpoch
-      self.replicas = replicas
-      self.isr = isr
-      self.offline = offline
-    }
-  }
-
-  public init(version: Int, at: Int64, topics: [Topic]) {
-    self.version = version
-    self.at = at
-    self.topics = topics
-  }
+  public var topics: [TopicDescription]
+  /// The brokers that have replicas, but are dead or not in the metadata.
+  public var offlineBrokers: Set<Int32> = []
 }
 
-/// A replica's role. LEADER; FOLLOWER: in sync; OBSERVER: alive and copying, but not in sync (and not counted for
-/// acks); OFFLINE: its broker is down.
-public enum ReplicaRoleView: String, Codable, Sendable, CaseIterable {
-  case leader = "LEADER"
-  case follower = "FOLLOWER"
-  case observer = "OBSERVER"
-  case offline = "OFFLINE"
+extension PartitionMap: Encodable {
+  private struct Fields: Encodable {
+    var version: Int
+    var at: Int64
+    var topics: [TopicFields]
+  }
+
+  private struct TopicFields: Encodable {
+    var name: String
+    var isInternal: Bool
+    var minISR: Int?
+    var partitions: [PartitionFields]
+  }
+
+  private struct PartitionFields: Encodable {
+    var id: Int32
+    /// −1: none.
+    var leader: Int32
+    var leaderEpoch: Int32
+    /// In order of preference.
+    var replicas: [Int32]
+    var isr: [Int32]
+    /// The replicas on dead brokers.
+    var offline: [Int32]
+  }
+
+  public func encode(to encoder: any Encoder) throws {
+    let topics = topics.map { topic in
+      TopicFields(
+        name: topic.name, isInternal: topic.isInternal, minISR: topic.minISR,
+        partitions: topic.partitions.map {
+          PartitionFields(
+            id: $0.id, leader: $0.leader, leaderEpoch: $0.leaderEpoch, replicas: $0.replicas, isr: $0.inSync,
+            offline: $0.replicas.filter(offlineBrokers.contains))
+        })
+    }
+    try Fields(version: version, at: at, topics: topics).encode(to: encoder)
+  }
 }
 
 /// A partition with a problem, and its leader and ISR when it was last fully replicated.

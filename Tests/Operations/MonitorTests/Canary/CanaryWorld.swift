@@ -1,3 +1,4 @@
+import KafkaClient
 import Primitives
 import Records
 
@@ -48,16 +49,16 @@ extension CanaryCoreTests {
       }
     }
 
-    private mutating func metadata() -> ClusterObservation.Metadata {
+    private mutating func metadata() -> ClusterState {
       if publishes { published = leaders }
       let partitions = replicas.enumerated().map { index, replicas in
-        PartitionMap.Partition(
-          id: Int32(index), leader: published[index], leaderEpoch: 0, replicas: replicas, isr: replicas, offline: [])
+        TopicDescription.Partition(
+          id: Int32(index), leader: published[index], leaderEpoch: 0, replicas: replicas, inSync: replicas)
       }
-      let topic = PartitionMap.Topic(name: "streamsocial-canary", isInternal: false, minISR: 2, partitions: partitions)
-      return ClusterObservation.Metadata(
-        clusterID: nil, controller: 1, brokers: brokers.map { .init(id: $0, host: "h", port: 1) },
-        topics: hasTopic ? [topic] : [])
+      let topic = TopicDescription(name: "streamsocial-canary", isInternal: false, minISR: 2, partitions: partitions)
+      return ClusterState(
+        clusterID: nil, brokers: brokers.map { .init(id: $0, address: .init(host: "h", port: 1)) },
+        topics: hasTopic ? [topic] : [], namedController: 1)
     }
 
     private mutating func answer() {

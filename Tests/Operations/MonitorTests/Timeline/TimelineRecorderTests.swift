@@ -1,3 +1,4 @@
+import KafkaClient
 import Testing
 
 @testable import Monitor
@@ -125,10 +126,10 @@ struct TimelineRecorderTests {
     ]
     for (second, leaders) in stories.enumerated() {
       let partitions = leaders.enumerated().map { index, leader in
-        PartitionMap.Partition(
-          id: Int32(index), leader: leader, leaderEpoch: 0, replicas: [1, 2, 3], isr: [1, 2, 3], offline: [])
+        TopicDescription.Partition(
+          id: Int32(index), leader: leader, leaderEpoch: 0, replicas: [1, 2, 3], inSync: [1, 2, 3])
       }
-      let topic = PartitionMap.Topic(name: "t", isInternal: false, minISR: 2, partitions: partitions)
+      let topic = TopicDescription(name: "t", isInternal: false, minISR: 2, partitions: partitions)
       let map = PartitionMap(version: second, at: 0, topics: [topic])
       recorder.record(Models.healthy(at: Models.start + Int64(second) * 1_000), partitions: map, fired: [])
     }
