@@ -8,11 +8,6 @@ package struct SentEvent: Sendable {
   package var key: Int32
   /// Numbered over all topics.
   package var partition: Int32
-
-  package init(key: Int32, partition: Int32) {
-    self.key = key
-    self.partition = partition
-  }
 }
 
 /// Sends the traffic with an open-loop schedule: event n is due n/rate seconds after the start, whatever the cluster

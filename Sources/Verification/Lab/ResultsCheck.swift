@@ -26,13 +26,6 @@ public struct ResultsCheck: Sendable {
     public var isOutdated = false
     /// Whether the results were compared with the log.
     public var isChecked: Bool { !logStartIsGone && !isOutdated }
-
-    package init(sink: Sink, partition: PartitionName, next: Int64, missing: Int64) {
-      self.sink = sink
-      self.partition = partition
-      self.next = next
-      self.missing = missing
-    }
   }
 
   let bootstrapServers: String

@@ -3,9 +3,10 @@ import Foundation
 import HTTPServer
 import HTTPTestClient
 import KafkaClient
-import Monitor
 import Synchronization
 import Testing
+
+@testable import Monitor
 
 /// The API over a real socket, with made-up reports.
 @Suite struct DashboardServerTests {

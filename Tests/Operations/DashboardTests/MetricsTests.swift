@@ -1,6 +1,7 @@
 import KafkaClient
-import Monitor
 import Testing
+
+@testable import Monitor
 
 /// The page for Prometheus: the names and labels of `kafka_exporter`, no unknown values, and a limited size.
 struct MetricsTests {

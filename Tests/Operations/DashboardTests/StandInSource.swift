@@ -1,5 +1,6 @@
-import Monitor
 import Synchronization
+
+@testable import Monitor
 
 /// Replaces the monitor. The test decides its reports.
 final class StandInSource: MonitorSource {

@@ -1,5 +1,6 @@
-import Monitor
 import Testing
+
+@testable import Monitor
 
 /// The verdict, the brokers' states and the failure tolerance, while a simulated cluster of three brokers breaks and
 /// recovers.

@@ -1,5 +1,6 @@
 import KafkaClient
-import Monitor
+
+@testable import Monitor
 
 /// Observations of a simulated cluster: three brokers, topics with three replicas, min ISR 2. Tests break it step by
 /// step.

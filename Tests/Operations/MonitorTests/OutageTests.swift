@@ -1,5 +1,6 @@
-import Monitor
 import Testing
+
+@testable import Monitor
 
 /// An outage before and after the controller notices it.
 @Suite struct OutageTests {

@@ -2,10 +2,11 @@ import Checker
 import CommandLineTool
 import JSON
 import KafkaClient
-import Lab
 import Sinks
 import Social
 import Testing
+
+@testable import Lab
 
 private func result(_ change: (inout DemoResult) -> Void = { _ in }) -> DemoResult {
   var options = DemoOptions()

@@ -1,7 +1,8 @@
 import KafkaClient
-import Lab
 import Social
 import Testing
+
+@testable import Lab
 
 /// Ten events a second for six seconds, spread over all partitions, each acknowledged 5 ms after it was due.
 private struct Run {

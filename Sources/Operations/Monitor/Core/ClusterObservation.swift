@@ -12,19 +12,9 @@ public struct ClusterObservation: Sendable, Equatable {
     /// Why it did not answer: "connection refused", "no answer within 1 s".
     public var reason: String?
     /// The connection was refused. Unlike silence, this proves that no broker runs there.
-    public var wasRefused: Bool
+    public var wasRefused = false
     /// The broker's side closed the old connection, so its process has died, even if a new one already answers.
     public var wasCutOff = false
-
-    public init(
-      broker: Int32, answered: Bool, milliseconds: Double? = nil, reason: String? = nil, wasRefused: Bool = false
-    ) {
-      self.broker = broker
-      self.answered = answered
-      self.milliseconds = milliseconds
-      self.reason = reason
-      self.wasRefused = wasRefused
-    }
   }
 
   /// Start and end of a partition's log.
@@ -33,13 +23,6 @@ public struct ClusterObservation: Sendable, Equatable {
     public var partition: Int32
     public var start: Int64?
     public var end: Int64
-
-    public init(topic: String, partition: Int32, start: Int64?, end: Int64) {
-      self.topic = topic
-      self.partition = partition
-      self.start = start
-      self.end = end
-    }
   }
 
   public struct Group: Sendable, Equatable {
@@ -49,16 +32,6 @@ public struct ClusterObservation: Sendable, Equatable {
       public var committed: Int64
       public var member: String?
       public var client: String?
-
-      public init(
-        topic: String, partition: Int32, committed: Int64, member: String? = nil, client: String? = nil
-      ) {
-        self.topic = topic
-        self.partition = partition
-        self.committed = committed
-        self.member = member
-        self.client = client
-      }
     }
 
     public var name: String
@@ -70,14 +43,6 @@ public struct ClusterObservation: Sendable, Equatable {
     public var members: Int?
     /// The committed offsets. Nil if the coordinator did not return them.
     public var positions: [Position]?
-
-    public init(name: String, state: String?, coordinator: Int32?, members: Int?, positions: [Position]?) {
-      self.name = name
-      self.state = state
-      self.coordinator = coordinator
-      self.members = members
-      self.positions = positions
-    }
   }
 
   /// A broker's log directories (DescribeLogDirs).
@@ -89,8 +54,6 @@ public struct ClusterObservation: Sendable, Equatable {
     public var freeBytes: Int64?
     /// The total size of its logs. Nil if not requested in this round.
     public var usedBytes: Int64?
-
-    public init(broker: Int32) { self.broker = broker }
   }
 
   /// The values from a broker's `/metrics` that the model needs. Counters are totals since the broker's start.
@@ -116,11 +79,6 @@ public struct ClusterObservation: Sendable, Equatable {
     var isBeginning: Bool { brokerState == 1 || brokerState == 2 }
     /// Whether it reports that it is shutting down.
     var isLeaving: Bool { brokerState == 6 || brokerState == 7 }
-
-    public init(broker: Int32, url: String) {
-      self.broker = broker
-      self.url = url
-    }
   }
 
   /// A process that the supervisor on this machine knows.
@@ -182,8 +140,6 @@ public struct ClusterObservation: Sendable, Equatable {
   public var failures: [String] = []
   /// The monitor got no processor time during the round, so silence proves nothing.
   public var wasStarved = false
-
-  public init(at: Int64) { self.at = at }
 
   /// Whether the broker is certainly down: it refuses connections, or its process is paused or has ended.
   func isGone(_ answer: Answer) -> Bool {

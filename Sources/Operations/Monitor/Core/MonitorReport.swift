@@ -7,13 +7,6 @@ public struct MonitorReport: Sendable, Equatable {
   public var alerts: AlertList
   /// Start and end offsets of partitions whose leaders answered in this round.
   public var extents: [ClusterObservation.Extent] = []
-
-  public init(model: ClusterModel, partitions: PartitionMap, timeline: Timeline, alerts: AlertList) {
-    self.model = model
-    self.partitions = partitions
-    self.timeline = timeline
-    self.alerts = alerts
-  }
 }
 
 /// The source of reports: the monitor, or a replacement in tests.

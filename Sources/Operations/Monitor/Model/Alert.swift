@@ -28,31 +28,12 @@ public struct Alert: Codable, Sendable, Equatable {
   public var acknowledgedBy: String?
   /// Until this time, webhooks do not get the alert. It is still recorded.
   public var silencedUntil: Int64?
-
-  public init(
-    id: String, name: String, severity: Severity, state: State, summary: String, action: String, subject: String?,
-    firedAt: Int64
-  ) {
-    self.id = id
-    self.name = name
-    self.severity = severity
-    self.state = state
-    self.summary = summary
-    self.action = action
-    self.subject = subject
-    self.firedAt = firedAt
-  }
 }
 
 /// `/api/v1/alerts`.
 public struct AlertList: Codable, Sendable, Equatable {
   /// Most severe first, then newest. Recovered alerts come last.
-  public var firing: [Alert]
+  public var firing: [Alert] = []
   /// Cleared alerts, newest first, at most 200.
-  public var history: [Alert]
-
-  public init(firing: [Alert] = [], history: [Alert] = []) {
-    self.firing = firing
-    self.history = history
-  }
+  public var history: [Alert] = []
 }

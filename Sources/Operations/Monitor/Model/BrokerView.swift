@@ -41,18 +41,18 @@ public struct BrokerView: Codable, Sendable, Equatable {
   public var state: State
   public var stateSince: Int64
   /// False if the monitor's first look found this state: it began before `stateSince`.
-  public var wasSeenToBegin: Bool
+  public var wasSeenToBegin = true
   /// The reason for the last change, in words: "does not answer and is fenced", "replicas in sync again".
   public var transition: String
   /// The latest states, newest first, at most 20.
-  public var history: [Transition]
-  public var isController: Bool
+  public var history: [Transition] = []
+  public var isController = false
   public var isVoter: Bool?
   /// Registered and not fenced, so clients get its address. Absent if not known yet.
   public var isMember: Bool?
-  public var leaders: Int
-  public var replicas: Int
-  public var inSyncReplicas: Int
+  public var leaders = 0
+  public var replicas = 0
+  public var inSyncReplicas = 0
   /// From the metrics page, if there is one.
   public var eventsInPerSecond: Double?
   public var bytesInPerSecond: Double?
@@ -78,12 +78,6 @@ public struct BrokerView: Codable, Sendable, Equatable {
     public var state: State
     public var at: Int64
     public var reason: String
-
-    public init(state: State, at: Int64, reason: String) {
-      self.state = state
-      self.at = at
-      self.reason = reason
-    }
   }
 
   /// `host:port`, safe to show. Nil if unknown.
@@ -99,19 +93,6 @@ public struct BrokerView: Codable, Sendable, Equatable {
     case .starting, .shutdown, .failed, .unknown: false
     }
   }
-
-  public init(id: Int32, state: State, stateSince: Int64, transition: String) {
-    self.id = id
-    self.state = state
-    self.stateSince = stateSince
-    wasSeenToBegin = true
-    self.transition = transition
-    history = []
-    isController = false
-    leaders = 0
-    replicas = 0
-    inSyncReplicas = 0
-  }
 }
 
 /// The active controller and its quorum (DescribeQuorum).
@@ -121,8 +102,8 @@ public struct ControllerView: Codable, Sendable, Equatable {
   public var leaderEpoch: Int32?
   public var since: Int64?
   public var highWatermark: Int64?
-  public var voters: [Member]
-  public var observers: [Member]
+  public var voters: [Member] = []
+  public var observers: [Member] = []
 
   public struct Member: Codable, Sendable, Equatable {
     public var id: Int32
@@ -131,12 +112,5 @@ public struct ControllerView: Codable, Sendable, Equatable {
     public var lag: Int64?
     public var lastFetchAt: Int64?
     public var lastCaughtUpAt: Int64?
-
-    public init(id: Int32) { self.id = id }
-  }
-
-  public init() {
-    voters = []
-    observers = []
   }
 }

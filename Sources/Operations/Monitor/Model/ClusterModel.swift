@@ -12,27 +12,27 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var clusterID: String?
   public var bootstrapServers: String
   public var verdict: Verdict
-  public var tolerance: FailureTolerance
-  public var controller: ControllerView
+  public var tolerance = FailureTolerance(failures: nil, writesBlocked: nil, reason: "not known yet")
+  public var controller = ControllerView()
   /// All expected brokers by id: living ones, and those in replica lists or seen before.
-  public var brokers: [BrokerView]
-  public var partitions: PartitionTotals
+  public var brokers: [BrokerView] = []
+  public var partitions = PartitionTotals()
   /// Partitions with problems, the worst first, at most `ClusterModel.troubledPartitionsMax`.
-  public var troubledPartitions: [TroubledPartition]
+  public var troubledPartitions: [TroubledPartition] = []
   /// By name.
-  public var topics: [TopicView]
+  public var topics: [TopicView] = []
   /// By name.
-  public var groups: [GroupView]
+  public var groups: [GroupView] = []
   /// Absent if no gateway is watched.
   public var platform: PlatformView?
   /// The consumers of the social platform. Absent if none runs here and no gateway reports any.
   public var consumers: [ConsumerView]?
-  public var traffic: TrafficView
-  public var canary: CanaryView
+  public var traffic = TrafficView()
+  public var canary = CanaryView()
   /// Commands to type next. Empty while healthy.
-  public var nextCommands: [NextCommand]
+  public var nextCommands: [NextCommand] = []
   /// Descriptions of everything that is unknown in this round. Empty if all answered.
-  public var blindSpots: [String]
+  public var blindSpots: [String] = []
 
   /// The limit for `troubledPartitions`. `partitions` counts all of them, and the `PartitionMap` has all details.
   public static let troubledPartitionsMax = 50
@@ -42,17 +42,6 @@ public struct ClusterModel: Codable, Sendable, Equatable {
     self.sequence = sequence
     self.bootstrapServers = bootstrapServers
     verdict = Verdict(word: .unknown, sentence: "UNKNOWN: the cluster has not been checked yet", since: at, reasons: [])
-    tolerance = FailureTolerance(failures: nil, writesBlocked: nil, reason: "not known yet")
-    controller = ControllerView()
-    brokers = []
-    partitions = PartitionTotals()
-    troubledPartitions = []
-    topics = []
-    groups = []
-    traffic = TrafficView()
-    canary = CanaryView()
-    nextCommands = []
-    blindSpots = []
   }
 
   /// Events that groups have not committed. Nil if the lag of a group is unknown, or if there are no groups.
@@ -75,9 +64,4 @@ public struct ClusterModel: Codable, Sendable, Equatable {
 public struct NextCommand: Codable, Sendable, Equatable {
   public var command: String
   public var reason: String
-
-  public init(command: String, reason: String) {
-    self.command = command
-    self.reason = reason
-  }
 }

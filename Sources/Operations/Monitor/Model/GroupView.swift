@@ -49,20 +49,8 @@ public struct GroupView: Codable, Sendable, Equatable {
     public var member: String?
     public var client: String?
     public var progress: Progress
-
-    public init(topic: String, partition: Int32, progress: Progress) {
-      self.topic = topic
-      self.partition = partition
-      self.progress = progress
-    }
   }
 
   /// Whether its position is unknown, because its coordinator did not answer.
   var isSilent: Bool { committedPartitions == nil }
-
-  public init(name: String, progress: Progress, since: Int64) {
-    self.name = name
-    self.progress = progress
-    self.since = since
-  }
 }

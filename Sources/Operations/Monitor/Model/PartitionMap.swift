@@ -13,8 +13,6 @@ public struct PartitionTotals: Codable, Sendable, Equatable {
   public var underReplicated: Int?
   /// The leader is not the first replica.
   public var notPreferred: Int?
-
-  public init() {}
 }
 
 /// All partitions with the role of each broker. It is the JSON of `/api/v1/partitions`, and is sent after each change.
@@ -87,21 +85,6 @@ public struct TroubledPartition: Codable, Sendable, Equatable {
   public var leader: Int32
   public var isr: [Int32]
   public var replicas: [Int32]
-
-  public init(
-    topic: String, partition: Int32, trouble: Trouble, since: Int64, leaderBefore: Int32?, isrBefore: [Int32]?,
-    leader: Int32, isr: [Int32], replicas: [Int32]
-  ) {
-    self.topic = topic
-    self.partition = partition
-    self.trouble = trouble
-    self.since = since
-    self.leaderBefore = leaderBefore
-    self.isrBefore = isrBefore
-    self.leader = leader
-    self.isr = isr
-    self.replicas = replicas
-  }
 }
 
 /// A summary of a topic.
@@ -111,19 +94,10 @@ public struct TopicView: Codable, Sendable, Equatable {
   public var partitions: Int
   public var replicationFactor: Int
   public var minISR: Int?
-  public var offline: Int
-  public var underReplicated: Int
+  public var offline = 0
+  public var underReplicated = 0
   /// The sum of (end − start) of its partitions.
   public var events: Int64?
   /// The growth of its end offsets.
   public var eventsInPerSecond: Double?
-
-  public init(name: String, isInternal: Bool, partitions: Int, replicationFactor: Int) {
-    self.name = name
-    self.isInternal = isInternal
-    self.partitions = partitions
-    self.replicationFactor = replicationFactor
-    offline = 0
-    underReplicated = 0
-  }
 }

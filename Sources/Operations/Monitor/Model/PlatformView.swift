@@ -4,11 +4,6 @@ public struct PlatformView: Codable, Sendable, Equatable {
   /// Absent unless consumers have set records aside in the last minutes.
   public var setAside: SetAside?
 
-  public init(gateways: [Gateway], setAside: SetAside? = nil) {
-    self.gateways = gateways
-    self.setAside = setAside
-  }
-
   public struct Gateway: Codable, Sendable, Equatable {
     public enum State: String, Codable, Sendable, CaseIterable {
       /// It answers, and its probes are stored.
@@ -28,13 +23,6 @@ public struct PlatformView: Codable, Sendable, Equatable {
     /// The state of its process: running, starting, paused, stopped. Absent if it runs on another machine.
     public var process: String?
 
-    public init(url: String?, state: State, trouble: String? = nil, process: String? = nil) {
-      self.url = url
-      self.state = state
-      self.trouble = trouble
-      self.process = process
-    }
-
     /// Whether users can read through it.
     public var answers: Bool { state == .ready || state == .failing }
   }
@@ -46,13 +34,5 @@ public struct PlatformView: Codable, Sendable, Equatable {
     public var partition: Int
     public var offset: Int
     public var reason: String
-
-    public init(count: Int, topic: String, partition: Int, offset: Int, reason: String) {
-      self.count = count
-      self.topic = topic
-      self.partition = partition
-      self.offset = offset
-      self.reason = reason
-    }
   }
 }

@@ -19,11 +19,6 @@ public struct TimelinePoint: Codable, Sendable, Equatable {
   /// The largest lag of all groups.
   public var lagMilliseconds: Double?
   public var verdict: Verdict.Word
-
-  public init(at: Int64, verdict: Verdict.Word) {
-    self.at = at
-    self.verdict = verdict
-  }
 }
 
 /// An event, drawn as a line across the timeline.
@@ -47,27 +42,14 @@ public struct Marker: Codable, Sendable, Equatable {
   public var kind: Kind
   public var broker: Int32?
   public var text: String
-
-  public init(number: Int, at: Int64, kind: Kind, broker: Int32?, text: String) {
-    self.number = number
-    self.at = at
-    self.kind = kind
-    self.broker = broker
-    self.text = text
-  }
 }
 
 /// The last five minutes, second by second. The JSON of `/api/v1/timeline`.
 public struct Timeline: Codable, Sendable, Equatable {
   /// Oldest first, at most 300.
-  public var points: [TimelinePoint]
+  public var points: [TimelinePoint] = []
   /// Oldest first, within the time of the points.
-  public var markers: [Marker]
-
-  public init(points: [TimelinePoint] = [], markers: [Marker] = []) {
-    self.points = points
-    self.markers = markers
-  }
+  public var markers: [Marker] = []
 }
 
 /// Rates of the whole cluster.
@@ -81,24 +63,14 @@ public struct TrafficView: Codable, Sendable, Equatable {
   /// The target rate of a running load test.
   public var targetPerSecond: Double?
   /// Errors by Kafka's error name (NOT_ENOUGH_REPLICAS…), from the canary and from metrics if available.
-  public var errorsPerSecond: [ErrorRate]
+  public var errorsPerSecond: [ErrorRate] = []
   /// Errors after which clients retry or ask another broker, for example after a change of leader. Users do not notice
   /// them.
-  public var retriesPerSecond: [ErrorRate]
+  public var retriesPerSecond: [ErrorRate] = []
 
   public struct ErrorRate: Codable, Sendable, Equatable {
     public var code: String
     public var perSecond: Double
-
-    public init(code: String, perSecond: Double) {
-      self.code = code
-      self.perSecond = perSecond
-    }
-  }
-
-  public init() {
-    errorsPerSecond = []
-    retriesPerSecond = []
   }
 }
 
@@ -113,7 +85,7 @@ public struct CanaryView: Codable, Sendable, Equatable {
   public var producePercentile99: Double?
   /// The same, from sending until the record was read back.
   public var endToEndPercentile99: Double?
-  public var brokers: [Broker]
+  public var brokers: [Broker] = []
 
   public struct Broker: Codable, Sendable, Equatable {
     public var id: Int32
@@ -128,8 +100,6 @@ public struct CanaryView: Codable, Sendable, Equatable {
     /// The end of its latest complete round.
     public var at: Int64?
 
-    public init(id: Int32) { self.id = id }
-
     /// Whether too few replicas were in sync.
     var lacksReplicas: Bool { fails(with: [.notEnoughReplicas, .notEnoughReplicasAfterAppend]) }
     /// Whether the monitor may not write or read its test records.
@@ -137,6 +107,4 @@ public struct CanaryView: Codable, Sendable, Equatable {
 
     private func fails(with codes: [ErrorCode]) -> Bool { codes.contains { $0.rawValue == errorCode } }
   }
-
-  public init() { brokers = [] }
 }

@@ -16,7 +16,7 @@ public struct Verdict: Codable, Sendable, Equatable {
   public var word: Word
   /// What happened and what it means, in short sentences: "Broker 2 is down. Writes continue. One more failure stops
   /// them."
-  public var headline: String
+  public var headline = ""
   /// For example: "DEGRADED for 14 s: broker 2 (leader of 3 partitions) has not responded since 23:41:07; 7 of 57
   /// partitions under-replicated, 0 offline; writes continue; no further failure tolerated".
   public var sentence: String
@@ -24,14 +24,6 @@ public struct Verdict: Codable, Sendable, Equatable {
   public var since: Int64
   /// Most severe first.
   public var reasons: [Reason]
-
-  public init(word: Word, headline: String = "", sentence: String, since: Int64, reasons: [Reason]) {
-    self.word = word
-    self.headline = headline
-    self.sentence = sentence
-    self.since = since
-    self.reasons = reasons
-  }
 
   public struct Reason: Codable, Sendable, Equatable {
     /// Stable, for scripts: `broker-down`, `broker-starting`, `no-controller`, `offline-partitions`,
@@ -43,13 +35,6 @@ public struct Verdict: Codable, Sendable, Equatable {
     public var text: String
     /// The start of this reason.
     public var since: Int64
-
-    public init(code: String, severity: Severity, text: String, since: Int64) {
-      self.code = code
-      self.severity = severity
-      self.text = text
-      self.since = since
-    }
   }
 }
 
@@ -75,10 +60,4 @@ public struct FailureTolerance: Codable, Sendable, Equatable {
   public var writesBlocked: Bool?
   /// For example: "7 partitions have 2 in-sync replicas and need 2", "the quorum has 2 of 3 voters and needs 2".
   public var reason: String
-
-  public init(failures: Int?, writesBlocked: Bool?, reason: String) {
-    self.failures = failures
-    self.writesBlocked = writesBlocked
-    self.reason = reason
-  }
 }

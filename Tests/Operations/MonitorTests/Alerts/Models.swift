@@ -1,5 +1,6 @@
-import Monitor
 import Testing
+
+@testable import Monitor
 
 /// Models of three healthy brokers, and one change for each problem.
 enum Models {
