@@ -2,7 +2,6 @@ import Libc
 
 /// Apache Kafka's brokers, from an official distribution in `KAFKA_HOME`.
 struct ApacheKafkaLauncher: BrokerLauncher {
-  let kind = EngineKind.kafka
   let startLimit = Duration.seconds(90)
   let stopLimit = Duration.seconds(30)
   let home: String?

@@ -1,6 +1,5 @@
 /// The differences between the kinds of brokers that run as processes on this machine.
 protocol BrokerLauncher: Sendable {
-  var kind: EngineKind { get }
   /// How long all brokers together may take to become ready.
   var startLimit: Duration { get }
   /// How long a broker may take for a clean shutdown.

@@ -71,10 +71,9 @@ public struct ClusterDirectory: Sendable {
 
   /// Makes this the directory of the described cluster. Returns the cluster's id.
   package func claim(for options: ClusterOptions, servesMetrics: Bool = false) throws(ClusterError) -> String {
-    let servers = options.brokerIDs.map { "127.0.0.1:\(options.clientPort(of: $0))" }.joined(separator: ",")
     let json: JSON = [
       "engine": .string(options.engine.rawValue), "brokers": .integer(options.brokerCount),
-      "port": .integer(options.portBase), "bootstrap_servers": .string(servers),
+      "port": .integer(options.portBase), "bootstrap_servers": .string(options.servers),
       "metrics_port": servesMetrics ? .integer(options.metricsPort(of: 1)) : .null,
     ]
     for name in ["cluster.json", Self.copy] { try LocalFiles.write(json.text() + "\n", to: "\(path)/\(name)") }

@@ -29,6 +29,11 @@ public struct ClusterOptions: Sendable, Equatable {
 
   public init() {}
 
+  /// `host:port,host:port,…` for clients.
+  public var servers: String {
+    engine == .external ? bootstrapServers : brokerIDs.map { "127.0.0.1:\(clientPort(of: $0))" }.joined(separator: ",")
+  }
+
   public func clientPort(of broker: Int32) -> Int { portBase + Int(broker) - 1 }
   public func controllerPort(of broker: Int32) -> Int { portBase + 9 + Int(broker) }
   /// The port on which brokers of a secure cluster replicate.
@@ -39,12 +44,14 @@ public struct ClusterOptions: Sendable, Equatable {
   public func directory(of broker: Int32) -> String { "\(dataDirectory)/broker-\(broker)" }
   public var brokerIDs: [Int32] { engine == .external ? [] : (0..<brokerCount).map { Int32($0) + 1 } }
 
-  /// Creates the engine for these options, without starting it.
-  public func makeEngine() throws(ClusterError) -> any ClusterEngine {
+  /// Creates the cluster for these options, without starting it. Nil for brokers that run elsewhere.
+  public func makeCluster() throws(ClusterError) -> LocalCluster? {
     switch engine {
-    case .external: try ExternalCluster(bootstrapServers: bootstrapServers)
-    case .embedded: try LocalCluster(self, launcher: EmbeddedLauncher())
-    case .kafka: try LocalCluster(self, launcher: ApacheKafkaLauncher())
+    case .embedded: return try LocalCluster(self, launcher: EmbeddedLauncher())
+    case .kafka: return try LocalCluster(self, launcher: ApacheKafkaLauncher())
+    case .external:
+      if !bootstrapServers.isEmpty { return nil }
+      throw ClusterError(.notPossible, "--engine external needs --bootstrap-servers host:port,…")
     }
   }
 }

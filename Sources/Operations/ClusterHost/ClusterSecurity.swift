@@ -44,8 +44,7 @@ public struct ClusterSecurity: Sendable {
     let file = clientFile(in: options.dataDirectory)
     // The ports may have changed since the last start. Everything else stays, also the user's changes.
     let text = LocalFiles.read(file) ?? security.clientProperties()
-    let servers = options.brokerIDs.map { "127.0.0.1:\(options.clientPort(of: $0))" }.joined(separator: ",")
-    try LocalFiles.write(PropertiesFile.text(text, setting: serversName, to: servers), to: file)
+    try LocalFiles.write(PropertiesFile.text(text, setting: serversName, to: options.servers), to: file)
     try CommandConfig.useFile(ofClusterIn: options.dataDirectory)
     return security
   }

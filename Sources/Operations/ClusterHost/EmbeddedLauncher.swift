@@ -1,6 +1,5 @@
 /// Our own brokers: the executable `streamsocial-broker` in the same directory as the running one.
 struct EmbeddedLauncher: BrokerLauncher {
-  let kind = EngineKind.embedded
   let startLimit = Duration.seconds(30)
   let stopLimit = Duration.seconds(10)
 

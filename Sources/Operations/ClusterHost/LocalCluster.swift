@@ -6,15 +6,11 @@ import Synchronization
 ///
 /// The directory belongs to one cluster of one engine. `cluster.id` and `cluster.json` describe it, `lock` has the
 /// process that runs it, and `broker-N/` has each broker's configuration, data and log.
-public final class LocalCluster: ClusterEngine, LocalService {
-  public let name: String
+public final class LocalCluster: LocalService {
   public let options: ClusterOptions
-  public var canInjectFaults: Bool { true }
   public var brokerIDs: [Int32] { options.brokerIDs }
   public var directory: SupervisorDirectory { SupervisorDirectory(options.dataDirectory) }
-  public var bootstrapServers: String {
-    brokerIDs.map { "127.0.0.1:\(options.clientPort(of: $0))" }.joined(separator: ",")
-  }
+  public var bootstrapServers: String { options.servers }
 
   let launcher: any BrokerLauncher
   let state = Mutex(State())
@@ -44,7 +40,6 @@ public final class LocalCluster: ClusterEngine, LocalService {
     absolute.dataDirectory = try LocalFiles.absolute(options.dataDirectory)
     self.options = absolute
     self.launcher = launcher
-    name = launcher.kind.rawValue
   }
 
   /// Sets a handler that is called on another thread whenever a broker's process has ended.
@@ -56,6 +51,7 @@ public final class LocalCluster: ClusterEngine, LocalService {
     state.withLock { $0.care = ProcessCare(restarts: policy == .always, say: say) }
   }
 
+  /// Starts all brokers. Returns when each accepts connections and knows all others.
   public func start() async throws(ClusterError) {
     let lock = try self.directory.lock()
     let directory = ClusterDirectory(options.dataDirectory)
@@ -111,6 +107,9 @@ public final class LocalCluster: ClusterEngine, LocalService {
   public func kill(_ broker: Int32) throws(ClusterError) { try process(broker).kill() }
   public func pause(_ broker: Int32) throws(ClusterError) { try process(broker).pause() }
   public func resume(_ broker: Int32) throws(ClusterError) { try process(broker).resume() }
+
+  /// Starts a stopped broker with its old data. Returns when its process accepts connections, which may be before its
+  /// replicas have caught up. While no majority runs, it is enough if the controller's port accepts connections.
   public func startBroker(_ broker: Int32) async throws(ClusterError) { try await process(broker).start() }
 
   /// Whether it is paused, by `pause` or by a signal from elsewhere.

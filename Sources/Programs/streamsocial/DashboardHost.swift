@@ -103,7 +103,7 @@ final class DashboardHost: Sendable {
   ) -> DashboardOptions {
     var options = DashboardOptions(bootstrapServers: cluster.bootstrapServers)
     options.port = UInt16(clamping: arguments[port])
-    options.engine = cluster.name
+    options.engine = cluster.options.engine.rawValue
     options.allowsActions = arguments[allowActions]
     options.controlBroker = { action, broker in
       let answer = await control("\(action.rawValue) \(broker)")

@@ -9,8 +9,7 @@ final class DemoControl: Sendable {
   /// If a control socket cannot be opened, the demo continues, and these commands report that there is no cluster.
   func observe(_ happening: DemoRun.Happening) {
     switch happening {
-    case .ready(let engine, let consumers):
-      guard let cluster = engine as? LocalCluster else { return }
+    case .ready(let cluster, let consumers):
       let clusterServer = try? ControlServer(cluster.directory.socketPath) { await Self.answer($0, cluster) }
       let consumerServer = consumers.flatMap { consumers in
         try? ControlServer(consumers.directory.socketPath) { line in

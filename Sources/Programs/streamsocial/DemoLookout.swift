@@ -19,7 +19,7 @@ final class DemoLookout: Sendable {
 
   func observe(_ happening: DemoRun.Happening) {
     switch happening {
-    case .ready(let engine, _): begin(engine)
+    case .ready(let cluster, _): begin(cluster)
     case .target(let rate): monitor?.setTarget(rate)
     case .killed(let broker):
       monitor?.mark(.fault, broker: broker, text: "broker \(broker) \(fault.began) by the demo")
@@ -37,8 +37,7 @@ final class DemoLookout: Sendable {
   private var monitor: MonitorService? { host.withLock { $0?.dashboard.monitor } }
 
   /// If the dashboard cannot start, the demo continues without it.
-  private func begin(_ engine: any ClusterEngine) {
-    guard let cluster = engine as? LocalCluster else { return }
+  private func begin(_ cluster: LocalCluster) {
     do {
       let dashboard = try DashboardHost.start(
         beside: cluster, arguments, say: say, control: { await DemoControl.answer($0, cluster) })

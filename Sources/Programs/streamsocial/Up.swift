@@ -45,7 +45,7 @@ enum Up {
         "a cluster is already running in \(directory). To see it: \(place.command("status")). To stop it: "
           + "\(place.command("down")). To start a second one: \(Shell.command("up --data-dir DIR --port N"))")
     }
-    guard let cluster = try options.makeEngine() as? LocalCluster else { return .failure }
+    guard let cluster = try options.makeCluster() else { return .failure }
     // First, so that a taken port causes one error, and not one for each part of the cluster.
     try cluster.checkPorts()
     return arguments[detach]

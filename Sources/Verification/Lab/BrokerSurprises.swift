@@ -35,19 +35,18 @@ final class BrokerSurprises: Sendable {
   var haveHappened: Bool { state.withLock { !$0.notes.isEmpty } }
 
   /// Resumes paused brokers and starts stopped ones, so that everything can be checked.
-  func mend(_ engine: any ClusterEngine) async {
-    guard engine.canInjectFaults else { return }
-    for broker in engine.brokerIDs {
-      if engine.processID(of: broker) == nil {
+  func mend(_ cluster: LocalCluster) async {
+    for broker in cluster.brokerIDs {
+      if cluster.processID(of: broker) == nil {
         do throws(ClusterError) {
-          try await engine.startBroker(broker)
+          try await cluster.startBroker(broker)
           note("broker \(broker) was started again before the check")
         } catch {
           note("broker \(broker) could not be started before the check: \(error)")
         }
-      } else if (engine as? LocalCluster)?.isPaused(broker) ?? false {
+      } else if cluster.isPaused(broker) {
         do throws(ClusterError) {
-          try engine.resume(broker)
+          try cluster.resume(broker)
           note("broker \(broker) was paused, and resumed before the check")
         } catch {
           note("broker \(broker) could not be resumed before the check: \(error)")

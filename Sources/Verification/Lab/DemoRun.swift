@@ -18,7 +18,8 @@ public final class DemoRun: Sendable {
   }
 
   let options: DemoOptions
-  let engine: any ClusterEngine
+  /// Nil for brokers that run elsewhere, which cannot be started or killed.
+  let cluster: LocalCluster?
   /// The platform's consumers. Nil if the demo runs without them.
   let consumers: LocalPlatform?
   let meter = ProcessMeter()
@@ -30,8 +31,8 @@ public final class DemoRun: Sendable {
 
   /// Events for observers of a demo.
   public enum Happening: Sendable {
-    /// All brokers serve, and nothing was sent yet.
-    case ready(any ClusterEngine, consumers: LocalPlatform?)
+    /// All brokers on this machine serve, and nothing was sent yet.
+    case ready(LocalCluster, consumers: LocalPlatform?)
     /// The new target rate in events per second. Nil at the end of the load.
     case target(Double?)
     case killed(Int32)
@@ -52,19 +53,19 @@ public final class DemoRun: Sendable {
     progress: @escaping @Sendable (Progress) -> Void
   ) throws {
     self.options = options
-    engine = try options.cluster.makeEngine()
+    cluster = try options.cluster.makeCluster()
     consumers =
-      options.sinks.isEmpty || !engine.canInjectFaults
+      options.sinks.isEmpty || cluster == nil
       ? nil
       : try LocalPlatform(
         PlatformOptions(
-          bootstrapServers: engine.bootstrapServers, dataDirectory: options.cluster.dataDirectory, gatewayPort: nil,
+          bootstrapServers: options.cluster.servers, dataDirectory: options.cluster.dataDirectory, gatewayPort: nil,
           groups: options.sinks.map(\.rawValue)))
     report = progress
     self.observer = observer
     self.beforeEnd = beforeEnd
     consumers?.supervise(.always) { [surprises] in surprises.note($0) }
-    (engine as? LocalCluster)?.onBrokerExit { [surprises] in surprises.ended($0, $1) }
+    cluster?.onBrokerExit { [surprises] in surprises.ended($0, $1) }
   }
 
   func tell(_ happening: Happening) { observer(happening) }
@@ -78,13 +79,13 @@ public final class DemoRun: Sendable {
       tell(.ending)
       await consumers?.stop()
       let stop = MonotonicClock.nanoseconds
-      await engine.stop()
-      if engine.canInjectFaults { result.shutdownMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: stop) }
+      await cluster?.stop()
+      if cluster != nil { result.shutdownMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: stop) }
       return result
     } catch {
       tell(.ending)
       await consumers?.stop()
-      await engine.stop()
+      await cluster?.stop()
       throw error
     }
   }
@@ -93,22 +94,22 @@ public final class DemoRun: Sendable {
     var result = DemoResult(options)
     show("starting", 0)
     let begin = MonotonicClock.nanoseconds
-    try await engine.start()
+    try await cluster?.start()
     let standard = PartitionCounts.standard
     let counts = try await DemoTopics.create(
       PartitionCounts(
         userActions: options.userPartitions, contentInteractions: standard[.contentInteractions],
         systemEvents: standard[.systemEvents]),
-      bootstrapServers: engine.bootstrapServers, hot: options.hotBroker, limit: Self.limit)
+      bootstrapServers: options.cluster.servers, hot: options.hotBroker, limit: Self.limit)
     result.readyMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: begin)
     try await consumers?.start()
-    tell(.ready(engine, consumers: consumers))
+    if let cluster { tell(.ready(cluster, consumers: consumers)) }
 
     let wall = WallClock.milliseconds
     let traffic = Traffic(
       seed: options.seed, run: UInt64(clamping: wall), startMilliseconds: wall, rate: options.rate, counts: counts)
     let producer = try Producer(
-      bootstrapServers: engine.bootstrapServers, topics: SocialTopic.allCases.map(\.name),
+      bootstrapServers: options.cluster.servers, topics: SocialTopic.allCases.map(\.name),
       capacity: options.eventCount, settings: [ClientSetting("linger.ms", "1")])
     defer { producer.close() }
     try await WorkerThread.run { () throws(ClientError) in
@@ -126,9 +127,8 @@ public final class DemoRun: Sendable {
     do {
       let meter = Task { await meterUntilCancelled() }
       defer { meter.cancel() }
-      let faults = try await Faults(self, load: load).inject(into: &result) { [self] phase in
-        show(phase, load, producer)
-      }
+      let injector = cluster.map { Faults(run: self, cluster: $0, load: load) }
+      let faults = try await injector?.inject(into: &result) { show($0, load, producer) } ?? Faults.Times()
       try await settle(load, producer, limit, &result)
       try await judge(traffic, load, producer, faults, limit, &result)
     } catch {
@@ -149,7 +149,7 @@ public final class DemoRun: Sendable {
       try? await Task.sleep(for: .milliseconds(100))
     }
     show("starting stopped processes", load, producer)
-    await surprises.mend(engine)
+    if let cluster { await surprises.mend(cluster) }
     for process in consumers?.status.processes ?? [] where process.state == "paused" {
       _ = await consumers?.carryOut("resume \(process.name)")
       surprises.note("\(process.name) was paused, and resumed before the check")
@@ -167,7 +167,7 @@ public final class DemoRun: Sendable {
     show("checking", load, producer)
     let sent = load.events
     let deliveries = producer.deliveries
-    let servers = engine.bootstrapServers
+    let servers = options.cluster.servers
     let capacity = options.eventCount
     result.findings = try await WorkerThread.run { () throws(ClientError) in
       var history = History(capacity: capacity)
@@ -207,7 +207,7 @@ public final class DemoRun: Sendable {
   }
 
   func sampleProcesses() {
-    meter.sample(engine.brokerIDs.compactMap { engine.processID(of: $0) })
+    meter.sample(options.cluster.brokerIDs.compactMap { cluster?.processID(of: $0) })
     consumerMeter.sample(consumers?.status.processes.compactMap(\.processID) ?? [])
   }
 

@@ -10,20 +10,15 @@ struct Faults {
     var restart: Moment?
   }
 
-  private let run: DemoRun
-  private let load: LoadThread
-
-  init(_ run: DemoRun, load: LoadThread) {
-    self.run = run
-    self.load = load
-  }
+  let run: DemoRun
+  let cluster: LocalCluster
+  let load: LoadThread
 
   /// Runs in parallel with the load. Returns when the broker has recovered, or at the latest some time after the end of
   /// the load.
   func inject(into result: inout DemoResult, _ show: (String) -> Void) async throws -> Times {
     var times = Times()
     guard run.options.kill != .none else { return times }
-    guard run.engine.canInjectFaults else { return times }
     let third = Int64(run.options.durationSeconds) * 1_000_000_000 / 3
     await wait(until: load.start + third, "producing", show)
 
@@ -31,13 +26,13 @@ struct Faults {
       await wait(until: load.start + 3 * third, "producing", show)
       return times
     }
-    let survivors = run.engine.brokerIDs.filter { $0 != victim }.compactMap { address(of: $0) }
+    let survivors = cluster.brokerIDs.filter { $0 != victim }.compactMap { address(of: $0) }
     run.sampleProcesses()
     let kill = MonotonicClock.nanoseconds
     let fault = run.options.fault
     if fault == .kill { run.surprises.expect(victim) }
     do throws(ClusterError) {
-      if fault == .kill { try run.engine.kill(victim) } else { try run.engine.pause(victim) }
+      if fault == .kill { try cluster.kill(victim) } else { try cluster.pause(victim) }
     } catch {
       result.notes.append("broker \(victim) ended before the demo could \(fault) it: \(error)")
       await wait(until: load.start + 3 * third, "producing", show)
@@ -73,11 +68,11 @@ struct Faults {
   private func bringBack(_ victim: Int32, _ result: inout DemoResult) async {
     let begin = MonotonicClock.nanoseconds
     do throws(ClusterError) {
-      if run.engine.processID(of: victim) == nil {
-        try await run.engine.startBroker(victim)
+      if cluster.processID(of: victim) == nil {
+        try await cluster.startBroker(victim)
         result.startMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: begin)
-      } else if (run.engine as? LocalCluster)?.isPaused(victim) == true {
-        try run.engine.resume(victim)
+      } else if cluster.isPaused(victim) {
+        try cluster.resume(victim)
       } else {
         result.notes.append("broker \(victim) was started before the demo could restart it")
       }
@@ -90,7 +85,7 @@ struct Faults {
   private func livingVictim(_ result: inout DemoResult) async throws -> Int32? {
     do {
       let victim = try await victim()
-      if run.engine.processID(of: victim) != nil { return victim }
+      if cluster.processID(of: victim) != nil { return victim }
       result.notes.append("broker \(victim) was already down, so the demo killed no broker")
     } catch {
       // In a healthy cluster this is an error. If a user is breaking the cluster, it is expected.
@@ -114,8 +109,8 @@ struct Faults {
 
   /// The broker that has the role now.
   private func victim() async throws -> Int32 {
-    let servers = run.engine.bootstrapServers
-    let ids = run.engine.brokerIDs
+    let servers = cluster.bootstrapServers
+    let ids = cluster.brokerIDs
     let chosen: Int32
     switch run.options.kill {
     case .broker(let id): chosen = id

@@ -141,13 +141,11 @@ import Testing
   #expect(!Ports.isTaken(port))
 }
 
-@Test func externalBrokersCannotBeKilled() async throws {
+@Test func externalBrokersHaveOnlyAddresses() throws {
   var options = ClusterOptions()
   options.engine = .external
-  #expect(throws: ClusterError.self) { try options.makeEngine() }
+  #expect(throws: ClusterError.self) { try options.makeCluster() }
   options.bootstrapServers = "example:9092"
-  let engine = try options.makeEngine()
-  #expect(!engine.canInjectFaults)
-  #expect(throws: ClusterError.self) { try engine.kill(1) }
-  #expect(engine.processID(of: 1) == nil)
+  #expect(try options.makeCluster() == nil)
+  #expect(options.servers == "example:9092" && options.brokerIDs.isEmpty)
 }
