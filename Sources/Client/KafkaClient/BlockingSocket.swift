@@ -120,17 +120,11 @@ struct BlockingSocket: ~Copyable {
   }
 
   borrowing func send(_ bytes: [UInt8], by deadline: Deadline) throws(BrokerError) {
-    let failure: BrokerError? = bytes.withUnsafeBytes { raw in
-      do throws(BrokerError) {
-        if let encryption {
-          try encryption.send(raw, over: Self.carrier(descriptor, address, by: deadline))
-        } else {
-          try Self.send(raw, to: descriptor, address, by: deadline)
-        }
-        return nil
-      } catch { return error }
+    let carrier = Self.carrier(descriptor, address, by: deadline)
+    try bytes.withUnsafeBufferPointer { [encryption] bytes throws(BrokerError) in
+      let raw = UnsafeRawBufferPointer(bytes)
+      if let encryption { try encryption.send(raw, over: carrier) } else { try carrier.send(raw) }
     }
-    if let failure { throw failure }
   }
 
   private static func send(
@@ -152,23 +146,16 @@ struct BlockingSocket: ~Copyable {
   /// Reads exactly `count` bytes.
   borrowing func receive(_ count: Int, by deadline: Deadline) throws(BrokerError) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)
-    let failure: BrokerError? = bytes.withUnsafeMutableBytes { raw in
-      do throws(BrokerError) {
-        var received = 0
-        while received < count {
-          let rest = UnsafeMutableRawBufferPointer(rebasing: raw[received...])
-          let count =
-            if let encryption {
-              try encryption.receive(into: rest, over: Self.carrier(descriptor, address, by: deadline))
-            } else {
-              try Self.receive(into: rest, from: descriptor, address, by: deadline)
-            }
-          received += count
-        }
-        return nil
-      } catch { return error }
+    let carrier = Self.carrier(descriptor, address, by: deadline)
+    try bytes.withUnsafeMutableBufferPointer { [encryption] bytes throws(BrokerError) in
+      var received = 0
+      while received < count {
+        let rest = UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(bytes)[received...])
+        let read =
+          if let encryption { try encryption.receive(into: rest, over: carrier) } else { try carrier.receive(rest) }
+        received += read
+      }
     }
-    if let failure { throw failure }
     return bytes
   }
 

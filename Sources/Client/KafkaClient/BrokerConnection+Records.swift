@@ -154,7 +154,7 @@ extension BrokerConnection {
 
 extension Duration {
   /// Whole milliseconds for Kafka's fields, limited to their range.
-  var wholeMilliseconds: Int32 {
+  package var wholeMilliseconds: Int32 {
     let (seconds, attoseconds) = components
     let milliseconds = attoseconds / 1_000_000_000_000_000
     return Int32(clamping: seconds.multiplied(clamping: 1000).adding(clamping: milliseconds))

@@ -54,7 +54,7 @@ public final class BrokerConnection: Sendable {
       let connection = try BrokerConnection(address, clientID: clientID, security, by: deadline, end: end)
       let response = try connection.exchange(ApiVersionsRequest(), version: 0, by: deadline)
       connection.learn(response)
-      try connection.logInFirst(by: deadline)
+      try connection.state.withLock { state throws(BrokerError) in try connection.logIn(on: &state, by: deadline) }
       return connection
     }
   }
@@ -132,19 +132,6 @@ public final class BrokerConnection: Sendable {
     }
   }
 
-  /// Logs in for the first time. `exchange` does it again later.
-  private func logInFirst(by deadline: ContinuousClock.Instant) throws(BrokerError) {
-    let failure: BrokerError? = state.withLock { state in
-      do throws(BrokerError) {
-        try logIn(on: &state, by: deadline)
-        return nil
-      } catch {
-        return error
-      }
-    }
-    if let failure { throw failure }
-  }
-
   /// Logs in if the client's settings have a user (KIP-152). Other tasks must not send requests during the login, so the
   /// caller holds the lock.
   private func logIn(on state: inout State, by deadline: ContinuousClock.Instant) throws(BrokerError) {
@@ -180,17 +167,12 @@ public final class BrokerConnection: Sendable {
   private func exchange<Request: RequestMessage>(
     _ request: Request, version: Int16, by deadline: ContinuousClock.Instant
   ) throws(BrokerError) -> Request.Response {
-    let outcome: Result<Request.Response, BrokerError> = state.withLock { state in
-      do throws(BrokerError) {
-        // It may have waited too long for other requests. If it is not sent, the connection can still be used.
-        guard ContinuousClock.now < deadline else { throw BrokerError.timedOut(address: address.description) }
-        if let ends = state.loginEnds, ContinuousClock.now >= ends { try logIn(on: &state, by: deadline) }
-        return .success(try exchange(request, version: version, on: &state, by: deadline))
-      } catch {
-        return .failure(error)
-      }
+    try state.withLock { state throws(BrokerError) in
+      // It may have waited too long for other requests. If it is not sent, the connection can still be used.
+      guard ContinuousClock.now < deadline else { throw .timedOut(address: address.description) }
+      if let ends = state.loginEnds, ContinuousClock.now >= ends { try logIn(on: &state, by: deadline) }
+      return try exchange(request, version: version, on: &state, by: deadline)
     }
-    return try outcome.get()
   }
 
   private func exchange<Request: RequestMessage>(
@@ -207,28 +189,21 @@ public final class BrokerConnection: Sendable {
       throw .malformed(address: address, reason: "a response of \(size) bytes")
     }
     let body = try state.socket.receive(size, by: deadline)
-    let response = try Self.decode(Request.Response.self, body, version: version, address: address)
-    guard response.correlationID == state.correlationID else {
+    let (correlationID, response) = try Self.decode(Request.Response.self, body, version: version, address: address)
+    guard correlationID == state.correlationID else {
       throw .malformed(address: address, reason: "the answer belongs to another request")
     }
     state.isBroken = false
-    return response.message
+    return response
   }
 
   private static func decode<Response: ResponseMessage>(
     _ type: Response.Type, _ body: [UInt8], version: Int16, address: String
-  ) throws(BrokerError) -> (correlationID: Int32, message: Response) {
-    let result: Result<(Int32, Response), DecodeError> = body.withUnsafeBytes { raw in
-      do throws(DecodeError) {
-        let (correlationID, response) = try Response.decodeFrame(raw, version: version, ownsRecords: true)
-        return .success((correlationID, response))
-      } catch {
-        return .failure(error)
-      }
-    }
-    switch result {
-    case .success(let (correlationID, message)): return (correlationID, message)
-    case .failure(let error): throw .malformed(address: address, reason: "\(error)")
+  ) throws(BrokerError) -> (Int32, Response) {
+    do {
+      return try body.withUnsafeBytes { try Response.decodeFrame($0, version: version, ownsRecords: true) }
+    } catch {
+      throw .malformed(address: address, reason: "\(error)")
     }
   }
 }

@@ -1,4 +1,5 @@
 import CRDKafka
+import Libc
 import Primitives
 import Synchronization
 
@@ -86,11 +87,10 @@ final class ConsumerQueue: Sendable {
 
   /// Calls `work` with the client. Nil if the client is closed.
   func withClient<Value: Sendable>(_ work: (OpaquePointer) throws(ClientError) -> Value) throws(ClientError) -> Value? {
-    let result: Result<Value, ClientError>? = handles.withLock { handles in
+    try handles.withLock { handles throws(ClientError) -> Value? in
       guard let handles else { return nil }
-      do throws(ClientError) { return .success(try work(handles.client)) } catch { return .failure(error) }
+      return try work(handles.client)
     }
-    return try result?.get()
   }
 
   /// Calls `work` with the lock that it needs. Throws if the client is closed.
@@ -308,16 +308,7 @@ final class ConsumerQueue: Sendable {
 
   private func index(_ name: UnsafePointer<CChar>?) -> Int? {
     guard let name else { return nil }
-    return topics.firstIndex { topic in topic.withCString { compare($0, name) } }
-  }
-
-  private func compare(_ a: UnsafePointer<CChar>, _ b: UnsafePointer<CChar>) -> Bool {
-    var place = 0
-    while a[place] == b[place] {
-      if a[place] == 0 { return true }
-      place += 1
-    }
-    return false
+    return topics.firstIndex { topic in topic.withCString { strcmp($0, name) == 0 } }
   }
 }
 

@@ -61,7 +61,6 @@ final class DeliveryBook: @unchecked Sendable {
   /// Whether each entry was written.
   private let marks: UnsafeMutableBufferPointer<Atomic<Bool>>
   let acknowledged = Atomic<Int>(0)
-  let failed = Atomic<Int>(0)
   /// Acknowledged records without a number.
   let warmUps = Atomic<Int>(0)
   /// Whether reports go to `reports` and not to `entries`.
@@ -95,11 +94,7 @@ final class DeliveryBook: @unchecked Sendable {
       entries[number] = delivery
       marks[number].store(true, ordering: .releasing)
     }
-    if delivery.error == 0 {
-      acknowledged.add(1, ordering: .releasing)
-    } else {
-      failed.add(1, ordering: .releasing)
-    }
+    if delivery.error == 0 { acknowledged.add(1, ordering: .releasing) }
   }
 
   func hasReport(_ number: Int) -> Bool { marks.indices.contains(number) && marks[number].load(ordering: .acquiring) }

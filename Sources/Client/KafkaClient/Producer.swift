@@ -162,28 +162,14 @@ public final class Producer: Sendable {
 
   /// Queues a record. False if the queue is full. With the number −1 there is no report.
   package func send(_ record: OutgoingRecord, number: Int) throws(ClientError) -> Bool {
-    guard enter() else { throw .hasEnded }
-    defer { leave() }
-    let headers = rd_kafka_headers_new(record.headers.count)
-    for header in record.headers {
-      header.value.withUnsafeBytes { value in
-        _ = rd_kafka_header_add(headers, header.name, -1, value.baseAddress, value.count)
-      }
+    try record.value.withUnsafeBufferPointer { value throws(ClientError) in
+      try send(
+        UnsafeRawBufferPointer(value), key: record.key, topic: record.topic, partition: record.partition,
+        headers: record.headers, timestamp: 0, number: number)
     }
-    let error = record.key.withUnsafeBytes { key in
-      record.value.withUnsafeBytes { value in
-        streamsocial_produce(
-          handles.client, handles.topics[record.topic], record.partition, key.isEmpty ? nil : key.baseAddress,
-          key.count, value.baseAddress, value.count, headers, 0, DeliveryTag.number(number))
-      }
-    }
-    if error == RD_KAFKA_RESP_ERR_NO_ERROR { return true }
-    rd_kafka_headers_destroy(headers)
-    if error == RD_KAFKA_RESP_ERR__QUEUE_FULL { return false }
-    throw ClientError(error, doing: "produce")
   }
 
-  /// The same for a value in the caller's memory, which is copied once. `timestamp`: Unix milliseconds.
+  /// The same for a value in the caller's memory, which is copied once. `timestamp`: Unix milliseconds, or 0 for now.
   package func send(
     _ value: UnsafeRawBufferPointer, key: [UInt8], topic: Int, partition: Int32,
     headers: [(name: String, value: [UInt8])], timestamp: Int64, number: Int
@@ -221,7 +207,6 @@ public final class Producer: Sendable {
   package var acknowledgedCount: Int { book.acknowledged.load(ordering: .acquiring) }
   /// Whether the record with this number was acknowledged or has failed.
   package func hasReport(_ number: Int) -> Bool { book.hasReport(number) }
-  package var failedCount: Int { book.failed.load(ordering: .acquiring) }
   /// The number of queued and sent records without a report.
   public var pendingCount: Int {
     guard enter() else { return 0 }

@@ -43,15 +43,24 @@ package enum WorkerThread {
 
   /// Runs work that may never end. Blocks until it has ended, or until the deadline.
   static func run(waitingUntil deadline: ContinuousClock.Instant, _ work: @escaping @Sendable () -> Void) {
-    final class Flag: Sendable { let isRaised = Atomic(false) }
     let done = Flag()
     start {
       work()
-      done.isRaised.store(true, ordering: .releasing)
+      done.raise()
     }
     while ContinuousClock.now < deadline {
-      if done.isRaised.load(ordering: .acquiring) { return }
+      if done.isRaised { return }
       usleep(1000)
     }
   }
+}
+
+/// A sign from one thread to others. It is never lowered.
+package final class Flag: Sendable {
+  private let value = Atomic(false)
+
+  package init() {}
+
+  package func raise() { value.store(true, ordering: .releasing) }
+  package var isRaised: Bool { value.load(ordering: .acquiring) }
 }

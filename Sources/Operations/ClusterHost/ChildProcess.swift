@@ -58,10 +58,7 @@ public final class ChildProcess: Sendable {
 
   /// Starts a process. `onExit` is called once after its end, on another thread.
   public init(_ command: Command, onExit: @escaping @Sendable (Exit) -> Void = { _ in }) throws(ClusterError) {
-    let spawned: Result<(Int32, Int32), ClusterError> = Self.oneAtATime.withLock { _ in
-      do throws(ClusterError) { return .success(try Self.spawn(command)) } catch { return .failure(error) }
-    }
-    let (processID, input) = try spawned.get()
+    let (processID, input) = try Self.oneAtATime.withLock { _ throws(ClusterError) in try Self.spawn(command) }
     self.processID = processID
     state = Mutex(State(exit: nil, input: input))
     WorkerThread.start { [self] in onExit(waitForEnd()) }

@@ -121,18 +121,14 @@ final class ManagedProcess: Sendable {
     try await program.prepare()
     let command = try program.command()
     // Under the lock, so that neither `end` nor the exit handler runs before `state.process` is set.
-    let outcome: Result<Void, ClusterError> = state.withLock { state in
-      do throws(ClusterError) {
-        guard !state.isEnding else { throw ClusterError(.notPossible, "interrupted") }
-        let process = try ChildProcess(command) { [weak self] exit in self?.hasEnded(exit) }
-        state.process = process
-        state.started = .now
-        state.isPaused = false
-        state.watcher = command.hasInputPipe ? nil : try ParentDeath.watch(process)
-        return .success(())
-      } catch { return .failure(error) }
+    try state.withLock { state throws(ClusterError) in
+      guard !state.isEnding else { throw ClusterError(.notPossible, "interrupted") }
+      let process = try ChildProcess(command) { [weak self] exit in self?.hasEnded(exit) }
+      state.process = process
+      state.started = .now
+      state.isPaused = false
+      state.watcher = command.hasInputPipe ? nil : try ParentDeath.watch(process)
     }
-    try outcome.get()
   }
 
   /// Returns when it serves. Throws if it ends before that, or takes too long.

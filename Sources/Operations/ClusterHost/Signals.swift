@@ -17,6 +17,13 @@ public enum Signals {
     return signals
   }
 
+  /// A flag that the first signal raises.
+  package static func terminationFlag() -> Flag {
+    let flag = Flag()
+    onTermination { flag.raise() }
+    return flag
+  }
+
   /// Calls `handler` for each signal. The third signal ends the process at once. After this call, writes to closed
   /// connections fail and no longer kill the process. Use it only once in a process.
   ///

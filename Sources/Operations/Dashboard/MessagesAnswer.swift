@@ -1,10 +1,5 @@
+import Primitives
 import Records
-
-#if canImport(FoundationEssentials)
-  import FoundationEssentials
-#else
-  import Foundation
-#endif
 
 /// The response of `/api/v1/topics/{name}/messages`.
 struct MessagesAnswer: Encodable {
@@ -57,7 +52,7 @@ struct MessagesAnswer: Encodable {
           if let text = String(validating: part.dropLast(back), as: UTF8.self) { return (text, "utf8") }
         }
       }
-      return (Data(part).base64EncodedString(), "base64")
+      return (Base64.text(part), "base64")
     }
   }
 

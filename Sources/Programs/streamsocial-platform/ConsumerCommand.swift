@@ -4,7 +4,6 @@ import Consumers
 import KafkaClient
 import ProcessResources
 import Sinks
-import Synchronization
 
 /// `streamsocial-platform consumer`: one process of one sink, in the foreground.
 enum ConsumerCommand {
@@ -47,9 +46,8 @@ enum ConsumerCommand {
       instance: arguments[instance], createsTopics: arguments[createTopics])
     // Each partition needs three open files.
     ProcessLimits.raiseOpenFiles()
-    let stop = StopFlag()
-    Signals.onTermination { stop.isSet.store(true, ordering: .releasing) }
-    try await process.run(say: { ServiceLog.say(name, $0) }) { stop.isSet.load(ordering: .acquiring) }
+    let stop = Signals.terminationFlag()
+    try await process.run(say: { ServiceLog.say(name, $0) }) { stop.isRaised }
     return .success
   }
 
@@ -61,8 +59,4 @@ enum ConsumerCommand {
     }
     return arguments[bootstrapServers]
   }
-}
-
-private final class StopFlag: Sendable {
-  let isSet = Atomic<Bool>(false)
 }

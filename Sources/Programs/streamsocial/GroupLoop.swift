@@ -2,7 +2,6 @@ import ClusterHost
 import CommandLineTool
 import KafkaClient
 import Primitives
-import Synchronization
 
 /// `consume --group`: prints the records of a group's member until there are enough or the user interrupts. Then it
 /// leaves the group cleanly, so that other members continue at once and at the right offsets.
@@ -15,8 +14,7 @@ struct GroupLoop: Sendable {
   var printer: Consume.Printer
 
   func run() async throws {
-    let shared = Stop()
-    Signals.onTermination { shared.raise() }
+    let shared = Signals.terminationFlag()
     var loop = self
     while let printer = try await WorkerThread.run({ [loop] () throws(ClientError) in try loop.read(until: shared) }) {
       Terminal.printError("streamsocial: \(topic) was deleted; waiting until it is created again")
@@ -27,7 +25,7 @@ struct GroupLoop: Sendable {
   }
 
   /// False if the user has interrupted.
-  private func waitForTopic(until stop: Stop) async -> Bool {
+  private func waitForTopic(until stop: Flag) async -> Bool {
     while !stop.isRaised {
       try? await Task.sleep(for: .milliseconds(250))
       if (try? await TopicReader(topic, servers: servers, patience: .init(recovery: .zero))) != nil { return true }
@@ -35,14 +33,8 @@ struct GroupLoop: Sendable {
     return false
   }
 
-  final class Stop: Sendable {
-    private let flag = Atomic<Bool>(false)
-    func raise() { flag.store(true, ordering: .releasing) }
-    var isRaised: Bool { flag.load(ordering: .acquiring) }
-  }
-
   /// Nil when the command is done. If the topic was deleted, returns the printer for the next topic of this name.
-  private func read(until stop: Stop) throws(ClientError) -> Consume.Printer? {
+  private func read(until stop: Flag) throws(ClientError) -> Consume.Printer? {
     let consumer = try Consumer(
       bootstrapServers: servers, topics: [topic], group: group, from: fromStart ? .earliest : .latest,
       settings: [ClientSetting("client.id", "streamsocial-consume")])

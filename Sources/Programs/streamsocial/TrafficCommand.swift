@@ -35,12 +35,11 @@ enum TrafficCommand {
     // The number of an event has 32 bits.
     let count = seconds == 0 ? Int(UInt32.max) : seconds * arguments[rate]
     let crowd = Crowd(traffic, count: count) { post($0, to: url) }
-    let stopped = StopFlag()
-    Signals.onTermination { stopped.isSet.store(true, ordering: .releasing) }
+    let stopped = Signals.terminationFlag()
     let line = Mutex(ProgressLine())
     let total = await WorkerThread.run {
       var told: String?
-      return crowd.run(until: { stopped.isSet.load(ordering: .acquiring) }) { count in
+      return crowd.run(until: { stopped.isRaised }) { count in
         if let trouble = count.trouble, trouble != told {
           line.withLock { $0.clear() }
           Terminal.printError("streamsocial: \(trouble)")
@@ -71,8 +70,4 @@ enum TrafficCommand {
     if arguments.has(gateway) { return arguments[gateway] }
     return await PlatformStatus.ofDirectory(arguments[SharedOptions.dataDirectory])?.url ?? arguments[gateway]
   }
-}
-
-private final class StopFlag: Sendable {
-  let isSet = Atomic<Bool>(false)
 }

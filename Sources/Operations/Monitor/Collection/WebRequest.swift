@@ -1,4 +1,5 @@
 import CCurl
+import KafkaClient
 import Libc
 
 /// One HTTP request with libcurl, on a new connection.
@@ -81,8 +82,7 @@ package struct WebRequest {
     up handle: UnsafeMutableRawPointer, _ headers: UnsafeMutablePointer<curl_slist>?, _ body: UnsafeRawBufferPointer,
     _ received: UnsafeMutablePointer<Received>, _ message: UnsafeMutablePointer<CChar>?
   ) -> CURLcode? {
-    let (seconds, attoseconds) = patience.components
-    let milliseconds = Int(seconds) * 1_000 + Int(attoseconds / 1_000_000_000_000_000)
+    let milliseconds = Int(patience.wholeMilliseconds)
     var codes = [
       ccurl_set_text(handle, CURLOPT_URL, url), ccurl_set_web_only(handle),
       ccurl_set_pointer(handle, CURLOPT_ERRORBUFFER, message),
