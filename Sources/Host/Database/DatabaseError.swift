@@ -28,8 +28,6 @@ public struct DatabaseError: Error, Equatable, CustomStringConvertible {
 
   /// The disk is full or temporarily fails. The same transaction may succeed later.
   public var isDiskFull: Bool { primary == SQLITE_FULL || code == SQLITE_IOERR | 3 << 8 }
-  /// Another connection wrote for longer than the timeout.
-  public var isBusy: Bool { primary == SQLITE_BUSY || primary == SQLITE_LOCKED }
   /// The file does not exist or cannot be opened.
   public var isMissing: Bool { primary == SQLITE_CANTOPEN }
   /// The file is damaged, or is not a database.

@@ -54,7 +54,6 @@ public struct HTTPMethod: Hashable, Sendable, CustomStringConvertible {
   public static let get = HTTPMethod("GET")
   public static let head = HTTPMethod("HEAD")
   public static let post = HTTPMethod("POST")
-  public static let put = HTTPMethod("PUT")
   public static let delete = HTTPMethod("DELETE")
   public static let options = HTTPMethod("OPTIONS")
 

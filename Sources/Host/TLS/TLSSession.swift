@@ -22,9 +22,6 @@ public final class TLSSession {
   private let context: TLSContext
   private let memory = UnsafeMutablePointer<ctls_memory>.allocate(capacity: 1)
 
-  /// Enough space for any TLS record: 16 KiB of content, and the overhead of encryption.
-  public static let recordBytes = (16 << 10) + 1024
-
   /// `host` is the server that a client wants to reach. The server's certificate must be valid for this name or
   /// address.
   public init(_ context: TLSContext, host: String? = nil) throws(TLSError) {
@@ -130,11 +127,5 @@ public final class TLSSession {
   public var peerSubject: DistinguishedName? {
     guard let certificate = SSL_get0_peer_certificate(ssl), SSL_get_verify_result(ssl) == X509_V_OK else { return nil }
     return X509_get_subject_name(certificate).map { DistinguishedName($0) }
-  }
-
-  /// For logs: `TLSv1.3 TLS_AES_256_GCM_SHA384`.
-  public var suite: String {
-    let cipher = SSL_CIPHER_get_name(SSL_get_current_cipher(ssl)).map { String(cString: $0) } ?? ""
-    return "\(String(cString: SSL_get_version(ssl))) \(cipher)"
   }
 }

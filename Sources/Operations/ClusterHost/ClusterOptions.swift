@@ -40,7 +40,6 @@ public struct ClusterOptions: Sendable, Equatable {
   public func replicationPort(of broker: Int32) -> Int { portBase + 19 + Int(broker) }
   /// The port of a broker's `/metrics`. By default 9404, 9405, …, the usual ports of JMX exporters.
   public func metricsPort(of broker: Int32) -> Int { portBase + 311 + Int(broker) }
-  public func metricsURL(of broker: Int32) -> String { "http://127.0.0.1:\(metricsPort(of: broker))/metrics" }
   public func directory(of broker: Int32) -> String { "\(dataDirectory)/broker-\(broker)" }
   public var brokerIDs: [Int32] { engine == .external ? [] : (0..<brokerCount).map { Int32($0) + 1 } }
 

@@ -77,6 +77,7 @@ public final class LocalPlatform: LocalService {
     self.gatewayIsReady = gatewayIsReady
   }
 
+  /// Reports processes that end to `say`, and restarts them if `policy` says so. Call it before `start`.
   public func supervise(_ policy: Supervisor.RestartPolicy, say: @escaping @Sendable (String) -> Void) {
     state.withLock { $0.care = ProcessCare(restarts: policy == .always, say: say) }
   }

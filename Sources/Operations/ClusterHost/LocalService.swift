@@ -1,8 +1,6 @@
 /// A group of processes on this machine with a common directory: a cluster or the platform.
 public protocol LocalService: AnyObject, Sendable {
   var directory: SupervisorDirectory { get }
-  /// Reports processes that end to `say`, and restarts them if `policy` says so. Call it before `start`.
-  func supervise(_ policy: Supervisor.RestartPolicy, say: @escaping @Sendable (String) -> Void)
   /// Starts all processes and locks the directory until `stop`. If it throws, nothing runs.
   func start() async throws(ClusterError)
   /// Returns when users are served. If it throws, the processes keep running.

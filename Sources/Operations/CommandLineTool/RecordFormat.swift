@@ -37,8 +37,6 @@ public struct RecordFormat: Sendable, Equatable {
     pieces = try parser.pieces(inHeader: false)
   }
 
-  init(_ pieces: [Piece]) { self.pieces = pieces }
-
   /// Whether records are lines of text. They are not if the format has lengths, binary numbers or carriage returns.
   public var isLines: Bool {
     guard case .literal(let last) = pieces.last, last.last == UInt8(ascii: "\n") else { return false }

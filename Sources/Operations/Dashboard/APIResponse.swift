@@ -1,5 +1,4 @@
 import HTTPServer
-import Primitives
 
 #if canImport(FoundationEssentials)
   import FoundationEssentials
@@ -21,9 +20,6 @@ struct APIError: Error {
     self.message = message
     self.next = next
   }
-
-  /// Kafka's name of an error code, or its number if we do not know it.
-  static func name(_ code: Int16) -> String { ErrorCode(rawValue: code)?.name ?? "error \(code)" }
 
   var response: HTTPResponse {
     struct Body: Encodable {

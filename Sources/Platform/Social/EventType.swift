@@ -19,19 +19,6 @@ public enum EventType: String, CaseIterable, Sendable {
     case .sessionStarted, .notificationSent, .cacheRefreshed, .jobFailed: .systemEvents
     }
   }
-
-  public var fields: [EventField] {
-    switch self {
-    case .post: [.userID, .text]
-    case .comment: [.userID, .postID, .text]
-    case .share, .like, .unlike, .delete, .click, .save: [.userID, .postID]
-    case .follow, .unfollow, .mute, .unmute: [.userID, .targetID]
-    case .accountDeleted: [.userID]
-    case .view: [.userID, .postID, .millis]
-    case .react: [.userID, .postID, .reaction]
-    case .sessionStarted, .notificationSent, .cacheRefreshed, .jobFailed: [.host, .detail]
-    }
-  }
 }
 
 /// The fields that the catalogue knows.

@@ -3,7 +3,6 @@ import Primitives
 /// The traffic of one run. For the same seed and run, event n is always the same. So a reader can create it again and
 /// compare.
 public struct Traffic: Sendable {
-  public let seed: UInt64
   /// Distinguishes this run's events from those of earlier runs in the same topics. Only 42 bits are used.
   public let run: UInt64
   /// Unix milliseconds of event 0.
@@ -29,7 +28,6 @@ public struct Traffic: Sendable {
   public init(
     seed: UInt64, run: UInt64, startMilliseconds: Int64, rate: Int, counts: PartitionCounts = .standard
   ) {
-    self.seed = seed
     self.run = run & EventIdentity.runMask
     self.startMilliseconds = startMilliseconds
     self.rate = max(1, rate)

@@ -6,8 +6,6 @@ public struct Zipf: Sendable {
   /// For each rank, the probability of this or a lower rank.
   private let cumulative: [Double]
 
-  public var count: Int { cumulative.count }
-
   /// `count` must be at least 1.
   public init(count: Int, exponent: Double = 0.99) {
     var weights: [Double] = []

@@ -41,8 +41,6 @@ final class StandInSource: MonitorSource {
   func group(named name: String) -> GroupView? { state.withLock { $0.groups[name] } }
 
 
-  func setTarget(_ eventsPerSecond: Double?) {}
-
   func acknowledgeAlert(id: String, by who: String) -> Bool {
     state.withLock { state in
       state.calls.append("acknowledge \(id) \(who)")

@@ -122,6 +122,7 @@ public final class MonitorService: MonitorSource {
     state.withLock { $0.timeline.mark(kind, broker: broker, text: text, at: WallClock.milliseconds) }
   }
 
+  /// The target rate of a running load test, in events per second. Nil if none runs.
   public func setTarget(_ eventsPerSecond: Double?) { state.withLock { $0.target = eventsPerSecond } }
 
   public func acknowledgeAlert(id: String, by who: String) -> Bool {

@@ -17,8 +17,6 @@ public protocol MonitorSource: AnyObject, Sendable {
   func subscribe(_ body: @escaping @Sendable (MonitorReport) -> Void) -> MonitorSubscription
   /// A group with its partitions. Nil if it does not exist.
   func group(named name: String) -> GroupView?
-  /// The target rate of a running load test, in events per second. Nil if none runs.
-  func setTarget(_ eventsPerSecond: Double?)
   /// False if no such alert fires.
   func acknowledgeAlert(id: String, by who: String) -> Bool
   /// Silences all alerts with this name until a time (milliseconds since 1970). Nil ends the silence.

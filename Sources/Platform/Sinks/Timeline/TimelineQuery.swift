@@ -35,14 +35,6 @@ extension SocialReader {
     } ?? TimelinePage(posts: [])
   }
 
-  /// The user's own posts and shares, the newest first.
-  public func posts(of user: Int64, limit: Int, before: EventID? = nil) throws(DatabaseError) -> TimelinePage {
-    let limit = min(max(1, limit), 200)
-    return try read(.timeline) { files throws(DatabaseError) in
-      try TimelineQuery(files: files).page([user], limit: limit, before: before)
-    } ?? TimelinePage(posts: [])
-  }
-
   /// Followed users who are not muted and have not deleted their accounts, at most as many as a timeline considers.
   public func followed(by user: Int64) throws(DatabaseError) -> [Int64] {
     let followed: [Int64] =

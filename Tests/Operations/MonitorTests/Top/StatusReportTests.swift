@@ -39,7 +39,8 @@ struct StatusReportTests {
     #expect(json["brokers"]?.text() == brokers)
     let topic = json["topics"]?.array?.first
     #expect(topic?["name"] == "user-actions")
-    #expect(topic?["partitions"]?.array?.first?.text() == #"{"id": 0, "leader": 1, "replicas": [1, 2, 3], "isr": [1, 3]}"#)
+    let partition = topic?["partitions"]?.array?.first
+    #expect(partition?.text() == #"{"id": 0, "leader": 1, "replicas": [1, 2, 3], "isr": [1, 3]}"#)
   }
 
   @Test mutating func aProcessThatIsNoMemberIsStarting() {
