@@ -62,8 +62,9 @@ let systemLibraries: [Target] = [
 let base: [Target] = part(
   "Sources/Base",
   [
-    library("Primitives"),
+    library("Primitives", ["Libc"]),
     library("Machine", ["Primitives"]),
+    library("JSON", ["Primitives"]),
     library("BrokerMetrics", ["Primitives"], settings: testable),
   ])
 
@@ -130,14 +131,14 @@ let client: [Target] = part(
 let platform: [Target] = part(
   "Sources/Platform",
   [
-    library("Social", ["Primitives"]),
-    library("Sinks", ["Database", "Social", "Primitives"]),
+    library("Social", ["Primitives", "JSON"]),
+    library("Sinks", ["Database", "PosixFiles", "Social", "Primitives"]),
     library("Consumers", ["Sinks", "Social", "KafkaClient", "Primitives"]),
     library(
       "Gateway",
       [
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
-        "BrokerMetrics", "ProcessResources", "Primitives", "CGatewayWeb",
+        "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb",
       ],
       exclude: ["Web", "openapi.json"], settings: testable),
     .target(name: "CGatewayWeb"),
@@ -149,7 +150,10 @@ let operations: [Target] = part(
   [
     library(
       "Monitor",
-      ["Primitives", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures", "CCurl"],
+      [
+        "Primitives", "JSON", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures",
+        "CCurl",
+      ],
       settings: testable),
     library(
       "Dashboard",
@@ -159,7 +163,10 @@ let operations: [Target] = part(
       ],
       exclude: ["Web"]),
     .target(name: "CDashboardWeb"),
-    library("ClusterHost", ["Primitives", "KafkaClient", "TLS", "CommandLineTool"], settings: testable),
+    library(
+      "ClusterHost",
+      ["Primitives", "JSON", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool"],
+      settings: testable),
     library("CommandLineTool", ["Primitives"], settings: testable),
   ])
 
@@ -168,12 +175,12 @@ let verification: [Target] = part(
   "Sources/Verification",
   [
     library("Checker", ["Primitives"]),
-    library("CheckerInput", ["Checker", "CommandLineTool"]),
+    library("CheckerInput", ["Checker", "JSON"]),
     library(
       "Lab",
       [
         "Primitives", "Social", "Checker", "CheckerInput", "KafkaClient", "ClusterHost", "CommandLineTool", "Consumers",
-        "Sinks", "Database",
+        "Sinks", "Database", "JSON",
       ], settings: testable),
     library("SimulatedMachine", ["Machine", "Primitives"]),
     library(
@@ -190,9 +197,10 @@ let verification: [Target] = part(
 let host: [Target] = part(
   "Sources/Host",
   [
+    library("Libc"),
     library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
     library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
-    library("HTTPServer", ["EventLoop", "Machine", "Primitives", "CMicroHTTPD"], settings: testable),
+    library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),
@@ -209,7 +217,7 @@ let programs: [Target] = part(
       name: "streamsocial",
       dependencies: [
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
-        "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine",
+        "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -250,6 +258,7 @@ let testParts: [[Target]] = [
     "Tests/Base",
     [
       tests("PrimitivesTests", ["Primitives"]),
+      tests("JSONTests", ["JSON"]),
       tests("BrokerMetricsTests", ["BrokerMetrics", "Primitives"]),
       tests("MachineTests", ["EventLoop", "Machine", "PosixFiles", "Primitives", "SimulatedMachine", "TLS"]),
     ]),
@@ -319,15 +328,15 @@ let testParts: [[Target]] = [
   part(
     "Tests/Operations",
     [
-      tests("DashboardTests", ["Dashboard", "Monitor", "HTTPServer", "HTTPTestClient"]),
+      tests("DashboardTests", ["Dashboard", "Monitor", "KafkaClient", "HTTPServer", "HTTPTestClient"]),
       tests(
         "MonitorTests",
         [
           "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives",
-          "Wire",
+          "Wire", "JSON",
         ]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
-      tests("ClusterHostTests", ["ClusterHost", "CommandLineTool", "HTTPTestClient", "KafkaClient", "TLS"]),
+      tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS"]),
     ]),
   part(
     "Tests/Verification",
@@ -343,7 +352,7 @@ let testParts: [[Target]] = [
       tests("HostileBytesTests", ["HostileBytes"]),
       tests("SimulatorTests", ["Quorum", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
       tests("CheckerTests", ["Checker", "Primitives"]),
-      tests("LabTests", ["Lab", "Checker", "KafkaClient", "Sinks", "Social", "CommandLineTool"]),
+      tests("LabTests", ["Lab", "Checker", "KafkaClient", "Sinks", "Social", "CommandLineTool", "JSON"]),
       tests("StructureTests", []),
     ]),
   part(

@@ -1,10 +1,4 @@
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Text files that are read as a whole, such as settings. Also those in `/proc`, which report no size.
 public enum SmallFile {

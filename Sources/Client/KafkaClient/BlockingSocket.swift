@@ -1,12 +1,5 @@
+import Libc
 import TLS
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
 
 /// A TCP connection with blocking calls, with TLS if wanted. Every call ends at a deadline.
 struct BlockingSocket: ~Copyable {
@@ -34,11 +27,7 @@ struct BlockingSocket: ~Copyable {
   private static func connect(to address: ServerAddress, by deadline: Deadline) throws(BrokerError) -> Int32 {
     var hints = addrinfo()
     hints.ai_family = AF_UNSPEC
-    #if canImport(Glibc)
-      hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-    #else
-      hints.ai_socktype = SOCK_STREAM
-    #endif
+    hints.ai_socktype = streamSocket
     var found: UnsafeMutablePointer<addrinfo>?
     let failure = getaddrinfo(address.host, "\(address.port)", &hints, &found)
     guard failure == 0 else {
@@ -90,12 +79,8 @@ struct BlockingSocket: ~Copyable {
     setsockopt(socket, Int32(IPPROTO_TCP), TCP_NODELAY, &one, socklen_t(MemoryLayout<Int32>.size))
     #if canImport(Darwin)
       setsockopt(socket, SOL_SOCKET, SO_NOSIGPIPE, &one, socklen_t(MemoryLayout<Int32>.size))
-      let status = Darwin.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
-    #elseif canImport(Musl)
-      let status = Musl.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
-    #else
-      let status = Glibc.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
     #endif
+    let status = Libc.connect(socket, candidate.ai_addr, candidate.ai_addrlen)
     let code = errno
     if status == 0 || code == EINPROGRESS { return (socket, 0) }
     close(socket)
@@ -112,7 +97,7 @@ struct BlockingSocket: ~Copyable {
   private static func unreachable(_ address: ServerAddress, _ code: Int32) -> BrokerError {
     code == ECONNREFUSED
       ? .connectionRefused(address: address.description)
-      : .unreachable(address: address.description, reason: String(cString: strerror(code)))
+      : .unreachable(address: address.description, reason: errorText(code))
   }
 
   private static func wait(
@@ -135,17 +120,11 @@ struct BlockingSocket: ~Copyable {
   }
 
   borrowing func send(_ bytes: [UInt8], by deadline: Deadline) throws(BrokerError) {
-    let failure: BrokerError? = bytes.withUnsafeBytes { raw in
-      do throws(BrokerError) {
-        if let encryption {
-          try encryption.send(raw, over: Self.carrier(descriptor, address, by: deadline))
-        } else {
-          try Self.send(raw, to: descriptor, address, by: deadline)
-        }
-        return nil
-      } catch { return error }
+    let carrier = Self.carrier(descriptor, address, by: deadline)
+    try bytes.withUnsafeBufferPointer { [encryption] bytes throws(BrokerError) in
+      let raw = UnsafeRawBufferPointer(bytes)
+      if let encryption { try encryption.send(raw, over: carrier) } else { try carrier.send(raw) }
     }
-    if let failure { throw failure }
   }
 
   private static func send(
@@ -153,18 +132,7 @@ struct BlockingSocket: ~Copyable {
   ) throws(BrokerError) {
     var sent = 0
     while sent < bytes.count {
-      #if canImport(Darwin)
-        let flags: Int32 = 0
-      #else
-        let flags = Int32(MSG_NOSIGNAL)
-      #endif
-      #if canImport(Darwin)
-        let count = Darwin.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, flags)
-      #elseif canImport(Musl)
-        let count = Musl.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, flags)
-      #else
-        let count = Glibc.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, flags)
-      #endif
+      let count = Libc.send(descriptor, bytes.baseAddress?.advanced(by: sent), bytes.count - sent, withoutSignal)
       if count > 0 {
         sent += count
       } else if errno == EAGAIN {
@@ -178,23 +146,16 @@ struct BlockingSocket: ~Copyable {
   /// Reads exactly `count` bytes.
   borrowing func receive(_ count: Int, by deadline: Deadline) throws(BrokerError) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)
-    let failure: BrokerError? = bytes.withUnsafeMutableBytes { raw in
-      do throws(BrokerError) {
-        var received = 0
-        while received < count {
-          let rest = UnsafeMutableRawBufferPointer(rebasing: raw[received...])
-          let count =
-            if let encryption {
-              try encryption.receive(into: rest, over: Self.carrier(descriptor, address, by: deadline))
-            } else {
-              try Self.receive(into: rest, from: descriptor, address, by: deadline)
-            }
-          received += count
-        }
-        return nil
-      } catch { return error }
+    let carrier = Self.carrier(descriptor, address, by: deadline)
+    try bytes.withUnsafeMutableBufferPointer { [encryption] bytes throws(BrokerError) in
+      var received = 0
+      while received < count {
+        let rest = UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(bytes)[received...])
+        let read =
+          if let encryption { try encryption.receive(into: rest, over: carrier) } else { try carrier.receive(rest) }
+        received += read
+      }
     }
-    if let failure { throw failure }
     return bytes
   }
 

@@ -1,13 +1,6 @@
 import CRDKafka
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
 
 /// The result of sending one record.
 public struct Delivery: Sendable, Equatable {
@@ -49,11 +42,7 @@ package struct DeliveryReport: Sendable, Equatable {
 
 /// The clock for all times of a run.
 public enum MonotonicClock {
-  public static var nanoseconds: Int64 {
-    var time = timespec()
-    clock_gettime(CLOCK_MONOTONIC, &time)
-    return Int64(time.tv_sec) &* 1_000_000_000 &+ Int64(time.tv_nsec)
-  }
+  public static var nanoseconds: Int64 { clockNanoseconds(CLOCK_MONOTONIC) }
 
   /// Blocks this thread until a time. Returns at once if it has passed.
   package static func sleep(until deadline: Int64) {
@@ -72,7 +61,6 @@ final class DeliveryBook: @unchecked Sendable {
   /// Whether each entry was written.
   private let marks: UnsafeMutableBufferPointer<Atomic<Bool>>
   let acknowledged = Atomic<Int>(0)
-  let failed = Atomic<Int>(0)
   /// Acknowledged records without a number.
   let warmUps = Atomic<Int>(0)
   /// Whether reports go to `reports` and not to `entries`.
@@ -106,11 +94,7 @@ final class DeliveryBook: @unchecked Sendable {
       entries[number] = delivery
       marks[number].store(true, ordering: .releasing)
     }
-    if delivery.error == 0 {
-      acknowledged.add(1, ordering: .releasing)
-    } else {
-      failed.add(1, ordering: .releasing)
-    }
+    if delivery.error == 0 { acknowledged.add(1, ordering: .releasing) }
   }
 
   func hasReport(_ number: Int) -> Bool { marks.indices.contains(number) && marks[number].load(ordering: .acquiring) }

@@ -1,12 +1,5 @@
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
 
 /// Runs blocking work on a separate thread, so that it never blocks one of the few threads that Swift's tasks share.
 package enum WorkerThread {
@@ -14,8 +7,14 @@ package enum WorkerThread {
   ///
   /// - Parameter givesWay: whether other threads go first, also those of other processes. For long calculations.
   package static func start(givesWay: Bool = false, _ work: @escaping @Sendable () -> Void) {
-    let box = Unmanaged.passRetained(Work(givesWay, work)).toOpaque()
-    if !startThread(box) { perform(box) }
+    let failure = startThread {
+      #if os(Linux)
+        // On other systems, this would change the whole process.
+        if givesWay { _ = nice(10) }
+      #endif
+      work()
+    }
+    if failure != 0 { work() }
   }
 
   /// Runs blocking work and waits for its result without blocking the caller's thread.
@@ -23,11 +22,7 @@ package enum WorkerThread {
     _ work: @escaping @Sendable () throws(Failure) -> Value
   ) async throws(Failure) -> Value {
     let result: Result<Value, Failure> = await withCheckedContinuation { continuation in
-      start {
-        do throws(Failure) { continuation.resume(returning: .success(try work())) } catch {
-          continuation.resume(returning: .failure(error))
-        }
-      }
+      start { continuation.resume(returning: Result(catching: work)) }
     }
     return try result.get()
   }
@@ -40,9 +35,7 @@ package enum WorkerThread {
     // A loop that retries in a cancelled task must not start a thread each time.
     if Task.isCancelled { throw cancelled }
     let (results, tell) = AsyncStream.makeStream(of: Result<Value, Failure>.self)
-    start {
-      do throws(Failure) { tell.yield(.success(try work())) } catch { tell.yield(.failure(error)) }
-    }
+    start { tell.yield(Result(catching: work)) }
     var result = results.makeAsyncIterator()
     guard let first = await result.next() else { throw cancelled }
     return try first.get()
@@ -50,63 +43,24 @@ package enum WorkerThread {
 
   /// Runs work that may never end. Blocks until it has ended, or until the deadline.
   static func run(waitingUntil deadline: ContinuousClock.Instant, _ work: @escaping @Sendable () -> Void) {
-    final class Flag: Sendable { let isRaised = Atomic(false) }
     let done = Flag()
     start {
       work()
-      done.isRaised.store(true, ordering: .releasing)
+      done.raise()
     }
     while ContinuousClock.now < deadline {
-      if done.isRaised.load(ordering: .acquiring) { return }
+      if done.isRaised { return }
       usleep(1000)
     }
   }
 }
 
-private final class Work: Sendable {
-  let givesWay: Bool
-  let run: @Sendable () -> Void
+/// A sign from one thread to others. It is never lowered.
+package final class Flag: Sendable {
+  private let value = Atomic(false)
 
-  init(_ givesWay: Bool, _ run: @escaping @Sendable () -> Void) {
-    self.givesWay = givesWay
-    self.run = run
-  }
+  package init() {}
+
+  package func raise() { value.store(true, ordering: .releasing) }
+  package var isRaised: Bool { value.load(ordering: .acquiring) }
 }
-
-private func performOnNewThread(_ box: UnsafeMutableRawPointer) {
-  #if os(Linux)
-    // On other systems, this would change the whole process.
-    if Unmanaged<Work>.fromOpaque(box).takeUnretainedValue().givesWay { _ = nice(10) }
-  #endif
-  perform(box)
-}
-
-private func perform(_ box: UnsafeMutableRawPointer) {
-  Unmanaged<Work>.fromOpaque(box).takeRetainedValue().run()
-}
-
-#if canImport(Darwin)
-  private func startThread(_ box: UnsafeMutableRawPointer) -> Bool {
-    var thread: pthread_t?
-    let failure = pthread_create(
-      &thread, nil,
-      {
-        performOnNewThread($0)
-        return nil
-      }, box)
-    if let thread { pthread_detach(thread) }
-    return failure == 0
-  }
-#else
-  private func startThread(_ box: UnsafeMutableRawPointer) -> Bool {
-    var thread = pthread_t()
-    let failure = pthread_create(
-      &thread, nil,
-      { box in
-        if let box { performOnNewThread(box) }
-        return nil
-      }, box)
-    if failure == 0 { pthread_detach(thread) }
-    return failure == 0
-  }
-#endif

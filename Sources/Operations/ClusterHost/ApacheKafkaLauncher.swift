@@ -1,14 +1,7 @@
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
+import Libc
 
 /// Apache Kafka's brokers, from an official distribution in `KAFKA_HOME`.
 struct ApacheKafkaLauncher: BrokerLauncher {
-  let kind = EngineKind.kafka
   let startLimit = Duration.seconds(90)
   let stopLimit = Duration.seconds(30)
   let home: String?
@@ -16,7 +9,7 @@ struct ApacheKafkaLauncher: BrokerLauncher {
   let agent: MetricsAgent?
 
   init() {
-    home = getenv("KAFKA_HOME").map { String(cString: $0) }
+    home = environmentVariable("KAFKA_HOME")
     agent = home.flatMap { MetricsAgent(home: $0) }
   }
 
@@ -33,11 +26,11 @@ struct ApacheKafkaLauncher: BrokerLauncher {
     guard LocalFiles.isExecutable("\(home)/bin/kafka-server-start.sh") else {
       return ClusterError(.environment, "KAFKA_HOME is \(home), but there is no bin/kafka-server-start.sh in it")
     }
-    if let java = getenv("JAVA_HOME").map({ String(cString: $0) }), !java.isEmpty {
+    if let java = environmentVariable("JAVA_HOME"), !java.isEmpty {
       return LocalFiles.isExecutable("\(java)/bin/java")
         ? nil : ClusterError(.environment, "JAVA_HOME is \(java), but there is no bin/java in it")
     }
-    let path = getenv("PATH").map { String(cString: $0) } ?? ""
+    let path = environmentVariable("PATH") ?? ""
     guard path.split(separator: ":").contains(where: { LocalFiles.isExecutable("\($0)/java") }) else {
       return ClusterError(.environment, "--engine kafka needs Java 17 or newer, and there is no java on the PATH")
     }
@@ -87,7 +80,7 @@ struct ApacheKafkaLauncher: BrokerLauncher {
     let directory = options.directory(of: broker)
     var environment = environment(directory)
     if let agent {
-      let own = getenv("KAFKA_OPTS").map { String(cString: $0) + " " } ?? ""
+      let own = environmentVariable("KAFKA_OPTS").map { $0 + " " } ?? ""
       environment.append(("KAFKA_OPTS", own + agent.option(port: options.metricsPort(of: broker))))
     }
     return ChildProcess.Command(

@@ -1,13 +1,6 @@
 import KafkaClient
+import Libc
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  @preconcurrency import Glibc
-#endif
 
 /// A process that we started. We notice its end at once, and signals never reach another process with the same id.
 public final class ChildProcess: Sendable {
@@ -65,10 +58,7 @@ public final class ChildProcess: Sendable {
 
   /// Starts a process. `onExit` is called once after its end, on another thread.
   public init(_ command: Command, onExit: @escaping @Sendable (Exit) -> Void = { _ in }) throws(ClusterError) {
-    let spawned: Result<(Int32, Int32), ClusterError> = Self.oneAtATime.withLock { _ in
-      do throws(ClusterError) { return .success(try Self.spawn(command)) } catch { return .failure(error) }
-    }
-    let (processID, input) = try spawned.get()
+    let (processID, input) = try Self.oneAtATime.withLock { _ throws(ClusterError) in try Self.spawn(command) }
     self.processID = processID
     state = Mutex(State(exit: nil, input: input))
     WorkerThread.start { [self] in onExit(waitForEnd()) }
@@ -166,7 +156,7 @@ public final class ChildProcess: Sendable {
       throw ClusterError(
         .environment,
         "cannot start \(command.executable) with its output in \(command.outputFile): "
-          + String(cString: strerror(failure)))
+          + errorText(failure))
     }
     return (processID, input[1])
   }

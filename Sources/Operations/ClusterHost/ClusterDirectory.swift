@@ -1,13 +1,6 @@
-import CommandLineTool
+import JSON
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
 
 /// The files that describe the cluster in a data directory.
 public struct ClusterDirectory: Sendable {
@@ -78,10 +71,9 @@ public struct ClusterDirectory: Sendable {
 
   /// Makes this the directory of the described cluster. Returns the cluster's id.
   package func claim(for options: ClusterOptions, servesMetrics: Bool = false) throws(ClusterError) -> String {
-    let servers = options.brokerIDs.map { "127.0.0.1:\(options.clientPort(of: $0))" }.joined(separator: ",")
     let json: JSON = [
       "engine": .string(options.engine.rawValue), "brokers": .integer(options.brokerCount),
-      "port": .integer(options.portBase), "bootstrap_servers": .string(servers),
+      "port": .integer(options.portBase), "bootstrap_servers": .string(options.servers),
       "metrics_port": servesMetrics ? .integer(options.metricsPort(of: 1)) : .null,
     ]
     for name in ["cluster.json", Self.copy] { try LocalFiles.write(json.text() + "\n", to: "\(path)/\(name)") }

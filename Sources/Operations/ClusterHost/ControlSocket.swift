@@ -1,14 +1,8 @@
 import CommandLineTool
 import KafkaClient
+import Libc
+import PosixFiles
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
 
 /// The files for communication with a running supervisor.
 public struct SupervisorDirectory: Sendable {
@@ -39,6 +33,21 @@ public struct SupervisorDirectory: Sendable {
 
   package var socketPath: String { "\(path)/control.sock" }
 
+  /// Whether a supervisor has the directory's lock now.
+  public var isInUse: Bool { LockedDirectory.hasSupervisor(path) }
+
+  /// Keeps other supervisors out, as long as the result exists.
+  package func lock() throws(ClusterError) -> LockedDirectory {
+    do { return try LockedDirectory(path, for: .supervisor) } catch {
+      guard error.kind == .locked else { throw .system("cannot write \(error.path)", error.code) }
+      let owner = LocalFiles.read("\(path)/lock").map { "process \($0)" } ?? "another process"
+      throw ClusterError(
+        .environment,
+        "\(path) is in use by \(owner). Stop it: \(ClusterPlace.directory(path).command("down")); or choose "
+          + "another --data-dir (and --port)")
+    }
+  }
+
   /// Writes our process id, so that `processID` returns it.
   func announce() throws(ClusterError) {
     try LocalFiles.write("\(getpid())\n", to: file)
@@ -50,14 +59,14 @@ public struct SupervisorDirectory: Sendable {
   public var processID: Int32? { LocalFiles.read(file).flatMap { Int32($0.prefix { $0 != "\n" }) } }
 
   /// Whether the last supervisor ended without a shutdown, and none has been ready since.
-  public var hasCrashed: Bool { processID != nil && DirectoryLock.isFree(path) }
+  public var hasCrashed: Bool { processID != nil && !isInUse }
 
   /// Records that nothing is meant to run here any more.
   public func forgetCrash() { if hasCrashed { withdraw() } }
 
   /// Shuts the cluster down cleanly, and returns when its supervisor has ended. False if nothing was running.
   @discardableResult public func shutDown() async throws(ClusterError) -> Bool {
-    var wasRunning = !DirectoryLock.isFree(path)
+    var wasRunning = isInUse
     do throws(ClusterError) {
       _ = try await ask("down")
       wasRunning = true
@@ -65,9 +74,8 @@ public struct SupervisorDirectory: Sendable {
       // If the supervisor ended before it could answer, it has done its work.
       guard error.kind == .notPossible else { throw error }
     }
-    let path = path
     let isFree = try await Waiting.until(.seconds(60)) { () throws(ClusterError) -> Bool? in
-      DirectoryLock.isFree(path) ? true : nil
+      isInUse ? nil : true
     }
     if isFree == nil { throw ClusterError(.timeout, "the \(what) in \(path) does not stop") }
     withdraw()
@@ -117,7 +125,7 @@ package final class ControlServer: Sendable {
     // Nobody can connect before `listen`, and after that only the owner.
     guard UnixSocket.with(path, { bind(socket, $0, $1) }) == 0, chmod(path, 0o600) == 0, listen(socket, 16) == 0 else {
       let error = ClusterError.system("cannot listen on \(path)")
-      Self.shut(socket)
+      Libc.close(socket)
       throw error
     }
     WorkerThread.start {
@@ -134,7 +142,7 @@ package final class ControlServer: Sendable {
         #endif
         WorkerThread.start {
           guard let line = UnixSocket.line(from: connection) else {
-            Self.shut(connection)
+            Libc.close(connection)
             return
           }
           Task {
@@ -142,27 +150,17 @@ package final class ControlServer: Sendable {
             // The client reads to the end. `close` alone may not end the connection, because a child process that was
             // just started may have inherited it.
             shutdown(connection, Int32(SHUT_RDWR))
-            Self.shut(connection)
+            Libc.close(connection)
           }
         }
       }
     }
   }
 
-  private static func shut(_ descriptor: Int32) {
-    #if canImport(Darwin)
-      Darwin.close(descriptor)
-    #elseif canImport(Musl)
-      Musl.close(descriptor)
-    #else
-      Glibc.close(descriptor)
-    #endif
-  }
-
   package func close() {
     unlink(path)
     shutdown(socket, Int32(SHUT_RDWR))
-    Self.shut(socket)
+    Libc.close(socket)
   }
 }
 
@@ -171,11 +169,7 @@ enum UnixSocket {
   static let longestLine = 1 << 20
 
   static func open() throws(ClusterError) -> Int32 {
-    #if canImport(Glibc)
-      let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)
-    #else
-      let descriptor = socket(AF_UNIX, SOCK_STREAM, 0)
-    #endif
+    let descriptor = socket(AF_UNIX, streamSocket, 0)
     guard descriptor >= 0 else { throw .system("socket") }
     _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
     return descriptor
@@ -191,7 +185,7 @@ enum UnixSocket {
     defer { if directory >= 0 { close(directory) } }
     #if os(Linux)
       if bytes.count >= MemoryLayout.size(ofValue: address.sun_path), let slash = path.lastIndex(of: "/") {
-        directory = LocalFiles.openDirectory(String(path[..<slash]))
+        directory = Libc.open(String(path[..<slash]), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard directory >= 0 else { return -1 }
         bytes = Array("/proc/self/fd/\(directory)\(path[slash...])".utf8)
       }
@@ -239,13 +233,7 @@ enum UnixSocket {
     var rest = Array(text.utf8)[...]
     while !rest.isEmpty {
       // The client may have gone. This must not kill a demo, which does not ignore SIGPIPE.
-      #if canImport(Darwin)
-        let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      #elseif canImport(Musl)
-        let count = rest.withUnsafeBytes { Musl.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
-      #else
-        let count = rest.withUnsafeBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
-      #endif
+      let count = rest.withUnsafeBytes { Libc.send(descriptor, $0.baseAddress, $0.count, withoutSignal) }
       if count < 0, errno == EINTR { continue }
       guard count > 0 else { return }
       rest = rest.dropFirst(count)

@@ -1,25 +1,22 @@
 import KafkaClient
+import PosixFiles
 import Synchronization
 
 /// Brokers as processes on this machine, ours or Apache Kafka's.
 ///
 /// The directory belongs to one cluster of one engine. `cluster.id` and `cluster.json` describe it, `lock` has the
 /// process that runs it, and `broker-N/` has each broker's configuration, data and log.
-public final class LocalCluster: ClusterEngine, LocalService {
-  public let name: String
+public final class LocalCluster: LocalService {
   public let options: ClusterOptions
-  public var canInjectFaults: Bool { true }
   public var brokerIDs: [Int32] { options.brokerIDs }
   public var directory: SupervisorDirectory { SupervisorDirectory(options.dataDirectory) }
-  public var bootstrapServers: String {
-    brokerIDs.map { "127.0.0.1:\(options.clientPort(of: $0))" }.joined(separator: ",")
-  }
+  public var bootstrapServers: String { options.servers }
 
   let launcher: any BrokerLauncher
   let state = Mutex(State())
 
   struct State {
-    var lock: DirectoryLock?
+    var lock: LockedDirectory?
     /// Created when the cluster starts.
     var brokers: [Int32: ManagedProcess] = [:]
     var care = ProcessCare()
@@ -43,7 +40,6 @@ public final class LocalCluster: ClusterEngine, LocalService {
     absolute.dataDirectory = try LocalFiles.absolute(options.dataDirectory)
     self.options = absolute
     self.launcher = launcher
-    name = launcher.kind.rawValue
   }
 
   /// Sets a handler that is called on another thread whenever a broker's process has ended.
@@ -51,12 +47,14 @@ public final class LocalCluster: ClusterEngine, LocalService {
     state.withLock { $0.onExit = handler }
   }
 
+  /// Reports processes that end to `say`, and restarts them if `policy` says so. Call it before `start`.
   public func supervise(_ policy: Supervisor.RestartPolicy, say: @escaping @Sendable (String) -> Void) {
     state.withLock { $0.care = ProcessCare(restarts: policy == .always, say: say) }
   }
 
+  /// Starts all brokers. Returns when each accepts connections and knows all others.
   public func start() async throws(ClusterError) {
-    let lock = try DirectoryLock(options.dataDirectory)
+    let lock = try self.directory.lock()
     let directory = ClusterDirectory(options.dataDirectory)
     try directory.checkOwner(options)
     try checkPorts()
@@ -110,22 +108,24 @@ public final class LocalCluster: ClusterEngine, LocalService {
   public func kill(_ broker: Int32) throws(ClusterError) { try process(broker).kill() }
   public func pause(_ broker: Int32) throws(ClusterError) { try process(broker).pause() }
   public func resume(_ broker: Int32) throws(ClusterError) { try process(broker).resume() }
+
+  /// Starts a stopped broker with its old data. Returns when its process accepts connections, which may be before its
+  /// replicas have caught up. While no majority runs, it is enough if the controller's port accepts connections.
   public func startBroker(_ broker: Int32) async throws(ClusterError) { try await process(broker).start() }
 
   /// Whether it is paused, by `pause` or by a signal from elsewhere.
   public func isPaused(_ broker: Int32) -> Bool { managed(broker)?.activity == .paused }
 
   /// The state of every broker's process: `running`, `starting`, `paused` or `stopped`.
-  public func brokerStates() -> [ClusterStatus.Broker] {
+  public func brokerStates() -> [LocalBroker] {
     let description = try? ClusterDirectory(options.dataDirectory).description()
     return brokerIDs.map { id in
       let process = managed(id)
-      var broker = ClusterStatus.Broker(
-        id: id, processID: process?.processID, state: (process?.activity ?? .stopped).rawValue, host: "127.0.0.1",
-        port: options.clientPort(of: id))
-      broker.metricsURL = description?.metricsURL(of: id)
-      if broker.state == "stopped" { broker.endedInOrder = process?.exit.map(launcher.isOrderly) }
-      return broker
+      let activity = process?.activity ?? .stopped
+      return LocalBroker(
+        id: id, processID: process?.processID, state: activity.rawValue, port: options.clientPort(of: id),
+        metricsURL: description?.metricsURL(of: id),
+        endedInOrder: activity == .stopped ? process?.exit.map(launcher.isOrderly) : nil)
     }
   }
 

@@ -1,5 +1,7 @@
 import CommandLineTool
+import JSON
 import KafkaClient
+import PosixFiles
 import Synchronization
 
 /// The options for starting the platform.
@@ -57,7 +59,7 @@ public final class LocalPlatform: LocalService {
   private let state = Mutex(State())
 
   private struct State {
-    var lock: DirectoryLock?
+    var lock: LockedDirectory?
     /// The gateway first, if there is one.
     var processes: [ManagedProcess] = []
     var care = ProcessCare()
@@ -75,12 +77,13 @@ public final class LocalPlatform: LocalService {
     self.gatewayIsReady = gatewayIsReady
   }
 
+  /// Reports processes that end to `say`, and restarts them if `policy` says so. Call it before `start`.
   public func supervise(_ policy: Supervisor.RestartPolicy, say: @escaping @Sendable (String) -> Void) {
     state.withLock { $0.care = ProcessCare(restarts: policy == .always, say: say) }
   }
 
   public func start() async throws(ClusterError) {
-    let lock = try DirectoryLock(directory.path)
+    let lock = try directory.lock()
     if let obstacle = Self.obstacle(gatewayPort: options.gatewayPort) { throw obstacle }
     let gateway = options.gatewayPort.map { [gatewayIsReady, url] port in
       PlatformProgram(

@@ -1,12 +1,5 @@
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
 
 /// Finds the program that uses a port. Linux shows this only for processes of the same user, and to root for all.
 package enum PortOwner {

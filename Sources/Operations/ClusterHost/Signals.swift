@@ -1,12 +1,6 @@
 import KafkaClient
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
+import Libc
+import ProcessResources
 
 /// The pipe to which the signal handler writes. Set once, before the handler is installed.
 private nonisolated(unsafe) var signalPipe: Int32 = -1
@@ -23,12 +17,19 @@ public enum Signals {
     return signals
   }
 
+  /// A flag that the first signal raises.
+  package static func terminationFlag() -> Flag {
+    let flag = Flag()
+    onTermination { flag.raise() }
+    return flag
+  }
+
   /// Calls `handler` for each signal. The third signal ends the process at once. After this call, writes to closed
   /// connections fail and no longer kill the process. Use it only once in a process.
   ///
   /// In a process that `ManagedProcess` started, `handler` is also called when the supervisor has ended.
   public static func onTermination(_ handler: @escaping @Sendable () -> Void) {
-    if ServiceLog.file != nil { onEndOfInput(handler) }
+    if LogRotation.file != nil { onEndOfInput(handler) }
     var ends: [Int32] = [-1, -1]
     guard signalPipe < 0, pipe(&ends) == 0 else { return }
     for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }

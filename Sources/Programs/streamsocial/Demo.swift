@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import JSON
 import KafkaClient
 import Lab
 import Sinks
@@ -116,7 +117,7 @@ enum Demo {
         ? result.json.text() : result.summary(coloured: Terminal.outputHasColour))
     if options.cluster.engine != .external {
       let path = "\(options.cluster.dataDirectory)/demo-report.md"
-      do { try ReportFile.write(result.markdown, to: path) } catch { return Terminal.printError("no report: \(error)") }
+      do { try LocalFiles.write(result.markdown, to: path) } catch { return Terminal.printError("no report: \(error)") }
       if arguments[SharedOptions.output] != "json" { Terminal.print("\nReport: \(path)") }
     }
   }

@@ -1,14 +1,7 @@
 import ClusterHost
 import CommandLineTool
+import Libc
 import Primitives
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
 
 @main
 struct StreamSocial {

@@ -1,15 +1,8 @@
 import CommandLineTool
 import KafkaClient
+import Libc
 import Monitor
 import Synchronization
-
-#if canImport(Darwin)
-  import Darwin
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Glibc
-#endif
 
 /// The terminal while `top` runs: alternate screen, no cursor, single keys. `close` restores the old state.
 final class TopTerminal: Sendable {

@@ -1,5 +1,6 @@
-import Monitor
 import Synchronization
+
+@testable import Monitor
 
 /// Replaces the monitor. The test decides its reports.
 final class StandInSource: MonitorSource {
@@ -39,8 +40,6 @@ final class StandInSource: MonitorSource {
 
   func group(named name: String) -> GroupView? { state.withLock { $0.groups[name] } }
 
-
-  func setTarget(_ eventsPerSecond: Double?) {}
 
   func acknowledgeAlert(id: String, by who: String) -> Bool {
     state.withLock { state in

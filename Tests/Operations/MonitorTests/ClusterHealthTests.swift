@@ -1,5 +1,6 @@
-import Monitor
 import Testing
+
+@testable import Monitor
 
 /// The verdict, the brokers' states and the failure tolerance, while a simulated cluster of three brokers breaks and
 /// recovers.
@@ -255,7 +256,7 @@ import Testing
     cluster.topics.append(
       .init(
         name: "scratch", isInternal: false, minISR: 1,
-        partitions: [.init(id: 0, leader: 3, leaderEpoch: 0, replicas: [3], isr: [3], offline: [])]))
+        partitions: [.init(id: 0, leader: 3, leaderEpoch: 0, replicas: [3], inSync: [3])]))
     let model = second()
     #expect(model.tolerance.failures == 1)
     #expect(model.tolerance.reason.contains("scratch"))

@@ -7,7 +7,7 @@ private let cores: Set<String> = [
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [
-  "Primitives", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine", "Metadata",
+  "Primitives", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine", "Metadata", "JSON",
 ]
 /// The other modules of a broker.
 private let broker: Set<String> = [
@@ -17,7 +17,7 @@ private let broker: Set<String> = [
 private let composition: Set<String> = [
   "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator",
 ]
-private let system: Set<String> = ["Glibc", "Darwin", "Musl", "Synchronization"]
+private let system: Set<String> = ["Libc", "Glibc", "Darwin", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
 
 private func table() throws -> ModuleTable {

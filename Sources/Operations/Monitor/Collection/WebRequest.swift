@@ -1,4 +1,6 @@
 import CCurl
+import KafkaClient
+import Libc
 
 /// One HTTP request with libcurl, on a new connection.
 ///
@@ -64,7 +66,7 @@ package struct WebRequest {
     }
     let words =
       code == CURLE_OK
-      ? nil : message.first == 0 ? String(cString: curl_easy_strerror(code)) : String(decodingCString: message)
+      ? nil : message.first == 0 ? String(cString: curl_easy_strerror(code)) : String(nullTerminated: message)
     let status = ccurl_status(handle)
     // If there is a status, it is valid even if the body is too long or late.
     guard status >= 200 else {
@@ -80,8 +82,7 @@ package struct WebRequest {
     up handle: UnsafeMutableRawPointer, _ headers: UnsafeMutablePointer<curl_slist>?, _ body: UnsafeRawBufferPointer,
     _ received: UnsafeMutablePointer<Received>, _ message: UnsafeMutablePointer<CChar>?
   ) -> CURLcode? {
-    let (seconds, attoseconds) = patience.components
-    let milliseconds = Int(seconds) * 1_000 + Int(attoseconds / 1_000_000_000_000_000)
+    let milliseconds = Int(patience.wholeMilliseconds)
     var codes = [
       ccurl_set_text(handle, CURLOPT_URL, url), ccurl_set_web_only(handle),
       ccurl_set_pointer(handle, CURLOPT_ERRORBUFFER, message),
@@ -121,11 +122,4 @@ package struct WebRequest {
 
   /// Initializes libcurl once in the process, before any other use.
   private static let isReady = ccurl_global_init() == CURLE_OK
-}
-
-extension String {
-  /// Decodes up to the first zero byte.
-  fileprivate init(decodingCString text: [CChar]) {
-    self.init(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-  }
 }

@@ -1,36 +1,9 @@
+import KafkaClient
+
 /// The answers of one round: facts without judgement, the input of the pure `ClusterHealth`.
 ///
 /// Missing parts are nil, and `failures` says why.
 public struct ClusterObservation: Sendable, Equatable {
-  public struct Broker: Sendable, Equatable {
-    public var id: Int32
-    public var host: String
-    public var port: Int32
-    public var rack: String?
-
-    public init(id: Int32, host: String, port: Int32, rack: String? = nil) {
-      self.id = id
-      self.host = host
-      self.port = port
-      self.rack = rack
-    }
-  }
-
-  /// Metadata from the first broker that answered.
-  public struct Metadata: Sendable, Equatable {
-    public var clusterID: String?
-    public var controller: Int32?
-    public var brokers: [Broker]
-    public var topics: [PartitionMap.Topic]
-
-    public init(clusterID: String?, controller: Int32?, brokers: [Broker], topics: [PartitionMap.Topic]) {
-      self.clusterID = clusterID
-      self.controller = controller
-      self.brokers = brokers
-      self.topics = topics
-    }
-  }
-
   /// Whether one broker answered in this round, on its own connection.
   public struct Answer: Sendable, Equatable {
     public var broker: Int32
@@ -39,19 +12,9 @@ public struct ClusterObservation: Sendable, Equatable {
     /// Why it did not answer: "connection refused", "no answer within 1 s".
     public var reason: String?
     /// The connection was refused. Unlike silence, this proves that no broker runs there.
-    public var wasRefused: Bool
+    public var wasRefused = false
     /// The broker's side closed the old connection, so its process has died, even if a new one already answers.
     public var wasCutOff = false
-
-    public init(
-      broker: Int32, answered: Bool, milliseconds: Double? = nil, reason: String? = nil, wasRefused: Bool = false
-    ) {
-      self.broker = broker
-      self.answered = answered
-      self.milliseconds = milliseconds
-      self.reason = reason
-      self.wasRefused = wasRefused
-    }
   }
 
   /// Start and end of a partition's log.
@@ -60,13 +23,6 @@ public struct ClusterObservation: Sendable, Equatable {
     public var partition: Int32
     public var start: Int64?
     public var end: Int64
-
-    public init(topic: String, partition: Int32, start: Int64?, end: Int64) {
-      self.topic = topic
-      self.partition = partition
-      self.start = start
-      self.end = end
-    }
   }
 
   public struct Group: Sendable, Equatable {
@@ -76,16 +32,6 @@ public struct ClusterObservation: Sendable, Equatable {
       public var committed: Int64
       public var member: String?
       public var client: String?
-
-      public init(
-        topic: String, partition: Int32, committed: Int64, member: String? = nil, client: String? = nil
-      ) {
-        self.topic = topic
-        self.partition = partition
-        self.committed = committed
-        self.member = member
-        self.client = client
-      }
     }
 
     public var name: String
@@ -97,14 +43,6 @@ public struct ClusterObservation: Sendable, Equatable {
     public var members: Int?
     /// The committed offsets. Nil if the coordinator did not return them.
     public var positions: [Position]?
-
-    public init(name: String, state: String?, coordinator: Int32?, members: Int?, positions: [Position]?) {
-      self.name = name
-      self.state = state
-      self.coordinator = coordinator
-      self.members = members
-      self.positions = positions
-    }
   }
 
   /// A broker's log directories (DescribeLogDirs).
@@ -116,8 +54,6 @@ public struct ClusterObservation: Sendable, Equatable {
     public var freeBytes: Int64?
     /// The total size of its logs. Nil if not requested in this round.
     public var usedBytes: Int64?
-
-    public init(broker: Int32) { self.broker = broker }
   }
 
   /// The values from a broker's `/metrics` that the model needs. Counters are totals since the broker's start.
@@ -143,11 +79,6 @@ public struct ClusterObservation: Sendable, Equatable {
     var isBeginning: Bool { brokerState == 1 || brokerState == 2 }
     /// Whether it reports that it is shutting down.
     var isLeaving: Bool { brokerState == 6 || brokerState == 7 }
-
-    public init(broker: Int32, url: String) {
-      self.broker = broker
-      self.url = url
-    }
   }
 
   /// A process that the supervisor on this machine knows.
@@ -157,23 +88,28 @@ public struct ClusterObservation: Sendable, Equatable {
     /// `running`, `starting`, `paused`, `stopped`.
     public var state: String
     public var metricsURL: String?
+    /// The address for clients.
+    public var address: ServerAddress?
     /// How the last process ended: true after a clean shutdown, otherwise false. Nil if it runs, or if this is unknown.
     public var endedInOrder: Bool?
 
     public init(
-      broker: Int32, processID: Int32?, state: String, metricsURL: String?, endedInOrder: Bool? = nil
+      broker: Int32, processID: Int32?, state: String, metricsURL: String?, address: ServerAddress? = nil,
+      endedInOrder: Bool? = nil
     ) {
       self.broker = broker
       self.processID = processID
       self.state = state
       self.metricsURL = metricsURL
+      self.address = address
       self.endedInOrder = endedInOrder
     }
   }
 
   /// The end of the round. Milliseconds since 1970.
   public var at: Int64
-  public var metadata: Metadata?
+  /// From the first broker that answered.
+  public var metadata: ClusterState?
   public var answers: [Answer] = []
   public var quorum: ControllerView?
   /// The cluster has no quorum (a Kafka with ZooKeeper), so Metadata names the controller.
@@ -204,8 +140,6 @@ public struct ClusterObservation: Sendable, Equatable {
   public var failures: [String] = []
   /// The monitor got no processor time during the round, so silence proves nothing.
   public var wasStarved = false
-
-  public init(at: Int64) { self.at = at }
 
   /// Whether the broker is certainly down: it refuses connections, or its process is paused or has ended.
   func isGone(_ answer: Answer) -> Bool {

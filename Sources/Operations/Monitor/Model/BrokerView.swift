@@ -1,3 +1,5 @@
+import KafkaClient
+
 /// One broker, as seen by the monitor.
 public struct BrokerView: Codable, Sendable, Equatable {
   /// The states of a broker. The dashboard draws them with their transitions. Each second, the state depends on whether
@@ -39,18 +41,18 @@ public struct BrokerView: Codable, Sendable, Equatable {
   public var state: State
   public var stateSince: Int64
   /// False if the monitor's first look found this state: it began before `stateSince`.
-  public var wasSeenToBegin: Bool
+  public var wasSeenToBegin = true
   /// The reason for the last change, in words: "does not answer and is fenced", "replicas in sync again".
   public var transition: String
   /// The latest states, newest first, at most 20.
-  public var history: [Transition]
-  public var isController: Bool
+  public var history: [Transition] = []
+  public var isController = false
   public var isVoter: Bool?
   /// Registered and not fenced, so clients get its address. Absent if not known yet.
   public var isMember: Bool?
-  public var leaders: Int
-  public var replicas: Int
-  public var inSyncReplicas: Int
+  public var leaders = 0
+  public var replicas = 0
+  public var inSyncReplicas = 0
   /// From the metrics page, if there is one.
   public var eventsInPerSecond: Double?
   public var bytesInPerSecond: Double?
@@ -76,12 +78,12 @@ public struct BrokerView: Codable, Sendable, Equatable {
     public var state: State
     public var at: Int64
     public var reason: String
+  }
 
-    public init(state: State, at: Int64, reason: String) {
-      self.state = state
-      self.at = at
-      self.reason = reason
-    }
+  /// `host:port`, safe to show. Nil if unknown.
+  var shownAddress: String? {
+    guard let host, let port else { return nil }
+    return Phrase.clean("\(ServerAddress(host: host, port: UInt16(clamping: port)))")
   }
 
   /// Whether clients get its address and get answers from it.
@@ -90,19 +92,6 @@ public struct BrokerView: Codable, Sendable, Equatable {
     case .running, .recovering, .leaderElection: isMember != false
     case .starting, .shutdown, .failed, .unknown: false
     }
-  }
-
-  public init(id: Int32, state: State, stateSince: Int64, transition: String) {
-    self.id = id
-    self.state = state
-    self.stateSince = stateSince
-    wasSeenToBegin = true
-    self.transition = transition
-    history = []
-    isController = false
-    leaders = 0
-    replicas = 0
-    inSyncReplicas = 0
   }
 }
 
@@ -113,8 +102,8 @@ public struct ControllerView: Codable, Sendable, Equatable {
   public var leaderEpoch: Int32?
   public var since: Int64?
   public var highWatermark: Int64?
-  public var voters: [Member]
-  public var observers: [Member]
+  public var voters: [Member] = []
+  public var observers: [Member] = []
 
   public struct Member: Codable, Sendable, Equatable {
     public var id: Int32
@@ -123,12 +112,5 @@ public struct ControllerView: Codable, Sendable, Equatable {
     public var lag: Int64?
     public var lastFetchAt: Int64?
     public var lastCaughtUpAt: Int64?
-
-    public init(id: Int32) { self.id = id }
-  }
-
-  public init() {
-    voters = []
-    observers = []
   }
 }

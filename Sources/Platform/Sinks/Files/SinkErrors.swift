@@ -1,10 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#elseif canImport(Musl)
-  import Musl
-#else
-  import Darwin
-#endif
+import Libc
 
 /// The errors of a sink's consumer, for dashboards. They are stored beside the results, so they can be read even if the
 /// consumer does not run. Each process has its own file.
@@ -26,7 +20,7 @@ public struct SinkErrors: Equatable, Sendable {
   public init(of sink: Sink, in directory: String) {
     self.init()
     let folder = SinkDirectory(directory, sink)
-    for name in ((try? folder.names()) ?? []).sorted() where name.hasPrefix("errors") {
+    for name in (try? folder.names()) ?? [] where name.hasPrefix("errors") {
       let process = SinkErrors(path: "\(folder.path)/\(name)")
       count += process.count
       present = present ?? process.present
