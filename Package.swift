@@ -71,7 +71,8 @@ let base: [Target] = part(
 let formats: [Target] = part(
   "Sources/Protocol",
   [
-    library("Wire", ["Primitives"]),
+    library("WireFormat", ["Primitives"]),
+    library("Wire", ["Primitives", "WireFormat"]),
     library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
     library("Settings"),
     library("Security", ["Primitives", "Signatures", "Wire"], settings: testable),
@@ -216,6 +217,19 @@ let benchmarks: [Target] = [
 ]
 
 let modules = base + formats + cluster + client + platform + operations + verification + host + programs + benchmarks
+
+/// The first start waits for a release build, and the optimizer takes most of that time. So modules that do little at
+/// run time get less of it.
+let lessOptimized = [
+  "-Onone": ["Wire", "ClusterHost", "Dashboard", "streamsocial"],
+  "-Osize": ["Monitor", "Lab", "CommandLineTool"],
+]
+
+// Backtraces need only the names of functions and their lines. SwiftPM's own `-g` would override a plain option.
+for module in modules where !isFetched && module.swiftSettings != nil {
+  let level = lessOptimized.filter { $0.value.contains(module.name) }.keys
+  module.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-gline-tables-only"] + level, .when(configuration: .release)))
+}
 
 let testParts: [[Target]] = [
   part(

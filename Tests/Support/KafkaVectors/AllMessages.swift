@@ -5,6 +5,14 @@ import Wire
 public let allMessages: [String: any Message.Type] = Dictionary(
   uniqueKeysWithValues: messageTypes.map { ($0.name, $0) })
 
+extension ApiKey {
+  /// The request with this key. Nil if `Wire` does not have it.
+  public var request: (any RequestMessage.Type)? { requests[self] }
+}
+
+private let requests: [ApiKey: any RequestMessage.Type] = Dictionary(
+  uniqueKeysWithValues: messageTypes.compactMap { $0 as? any RequestMessage.Type }.map { ($0.apiKey, $0) })
+
 private let messageTypes: [any Message.Type] = [
   ProduceRequest.self,
   ProduceResponse.self,

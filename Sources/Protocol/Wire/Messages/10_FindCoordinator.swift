@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// FindCoordinator request (API key 10), versions 0–6, flexible from 3.
 public struct FindCoordinatorRequest: RequestMessage {
   public typealias Response = FindCoordinatorResponse
-  public static let name = "FindCoordinatorRequest"
   public static let apiKey = ApiKey.findCoordinator
-  public static let validVersions: ClosedRange<Int16> = 0...6
-  public static let firstFlexibleVersion: Int16? = 3
+  public static let versions = Versions(0...6, flexibleFrom: 3)
 
   public var key: String = ""
   public var keyType: Int8 = 0
@@ -19,17 +16,12 @@ public struct FindCoordinatorRequest: RequestMessage {
     if c.version <= 3 { try c.string(&key) }
     if c.version >= 1 { try c.int8(&keyType) }
     if c.version >= 4 { try c.strings(&coordinatorKeys) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// FindCoordinator response (API key 10), versions 0–6, flexible from 3.
 public struct FindCoordinatorResponse: ThrottledResponse {
-  public static let name = "FindCoordinatorResponse"
-  public static let apiKey = ApiKey.findCoordinator
-  public static let validVersions: ClosedRange<Int16> = 0...6
-  public static let firstFlexibleVersion: Int16? = 3
+  public typealias Request = FindCoordinatorRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -50,8 +42,7 @@ public struct FindCoordinatorResponse: ThrottledResponse {
     if c.version <= 3 { try c.string(&host) }
     if c.version <= 3 { try c.int32(&port) }
     if c.version >= 4 { try c.structures(&coordinators) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct Coordinator: WireStruct {
@@ -66,14 +57,13 @@ public struct FindCoordinatorResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 4 { try c.string(&key) }
-      if c.version >= 4 { try c.int32(&nodeId) }
-      if c.version >= 4 { try c.string(&host) }
-      if c.version >= 4 { try c.int32(&port) }
-      if c.version >= 4 { try c.errorCode(&errorCode) }
-      if c.version >= 4 { try c.nullableString(&errorMessage) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&key)
+      try c.int32(&nodeId)
+      try c.string(&host)
+      try c.int32(&port)
+      try c.errorCode(&errorCode)
+      try c.nullableString(&errorMessage)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// JoinGroup request (API key 11), versions 0–9, flexible from 6.
 public struct JoinGroupRequest: RequestMessage {
   public typealias Response = JoinGroupResponse
-  public static let name = "JoinGroupRequest"
   public static let apiKey = ApiKey.joinGroup
-  public static let validVersions: ClosedRange<Int16> = 0...9
-  public static let firstFlexibleVersion: Int16? = 6
+  public static let versions = Versions(0...9, flexibleFrom: 6)
 
   public var groupId: String = ""
   public var sessionTimeoutMs: Int32 = 0
@@ -29,8 +26,7 @@ public struct JoinGroupRequest: RequestMessage {
     try c.string(&protocolType)
     try c.structures(&protocols)
     if c.version >= 8 { try c.nullableString(&reason) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct JoinGroupRequestProtocol: WireStruct {
@@ -43,18 +39,13 @@ public struct JoinGroupRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.bytes(&metadata)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// JoinGroup response (API key 11), versions 0–9, flexible from 6.
 public struct JoinGroupResponse: ThrottledResponse {
-  public static let name = "JoinGroupResponse"
-  public static let apiKey = ApiKey.joinGroup
-  public static let validVersions: ClosedRange<Int16> = 0...9
-  public static let firstFlexibleVersion: Int16? = 6
+  public typealias Request = JoinGroupRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -80,8 +71,7 @@ public struct JoinGroupResponse: ThrottledResponse {
     if c.version >= 9 { try c.bool(&skipAssignment) }
     try c.string(&memberId)
     try c.structures(&members)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct JoinGroupResponseMember: WireStruct {
@@ -96,8 +86,7 @@ public struct JoinGroupResponse: ThrottledResponse {
       try c.string(&memberId)
       if c.version >= 5 { try c.nullableString(&groupInstanceId) }
       try c.bytes(&metadata)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

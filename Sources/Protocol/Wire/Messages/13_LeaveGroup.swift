@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// LeaveGroup request (API key 13), versions 0–5, flexible from 4.
 public struct LeaveGroupRequest: RequestMessage {
   public typealias Response = LeaveGroupResponse
-  public static let name = "LeaveGroupRequest"
   public static let apiKey = ApiKey.leaveGroup
-  public static let validVersions: ClosedRange<Int16> = 0...5
-  public static let firstFlexibleVersion: Int16? = 4
+  public static let versions = Versions(0...5, flexibleFrom: 4)
 
   public var groupId: String = ""
   public var memberId: String = ""
@@ -19,8 +16,7 @@ public struct LeaveGroupRequest: RequestMessage {
     try c.string(&groupId)
     if c.version <= 2 { try c.string(&memberId) }
     if c.version >= 3 { try c.structures(&members) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct MemberIdentity: WireStruct {
@@ -32,21 +28,16 @@ public struct LeaveGroupRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 3 { try c.string(&memberId) }
-      if c.version >= 3 { try c.nullableString(&groupInstanceId) }
+      try c.string(&memberId)
+      try c.nullableString(&groupInstanceId)
       if c.version >= 5 { try c.nullableString(&reason) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// LeaveGroup response (API key 13), versions 0–5, flexible from 4.
 public struct LeaveGroupResponse: ThrottledResponse {
-  public static let name = "LeaveGroupResponse"
-  public static let apiKey = ApiKey.leaveGroup
-  public static let validVersions: ClosedRange<Int16> = 0...5
-  public static let firstFlexibleVersion: Int16? = 4
+  public typealias Request = LeaveGroupRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -59,8 +50,7 @@ public struct LeaveGroupResponse: ThrottledResponse {
     if c.version >= 1 { try c.int32(&throttleTimeMs) }
     try c.errorCode(&errorCode)
     if c.version >= 3 { try c.structures(&members) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct MemberResponse: WireStruct {
@@ -72,11 +62,10 @@ public struct LeaveGroupResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 3 { try c.string(&memberId) }
-      if c.version >= 3 { try c.nullableString(&groupInstanceId) }
-      if c.version >= 3 { try c.errorCode(&errorCode) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&memberId)
+      try c.nullableString(&groupInstanceId)
+      try c.errorCode(&errorCode)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// SyncGroup request (API key 14), versions 0–5, flexible from 4.
 public struct SyncGroupRequest: RequestMessage {
   public typealias Response = SyncGroupResponse
-  public static let name = "SyncGroupRequest"
   public static let apiKey = ApiKey.syncGroup
-  public static let validVersions: ClosedRange<Int16> = 0...5
-  public static let firstFlexibleVersion: Int16? = 4
+  public static let versions = Versions(0...5, flexibleFrom: 4)
 
   public var groupId: String = ""
   public var generationId: Int32 = 0
@@ -27,8 +24,7 @@ public struct SyncGroupRequest: RequestMessage {
     if c.version >= 5 { try c.nullableString(&protocolType) }
     if c.version >= 5 { try c.nullableString(&protocolName) }
     try c.structures(&assignments)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct SyncGroupRequestAssignment: WireStruct {
@@ -41,18 +37,13 @@ public struct SyncGroupRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&memberId)
       try c.bytes(&assignment)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// SyncGroup response (API key 14), versions 0–5, flexible from 4.
 public struct SyncGroupResponse: ThrottledResponse {
-  public static let name = "SyncGroupResponse"
-  public static let apiKey = ApiKey.syncGroup
-  public static let validVersions: ClosedRange<Int16> = 0...5
-  public static let firstFlexibleVersion: Int16? = 4
+  public typealias Request = SyncGroupRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -69,7 +60,6 @@ public struct SyncGroupResponse: ThrottledResponse {
     if c.version >= 5 { try c.nullableString(&protocolType) }
     if c.version >= 5 { try c.nullableString(&protocolName) }
     try c.bytes(&assignment)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeGroups request (API key 15), versions 0–6, flexible from 5.
 public struct DescribeGroupsRequest: RequestMessage {
   public typealias Response = DescribeGroupsResponse
-  public static let name = "DescribeGroupsRequest"
   public static let apiKey = ApiKey.describeGroups
-  public static let validVersions: ClosedRange<Int16> = 0...6
-  public static let firstFlexibleVersion: Int16? = 5
+  public static let versions = Versions(0...6, flexibleFrom: 5)
 
   public var groups: [String] = []
   public var includeAuthorizedOperations: Bool = false
@@ -17,17 +14,12 @@ public struct DescribeGroupsRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.strings(&groups)
     if c.version >= 3 { try c.bool(&includeAuthorizedOperations) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// DescribeGroups response (API key 15), versions 0–6, flexible from 5.
 public struct DescribeGroupsResponse: ThrottledResponse {
-  public static let name = "DescribeGroupsResponse"
-  public static let apiKey = ApiKey.describeGroups
-  public static let validVersions: ClosedRange<Int16> = 0...6
-  public static let firstFlexibleVersion: Int16? = 5
+  public typealias Request = DescribeGroupsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var groups: [DescribedGroup] = []
@@ -38,8 +30,7 @@ public struct DescribeGroupsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     if c.version >= 1 { try c.int32(&throttleTimeMs) }
     try c.structures(&groups)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribedGroup: WireStruct {
@@ -64,8 +55,7 @@ public struct DescribeGroupsResponse: ThrottledResponse {
       try c.string(&protocolData)
       try c.structures(&members)
       if c.version >= 3 { try c.int32(&authorizedOperations) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -87,8 +77,7 @@ public struct DescribeGroupsResponse: ThrottledResponse {
       try c.string(&clientHost)
       try c.bytes(&memberMetadata)
       try c.bytes(&memberAssignment)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// ListGroups request (API key 16), versions 0–5, flexible from 3.
 public struct ListGroupsRequest: RequestMessage {
   public typealias Response = ListGroupsResponse
-  public static let name = "ListGroupsRequest"
   public static let apiKey = ApiKey.listGroups
-  public static let validVersions: ClosedRange<Int16> = 0...5
-  public static let firstFlexibleVersion: Int16? = 3
+  public static let versions = Versions(0...5, flexibleFrom: 3)
 
   public var statesFilter: [String] = []
   public var typesFilter: [String] = []
@@ -17,17 +14,12 @@ public struct ListGroupsRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     if c.version >= 4 { try c.strings(&statesFilter) }
     if c.version >= 5 { try c.strings(&typesFilter) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// ListGroups response (API key 16), versions 0–5, flexible from 3.
 public struct ListGroupsResponse: ThrottledResponse {
-  public static let name = "ListGroupsResponse"
-  public static let apiKey = ApiKey.listGroups
-  public static let validVersions: ClosedRange<Int16> = 0...5
-  public static let firstFlexibleVersion: Int16? = 3
+  public typealias Request = ListGroupsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -40,8 +32,7 @@ public struct ListGroupsResponse: ThrottledResponse {
     if c.version >= 1 { try c.int32(&throttleTimeMs) }
     try c.errorCode(&errorCode)
     try c.structures(&groups)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ListedGroup: WireStruct {
@@ -58,8 +49,7 @@ public struct ListGroupsResponse: ThrottledResponse {
       try c.string(&protocolType)
       if c.version >= 4 { try c.string(&groupState) }
       if c.version >= 5 { try c.string(&groupType) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// ApiVersions request (API key 18), versions 0–4, flexible from 3.
 public struct ApiVersionsRequest: RequestMessage {
   public typealias Response = ApiVersionsResponse
-  public static let name = "ApiVersionsRequest"
   public static let apiKey = ApiKey.apiVersions
-  public static let validVersions: ClosedRange<Int16> = 0...4
-  public static let firstFlexibleVersion: Int16? = 3
+  public static let versions = Versions(0...4, flexibleFrom: 3)
 
   public var clientSoftwareName: String = ""
   public var clientSoftwareVersion: String = ""
@@ -17,17 +14,12 @@ public struct ApiVersionsRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     if c.version >= 3 { try c.string(&clientSoftwareName) }
     if c.version >= 3 { try c.string(&clientSoftwareVersion) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// ApiVersions response (API key 18), versions 0–4, flexible from 3.
 public struct ApiVersionsResponse: ThrottledResponse {
-  public static let name = "ApiVersionsResponse"
-  public static let apiKey = ApiKey.apiVersions
-  public static let validVersions: ClosedRange<Int16> = 0...4
-  public static let firstFlexibleVersion: Int16? = 3
+  public typealias Request = ApiVersionsRequest
 
   public var errorCode: Int16 = 0
   public var apiKeys: [ApiVersion] = []
@@ -76,8 +68,7 @@ public struct ApiVersionsResponse: ThrottledResponse {
       try c.int16(&apiKey)
       try c.int16(&minVersion)
       try c.int16(&maxVersion)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -90,11 +81,10 @@ public struct ApiVersionsResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 3 { try c.string(&name) }
-      if c.version >= 3 { try c.int16(&minVersion) }
-      if c.version >= 3 { try c.int16(&maxVersion) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&name)
+      try c.int16(&minVersion)
+      try c.int16(&maxVersion)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -107,11 +97,10 @@ public struct ApiVersionsResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 3 { try c.string(&name) }
-      if c.version >= 3 { try c.int16(&maxVersionLevel) }
-      if c.version >= 3 { try c.int16(&minVersionLevel) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&name)
+      try c.int16(&maxVersionLevel)
+      try c.int16(&minVersionLevel)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// CreateTopics request (API key 19), versions 2–7, flexible from 5.
 public struct CreateTopicsRequest: RequestMessage {
   public typealias Response = CreateTopicsResponse
-  public static let name = "CreateTopicsRequest"
   public static let apiKey = ApiKey.createTopics
-  public static let validVersions: ClosedRange<Int16> = 2...7
-  public static let firstFlexibleVersion: Int16? = 5
+  public static let versions = Versions(2...7, flexibleFrom: 5)
 
   public var topics: [CreatableTopic] = []
   public var timeoutMs: Int32 = 60000
@@ -20,8 +17,7 @@ public struct CreateTopicsRequest: RequestMessage {
     try c.structures(&topics)
     try c.int32(&timeoutMs)
     try c.bool(&validateOnly)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct CreatableTopic: WireStruct {
@@ -40,8 +36,7 @@ public struct CreateTopicsRequest: RequestMessage {
       try c.int16(&replicationFactor)
       try c.structures(&assignments)
       try c.structures(&configs)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -55,8 +50,7 @@ public struct CreateTopicsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32(&partitionIndex)
       try c.int32s(&brokerIds)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -70,18 +64,13 @@ public struct CreateTopicsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.nullableString(&value)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// CreateTopics response (API key 19), versions 2–7, flexible from 5.
 public struct CreateTopicsResponse: ThrottledResponse {
-  public static let name = "CreateTopicsResponse"
-  public static let apiKey = ApiKey.createTopics
-  public static let validVersions: ClosedRange<Int16> = 2...7
-  public static let firstFlexibleVersion: Int16? = 5
+  public typealias Request = CreateTopicsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var topics: [CreatableTopicResult] = []
@@ -92,8 +81,7 @@ public struct CreateTopicsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct CreatableTopicResult: WireStruct {
@@ -137,13 +125,12 @@ public struct CreateTopicsResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 5 { try c.string(&name) }
-      if c.version >= 5 { try c.nullableString(&value) }
-      if c.version >= 5 { try c.bool(&readOnly) }
-      if c.version >= 5 { try c.int8(&configSource) }
-      if c.version >= 5 { try c.bool(&isSensitive) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&name)
+      try c.nullableString(&value)
+      try c.bool(&readOnly)
+      try c.int8(&configSource)
+      try c.bool(&isSensitive)
+      try c.tags(&unknownTags)
     }
   }
 }

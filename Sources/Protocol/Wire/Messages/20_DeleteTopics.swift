@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// DeleteTopics request (API key 20), versions 1–6, flexible from 4.
 public struct DeleteTopicsRequest: RequestMessage {
   public typealias Response = DeleteTopicsResponse
-  public static let name = "DeleteTopicsRequest"
   public static let apiKey = ApiKey.deleteTopics
-  public static let validVersions: ClosedRange<Int16> = 1...6
-  public static let firstFlexibleVersion: Int16? = 4
+  public static let versions = Versions(1...6, flexibleFrom: 4)
 
   public var topics: [DeleteTopicState] = []
   public var topicNames: [String] = []
@@ -20,8 +17,7 @@ public struct DeleteTopicsRequest: RequestMessage {
     if c.version >= 6 { try c.structures(&topics) }
     if c.version <= 5 { try c.strings(&topicNames) }
     try c.int32(&timeoutMs)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DeleteTopicState: WireStruct {
@@ -32,20 +28,15 @@ public struct DeleteTopicsRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 6 { try c.nullableString(&name) }
-      if c.version >= 6 { try c.uuid(&topicId) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.nullableString(&name)
+      try c.uuid(&topicId)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DeleteTopics response (API key 20), versions 1–6, flexible from 4.
 public struct DeleteTopicsResponse: ThrottledResponse {
-  public static let name = "DeleteTopicsResponse"
-  public static let apiKey = ApiKey.deleteTopics
-  public static let validVersions: ClosedRange<Int16> = 1...6
-  public static let firstFlexibleVersion: Int16? = 4
+  public typealias Request = DeleteTopicsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var responses: [DeletableTopicResult] = []
@@ -56,8 +47,7 @@ public struct DeleteTopicsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&responses)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DeletableTopicResult: WireStruct {
@@ -75,8 +65,7 @@ public struct DeleteTopicsResponse: ThrottledResponse {
       if c.version >= 6 { try c.uuid(&topicId) }
       try c.errorCode(&errorCode)
       if c.version >= 5 { try c.nullableString(&errorMessage) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

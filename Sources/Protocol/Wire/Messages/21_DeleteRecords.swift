@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DeleteRecords request (API key 21), versions 0–2, flexible from 2.
 public struct DeleteRecordsRequest: RequestMessage {
   public typealias Response = DeleteRecordsResponse
-  public static let name = "DeleteRecordsRequest"
   public static let apiKey = ApiKey.deleteRecords
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(0...2, flexibleFrom: 2)
 
   public var topics: [DeleteRecordsTopic] = []
   public var timeoutMs: Int32 = 0
@@ -17,8 +14,7 @@ public struct DeleteRecordsRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&topics)
     try c.int32(&timeoutMs)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DeleteRecordsTopic: WireStruct {
@@ -31,8 +27,7 @@ public struct DeleteRecordsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -46,18 +41,13 @@ public struct DeleteRecordsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32(&partitionIndex)
       try c.int64(&offset)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DeleteRecords response (API key 21), versions 0–2, flexible from 2.
 public struct DeleteRecordsResponse: ThrottledResponse {
-  public static let name = "DeleteRecordsResponse"
-  public static let apiKey = ApiKey.deleteRecords
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = DeleteRecordsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var topics: [DeleteRecordsTopicResult] = []
@@ -68,8 +58,7 @@ public struct DeleteRecordsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DeleteRecordsTopicResult: WireStruct {
@@ -82,8 +71,7 @@ public struct DeleteRecordsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -99,8 +87,7 @@ public struct DeleteRecordsResponse: ThrottledResponse {
       try c.int32(&partitionIndex)
       try c.int64(&lowWatermark)
       try c.errorCode(&errorCode)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// InitProducerId request (API key 22), versions 0–6, flexible from 2.
 public struct InitProducerIdRequest: RequestMessage {
   public typealias Response = InitProducerIdResponse
-  public static let name = "InitProducerIdRequest"
   public static let apiKey = ApiKey.initProducerId
-  public static let validVersions: ClosedRange<Int16> = 0...6
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(0...6, flexibleFrom: 2)
 
   public var transactionalId: String? = ""
   public var transactionTimeoutMs: Int32 = 0
@@ -25,17 +22,12 @@ public struct InitProducerIdRequest: RequestMessage {
     if c.version >= 3 { try c.int16(&producerEpoch) }
     if c.version >= 6 { try c.bool(&enable2Pc) }
     if c.version >= 6 { try c.bool(&keepPreparedTxn) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// InitProducerId response (API key 22), versions 0–6, flexible from 2.
 public struct InitProducerIdResponse: ThrottledResponse {
-  public static let name = "InitProducerIdResponse"
-  public static let apiKey = ApiKey.initProducerId
-  public static let validVersions: ClosedRange<Int16> = 0...6
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = InitProducerIdRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -54,7 +46,6 @@ public struct InitProducerIdResponse: ThrottledResponse {
     try c.int16(&producerEpoch)
     if c.version >= 6 { try c.int64(&ongoingTxnProducerId) }
     if c.version >= 6 { try c.int16(&ongoingTxnProducerEpoch) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// OffsetForLeaderEpoch request (API key 23), versions 2–4, flexible from 4.
 public struct OffsetForLeaderEpochRequest: RequestMessage {
   public typealias Response = OffsetForLeaderEpochResponse
-  public static let name = "OffsetForLeaderEpochRequest"
   public static let apiKey = ApiKey.offsetForLeaderEpoch
-  public static let validVersions: ClosedRange<Int16> = 2...4
-  public static let firstFlexibleVersion: Int16? = 4
+  public static let versions = Versions(2...4, flexibleFrom: 4)
 
   public var replicaId: Int32 = -2
   public var topics: [OffsetForLeaderTopic] = []
@@ -17,8 +14,7 @@ public struct OffsetForLeaderEpochRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     if c.version >= 3 { try c.int32(&replicaId) }
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct OffsetForLeaderTopic: WireStruct {
@@ -31,8 +27,7 @@ public struct OffsetForLeaderEpochRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topic)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -48,18 +43,13 @@ public struct OffsetForLeaderEpochRequest: RequestMessage {
       try c.int32(&partition)
       try c.int32(&currentLeaderEpoch)
       try c.int32(&leaderEpoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// OffsetForLeaderEpoch response (API key 23), versions 2–4, flexible from 4.
 public struct OffsetForLeaderEpochResponse: ThrottledResponse {
-  public static let name = "OffsetForLeaderEpochResponse"
-  public static let apiKey = ApiKey.offsetForLeaderEpoch
-  public static let validVersions: ClosedRange<Int16> = 2...4
-  public static let firstFlexibleVersion: Int16? = 4
+  public typealias Request = OffsetForLeaderEpochRequest
 
   public var throttleTimeMs: Int32 = 0
   public var topics: [OffsetForLeaderTopicResult] = []
@@ -70,8 +60,7 @@ public struct OffsetForLeaderEpochResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct OffsetForLeaderTopicResult: WireStruct {
@@ -84,8 +73,7 @@ public struct OffsetForLeaderEpochResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topic)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -103,8 +91,7 @@ public struct OffsetForLeaderEpochResponse: ThrottledResponse {
       try c.int32(&partition)
       try c.int32(&leaderEpoch)
       try c.int64(&endOffset)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeAcls request (API key 29), versions 1–3, flexible from 2.
 public struct DescribeAclsRequest: RequestMessage {
   public typealias Response = DescribeAclsResponse
-  public static let name = "DescribeAclsRequest"
   public static let apiKey = ApiKey.describeAcls
-  public static let validVersions: ClosedRange<Int16> = 1...3
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(1...3, flexibleFrom: 2)
 
   public var resourceTypeFilter: Int8 = 0
   public var resourceNameFilter: String? = ""
@@ -27,17 +24,12 @@ public struct DescribeAclsRequest: RequestMessage {
     try c.nullableString(&hostFilter)
     try c.int8(&operation)
     try c.int8(&permissionType)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// DescribeAcls response (API key 29), versions 1–3, flexible from 2.
 public struct DescribeAclsResponse: ThrottledResponse {
-  public static let name = "DescribeAclsResponse"
-  public static let apiKey = ApiKey.describeAcls
-  public static let validVersions: ClosedRange<Int16> = 1...3
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = DescribeAclsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -52,8 +44,7 @@ public struct DescribeAclsResponse: ThrottledResponse {
     try c.errorCode(&errorCode)
     try c.nullableString(&errorMessage)
     try c.structures(&resources)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribeAclsResource: WireStruct {
@@ -70,8 +61,7 @@ public struct DescribeAclsResponse: ThrottledResponse {
       try c.string(&resourceName)
       try c.int8(&patternType)
       try c.structures(&acls)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -89,8 +79,7 @@ public struct DescribeAclsResponse: ThrottledResponse {
       try c.string(&host)
       try c.int8(&operation)
       try c.int8(&permissionType)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// CreateAcls request (API key 30), versions 1–3, flexible from 2.
 public struct CreateAclsRequest: RequestMessage {
   public typealias Response = CreateAclsResponse
-  public static let name = "CreateAclsRequest"
   public static let apiKey = ApiKey.createAcls
-  public static let validVersions: ClosedRange<Int16> = 1...3
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(1...3, flexibleFrom: 2)
 
   public var creations: [AclCreation] = []
   public var unknownTags = UnknownTags()
@@ -15,8 +12,7 @@ public struct CreateAclsRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&creations)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct AclCreation: WireStruct {
@@ -39,18 +35,13 @@ public struct CreateAclsRequest: RequestMessage {
       try c.string(&host)
       try c.int8(&operation)
       try c.int8(&permissionType)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// CreateAcls response (API key 30), versions 1–3, flexible from 2.
 public struct CreateAclsResponse: ThrottledResponse {
-  public static let name = "CreateAclsResponse"
-  public static let apiKey = ApiKey.createAcls
-  public static let validVersions: ClosedRange<Int16> = 1...3
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = CreateAclsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var results: [AclCreationResult] = []
@@ -61,8 +52,7 @@ public struct CreateAclsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&results)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct AclCreationResult: WireStruct {
@@ -75,8 +65,7 @@ public struct CreateAclsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DeleteAcls request (API key 31), versions 1–3, flexible from 2.
 public struct DeleteAclsRequest: RequestMessage {
   public typealias Response = DeleteAclsResponse
-  public static let name = "DeleteAclsRequest"
   public static let apiKey = ApiKey.deleteAcls
-  public static let validVersions: ClosedRange<Int16> = 1...3
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(1...3, flexibleFrom: 2)
 
   public var filters: [DeleteAclsFilter] = []
   public var unknownTags = UnknownTags()
@@ -15,8 +12,7 @@ public struct DeleteAclsRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&filters)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DeleteAclsFilter: WireStruct {
@@ -39,18 +35,13 @@ public struct DeleteAclsRequest: RequestMessage {
       try c.nullableString(&hostFilter)
       try c.int8(&operation)
       try c.int8(&permissionType)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DeleteAcls response (API key 31), versions 1–3, flexible from 2.
 public struct DeleteAclsResponse: ThrottledResponse {
-  public static let name = "DeleteAclsResponse"
-  public static let apiKey = ApiKey.deleteAcls
-  public static let validVersions: ClosedRange<Int16> = 1...3
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = DeleteAclsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var filterResults: [DeleteAclsFilterResult] = []
@@ -61,8 +52,7 @@ public struct DeleteAclsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&filterResults)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DeleteAclsFilterResult: WireStruct {
@@ -77,8 +67,7 @@ public struct DeleteAclsResponse: ThrottledResponse {
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
       try c.structures(&matchingAcls)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -106,8 +95,7 @@ public struct DeleteAclsResponse: ThrottledResponse {
       try c.string(&host)
       try c.int8(&operation)
       try c.int8(&permissionType)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

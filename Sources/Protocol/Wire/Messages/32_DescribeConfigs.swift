@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeConfigs request (API key 32), versions 1–4, flexible from 4.
 public struct DescribeConfigsRequest: RequestMessage {
   public typealias Response = DescribeConfigsResponse
-  public static let name = "DescribeConfigsRequest"
   public static let apiKey = ApiKey.describeConfigs
-  public static let validVersions: ClosedRange<Int16> = 1...4
-  public static let firstFlexibleVersion: Int16? = 4
+  public static let versions = Versions(1...4, flexibleFrom: 4)
 
   public var resources: [DescribeConfigsResource] = []
   public var includeSynonyms: Bool = false
@@ -19,8 +16,7 @@ public struct DescribeConfigsRequest: RequestMessage {
     try c.structures(&resources)
     try c.bool(&includeSynonyms)
     if c.version >= 3 { try c.bool(&includeDocumentation) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribeConfigsResource: WireStruct {
@@ -35,18 +31,13 @@ public struct DescribeConfigsRequest: RequestMessage {
       try c.int8(&resourceType)
       try c.string(&resourceName)
       try c.nullableStrings(&configurationKeys)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DescribeConfigs response (API key 32), versions 1–4, flexible from 4.
 public struct DescribeConfigsResponse: ThrottledResponse {
-  public static let name = "DescribeConfigsResponse"
-  public static let apiKey = ApiKey.describeConfigs
-  public static let validVersions: ClosedRange<Int16> = 1...4
-  public static let firstFlexibleVersion: Int16? = 4
+  public typealias Request = DescribeConfigsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var results: [DescribeConfigsResult] = []
@@ -57,8 +48,7 @@ public struct DescribeConfigsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&results)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribeConfigsResult: WireStruct {
@@ -77,8 +67,7 @@ public struct DescribeConfigsResponse: ThrottledResponse {
       try c.int8(&resourceType)
       try c.string(&resourceName)
       try c.structures(&configs)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -104,8 +93,7 @@ public struct DescribeConfigsResponse: ThrottledResponse {
       try c.structures(&synonyms)
       if c.version >= 3 { try c.int8(&configType) }
       if c.version >= 3 { try c.nullableString(&documentation) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -121,8 +109,7 @@ public struct DescribeConfigsResponse: ThrottledResponse {
       try c.string(&name)
       try c.nullableString(&value)
       try c.int8(&source)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// AlterConfigs request (API key 33), versions 0–2, flexible from 2.
 public struct AlterConfigsRequest: RequestMessage {
   public typealias Response = AlterConfigsResponse
-  public static let name = "AlterConfigsRequest"
   public static let apiKey = ApiKey.alterConfigs
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(0...2, flexibleFrom: 2)
 
   public var resources: [AlterConfigsResource] = []
   public var validateOnly: Bool = false
@@ -17,8 +14,7 @@ public struct AlterConfigsRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&resources)
     try c.bool(&validateOnly)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct AlterConfigsResource: WireStruct {
@@ -33,8 +29,7 @@ public struct AlterConfigsRequest: RequestMessage {
       try c.int8(&resourceType)
       try c.string(&resourceName)
       try c.structures(&configs)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -48,18 +43,13 @@ public struct AlterConfigsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.nullableString(&value)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// AlterConfigs response (API key 33), versions 0–2, flexible from 2.
 public struct AlterConfigsResponse: ThrottledResponse {
-  public static let name = "AlterConfigsResponse"
-  public static let apiKey = ApiKey.alterConfigs
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = AlterConfigsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var responses: [AlterConfigsResourceResponse] = []
@@ -70,8 +60,7 @@ public struct AlterConfigsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&responses)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct AlterConfigsResourceResponse: WireStruct {
@@ -88,8 +77,7 @@ public struct AlterConfigsResponse: ThrottledResponse {
       try c.nullableString(&errorMessage)
       try c.int8(&resourceType)
       try c.string(&resourceName)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeLogDirs request (API key 35), versions 1–5, flexible from 2.
 public struct DescribeLogDirsRequest: RequestMessage {
   public typealias Response = DescribeLogDirsResponse
-  public static let name = "DescribeLogDirsRequest"
   public static let apiKey = ApiKey.describeLogDirs
-  public static let validVersions: ClosedRange<Int16> = 1...5
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(1...5, flexibleFrom: 2)
 
   public var topics: [DescribableLogDirTopic]? = []
   public var unknownTags = UnknownTags()
@@ -15,8 +12,7 @@ public struct DescribeLogDirsRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.nullableStructures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribableLogDirTopic: WireStruct {
@@ -29,18 +25,13 @@ public struct DescribeLogDirsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topic)
       try c.int32s(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DescribeLogDirs response (API key 35), versions 1–5, flexible from 2.
 public struct DescribeLogDirsResponse: ThrottledResponse {
-  public static let name = "DescribeLogDirsResponse"
-  public static let apiKey = ApiKey.describeLogDirs
-  public static let validVersions: ClosedRange<Int16> = 1...5
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = DescribeLogDirsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -53,8 +44,7 @@ public struct DescribeLogDirsResponse: ThrottledResponse {
     try c.int32(&throttleTimeMs)
     if c.version >= 3 { try c.errorCode(&errorCode) }
     try c.structures(&results)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribeLogDirsResult: WireStruct {
@@ -75,8 +65,7 @@ public struct DescribeLogDirsResponse: ThrottledResponse {
       if c.version >= 4 { try c.int64(&totalBytes) }
       if c.version >= 4 { try c.int64(&usableBytes) }
       if c.version >= 5 { try c.bool(&isCordoned) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -90,8 +79,7 @@ public struct DescribeLogDirsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -109,8 +97,7 @@ public struct DescribeLogDirsResponse: ThrottledResponse {
       try c.int64(&partitionSize)
       try c.int64(&offsetLag)
       try c.bool(&isFutureKey)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// SaslAuthenticate request (API key 36), versions 0–2, flexible from 2.
 public struct SaslAuthenticateRequest: RequestMessage {
   public typealias Response = SaslAuthenticateResponse
-  public static let name = "SaslAuthenticateRequest"
   public static let apiKey = ApiKey.saslAuthenticate
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(0...2, flexibleFrom: 2)
 
   public var authBytes: [UInt8] = []
   public var unknownTags = UnknownTags()
@@ -15,17 +12,12 @@ public struct SaslAuthenticateRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.bytes(&authBytes)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// SaslAuthenticate response (API key 36), versions 0–2, flexible from 2.
 public struct SaslAuthenticateResponse: ResponseMessage {
-  public static let name = "SaslAuthenticateResponse"
-  public static let apiKey = ApiKey.saslAuthenticate
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = SaslAuthenticateRequest
 
   public var errorCode: Int16 = 0
   public var errorMessage: String? = ""
@@ -40,7 +32,6 @@ public struct SaslAuthenticateResponse: ResponseMessage {
     try c.nullableString(&errorMessage)
     try c.bytes(&authBytes)
     if c.version >= 1 { try c.int64(&sessionLifetimeMs) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// CreatePartitions request (API key 37), versions 0–3, flexible from 2.
 public struct CreatePartitionsRequest: RequestMessage {
   public typealias Response = CreatePartitionsResponse
-  public static let name = "CreatePartitionsRequest"
   public static let apiKey = ApiKey.createPartitions
-  public static let validVersions: ClosedRange<Int16> = 0...3
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(0...3, flexibleFrom: 2)
 
   public var topics: [CreatePartitionsTopic] = []
   public var timeoutMs: Int32 = 0
@@ -19,8 +16,7 @@ public struct CreatePartitionsRequest: RequestMessage {
     try c.structures(&topics)
     try c.int32(&timeoutMs)
     try c.bool(&validateOnly)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct CreatePartitionsTopic: WireStruct {
@@ -35,8 +31,7 @@ public struct CreatePartitionsRequest: RequestMessage {
       try c.string(&name)
       try c.int32(&count)
       try c.nullableStructures(&assignments)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -48,18 +43,13 @@ public struct CreatePartitionsRequest: RequestMessage {
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32s(&brokerIds)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// CreatePartitions response (API key 37), versions 0–3, flexible from 2.
 public struct CreatePartitionsResponse: ThrottledResponse {
-  public static let name = "CreatePartitionsResponse"
-  public static let apiKey = ApiKey.createPartitions
-  public static let validVersions: ClosedRange<Int16> = 0...3
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = CreatePartitionsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var results: [CreatePartitionsTopicResult] = []
@@ -70,8 +60,7 @@ public struct CreatePartitionsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&results)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct CreatePartitionsTopicResult: WireStruct {
@@ -86,8 +75,7 @@ public struct CreatePartitionsResponse: ThrottledResponse {
       try c.string(&name)
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DeleteGroups request (API key 42), versions 0–2, flexible from 2.
 public struct DeleteGroupsRequest: RequestMessage {
   public typealias Response = DeleteGroupsResponse
-  public static let name = "DeleteGroupsRequest"
   public static let apiKey = ApiKey.deleteGroups
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(0...2, flexibleFrom: 2)
 
   public var groupsNames: [String] = []
   public var unknownTags = UnknownTags()
@@ -15,17 +12,12 @@ public struct DeleteGroupsRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.strings(&groupsNames)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// DeleteGroups response (API key 42), versions 0–2, flexible from 2.
 public struct DeleteGroupsResponse: ThrottledResponse {
-  public static let name = "DeleteGroupsResponse"
-  public static let apiKey = ApiKey.deleteGroups
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = DeleteGroupsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var results: [DeletableGroupResult] = []
@@ -36,8 +28,7 @@ public struct DeleteGroupsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&results)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DeletableGroupResult: WireStruct {
@@ -50,8 +41,7 @@ public struct DeleteGroupsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&groupId)
       try c.errorCode(&errorCode)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// ElectLeaders request (API key 43), versions 0–2, flexible from 2.
 public struct ElectLeadersRequest: RequestMessage {
   public typealias Response = ElectLeadersResponse
-  public static let name = "ElectLeadersRequest"
   public static let apiKey = ApiKey.electLeaders
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public static let versions = Versions(0...2, flexibleFrom: 2)
 
   public var electionType: Int8 = 0
   public var topicPartitions: [TopicPartitions]? = []
@@ -19,8 +16,7 @@ public struct ElectLeadersRequest: RequestMessage {
     if c.version >= 1 { try c.int8(&electionType) }
     try c.nullableStructures(&topicPartitions)
     try c.int32(&timeoutMs)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicPartitions: WireStruct {
@@ -33,18 +29,13 @@ public struct ElectLeadersRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topic)
       try c.int32s(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// ElectLeaders response (API key 43), versions 0–2, flexible from 2.
 public struct ElectLeadersResponse: ThrottledResponse {
-  public static let name = "ElectLeadersResponse"
-  public static let apiKey = ApiKey.electLeaders
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 2
+  public typealias Request = ElectLeadersRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -57,8 +48,7 @@ public struct ElectLeadersResponse: ThrottledResponse {
     try c.int32(&throttleTimeMs)
     if c.version >= 1 { try c.errorCode(&errorCode) }
     try c.structures(&replicaElectionResults)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ReplicaElectionResult: WireStruct {
@@ -71,8 +61,7 @@ public struct ElectLeadersResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topic)
       try c.structures(&partitionResult)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -88,8 +77,7 @@ public struct ElectLeadersResponse: ThrottledResponse {
       try c.int32(&partitionId)
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// AlterPartitionReassignments request (API key 45), versions 0–1, flexible from 0.
 public struct AlterPartitionReassignmentsRequest: RequestMessage {
   public typealias Response = AlterPartitionReassignmentsResponse
-  public static let name = "AlterPartitionReassignmentsRequest"
   public static let apiKey = ApiKey.alterPartitionReassignments
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...1, flexibleFrom: 0)
 
   public var timeoutMs: Int32 = 60000
   public var allowReplicationFactorChange: Bool = true
@@ -19,8 +16,7 @@ public struct AlterPartitionReassignmentsRequest: RequestMessage {
     try c.int32(&timeoutMs)
     if c.version >= 1 { try c.bool(&allowReplicationFactorChange) }
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ReassignableTopic: WireStruct {
@@ -33,8 +29,7 @@ public struct AlterPartitionReassignmentsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -48,18 +43,13 @@ public struct AlterPartitionReassignmentsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32(&partitionIndex)
       try c.nullableInt32s(&replicas)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// AlterPartitionReassignments response (API key 45), versions 0–1, flexible from 0.
 public struct AlterPartitionReassignmentsResponse: ThrottledResponse {
-  public static let name = "AlterPartitionReassignmentsResponse"
-  public static let apiKey = ApiKey.alterPartitionReassignments
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = AlterPartitionReassignmentsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var allowReplicationFactorChange: Bool = true
@@ -76,8 +66,7 @@ public struct AlterPartitionReassignmentsResponse: ThrottledResponse {
     try c.errorCode(&errorCode)
     try c.nullableString(&errorMessage)
     try c.structures(&responses)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ReassignableTopicResponse: WireStruct {
@@ -90,8 +79,7 @@ public struct AlterPartitionReassignmentsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -107,8 +95,7 @@ public struct AlterPartitionReassignmentsResponse: ThrottledResponse {
       try c.int32(&partitionIndex)
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

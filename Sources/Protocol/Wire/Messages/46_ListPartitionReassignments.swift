@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// ListPartitionReassignments request (API key 46), versions 0, flexible from 0.
 public struct ListPartitionReassignmentsRequest: RequestMessage {
   public typealias Response = ListPartitionReassignmentsResponse
-  public static let name = "ListPartitionReassignmentsRequest"
   public static let apiKey = ApiKey.listPartitionReassignments
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var timeoutMs: Int32 = 60000
   public var topics: [ListPartitionReassignmentsTopics]? = nil
@@ -17,8 +14,7 @@ public struct ListPartitionReassignmentsRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&timeoutMs)
     try c.nullableStructures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ListPartitionReassignmentsTopics: WireStruct {
@@ -31,18 +27,13 @@ public struct ListPartitionReassignmentsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.int32s(&partitionIndexes)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// ListPartitionReassignments response (API key 46), versions 0, flexible from 0.
 public struct ListPartitionReassignmentsResponse: ThrottledResponse {
-  public static let name = "ListPartitionReassignmentsResponse"
-  public static let apiKey = ApiKey.listPartitionReassignments
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = ListPartitionReassignmentsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -57,8 +48,7 @@ public struct ListPartitionReassignmentsResponse: ThrottledResponse {
     try c.errorCode(&errorCode)
     try c.nullableString(&errorMessage)
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct OngoingTopicReassignment: WireStruct {
@@ -71,8 +61,7 @@ public struct ListPartitionReassignmentsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -90,8 +79,7 @@ public struct ListPartitionReassignmentsResponse: ThrottledResponse {
       try c.int32s(&replicas)
       try c.int32s(&addingReplicas)
       try c.int32s(&removingReplicas)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

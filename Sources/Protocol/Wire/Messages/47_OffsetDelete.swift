@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// OffsetDelete request (API key 47), versions 0.
 public struct OffsetDeleteRequest: RequestMessage {
   public typealias Response = OffsetDeleteResponse
-  public static let name = "OffsetDeleteRequest"
   public static let apiKey = ApiKey.offsetDelete
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = nil
+  public static let versions = Versions(0...0, flexibleFrom: nil)
 
   public var groupId: String = ""
   public var topics: [OffsetDeleteRequestTopic] = []
@@ -41,12 +38,8 @@ public struct OffsetDeleteRequest: RequestMessage {
   }
 }
 
-/// OffsetDelete response (API key 47), versions 0.
 public struct OffsetDeleteResponse: ThrottledResponse {
-  public static let name = "OffsetDeleteResponse"
-  public static let apiKey = ApiKey.offsetDelete
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = nil
+  public typealias Request = OffsetDeleteRequest
 
   public var errorCode: Int16 = 0
   public var throttleTimeMs: Int32 = 0

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeClientQuotas request (API key 48), versions 0–1, flexible from 1.
 public struct DescribeClientQuotasRequest: RequestMessage {
   public typealias Response = DescribeClientQuotasResponse
-  public static let name = "DescribeClientQuotasRequest"
   public static let apiKey = ApiKey.describeClientQuotas
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 1
+  public static let versions = Versions(0...1, flexibleFrom: 1)
 
   public var components: [ComponentData] = []
   public var strict: Bool = false
@@ -17,8 +14,7 @@ public struct DescribeClientQuotasRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&components)
     try c.bool(&strict)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ComponentData: WireStruct {
@@ -33,18 +29,13 @@ public struct DescribeClientQuotasRequest: RequestMessage {
       try c.string(&entityType)
       try c.int8(&matchType)
       try c.nullableString(&match)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DescribeClientQuotas response (API key 48), versions 0–1, flexible from 1.
 public struct DescribeClientQuotasResponse: ThrottledResponse {
-  public static let name = "DescribeClientQuotasResponse"
-  public static let apiKey = ApiKey.describeClientQuotas
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 1
+  public typealias Request = DescribeClientQuotasRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -59,8 +50,7 @@ public struct DescribeClientQuotasResponse: ThrottledResponse {
     try c.errorCode(&errorCode)
     try c.nullableString(&errorMessage)
     try c.nullableStructures(&entries)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct EntryData: WireStruct {
@@ -73,8 +63,7 @@ public struct DescribeClientQuotasResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.structures(&entity)
       try c.structures(&values)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -88,8 +77,7 @@ public struct DescribeClientQuotasResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&entityType)
       try c.nullableString(&entityName)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -103,8 +91,7 @@ public struct DescribeClientQuotasResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&key)
       try c.float64(&value)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

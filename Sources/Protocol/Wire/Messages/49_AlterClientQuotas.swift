@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// AlterClientQuotas request (API key 49), versions 0–1, flexible from 1.
 public struct AlterClientQuotasRequest: RequestMessage {
   public typealias Response = AlterClientQuotasResponse
-  public static let name = "AlterClientQuotasRequest"
   public static let apiKey = ApiKey.alterClientQuotas
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 1
+  public static let versions = Versions(0...1, flexibleFrom: 1)
 
   public var entries: [EntryData] = []
   public var validateOnly: Bool = false
@@ -17,8 +14,7 @@ public struct AlterClientQuotasRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&entries)
     try c.bool(&validateOnly)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct EntryData: WireStruct {
@@ -31,25 +27,11 @@ public struct AlterClientQuotasRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.structures(&entity)
       try c.structures(&ops)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct EntityData: WireStruct {
-    public var entityType: String = ""
-    public var entityName: String? = ""
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.string(&entityType)
-      try c.nullableString(&entityName)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias EntityData = DescribeClientQuotasResponse.EntityData
 
   public struct OpData: WireStruct {
     public var key: String = ""
@@ -63,18 +45,13 @@ public struct AlterClientQuotasRequest: RequestMessage {
       try c.string(&key)
       try c.float64(&value)
       try c.bool(&remove)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// AlterClientQuotas response (API key 49), versions 0–1, flexible from 1.
 public struct AlterClientQuotasResponse: ThrottledResponse {
-  public static let name = "AlterClientQuotasResponse"
-  public static let apiKey = ApiKey.alterClientQuotas
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 1
+  public typealias Request = AlterClientQuotasRequest
 
   public var throttleTimeMs: Int32 = 0
   public var entries: [EntryData] = []
@@ -85,8 +62,7 @@ public struct AlterClientQuotasResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&entries)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct EntryData: WireStruct {
@@ -101,23 +77,9 @@ public struct AlterClientQuotasResponse: ThrottledResponse {
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
       try c.structures(&entity)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct EntityData: WireStruct {
-    public var entityType: String = ""
-    public var entityName: String? = ""
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.string(&entityType)
-      try c.nullableString(&entityName)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias EntityData = DescribeClientQuotasResponse.EntityData
 }

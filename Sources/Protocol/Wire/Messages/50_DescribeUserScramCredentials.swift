@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeUserScramCredentials request (API key 50), versions 0, flexible from 0.
 public struct DescribeUserScramCredentialsRequest: RequestMessage {
   public typealias Response = DescribeUserScramCredentialsResponse
-  public static let name = "DescribeUserScramCredentialsRequest"
   public static let apiKey = ApiKey.describeUserScramCredentials
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var users: [UserName]? = []
   public var unknownTags = UnknownTags()
@@ -15,8 +12,7 @@ public struct DescribeUserScramCredentialsRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.nullableStructures(&users)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct UserName: WireStruct {
@@ -27,18 +23,13 @@ public struct DescribeUserScramCredentialsRequest: RequestMessage {
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DescribeUserScramCredentials response (API key 50), versions 0, flexible from 0.
 public struct DescribeUserScramCredentialsResponse: ThrottledResponse {
-  public static let name = "DescribeUserScramCredentialsResponse"
-  public static let apiKey = ApiKey.describeUserScramCredentials
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = DescribeUserScramCredentialsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -53,8 +44,7 @@ public struct DescribeUserScramCredentialsResponse: ThrottledResponse {
     try c.errorCode(&errorCode)
     try c.nullableString(&errorMessage)
     try c.structures(&results)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribeUserScramCredentialsResult: WireStruct {
@@ -71,8 +61,7 @@ public struct DescribeUserScramCredentialsResponse: ThrottledResponse {
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
       try c.structures(&credentialInfos)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -86,8 +75,7 @@ public struct DescribeUserScramCredentialsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int8(&mechanism)
       try c.int32(&iterations)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// AlterUserScramCredentials request (API key 51), versions 0, flexible from 0.
 public struct AlterUserScramCredentialsRequest: RequestMessage {
   public typealias Response = AlterUserScramCredentialsResponse
-  public static let name = "AlterUserScramCredentialsRequest"
   public static let apiKey = ApiKey.alterUserScramCredentials
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var deletions: [ScramCredentialDeletion] = []
   public var upsertions: [ScramCredentialUpsertion] = []
@@ -17,8 +14,7 @@ public struct AlterUserScramCredentialsRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&deletions)
     try c.structures(&upsertions)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ScramCredentialDeletion: WireStruct {
@@ -31,8 +27,7 @@ public struct AlterUserScramCredentialsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.int8(&mechanism)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -52,18 +47,13 @@ public struct AlterUserScramCredentialsRequest: RequestMessage {
       try c.int32(&iterations)
       try c.bytes(&salt)
       try c.bytes(&saltedPassword)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// AlterUserScramCredentials response (API key 51), versions 0, flexible from 0.
 public struct AlterUserScramCredentialsResponse: ThrottledResponse {
-  public static let name = "AlterUserScramCredentialsResponse"
-  public static let apiKey = ApiKey.alterUserScramCredentials
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = AlterUserScramCredentialsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var results: [AlterUserScramCredentialsResult] = []
@@ -74,8 +64,7 @@ public struct AlterUserScramCredentialsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&results)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct AlterUserScramCredentialsResult: WireStruct {
@@ -90,8 +79,7 @@ public struct AlterUserScramCredentialsResponse: ThrottledResponse {
       try c.string(&user)
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// Vote request (API key 52), versions 0–2, flexible from 0.
 public struct VoteRequest: RequestMessage {
   public typealias Response = VoteResponse
-  public static let name = "VoteRequest"
   public static let apiKey = ApiKey.vote
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...2, flexibleFrom: 0)
 
   public var clusterId: String? = nil
   public var voterId: Int32 = -1
@@ -20,8 +17,7 @@ public struct VoteRequest: RequestMessage {
     try c.nullableString(&clusterId)
     if c.version >= 1 { try c.int32(&voterId) }
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicData: WireStruct {
@@ -34,8 +30,7 @@ public struct VoteRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topicName)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -61,18 +56,13 @@ public struct VoteRequest: RequestMessage {
       try c.int32(&lastOffsetEpoch)
       try c.int64(&lastOffset)
       if c.version >= 2 { try c.bool(&preVote) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// Vote response (API key 52), versions 0–2, flexible from 0.
 public struct VoteResponse: ResponseMessage {
-  public static let name = "VoteResponse"
-  public static let apiKey = ApiKey.vote
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = VoteRequest
 
   public var errorCode: Int16 = 0
   public var topics: [TopicData] = []
@@ -102,8 +92,7 @@ public struct VoteResponse: ResponseMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topicName)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -123,8 +112,7 @@ public struct VoteResponse: ResponseMessage {
       try c.int32(&leaderId)
       try c.int32(&leaderEpoch)
       try c.bool(&voteGranted)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -137,11 +125,10 @@ public struct VoteResponse: ResponseMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 1 { try c.int32(&nodeId) }
-      if c.version >= 1 { try c.string(&host) }
-      if c.version >= 1 { try c.uint16(&port) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&nodeId)
+      try c.string(&host)
+      try c.uint16(&port)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// BeginQuorumEpoch request (API key 53), versions 0–1, flexible from 1.
 public struct BeginQuorumEpochRequest: RequestMessage {
   public typealias Response = BeginQuorumEpochResponse
-  public static let name = "BeginQuorumEpochRequest"
   public static let apiKey = ApiKey.beginQuorumEpoch
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 1
+  public static let versions = Versions(0...1, flexibleFrom: 1)
 
   public var clusterId: String? = nil
   public var voterId: Int32 = -1
@@ -22,8 +19,7 @@ public struct BeginQuorumEpochRequest: RequestMessage {
     if c.version >= 1 { try c.int32(&voterId) }
     try c.structures(&topics)
     if c.version >= 1 { try c.structures(&leaderEndpoints) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicData: WireStruct {
@@ -36,8 +32,7 @@ public struct BeginQuorumEpochRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topicName)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -55,8 +50,7 @@ public struct BeginQuorumEpochRequest: RequestMessage {
       if c.version >= 1 { try c.uuid(&voterDirectoryId) }
       try c.int32(&leaderId)
       try c.int32(&leaderEpoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -69,21 +63,16 @@ public struct BeginQuorumEpochRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 1 { try c.string(&name) }
-      if c.version >= 1 { try c.string(&host) }
-      if c.version >= 1 { try c.uint16(&port) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&name)
+      try c.string(&host)
+      try c.uint16(&port)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// BeginQuorumEpoch response (API key 53), versions 0–1, flexible from 1.
 public struct BeginQuorumEpochResponse: ResponseMessage {
-  public static let name = "BeginQuorumEpochResponse"
-  public static let apiKey = ApiKey.beginQuorumEpoch
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 1
+  public typealias Request = BeginQuorumEpochRequest
 
   public var errorCode: Int16 = 0
   public var topics: [TopicData] = []
@@ -113,8 +102,7 @@ public struct BeginQuorumEpochResponse: ResponseMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topicName)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -132,25 +120,9 @@ public struct BeginQuorumEpochResponse: ResponseMessage {
       try c.errorCode(&errorCode)
       try c.int32(&leaderId)
       try c.int32(&leaderEpoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct NodeEndpoint: WireStruct {
-    public var nodeId: Int32 = 0
-    public var host: String = ""
-    public var port: UInt16 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 1 { try c.int32(&nodeId) }
-      if c.version >= 1 { try c.string(&host) }
-      if c.version >= 1 { try c.uint16(&port) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias NodeEndpoint = VoteResponse.NodeEndpoint
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// EndQuorumEpoch request (API key 54), versions 0–1, flexible from 1.
 public struct EndQuorumEpochRequest: RequestMessage {
   public typealias Response = EndQuorumEpochResponse
-  public static let name = "EndQuorumEpochRequest"
   public static let apiKey = ApiKey.endQuorumEpoch
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 1
+  public static let versions = Versions(0...1, flexibleFrom: 1)
 
   public var clusterId: String? = nil
   public var topics: [TopicData] = []
@@ -20,8 +17,7 @@ public struct EndQuorumEpochRequest: RequestMessage {
     try c.nullableString(&clusterId)
     try c.structures(&topics)
     if c.version >= 1 { try c.structures(&leaderEndpoints) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicData: WireStruct {
@@ -34,8 +30,7 @@ public struct EndQuorumEpochRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topicName)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -55,8 +50,7 @@ public struct EndQuorumEpochRequest: RequestMessage {
       try c.int32(&leaderEpoch)
       if c.version <= 0 { try c.int32s(&preferredSuccessors) }
       if c.version >= 1 { try c.structures(&preferredCandidates) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -68,37 +62,17 @@ public struct EndQuorumEpochRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 1 { try c.int32(&candidateId) }
-      if c.version >= 1 { try c.uuid(&candidateDirectoryId) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&candidateId)
+      try c.uuid(&candidateDirectoryId)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct LeaderEndpoint: WireStruct {
-    public var name: String = ""
-    public var host: String = ""
-    public var port: UInt16 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 1 { try c.string(&name) }
-      if c.version >= 1 { try c.string(&host) }
-      if c.version >= 1 { try c.uint16(&port) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias LeaderEndpoint = BeginQuorumEpochRequest.LeaderEndpoint
 }
 
-/// EndQuorumEpoch response (API key 54), versions 0–1, flexible from 1.
 public struct EndQuorumEpochResponse: ResponseMessage {
-  public static let name = "EndQuorumEpochResponse"
-  public static let apiKey = ApiKey.endQuorumEpoch
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 1
+  public typealias Request = EndQuorumEpochRequest
 
   public var errorCode: Int16 = 0
   public var topics: [TopicData] = []
@@ -118,54 +92,9 @@ public struct EndQuorumEpochResponse: ResponseMessage {
     try c.endTags(&unknownTags)
   }
 
-  public struct TopicData: WireStruct {
-    public var topicName: String = ""
-    public var partitions: [PartitionData] = []
-    public var unknownTags = UnknownTags()
+  public typealias TopicData = BeginQuorumEpochResponse.TopicData
 
-    public init() {}
+  public typealias PartitionData = BeginQuorumEpochResponse.PartitionData
 
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.string(&topicName)
-      try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
-
-  public struct PartitionData: WireStruct {
-    public var partitionIndex: Int32 = 0
-    public var errorCode: Int16 = 0
-    public var leaderId: Int32 = 0
-    public var leaderEpoch: Int32 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.int32(&partitionIndex)
-      try c.errorCode(&errorCode)
-      try c.int32(&leaderId)
-      try c.int32(&leaderEpoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
-
-  public struct NodeEndpoint: WireStruct {
-    public var nodeId: Int32 = 0
-    public var host: String = ""
-    public var port: UInt16 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 1 { try c.int32(&nodeId) }
-      if c.version >= 1 { try c.string(&host) }
-      if c.version >= 1 { try c.uint16(&port) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias NodeEndpoint = VoteResponse.NodeEndpoint
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// DescribeQuorum request (API key 55), versions 0–2, flexible from 0.
 public struct DescribeQuorumRequest: RequestMessage {
   public typealias Response = DescribeQuorumResponse
-  public static let name = "DescribeQuorumRequest"
   public static let apiKey = ApiKey.describeQuorum
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...2, flexibleFrom: 0)
 
   public var topics: [TopicData] = []
   public var unknownTags = UnknownTags()
@@ -16,8 +13,7 @@ public struct DescribeQuorumRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicData: WireStruct {
@@ -30,8 +26,7 @@ public struct DescribeQuorumRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topicName)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -43,18 +38,13 @@ public struct DescribeQuorumRequest: RequestMessage {
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32(&partitionIndex)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DescribeQuorum response (API key 55), versions 0–2, flexible from 0.
 public struct DescribeQuorumResponse: ResponseMessage {
-  public static let name = "DescribeQuorumResponse"
-  public static let apiKey = ApiKey.describeQuorum
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = DescribeQuorumRequest
 
   public var errorCode: Int16 = 0
   public var errorMessage: String? = ""
@@ -69,8 +59,7 @@ public struct DescribeQuorumResponse: ResponseMessage {
     if c.version >= 2 { try c.nullableString(&errorMessage) }
     try c.structures(&topics)
     if c.version >= 2 { try c.structures(&nodes) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ReplicaState: WireStruct {
@@ -89,8 +78,7 @@ public struct DescribeQuorumResponse: ResponseMessage {
       try c.int64(&logEndOffset)
       if c.version >= 1 { try c.int64(&lastFetchTimestamp) }
       if c.version >= 1 { try c.int64(&lastCaughtUpTimestamp) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -104,8 +92,7 @@ public struct DescribeQuorumResponse: ResponseMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topicName)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -131,8 +118,7 @@ public struct DescribeQuorumResponse: ResponseMessage {
       try c.int64(&highWatermark)
       try c.structures(&currentVoters)
       try c.structures(&observers)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -144,27 +130,11 @@ public struct DescribeQuorumResponse: ResponseMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 2 { try c.int32(&nodeId) }
-      if c.version >= 2 { try c.structures(&listeners) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&nodeId)
+      try c.structures(&listeners)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct Listener: WireStruct {
-    public var name: String = ""
-    public var host: String = ""
-    public var port: UInt16 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 2 { try c.string(&name) }
-      if c.version >= 2 { try c.string(&host) }
-      if c.version >= 2 { try c.uint16(&port) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias Listener = BeginQuorumEpochRequest.LeaderEndpoint
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// AlterPartition request (API key 56), versions 2–3, flexible from 0.
 public struct AlterPartitionRequest: RequestMessage {
   public typealias Response = AlterPartitionResponse
-  public static let name = "AlterPartitionRequest"
   public static let apiKey = ApiKey.alterPartition
-  public static let validVersions: ClosedRange<Int16> = 2...3
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(2...3, flexibleFrom: 0)
 
   public var brokerId: Int32 = 0
   public var brokerEpoch: Int64 = -1
@@ -20,8 +17,7 @@ public struct AlterPartitionRequest: RequestMessage {
     try c.int32(&brokerId)
     try c.int64(&brokerEpoch)
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicData: WireStruct {
@@ -34,8 +30,7 @@ public struct AlterPartitionRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.uuid(&topicId)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -57,8 +52,7 @@ public struct AlterPartitionRequest: RequestMessage {
       if c.version >= 3 { try c.structures(&newIsrWithEpochs) }
       try c.int8(&leaderRecoveryState)
       try c.int32(&partitionEpoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -70,20 +64,15 @@ public struct AlterPartitionRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 3 { try c.int32(&brokerId) }
-      if c.version >= 3 { try c.int64(&brokerEpoch) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&brokerId)
+      try c.int64(&brokerEpoch)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// AlterPartition response (API key 56), versions 2–3, flexible from 0.
 public struct AlterPartitionResponse: ThrottledResponse {
-  public static let name = "AlterPartitionResponse"
-  public static let apiKey = ApiKey.alterPartition
-  public static let validVersions: ClosedRange<Int16> = 2...3
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = AlterPartitionRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -96,8 +85,7 @@ public struct AlterPartitionResponse: ThrottledResponse {
     try c.int32(&throttleTimeMs)
     try c.errorCode(&errorCode)
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicData: WireStruct {
@@ -110,8 +98,7 @@ public struct AlterPartitionResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.uuid(&topicId)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -135,8 +122,7 @@ public struct AlterPartitionResponse: ThrottledResponse {
       try c.int32s(&isr)
       try c.int8(&leaderRecoveryState)
       try c.int32(&partitionEpoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// FetchSnapshot request (API key 59), versions 0–1, flexible from 0.
 public struct FetchSnapshotRequest: RequestMessage {
   public typealias Response = FetchSnapshotResponse
-  public static let name = "FetchSnapshotRequest"
   public static let apiKey = ApiKey.fetchSnapshot
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...1, flexibleFrom: 0)
 
   public var clusterId: String? = nil
   public var replicaId: Int32 = -1
@@ -39,8 +36,7 @@ public struct FetchSnapshotRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -78,18 +74,13 @@ public struct FetchSnapshotRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int64(&endOffset)
       try c.int32(&epoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// FetchSnapshot response (API key 59), versions 0–1, flexible from 0.
 public struct FetchSnapshotResponse: ThrottledResponse {
-  public static let name = "FetchSnapshotResponse"
-  public static let apiKey = ApiKey.fetchSnapshot
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = FetchSnapshotRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -121,8 +112,7 @@ public struct FetchSnapshotResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -154,20 +144,7 @@ public struct FetchSnapshotResponse: ThrottledResponse {
     }
   }
 
-  public struct SnapshotId: WireStruct {
-    public var endOffset: Int64 = 0
-    public var epoch: Int32 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.int64(&endOffset)
-      try c.int32(&epoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias SnapshotId = FetchSnapshotRequest.SnapshotId
 
   public struct LeaderIdAndEpoch: WireStruct {
     public var leaderId: Int32 = 0
@@ -179,25 +156,9 @@ public struct FetchSnapshotResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32(&leaderId)
       try c.int32(&leaderEpoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct NodeEndpoint: WireStruct {
-    public var nodeId: Int32 = 0
-    public var host: String = ""
-    public var port: UInt16 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 1 { try c.int32(&nodeId) }
-      if c.version >= 1 { try c.string(&host) }
-      if c.version >= 1 { try c.uint16(&port) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias NodeEndpoint = VoteResponse.NodeEndpoint
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeCluster request (API key 60), versions 0–2, flexible from 0.
 public struct DescribeClusterRequest: RequestMessage {
   public typealias Response = DescribeClusterResponse
-  public static let name = "DescribeClusterRequest"
   public static let apiKey = ApiKey.describeCluster
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...2, flexibleFrom: 0)
 
   public var includeClusterAuthorizedOperations: Bool = false
   public var endpointType: Int8 = 1
@@ -19,17 +16,12 @@ public struct DescribeClusterRequest: RequestMessage {
     try c.bool(&includeClusterAuthorizedOperations)
     if c.version >= 1 { try c.int8(&endpointType) }
     if c.version >= 2 { try c.bool(&includeFencedBrokers) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// DescribeCluster response (API key 60), versions 0–2, flexible from 0.
 public struct DescribeClusterResponse: ThrottledResponse {
-  public static let name = "DescribeClusterResponse"
-  public static let apiKey = ApiKey.describeCluster
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = DescribeClusterRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -52,8 +44,7 @@ public struct DescribeClusterResponse: ThrottledResponse {
     try c.int32(&controllerId)
     try c.structures(&brokers)
     try c.int32(&clusterAuthorizedOperations)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribeClusterBroker: WireStruct {
@@ -72,8 +63,7 @@ public struct DescribeClusterResponse: ThrottledResponse {
       try c.int32(&port)
       try c.nullableString(&rack)
       if c.version >= 2 { try c.bool(&isFenced) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

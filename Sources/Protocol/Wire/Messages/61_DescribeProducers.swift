@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeProducers request (API key 61), versions 0, flexible from 0.
 public struct DescribeProducersRequest: RequestMessage {
   public typealias Response = DescribeProducersResponse
-  public static let name = "DescribeProducersRequest"
   public static let apiKey = ApiKey.describeProducers
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var topics: [TopicRequest] = []
   public var unknownTags = UnknownTags()
@@ -15,8 +12,7 @@ public struct DescribeProducersRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicRequest: WireStruct {
@@ -29,18 +25,13 @@ public struct DescribeProducersRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.int32s(&partitionIndexes)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DescribeProducers response (API key 61), versions 0, flexible from 0.
 public struct DescribeProducersResponse: ThrottledResponse {
-  public static let name = "DescribeProducersResponse"
-  public static let apiKey = ApiKey.describeProducers
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = DescribeProducersRequest
 
   public var throttleTimeMs: Int32 = 0
   public var topics: [TopicResponse] = []
@@ -51,8 +42,7 @@ public struct DescribeProducersResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicResponse: WireStruct {
@@ -65,8 +55,7 @@ public struct DescribeProducersResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -84,8 +73,7 @@ public struct DescribeProducersResponse: ThrottledResponse {
       try c.errorCode(&errorCode)
       try c.nullableString(&errorMessage)
       try c.structures(&activeProducers)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -107,8 +95,7 @@ public struct DescribeProducersResponse: ThrottledResponse {
       try c.int64(&lastTimestamp)
       try c.int32(&coordinatorEpoch)
       try c.int64(&currentTxnStartOffset)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

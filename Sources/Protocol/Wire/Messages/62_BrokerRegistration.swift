@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// BrokerRegistration request (API key 62), versions 0–4, flexible from 0.
 public struct BrokerRegistrationRequest: RequestMessage {
   public typealias Response = BrokerRegistrationResponse
-  public static let name = "BrokerRegistrationRequest"
   public static let apiKey = ApiKey.brokerRegistration
-  public static let validVersions: ClosedRange<Int16> = 0...4
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...4, flexibleFrom: 0)
 
   public var brokerId: Int32 = 0
   public var clusterId: String = ""
@@ -32,8 +29,7 @@ public struct BrokerRegistrationRequest: RequestMessage {
     if c.version >= 1 { try c.bool(&isMigratingZkBroker) }
     if c.version >= 2 { try c.uuids(&logDirs) }
     if c.version >= 3 { try c.int64(&previousBrokerEpoch) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct Listener: WireStruct {
@@ -50,8 +46,7 @@ public struct BrokerRegistrationRequest: RequestMessage {
       try c.string(&host)
       try c.uint16(&port)
       try c.int16(&securityProtocol)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -67,18 +62,13 @@ public struct BrokerRegistrationRequest: RequestMessage {
       try c.string(&name)
       try c.int16(&minSupportedVersion)
       try c.int16(&maxSupportedVersion)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// BrokerRegistration response (API key 62), versions 0–4, flexible from 0.
 public struct BrokerRegistrationResponse: ThrottledResponse {
-  public static let name = "BrokerRegistrationResponse"
-  public static let apiKey = ApiKey.brokerRegistration
-  public static let validVersions: ClosedRange<Int16> = 0...4
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = BrokerRegistrationRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -91,7 +81,6 @@ public struct BrokerRegistrationResponse: ThrottledResponse {
     try c.int32(&throttleTimeMs)
     try c.errorCode(&errorCode)
     try c.int64(&brokerEpoch)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

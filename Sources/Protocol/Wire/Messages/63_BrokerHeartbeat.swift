@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// BrokerHeartbeat request (API key 63), versions 0–2, flexible from 0.
 public struct BrokerHeartbeatRequest: RequestMessage {
   public typealias Response = BrokerHeartbeatResponse
-  public static let name = "BrokerHeartbeatRequest"
   public static let apiKey = ApiKey.brokerHeartbeat
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...2, flexibleFrom: 0)
 
   public var brokerId: Int32 = 0
   public var brokerEpoch: Int64 = -1
@@ -39,12 +36,8 @@ public struct BrokerHeartbeatRequest: RequestMessage {
   }
 }
 
-/// BrokerHeartbeat response (API key 63), versions 0–2, flexible from 0.
 public struct BrokerHeartbeatResponse: ThrottledResponse {
-  public static let name = "BrokerHeartbeatResponse"
-  public static let apiKey = ApiKey.brokerHeartbeat
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = BrokerHeartbeatRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -61,7 +54,6 @@ public struct BrokerHeartbeatResponse: ThrottledResponse {
     try c.bool(&isCaughtUp)
     try c.bool(&isFenced)
     try c.bool(&shouldShutDown)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// DescribeTransactions request (API key 65), versions 0, flexible from 0.
 public struct DescribeTransactionsRequest: RequestMessage {
   public typealias Response = DescribeTransactionsResponse
-  public static let name = "DescribeTransactionsRequest"
   public static let apiKey = ApiKey.describeTransactions
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var transactionalIds: [String] = []
   public var unknownTags = UnknownTags()
@@ -15,17 +12,12 @@ public struct DescribeTransactionsRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.strings(&transactionalIds)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// DescribeTransactions response (API key 65), versions 0, flexible from 0.
 public struct DescribeTransactionsResponse: ThrottledResponse {
-  public static let name = "DescribeTransactionsResponse"
-  public static let apiKey = ApiKey.describeTransactions
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = DescribeTransactionsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var transactionStates: [TransactionState] = []
@@ -36,8 +28,7 @@ public struct DescribeTransactionsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&transactionStates)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TransactionState: WireStruct {
@@ -62,8 +53,7 @@ public struct DescribeTransactionsResponse: ThrottledResponse {
       try c.int64(&producerId)
       try c.int16(&producerEpoch)
       try c.structures(&topics)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -77,8 +67,7 @@ public struct DescribeTransactionsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topic)
       try c.int32s(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

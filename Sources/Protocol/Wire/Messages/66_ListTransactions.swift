@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// ListTransactions request (API key 66), versions 0–2, flexible from 0.
 public struct ListTransactionsRequest: RequestMessage {
   public typealias Response = ListTransactionsResponse
-  public static let name = "ListTransactionsRequest"
   public static let apiKey = ApiKey.listTransactions
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...2, flexibleFrom: 0)
 
   public var stateFilters: [String] = []
   public var producerIdFilters: [Int64] = []
@@ -21,17 +18,12 @@ public struct ListTransactionsRequest: RequestMessage {
     try c.int64s(&producerIdFilters)
     if c.version >= 1 { try c.int64(&durationFilter) }
     if c.version >= 2 { try c.nullableString(&transactionalIdPattern) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// ListTransactions response (API key 66), versions 0–2, flexible from 0.
 public struct ListTransactionsResponse: ThrottledResponse {
-  public static let name = "ListTransactionsResponse"
-  public static let apiKey = ApiKey.listTransactions
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = ListTransactionsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -46,8 +38,7 @@ public struct ListTransactionsResponse: ThrottledResponse {
     try c.errorCode(&errorCode)
     try c.strings(&unknownStateFilters)
     try c.structures(&transactionStates)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TransactionState: WireStruct {
@@ -62,8 +53,7 @@ public struct ListTransactionsResponse: ThrottledResponse {
       try c.string(&transactionalId)
       try c.int64(&producerId)
       try c.string(&transactionState)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// ConsumerGroupDescribe request (API key 69), versions 0–1, flexible from 0.
 public struct ConsumerGroupDescribeRequest: RequestMessage {
   public typealias Response = ConsumerGroupDescribeResponse
-  public static let name = "ConsumerGroupDescribeRequest"
   public static let apiKey = ApiKey.consumerGroupDescribe
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...1, flexibleFrom: 0)
 
   public var groupIds: [String] = []
   public var includeAuthorizedOperations: Bool = false
@@ -18,17 +15,12 @@ public struct ConsumerGroupDescribeRequest: RequestMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.strings(&groupIds)
     try c.bool(&includeAuthorizedOperations)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// ConsumerGroupDescribe response (API key 69), versions 0–1, flexible from 0.
 public struct ConsumerGroupDescribeResponse: ThrottledResponse {
-  public static let name = "ConsumerGroupDescribeResponse"
-  public static let apiKey = ApiKey.consumerGroupDescribe
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = ConsumerGroupDescribeRequest
 
   public var throttleTimeMs: Int32 = 0
   public var groups: [DescribedGroup] = []
@@ -39,8 +31,7 @@ public struct ConsumerGroupDescribeResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&throttleTimeMs)
     try c.structures(&groups)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicPartitions: WireStruct {
@@ -55,8 +46,7 @@ public struct ConsumerGroupDescribeResponse: ThrottledResponse {
       try c.uuid(&topicId)
       try c.string(&topicName)
       try c.int32s(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -68,8 +58,7 @@ public struct ConsumerGroupDescribeResponse: ThrottledResponse {
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.structures(&topicPartitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -97,8 +86,7 @@ public struct ConsumerGroupDescribeResponse: ThrottledResponse {
       try c.string(&assignorName)
       try c.structures(&members)
       try c.int32(&authorizedOperations)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -130,8 +118,7 @@ public struct ConsumerGroupDescribeResponse: ThrottledResponse {
       try c.structure(&assignment)
       try c.structure(&targetAssignment)
       if c.version >= 1 { try c.int8(&memberType) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

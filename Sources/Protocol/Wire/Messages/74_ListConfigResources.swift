@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// ListConfigResources request (API key 74), versions 0–1, flexible from 0.
 public struct ListConfigResourcesRequest: RequestMessage {
   public typealias Response = ListConfigResourcesResponse
-  public static let name = "ListConfigResourcesRequest"
   public static let apiKey = ApiKey.listConfigResources
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...1, flexibleFrom: 0)
 
   public var resourceTypes: [Int8] = []
   public var unknownTags = UnknownTags()
@@ -15,17 +12,12 @@ public struct ListConfigResourcesRequest: RequestMessage {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     if c.version >= 1 { try c.int8s(&resourceTypes) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }
 
-/// ListConfigResources response (API key 74), versions 0–1, flexible from 0.
 public struct ListConfigResourcesResponse: ThrottledResponse {
-  public static let name = "ListConfigResourcesResponse"
-  public static let apiKey = ApiKey.listConfigResources
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = ListConfigResourcesRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -38,8 +30,7 @@ public struct ListConfigResourcesResponse: ThrottledResponse {
     try c.int32(&throttleTimeMs)
     try c.errorCode(&errorCode)
     try c.structures(&configResources)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ConfigResource: WireStruct {
@@ -52,8 +43,7 @@ public struct ListConfigResourcesResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&resourceName)
       if c.version >= 1 { try c.int8(&resourceType) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// DescribeTopicPartitions request (API key 75), versions 0, flexible from 0.
 public struct DescribeTopicPartitionsRequest: RequestMessage {
   public typealias Response = DescribeTopicPartitionsResponse
-  public static let name = "DescribeTopicPartitionsRequest"
   public static let apiKey = ApiKey.describeTopicPartitions
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var topics: [TopicRequest] = []
   public var responsePartitionLimit: Int32 = 2000
@@ -20,8 +17,7 @@ public struct DescribeTopicPartitionsRequest: RequestMessage {
     try c.structures(&topics)
     try c.int32(&responsePartitionLimit)
     try c.nullableStructure(&cursor)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicRequest: WireStruct {
@@ -32,8 +28,7 @@ public struct DescribeTopicPartitionsRequest: RequestMessage {
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -47,18 +42,13 @@ public struct DescribeTopicPartitionsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topicName)
       try c.int32(&partitionIndex)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// DescribeTopicPartitions response (API key 75), versions 0, flexible from 0.
 public struct DescribeTopicPartitionsResponse: ThrottledResponse {
-  public static let name = "DescribeTopicPartitionsResponse"
-  public static let apiKey = ApiKey.describeTopicPartitions
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public typealias Request = DescribeTopicPartitionsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var topics: [DescribeTopicPartitionsResponseTopic] = []
@@ -71,8 +61,7 @@ public struct DescribeTopicPartitionsResponse: ThrottledResponse {
     try c.int32(&throttleTimeMs)
     try c.structures(&topics)
     try c.nullableStructure(&nextCursor)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct DescribeTopicPartitionsResponseTopic: WireStruct {
@@ -93,8 +82,7 @@ public struct DescribeTopicPartitionsResponse: ThrottledResponse {
       try c.bool(&isInternal)
       try c.structures(&partitions)
       try c.int32(&topicAuthorizedOperations)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -122,23 +110,9 @@ public struct DescribeTopicPartitionsResponse: ThrottledResponse {
       try c.nullableInt32s(&eligibleLeaderReplicas)
       try c.nullableInt32s(&lastKnownElr)
       try c.int32s(&offlineReplicas)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct Cursor: WireStruct {
-    public var topicName: String = ""
-    public var partitionIndex: Int32 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.string(&topicName)
-      try c.int32(&partitionIndex)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias Cursor = DescribeTopicPartitionsRequest.Cursor
 }

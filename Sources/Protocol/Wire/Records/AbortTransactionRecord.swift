@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A record of `__cluster_metadata`: `AbortTransactionRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct AbortTransactionRecord: MetadataRecordMessage {
-  public static let name = "AbortTransactionRecord"
   public static let type: UInt32 = 25
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var reason: String? = nil
   public var unknownTags = UnknownTags()

@@ -1,12 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// A record of `__cluster_metadata`: `AccessControlEntryRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct AccessControlEntryRecord: MetadataRecordMessage {
-  public static let name = "AccessControlEntryRecord"
   public static let type: UInt32 = 18
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var id: UUID128 = .zero
   public var resourceType: Int8 = 0
@@ -29,7 +27,6 @@ public struct AccessControlEntryRecord: MetadataRecordMessage {
     try c.string(&host)
     try c.int8(&operation)
     try c.int8(&permissionType)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A record of `__cluster_metadata`: `BeginTransactionRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct BeginTransactionRecord: MetadataRecordMessage {
-  public static let name = "BeginTransactionRecord"
   public static let type: UInt32 = 23
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var name: String? = nil
   public var unknownTags = UnknownTags()

@@ -1,12 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// A record of `__cluster_metadata`: `BrokerRegistrationChangeRecord`, versions 0–3.
+/// A record of `__cluster_metadata`.
 public struct BrokerRegistrationChangeRecord: MetadataRecordMessage {
-  public static let name = "BrokerRegistrationChangeRecord"
   public static let type: UInt32 = 17
-  public static let validVersions: ClosedRange<Int16> = 0...3
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...3, flexibleFrom: 0)
 
   public var brokerId: Int32 = 0
   public var brokerEpoch: Int64 = 0

@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A record of `__cluster_metadata`: `ConfigRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct ConfigRecord: MetadataRecordMessage {
-  public static let name = "ConfigRecord"
   public static let type: UInt32 = 4
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var resourceType: Int8 = 0
   public var resourceName: String = ""
@@ -20,7 +18,6 @@ public struct ConfigRecord: MetadataRecordMessage {
     try c.string(&resourceName)
     try c.string(&name)
     try c.nullableString(&value)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,10 +1,8 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// Data that consumers exchange through the group coordinator: `ConsumerProtocolAssignment`, versions 0–3.
+/// Data that consumers exchange through the group coordinator.
 public struct ConsumerProtocolAssignment: Message {
-  public static let name = "ConsumerProtocolAssignment"
-  public static let validVersions: ClosedRange<Int16> = 0...3
-  public static let firstFlexibleVersion: Int16? = nil
+  public static let versions = Versions(0...3, flexibleFrom: nil)
 
   public var assignedPartitions: [TopicPartition] = []
   public var userData: [UInt8]? = nil

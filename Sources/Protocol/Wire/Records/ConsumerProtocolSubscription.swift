@@ -1,10 +1,8 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// Data that consumers exchange through the group coordinator: `ConsumerProtocolSubscription`, versions 0–3.
+/// Data that consumers exchange through the group coordinator.
 public struct ConsumerProtocolSubscription: Message {
-  public static let name = "ConsumerProtocolSubscription"
-  public static let validVersions: ClosedRange<Int16> = 0...3
-  public static let firstFlexibleVersion: Int16? = nil
+  public static let versions = Versions(0...3, flexibleFrom: nil)
 
   public var topics: [String] = []
   public var userData: [UInt8]? = nil
@@ -22,15 +20,5 @@ public struct ConsumerProtocolSubscription: Message {
     if c.version >= 3 { try c.nullableString(&rackId) }
   }
 
-  public struct TopicPartition: WireStruct {
-    public var topic: String = ""
-    public var partitions: [Int32] = []
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 1 { try c.string(&topic) }
-      if c.version >= 1 { try c.int32s(&partitions) }
-    }
-  }
+  public typealias TopicPartition = ConsumerProtocolAssignment.TopicPartition
 }

@@ -1,10 +1,8 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// The principal of the original client in an Envelope request: `DefaultPrincipalData`, versions 0.
+/// The principal of the original client in an Envelope request.
 public struct DefaultPrincipalData: Message {
-  public static let name = "DefaultPrincipalData"
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var type: String = ""
   public var name: String = ""
@@ -17,7 +15,6 @@ public struct DefaultPrincipalData: Message {
     try c.string(&type)
     try c.string(&name)
     try c.bool(&tokenAuthenticated)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

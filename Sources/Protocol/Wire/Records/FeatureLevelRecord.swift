@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A record of `__cluster_metadata`: `FeatureLevelRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct FeatureLevelRecord: MetadataRecordMessage {
-  public static let name = "FeatureLevelRecord"
   public static let type: UInt32 = 12
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var name: String = ""
   public var featureLevel: Int16 = 0
@@ -16,7 +14,6 @@ public struct FeatureLevelRecord: MetadataRecordMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.string(&name)
     try c.int16(&featureLevel)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A record of `__cluster_metadata`: `FenceBrokerRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct FenceBrokerRecord: MetadataRecordMessage {
-  public static let name = "FenceBrokerRecord"
   public static let type: UInt32 = 7
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var id: Int32 = 0
   public var epoch: Int64 = 0
@@ -16,7 +14,6 @@ public struct FenceBrokerRecord: MetadataRecordMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&id)
     try c.int64(&epoch)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A key in `__consumer_offsets`: `GroupMetadataKey`, versions 0.
+/// A key in `__consumer_offsets`.
 public struct GroupMetadataKey: GroupRecordKey {
-  public static let name = "GroupMetadataKey"
   public static let type: Int16 = 2
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = nil
+  public static let versions = Versions(0...0, flexibleFrom: nil)
 
   public var group: String = ""
 

@@ -1,10 +1,8 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A value in `__consumer_offsets`: `GroupMetadataValue`, versions 0–4.
+/// A value in `__consumer_offsets`.
 public struct GroupMetadataValue: Message {
-  public static let name = "GroupMetadataValue"
-  public static let validVersions: ClosedRange<Int16> = 0...4
-  public static let firstFlexibleVersion: Int16? = 4
+  public static let versions = Versions(0...4, flexibleFrom: 4)
 
   public var protocolType: String = ""
   public var generation: Int32 = 0
@@ -23,8 +21,7 @@ public struct GroupMetadataValue: Message {
     try c.nullableString(&leader)
     if c.version >= 2 { try c.int64(&currentStateTimestamp) }
     try c.structures(&members)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct MemberMetadata: WireStruct {
@@ -49,8 +46,7 @@ public struct GroupMetadataValue: Message {
       try c.int32(&sessionTimeout)
       try c.bytes(&subscription)
       try c.bytes(&assignment)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// A control record of the quorum: `LeaderChangeMessage`, versions 0–1.
+/// A control record of the quorum.
 public struct LeaderChangeMessage: Message {
-  public static let name = "LeaderChangeMessage"
-  public static let validVersions: ClosedRange<Int16> = 0...1
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...1, flexibleFrom: 0)
 
   public var version: Int16 = 0
   public var leaderId: Int32 = 0
@@ -20,8 +18,7 @@ public struct LeaderChangeMessage: Message {
     try c.int32(&leaderId)
     try c.structures(&voters)
     try c.structures(&grantingVoters)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct Voter: WireStruct {
@@ -34,8 +31,7 @@ public struct LeaderChangeMessage: Message {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32(&voterId)
       if c.version >= 1 { try c.uuid(&voterDirectoryId) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A key in `__consumer_offsets`: `OffsetCommitKey`, versions 0.
+/// A key in `__consumer_offsets`.
 public struct OffsetCommitKey: GroupRecordKey {
-  public static let name = "OffsetCommitKey"
   public static let type: Int16 = 1
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = nil
+  public static let versions = Versions(0...0, flexibleFrom: nil)
 
   public var group: String = ""
   public var topic: String = ""

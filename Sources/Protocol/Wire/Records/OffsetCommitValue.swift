@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// A value in `__consumer_offsets`: `OffsetCommitValue`, versions 0–4.
+/// A value in `__consumer_offsets`.
 public struct OffsetCommitValue: Message {
-  public static let name = "OffsetCommitValue"
-  public static let validVersions: ClosedRange<Int16> = 0...4
-  public static let firstFlexibleVersion: Int16? = 4
+  public static let versions = Versions(0...4, flexibleFrom: 4)
 
   public var offset: Int64 = 0
   public var leaderEpoch: Int32 = -1

@@ -1,12 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// A record of `__cluster_metadata`: `PartitionRecord`, versions 0–2.
+/// A record of `__cluster_metadata`.
 public struct PartitionRecord: MetadataRecordMessage {
-  public static let name = "PartitionRecord"
   public static let type: UInt32 = 3
-  public static let validVersions: ClosedRange<Int16> = 0...2
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...2, flexibleFrom: 0)
 
   public var partitionId: Int32 = -1
   public var topicId: UUID128 = .zero

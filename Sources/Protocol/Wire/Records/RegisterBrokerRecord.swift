@@ -1,12 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// A record of `__cluster_metadata`: `RegisterBrokerRecord`, versions 0–4.
+/// A record of `__cluster_metadata`.
 public struct RegisterBrokerRecord: MetadataRecordMessage {
-  public static let name = "RegisterBrokerRecord"
   public static let type: UInt32 = 0
-  public static let validVersions: ClosedRange<Int16> = 0...4
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...4, flexibleFrom: 0)
 
   public var brokerId: Int32 = 0
   public var isMigratingZkBroker: Bool = false
@@ -45,39 +43,7 @@ public struct RegisterBrokerRecord: MetadataRecordMessage {
     try c.endTags(&unknownTags)
   }
 
-  public struct BrokerEndpoint: WireStruct {
-    public var name: String = ""
-    public var host: String = ""
-    public var port: UInt16 = 0
-    public var securityProtocol: Int16 = 0
-    public var unknownTags = UnknownTags()
+  public typealias BrokerEndpoint = BrokerRegistrationRequest.Listener
 
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.string(&name)
-      try c.string(&host)
-      try c.uint16(&port)
-      try c.int16(&securityProtocol)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
-
-  public struct BrokerFeature: WireStruct {
-    public var name: String = ""
-    public var minSupportedVersion: Int16 = 0
-    public var maxSupportedVersion: Int16 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.string(&name)
-      try c.int16(&minSupportedVersion)
-      try c.int16(&maxSupportedVersion)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias BrokerFeature = BrokerRegistrationRequest.Feature
 }

@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A record of `__cluster_metadata`: `RemoveUserScramCredentialRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct RemoveUserScramCredentialRecord: MetadataRecordMessage {
-  public static let name = "RemoveUserScramCredentialRecord"
   public static let type: UInt32 = 22
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var name: String = ""
   public var mechanism: Int8 = 0
@@ -16,7 +14,6 @@ public struct RemoveUserScramCredentialRecord: MetadataRecordMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.string(&name)
     try c.int8(&mechanism)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,10 +1,8 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A control record of the quorum: `SnapshotFooterRecord`, versions 0.
+/// A control record of the quorum.
 public struct SnapshotFooterRecord: Message {
-  public static let name = "SnapshotFooterRecord"
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var version: Int16 = 0
   public var unknownTags = UnknownTags()
@@ -13,7 +11,6 @@ public struct SnapshotFooterRecord: Message {
 
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int16(&version)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

@@ -1,12 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// A record of `__cluster_metadata`: `TopicRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct TopicRecord: MetadataRecordMessage {
-  public static let name = "TopicRecord"
   public static let type: UInt32 = 2
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var name: String = ""
   public var topicId: UUID128 = .zero
@@ -17,7 +15,6 @@ public struct TopicRecord: MetadataRecordMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.string(&name)
     try c.uuid(&topicId)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

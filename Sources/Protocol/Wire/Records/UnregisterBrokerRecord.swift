@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A record of `__cluster_metadata`: `UnregisterBrokerRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct UnregisterBrokerRecord: MetadataRecordMessage {
-  public static let name = "UnregisterBrokerRecord"
   public static let type: UInt32 = 1
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var brokerId: Int32 = 0
   public var brokerEpoch: Int64 = 0
@@ -16,7 +14,6 @@ public struct UnregisterBrokerRecord: MetadataRecordMessage {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&brokerId)
     try c.int64(&brokerEpoch)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

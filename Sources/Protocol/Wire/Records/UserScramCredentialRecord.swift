@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// A record of `__cluster_metadata`: `UserScramCredentialRecord`, versions 0.
+/// A record of `__cluster_metadata`.
 public struct UserScramCredentialRecord: MetadataRecordMessage {
-  public static let name = "UserScramCredentialRecord"
   public static let type: UInt32 = 11
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var name: String = ""
   public var mechanism: Int8 = 0
@@ -24,7 +22,6 @@ public struct UserScramCredentialRecord: MetadataRecordMessage {
     try c.bytes(&storedKey)
     try c.bytes(&serverKey)
     try c.int32(&iterations)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 }

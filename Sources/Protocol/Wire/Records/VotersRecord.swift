@@ -1,11 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// A control record of the quorum: `VotersRecord`, versions 0.
+/// A control record of the quorum.
 public struct VotersRecord: Message {
-  public static let name = "VotersRecord"
-  public static let validVersions: ClosedRange<Int16> = 0...0
-  public static let firstFlexibleVersion: Int16? = 0
+  public static let versions = Versions(0...0, flexibleFrom: 0)
 
   public var version: Int16 = 0
   public var voters: [Voter] = []
@@ -16,8 +14,7 @@ public struct VotersRecord: Message {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int16(&version)
     try c.structures(&voters)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct Voter: WireStruct {
@@ -34,27 +31,11 @@ public struct VotersRecord: Message {
       try c.uuid(&voterDirectoryId)
       try c.structures(&endpoints)
       try c.structure(&kRaftVersionFeature)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct Endpoint: WireStruct {
-    public var name: String = ""
-    public var host: String = ""
-    public var port: UInt16 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.string(&name)
-      try c.string(&host)
-      try c.uint16(&port)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias Endpoint = BeginQuorumEpochRequest.LeaderEndpoint
 
   public struct KRaftVersionFeature: WireStruct {
     public var minSupportedVersion: Int16 = 0
@@ -66,8 +47,7 @@ public struct VotersRecord: Message {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int16(&minSupportedVersion)
       try c.int16(&maxSupportedVersion)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -9,12 +9,20 @@ public protocol WireStruct: Defaultable, Equatable, Sendable {
 
 /// A whole message or stored record, with versions of its own.
 public protocol Message: WireStruct {
-  static var name: String { get }
-  static var validVersions: ClosedRange<Int16> { get }
-  /// The first version with compact lengths and tagged fields (KIP-482). Nil if no version has them.
-  static var firstFlexibleVersion: Int16? { get }
+  static var versions: Versions { get }
   /// The longest accepted text when the message is read. Bytes.
   static var longestText: Int { get }
+}
+
+/// The versions that a message has.
+public struct Versions: Sendable {
+  public let valid: ClosedRange<Int16>
+  /// The first version with compact lengths and tagged fields (KIP-482). Nil if no version has them.
+  public let firstFlexible: Int16?
+
+  @inlinable public init(_ valid: ClosedRange<Int16>, flexibleFrom first: Int16?) {
+    (self.valid, firstFlexible) = (valid, first)
+  }
 }
 
 /// The body of a request; its header is `RequestHeader`.
@@ -25,7 +33,7 @@ public protocol RequestMessage: Message {
 
 /// The body of a response. Its header is a correlation id, followed by tagged fields in flexible versions.
 public protocol ResponseMessage: Message {
-  static var apiKey: ApiKey { get }
+  associatedtype Request: RequestMessage
 }
 
 /// A response that says how long the client was or will be delayed by a quota.
@@ -38,7 +46,15 @@ extension RequestMessage {
   public static var longestText: Int { Int(Int16.max) }
 }
 
+extension ResponseMessage {
+  @inlinable public static var apiKey: ApiKey { Request.apiKey }
+  @inlinable public static var versions: Versions { Request.versions }
+}
+
 extension Message {
+  public static var name: String { "\(self)" }
+  @inlinable public static var validVersions: ClosedRange<Int16> { versions.valid }
+  @inlinable public static var firstFlexibleVersion: Int16? { versions.firstFlexible }
   public static var longestText: Int { .max }
 
   // The functions that run for each request and response are `@inlinable`. So other modules can compile them for each

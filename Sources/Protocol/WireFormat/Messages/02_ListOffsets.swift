@@ -1,12 +1,9 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 
-/// ListOffsets request (API key 2), versions 1–11, flexible from 6.
 public struct ListOffsetsRequest: RequestMessage {
   public typealias Response = ListOffsetsResponse
-  public static let name = "ListOffsetsRequest"
   public static let apiKey = ApiKey.listOffsets
-  public static let validVersions: ClosedRange<Int16> = 1...11
-  public static let firstFlexibleVersion: Int16? = 6
+  public static let versions = Versions(1...11, flexibleFrom: 6)
 
   public var replicaId: Int32 = 0
   public var isolationLevel: Int8 = 0
@@ -21,8 +18,7 @@ public struct ListOffsetsRequest: RequestMessage {
     if c.version >= 2 { try c.int8(&isolationLevel) }
     try c.structures(&topics)
     if c.version >= 10 { try c.int32(&timeoutMs) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ListOffsetsTopic: WireStruct {
@@ -35,8 +31,7 @@ public struct ListOffsetsRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -52,18 +47,13 @@ public struct ListOffsetsRequest: RequestMessage {
       try c.int32(&partitionIndex)
       if c.version >= 4 { try c.int32(&currentLeaderEpoch) }
       try c.int64(&timestamp)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// ListOffsets response (API key 2), versions 1–11, flexible from 6.
 public struct ListOffsetsResponse: ThrottledResponse {
-  public static let name = "ListOffsetsResponse"
-  public static let apiKey = ApiKey.listOffsets
-  public static let validVersions: ClosedRange<Int16> = 1...11
-  public static let firstFlexibleVersion: Int16? = 6
+  public typealias Request = ListOffsetsRequest
 
   public var throttleTimeMs: Int32 = 0
   public var topics: [ListOffsetsTopicResponse] = []
@@ -74,8 +64,7 @@ public struct ListOffsetsResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     if c.version >= 2 { try c.int32(&throttleTimeMs) }
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct ListOffsetsTopicResponse: WireStruct {
@@ -88,8 +77,7 @@ public struct ListOffsetsResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&name)
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -109,8 +97,7 @@ public struct ListOffsetsResponse: ThrottledResponse {
       try c.int64(&timestamp)
       try c.int64(&offset)
       if c.version >= 4 { try c.int32(&leaderEpoch) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -17,7 +17,7 @@ public struct ErrorTally: Sendable {
 extension Coder {
   /// Reads or writes an error code and counts it.
   @inline(__always)
-  mutating func errorCode(_ value: inout Int16) throws(DecodeError) {
+  public mutating func errorCode(_ value: inout Int16) throws(DecodeError) {
     try integer(&value)
     if value == 0 { errors.successes += 1 } else { errors.failures.append(value) }
   }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// Fetch request (API key 1), versions 4–18, flexible from 12.
 public struct FetchRequest: RequestMessage {
   public typealias Response = FetchResponse
-  public static let name = "FetchRequest"
   public static let apiKey = ApiKey.fetch
-  public static let validVersions: ClosedRange<Int16> = 4...18
-  public static let firstFlexibleVersion: Int16? = 12
+  public static let versions = Versions(4...18, flexibleFrom: 12)
 
   public var clusterId: String? = nil
   public var replicaId: Int32 = -1
@@ -56,10 +53,9 @@ public struct FetchRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 15 { try c.int32(&replicaId) }
-      if c.version >= 15 { try c.int64(&replicaEpoch) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&replicaId)
+      try c.int64(&replicaEpoch)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -75,8 +71,7 @@ public struct FetchRequest: RequestMessage {
       if c.version <= 12 { try c.string(&topic) }
       if c.version >= 13 { try c.uuid(&topicId) }
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -122,21 +117,16 @@ public struct FetchRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 7, c.version <= 12 { try c.string(&topic) }
+      if c.version <= 12 { try c.string(&topic) }
       if c.version >= 13 { try c.uuid(&topicId) }
-      if c.version >= 7 { try c.int32s(&partitions) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32s(&partitions)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// Fetch response (API key 1), versions 4–18, flexible from 12.
 public struct FetchResponse: ThrottledResponse {
-  public static let name = "FetchResponse"
-  public static let apiKey = ApiKey.fetch
-  public static let validVersions: ClosedRange<Int16> = 4...18
-  public static let firstFlexibleVersion: Int16? = 12
+  public typealias Request = FetchRequest
 
   public var throttleTimeMs: Int32 = 0
   public var errorCode: Int16 = 0
@@ -172,8 +162,7 @@ public struct FetchResponse: ThrottledResponse {
       if c.version <= 12 { try c.string(&topic) }
       if c.version >= 13 { try c.uuid(&topicId) }
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -227,27 +216,13 @@ public struct FetchResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 12 { try c.int32(&epoch) }
-      if c.version >= 12 { try c.int64(&endOffset) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&epoch)
+      try c.int64(&endOffset)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct LeaderIdAndEpoch: WireStruct {
-    public var leaderId: Int32 = -1
-    public var leaderEpoch: Int32 = -1
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 12 { try c.int32(&leaderId) }
-      if c.version >= 12 { try c.int32(&leaderEpoch) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias LeaderIdAndEpoch = ProduceResponse.LeaderIdAndEpoch
 
   public struct SnapshotId: WireStruct {
     public var endOffset: Int64 = -1
@@ -259,8 +234,7 @@ public struct FetchResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int64(&endOffset)
       try c.int32(&epoch)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -274,27 +248,9 @@ public struct FetchResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int64(&producerId)
       try c.int64(&firstOffset)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
-  public struct NodeEndpoint: WireStruct {
-    public var nodeId: Int32 = 0
-    public var host: String = ""
-    public var port: Int32 = 0
-    public var rack: String? = nil
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 16 { try c.int32(&nodeId) }
-      if c.version >= 16 { try c.string(&host) }
-      if c.version >= 16 { try c.int32(&port) }
-      if c.version >= 16 { try c.nullableString(&rack) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
-    }
-  }
+  public typealias NodeEndpoint = ProduceResponse.NodeEndpoint
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// Produce request (API key 0), versions 3–13, flexible from 9.
 public struct ProduceRequest: RequestMessage {
   public typealias Response = ProduceResponse
-  public static let name = "ProduceRequest"
   public static let apiKey = ApiKey.produce
-  public static let validVersions: ClosedRange<Int16> = 3...13
-  public static let firstFlexibleVersion: Int16? = 9
+  public static let versions = Versions(3...13, flexibleFrom: 9)
 
   public var transactionalId: String? = nil
   public var acks: Int16 = 0
@@ -22,8 +19,7 @@ public struct ProduceRequest: RequestMessage {
     try c.int16(&acks)
     try c.int32(&timeoutMs)
     try c.structures(&topicData)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct TopicProduceData: WireStruct {
@@ -38,8 +34,7 @@ public struct ProduceRequest: RequestMessage {
       if c.version <= 12 { try c.string(&name) }
       if c.version >= 13 { try c.uuid(&topicId) }
       try c.structures(&partitionData)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -53,18 +48,13 @@ public struct ProduceRequest: RequestMessage {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32(&index)
       try c.records(&records)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// Produce response (API key 0), versions 3–13, flexible from 9.
 public struct ProduceResponse: ThrottledResponse {
-  public static let name = "ProduceResponse"
-  public static let apiKey = ApiKey.produce
-  public static let validVersions: ClosedRange<Int16> = 3...13
-  public static let firstFlexibleVersion: Int16? = 9
+  public typealias Request = ProduceRequest
 
   public var responses: [TopicProduceResponse] = []
   public var throttleTimeMs: Int32 = 0
@@ -96,8 +86,7 @@ public struct ProduceResponse: ThrottledResponse {
       if c.version <= 12 { try c.string(&name) }
       if c.version >= 13 { try c.uuid(&topicId) }
       try c.structures(&partitionResponses)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -139,10 +128,9 @@ public struct ProduceResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 8 { try c.int32(&batchIndex) }
-      if c.version >= 8 { try c.nullableString(&batchIndexErrorMessage) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&batchIndex)
+      try c.nullableString(&batchIndexErrorMessage)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -154,10 +142,9 @@ public struct ProduceResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 10 { try c.int32(&leaderId) }
-      if c.version >= 10 { try c.int32(&leaderEpoch) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&leaderId)
+      try c.int32(&leaderEpoch)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -171,12 +158,11 @@ public struct ProduceResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 10 { try c.int32(&nodeId) }
-      if c.version >= 10 { try c.string(&host) }
-      if c.version >= 10 { try c.int32(&port) }
-      if c.version >= 10 { try c.nullableString(&rack) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&nodeId)
+      try c.string(&host)
+      try c.int32(&port)
+      try c.nullableString(&rack)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// OffsetCommit request (API key 8), versions 2–10, flexible from 8.
 public struct OffsetCommitRequest: RequestMessage {
   public typealias Response = OffsetCommitResponse
-  public static let name = "OffsetCommitRequest"
   public static let apiKey = ApiKey.offsetCommit
-  public static let validVersions: ClosedRange<Int16> = 2...10
-  public static let firstFlexibleVersion: Int16? = 8
+  public static let versions = Versions(2...10, flexibleFrom: 8)
 
   public var groupId: String = ""
   public var generationIdOrMemberEpoch: Int32 = -1
@@ -26,8 +23,7 @@ public struct OffsetCommitRequest: RequestMessage {
     if c.version >= 7 { try c.nullableString(&groupInstanceId) }
     if c.version <= 4 { try c.int64(&retentionTimeMs) }
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct OffsetCommitRequestTopic: WireStruct {
@@ -42,8 +38,7 @@ public struct OffsetCommitRequest: RequestMessage {
       if c.version <= 9 { try c.string(&name) }
       if c.version >= 10 { try c.uuid(&topicId) }
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -61,18 +56,13 @@ public struct OffsetCommitRequest: RequestMessage {
       try c.int64(&committedOffset)
       if c.version >= 6 { try c.int32(&committedLeaderEpoch) }
       try c.nullableString(&committedMetadata)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// OffsetCommit response (API key 8), versions 2–10, flexible from 8.
 public struct OffsetCommitResponse: ThrottledResponse {
-  public static let name = "OffsetCommitResponse"
-  public static let apiKey = ApiKey.offsetCommit
-  public static let validVersions: ClosedRange<Int16> = 2...10
-  public static let firstFlexibleVersion: Int16? = 8
+  public typealias Request = OffsetCommitRequest
 
   public var throttleTimeMs: Int32 = 0
   public var topics: [OffsetCommitResponseTopic] = []
@@ -83,8 +73,7 @@ public struct OffsetCommitResponse: ThrottledResponse {
   public mutating func code(_ c: inout Coder) throws(DecodeError) {
     if c.version >= 3 { try c.int32(&throttleTimeMs) }
     try c.structures(&topics)
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct OffsetCommitResponseTopic: WireStruct {
@@ -99,8 +88,7 @@ public struct OffsetCommitResponse: ThrottledResponse {
       if c.version <= 9 { try c.string(&name) }
       if c.version >= 10 { try c.uuid(&topicId) }
       try c.structures(&partitions)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -114,8 +102,7 @@ public struct OffsetCommitResponse: ThrottledResponse {
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.int32(&partitionIndex)
       try c.errorCode(&errorCode)
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -20,6 +20,12 @@ struct TagSection {
 /// Tagged fields (KIP-482). Call `beginTags`, then `if tag(n, when: isPresent) { code it; endTag() }` for each known
 /// field, then `endTags`. All of these do nothing in versions that are not flexible.
 extension Coder {
+  /// The tagged fields of a structure that has no known ones.
+  public mutating func tags(_ unknown: inout UnknownTags) throws(DecodeError) {
+    try beginTags()
+    try endTags(&unknown)
+  }
+
   public mutating func beginTags() throws(DecodeError) {
     guard isFlexible else { return }
     hasNoTags = true
@@ -167,10 +173,9 @@ extension Coder {
     if let section {
       output.removeAll(from: section.start).withUnsafeBytes { bytes in
         var reader = Coder(reading: bytes, version: version, flexible: true)
-        do throws(DecodeError) {
-          try reader.beginTags()
-          try reader.endTags(&all)
-        } catch { invariant(false, "cannot read the tagged fields that were written: \(error)") }
+        do throws(DecodeError) { try reader.tags(&all) } catch {
+          invariant(false, "cannot read the tagged fields that were written: \(error)")
+        }
       }
     }
     let known = Set(all.fields.map(\.tag))

@@ -87,8 +87,7 @@ public struct RequestHeader: Equatable, Sendable {
   if start < frame.count, frame[start] == 0 { return start + 1 }
   var coder = Coder(reading: frame, at: start, version: 0, flexible: true)
   var unknown = UnknownTags()
-  try coder.beginTags()
-  try coder.endTags(&unknown)
+  try coder.tags(&unknown)
   return coder.position
 }
 

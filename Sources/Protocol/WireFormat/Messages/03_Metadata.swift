@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// Metadata request (API key 3), versions 0–13, flexible from 9.
 public struct MetadataRequest: RequestMessage {
   public typealias Response = MetadataResponse
-  public static let name = "MetadataRequest"
   public static let apiKey = ApiKey.metadata
-  public static let validVersions: ClosedRange<Int16> = 0...13
-  public static let firstFlexibleVersion: Int16? = 9
+  public static let versions = Versions(0...13, flexibleFrom: 9)
 
   public var topics: [MetadataRequestTopic]? = []
   public var allowAutoTopicCreation: Bool = true
@@ -23,8 +20,7 @@ public struct MetadataRequest: RequestMessage {
     if c.version >= 4 { try c.bool(&allowAutoTopicCreation) }
     if c.version >= 8, c.version <= 10 { try c.bool(&includeClusterAuthorizedOperations) }
     if c.version >= 8 { try c.bool(&includeTopicAuthorizedOperations) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct MetadataRequestTopic: WireStruct {
@@ -38,18 +34,13 @@ public struct MetadataRequest: RequestMessage {
       if c.version >= 10 { try c.uuid(&topicId) }
       if c.version <= 9 { try c.string(orEmpty: &name) }
       if c.version >= 10 { try c.nullableString(&name) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// Metadata response (API key 3), versions 0–13, flexible from 9.
 public struct MetadataResponse: ThrottledResponse {
-  public static let name = "MetadataResponse"
-  public static let apiKey = ApiKey.metadata
-  public static let validVersions: ClosedRange<Int16> = 0...13
-  public static let firstFlexibleVersion: Int16? = 9
+  public typealias Request = MetadataRequest
 
   public var throttleTimeMs: Int32 = 0
   public var brokers: [MetadataResponseBroker] = []
@@ -70,8 +61,7 @@ public struct MetadataResponse: ThrottledResponse {
     try c.structures(&topics)
     if c.version >= 8, c.version <= 10 { try c.int32(&clusterAuthorizedOperations) }
     if c.version >= 13 { try c.errorCode(&errorCode) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct MetadataResponseBroker: WireStruct {
@@ -88,8 +78,7 @@ public struct MetadataResponse: ThrottledResponse {
       try c.string(&host)
       try c.int32(&port)
       if c.version >= 1 { try c.nullableString(&rack) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -112,8 +101,7 @@ public struct MetadataResponse: ThrottledResponse {
       if c.version >= 1 { try c.bool(&isInternal) }
       try c.structures(&partitions)
       if c.version >= 8 { try c.int32(&topicAuthorizedOperations) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -137,8 +125,7 @@ public struct MetadataResponse: ThrottledResponse {
       try c.int32s(&replicaNodes)
       try c.int32s(&isrNodes)
       if c.version >= 5 { try c.int32s(&offlineReplicas) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.tags(&unknownTags)
     }
   }
 }

@@ -1,13 +1,10 @@
 // Written by scripts/generate-messages. Change that script, not this file.
 import Primitives
 
-/// OffsetFetch request (API key 9), versions 1–10, flexible from 6.
 public struct OffsetFetchRequest: RequestMessage {
   public typealias Response = OffsetFetchResponse
-  public static let name = "OffsetFetchRequest"
   public static let apiKey = ApiKey.offsetFetch
-  public static let validVersions: ClosedRange<Int16> = 1...10
-  public static let firstFlexibleVersion: Int16? = 6
+  public static let versions = Versions(1...10, flexibleFrom: 6)
 
   public var groupId: String = ""
   public var topics: [OffsetFetchRequestTopic]? = []
@@ -23,8 +20,7 @@ public struct OffsetFetchRequest: RequestMessage {
     if c.version >= 2, c.version <= 7 { try c.nullableStructures(&topics) }
     if c.version >= 8 { try c.structures(&groups) }
     if c.version >= 7 { try c.bool(&requireStable) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct OffsetFetchRequestTopic: WireStruct {
@@ -35,10 +31,9 @@ public struct OffsetFetchRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version <= 7 { try c.string(&name) }
-      if c.version <= 7 { try c.int32s(&partitionIndexes) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&name)
+      try c.int32s(&partitionIndexes)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -52,12 +47,11 @@ public struct OffsetFetchRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 8 { try c.string(&groupId) }
+      try c.string(&groupId)
       if c.version >= 9 { try c.nullableString(&memberId) }
       if c.version >= 9 { try c.int32(&memberEpoch) }
-      if c.version >= 8 { try c.nullableStructures(&topics) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.nullableStructures(&topics)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -70,21 +64,16 @@ public struct OffsetFetchRequest: RequestMessage {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 8, c.version <= 9 { try c.string(&name) }
+      if c.version <= 9 { try c.string(&name) }
       if c.version >= 10 { try c.uuid(&topicId) }
-      if c.version >= 8 { try c.int32s(&partitionIndexes) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32s(&partitionIndexes)
+      try c.tags(&unknownTags)
     }
   }
 }
 
-/// OffsetFetch response (API key 9), versions 1–10, flexible from 6.
 public struct OffsetFetchResponse: ThrottledResponse {
-  public static let name = "OffsetFetchResponse"
-  public static let apiKey = ApiKey.offsetFetch
-  public static let validVersions: ClosedRange<Int16> = 1...10
-  public static let firstFlexibleVersion: Int16? = 6
+  public typealias Request = OffsetFetchRequest
 
   public var throttleTimeMs: Int32 = 0
   public var topics: [OffsetFetchResponseTopic] = []
@@ -99,8 +88,7 @@ public struct OffsetFetchResponse: ThrottledResponse {
     if c.version <= 7 { try c.structures(&topics) }
     if c.version >= 2, c.version <= 7 { try c.errorCode(&errorCode) }
     if c.version >= 8 { try c.structures(&groups) }
-    try c.beginTags()
-    try c.endTags(&unknownTags)
+    try c.tags(&unknownTags)
   }
 
   public struct OffsetFetchResponseTopic: WireStruct {
@@ -111,10 +99,9 @@ public struct OffsetFetchResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version <= 7 { try c.string(&name) }
-      if c.version <= 7 { try c.structures(&partitions) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&name)
+      try c.structures(&partitions)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -129,13 +116,12 @@ public struct OffsetFetchResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version <= 7 { try c.int32(&partitionIndex) }
-      if c.version <= 7 { try c.int64(&committedOffset) }
-      if c.version >= 5, c.version <= 7 { try c.int32(&committedLeaderEpoch) }
-      if c.version <= 7 { try c.nullableString(&metadata) }
-      if c.version <= 7 { try c.errorCode(&errorCode) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&partitionIndex)
+      try c.int64(&committedOffset)
+      if c.version >= 5 { try c.int32(&committedLeaderEpoch) }
+      try c.nullableString(&metadata)
+      try c.errorCode(&errorCode)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -148,11 +134,10 @@ public struct OffsetFetchResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 8 { try c.string(&groupId) }
-      if c.version >= 8 { try c.structures(&topics) }
-      if c.version >= 8 { try c.errorCode(&errorCode) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.string(&groupId)
+      try c.structures(&topics)
+      try c.errorCode(&errorCode)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -165,11 +150,10 @@ public struct OffsetFetchResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 8, c.version <= 9 { try c.string(&name) }
+      if c.version <= 9 { try c.string(&name) }
       if c.version >= 10 { try c.uuid(&topicId) }
-      if c.version >= 8 { try c.structures(&partitions) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.structures(&partitions)
+      try c.tags(&unknownTags)
     }
   }
 
@@ -184,13 +168,12 @@ public struct OffsetFetchResponse: ThrottledResponse {
     public init() {}
 
     public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      if c.version >= 8 { try c.int32(&partitionIndex) }
-      if c.version >= 8 { try c.int64(&committedOffset) }
-      if c.version >= 8 { try c.int32(&committedLeaderEpoch) }
-      if c.version >= 8 { try c.nullableString(&metadata) }
-      if c.version >= 8 { try c.errorCode(&errorCode) }
-      try c.beginTags()
-      try c.endTags(&unknownTags)
+      try c.int32(&partitionIndex)
+      try c.int64(&committedOffset)
+      try c.int32(&committedLeaderEpoch)
+      try c.nullableString(&metadata)
+      try c.errorCode(&errorCode)
+      try c.tags(&unknownTags)
     }
   }
 }
