@@ -17,8 +17,10 @@ func library(
   .target(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: settings)
 }
 
-/// Tests that compute much themselves are optimized, like the modules that they test. For all others, the compiler
-/// would take longer than it saves.
+/// Swift's own optimizer without LLVM's. Code that mostly handles collections is about as fast, and compiles sooner.
+let halfOptimized = ["-Osize", "-Xfrontend", "-disable-llvm-optzns"]
+
+/// Tests that compute much themselves are optimized. For all others, the compiler would take longer than it saves.
 let optimizedTests: Set = [
   "CommitLogTests", "ConsensusTests", "ControllerTests", "GroupsTests", "HostileBytesTests", "NodeTests",
   "PrimitivesTests", "RecordsTests", "SimulatorTests", "SinksTests", "SocialTests", "StructureTests",
@@ -27,7 +29,9 @@ let optimizedTests: Set = [
 func tests(_ name: String, _ dependencies: [Target.Dependency], resources: [Resource] = []) -> Target {
   .testTarget(
     name: name, dependencies: dependencies + ["ProjectFiles"], exclude: [], resources: resources,
-    swiftSettings: strict + (optimizedTests.contains(name) ? [] : [.unsafeFlags(["-Onone"])]))
+    swiftSettings: strict + [
+      .unsafeFlags(optimizedTests.contains(name) ? halfOptimized : ["-Onone"], .when(configuration: .release))
+    ])
 }
 
 func system(_ name: String, pkgConfig: String, apt: String, brew: String) -> Target {
@@ -220,15 +224,20 @@ let modules = base + formats + cluster + client + platform + operations + verifi
 
 /// The first start waits for a release build, and the optimizer takes most of that time. So modules that do little at
 /// run time get less of it.
-let lessOptimized = [
-  "-Onone": ["Wire", "ClusterHost", "Dashboard", "streamsocial"],
-  "-Osize": ["Monitor", "Lab", "CommandLineTool"],
-]
+func optimization(of module: String) -> [String] {
+  switch module {
+  case "Wire", "ClusterHost", "streamsocial": ["-Onone"]
+  // These go through all partitions every second. With `-Onone`, watching a cluster would cost twice as much.
+  case "Monitor", "Dashboard": halfOptimized
+  case "Lab", "CommandLineTool": ["-Osize"]
+  default: []
+  }
+}
 
-// Backtraces need only the names of functions and their lines. SwiftPM's own `-g` would override a plain option.
-for module in modules where !isFetched && module.swiftSettings != nil {
-  let level = lessOptimized.filter { $0.value.contains(module.name) }.keys
-  module.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-gline-tables-only"] + level, .when(configuration: .release)))
+for module in modules where !isFetched {
+  // Backtraces need only functions and lines. Without `-Xfrontend`, SwiftPM's own `-g` would win.
+  let flags = optimization(of: module.name) + ["-Xfrontend", "-gline-tables-only"]
+  module.swiftSettings?.append(.unsafeFlags(flags, .when(configuration: .release)))
 }
 
 let testParts: [[Target]] = [
@@ -329,11 +338,10 @@ let testParts: [[Target]] = [
 ]
 let testTargets = testParts.flatMap { $0 }
 
-/// `TESTS=WireTests,GroupsTests` builds only these test targets. See `scripts/test --help`.
-let chosenTests = Context.environment["TESTS"].map { Set($0.split(separator: ",").map(String.init)) }
+/// `TESTS=WireTests,GroupsTests` builds only these tests beside the products. See `scripts/test --help`.
+let chosenTests = Context.environment["TESTS"].map { $0.split(separator: ",").map(String.init) }
 
-let allTargets =
-  systemLibraries + modules + testTargets.filter { !$0.isTest || chosenTests?.contains($0.name) ?? true }
+let allTargets = systemLibraries + modules + testTargets
 
 /// The libraries that other packages can use.
 let sharedLibraries = ["KafkaClient", "KafkaTestCluster"]
@@ -361,12 +369,21 @@ func needed(_ names: [String], of all: [Target]) -> [Target] {
 /// are built without this trait. `scripts/simulate` makes a separate build with it.
 let plantedFlaws = Trait.trait(name: "PlantedFlaws", description: "Rules that simulations can break on purpose")
 
+/// In a program, all targets need different names. So other packages only see the targets that they need.
+let wantedTargets: [String]? =
+  if isFetched {
+    sharedLibraries
+  } else if onlyPrograms {
+    shippedPrograms
+  } else {
+    chosenTests.map { $0 + sharedLibraries + shippedPrograms }
+  }
+
 let package = Package(
   name: "StreamSocial",
   platforms: [.macOS(.v15)],
   products: (onlyPrograms ? [] : sharedLibraries).map { Product.library(name: $0, targets: [$0]) }
     + (isFetched ? [] : shippedPrograms).map { Product.executable(name: $0, targets: [$0]) },
   traits: [plantedFlaws],
-  // In a program, all targets need different names. So other packages only see the targets that they need.
-  targets: isFetched || onlyPrograms ? needed(isFetched ? sharedLibraries : shippedPrograms, of: allTargets) : allTargets
+  targets: wantedTargets.map { needed($0, of: allTargets) } ?? allTargets
 )

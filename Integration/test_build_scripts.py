@@ -76,3 +76,9 @@ def test_the_long_run_has_exactly_what_the_quick_run_leaves_out(tree):
     assert [skipped.endswith(names) for skipped in re.findall(r"--skip (\S+)", quick)] == [True] * 3
     tests = "".join(file.read_text() for file in (ROOT / "Tests").rglob("*.swift"))
     assert [name for name in names.split("|") if not re.search(rf"(func|struct) {name}\b", tests)] == []
+
+
+def test_only_the_long_run_builds_a_target_whose_tests_are_all_long(tree):
+    (tree / "Tests/Verification/HostileBytesTests").mkdir(parents=True)
+    assert run(tree, "scripts/test")[1][0] == "TESTS=WireTests swift build -c release --build-tests"
+    assert run(tree, "scripts/test", "--long")[1][0] == "swift build -c release --build-tests"

@@ -1,4 +1,4 @@
-"""The messages in Sources/Protocol/Wire are those of Apache Kafka's schemas, and Tests/Vectors has the bytes that it writes."""
+"""The messages in Sources/Protocol are those of Apache Kafka's schemas, and Tests/Vectors has the bytes that it writes."""
 
 import subprocess
 
