@@ -226,10 +226,9 @@ let modules = base + formats + cluster + client + platform + operations + verifi
 /// run time get less of it.
 func optimization(of module: String) -> [String] {
   switch module {
-  case "Wire", "ClusterHost", "streamsocial": ["-Onone"]
-  // These go through all partitions every second. With `-Onone`, watching a cluster would cost twice as much.
-  case "Monitor", "Dashboard": halfOptimized
-  case "Lab", "CommandLineTool": ["-Osize"]
+  case "Wire", "ClusterHost": ["-Onone"]
+  // With `-Onone`, watching many partitions and `produce` would cost two or three times as much.
+  case "Monitor", "Dashboard", "streamsocial": halfOptimized
   default: []
   }
 }
