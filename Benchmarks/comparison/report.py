@@ -2,11 +2,9 @@
 
 import json
 import math
-import os
-import pathlib
-import re
 import statistics
 
+from .machine import describe_machine
 from .trial import ROWS, Figures
 
 
@@ -20,12 +18,12 @@ class Report:
             {"name": name, "medians": {key: median(rounds, key) for key in rounds[0]}, "rounds": rounds}
             for name, rounds in self.rounds.items()
         ]
-        return json.dumps({"machine": machine(), "seconds": self.seconds, "engines": engines}, indent=2)
+        return json.dumps({"machine": describe_machine(), "seconds": self.seconds, "engines": engines}, indent=2)
 
     def markdown(self) -> str:
         columns = list(self.rounds.values())
         has_ratio = len(columns) == 2
-        heads = [machine(), *self.rounds] + ["ratio"] * has_ratio
+        heads = [describe_machine(), *self.rounds] + ["ratio"] * has_ratio
         lines = [table_line(heads), "|---" * len(heads) + "|"]
         for labels in ROWS.values():
             for key, label in labels.items():
@@ -57,9 +55,3 @@ def rounded(value: float) -> str:
     """Three significant digits, but at most three decimals, and all digits before the point."""
     decimals = min(3, max(0, 2 - math.floor(math.log10(value)))) if value > 0 else 0
     return f"{value:,.{decimals}f}"
-
-
-def machine() -> str:
-    model = re.search(r"^model name\s*: (.*)$", pathlib.Path("/proc/cpuinfo").read_text(), re.MULTILINE)
-    gibibytes = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30
-    return f"{len(os.sched_getaffinity(0))} cores of {model[1] if model else os.uname().machine}, {gibibytes:.0f} GiB"

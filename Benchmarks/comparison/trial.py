@@ -24,7 +24,7 @@ ROWS = {
         "eager_p50_ms": "latency p50, ms",
         "eager_p99_ms": "latency p99, ms",
     },
-    "small": {"small_cpu_microseconds": "**small**, 1,000 requests a second with one event each: CPU for one, µs"},
+    "small": {"small_cpu_microseconds": "**small**, 500 requests a second with one event each: CPU for one, µs"},
     "bulk": {
         "bulk_megabytes_per_second": "**bulk**, large batches at full speed: MB/s",
         "bulk_write_cpu_seconds": "CPU to write a GB, s",
@@ -45,8 +45,8 @@ class Load:
 LOADS = {
     "gentle": Load(300, 10_000, ("linger.ms=5",)),
     "eager": Load(300, 10_000, ("linger.ms=0",)),
-    "small": Load(300, 1_000, ("linger.ms=0", "batch.num.messages=1")),
-    "bulk": Load(1_000, 100_000, ("linger.ms=50",), has_schedule=False),
+    "small": Load(300, 500, ("linger.ms=0", "batch.num.messages=1")),
+    "bulk": Load(1_000, 50_000, ("linger.ms=50",), has_schedule=False),
 }
 
 
@@ -72,8 +72,9 @@ class Trial:
         return {key: figures[key.removeprefix(f"{row}_")] for key in ROWS[row]}
 
     def warm_up(self, seconds: float) -> None:
-        """The load with the most requests makes a JVM compile the most."""
-        self.drive(LOADS["eager"], seconds)
+        """The eager load shows a JVM what to compile, and the gentle one leaves it processors for that."""
+        for row in ("eager", "gentle"):
+            self.drive(LOADS[row], seconds / 2)
 
     def create_topic(self) -> str:
         topic = next(self.topics)
