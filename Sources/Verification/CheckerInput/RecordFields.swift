@@ -1,5 +1,4 @@
 import Checker
-import CommandLineTool
 import JSON
 
 /// Parses a record's value for the checker. It does not use the consumers' JSON parser.
