@@ -21,6 +21,7 @@ struct TagSection {
 /// field, then `endTags`. All of these do nothing in versions that are not flexible.
 extension Coder {
   /// The tagged fields of a structure that has no known ones.
+  @inline(__always)
   public mutating func tags(_ unknown: inout UnknownTags) throws(DecodeError) {
     try beginTags()
     try endTags(&unknown)
