@@ -120,7 +120,7 @@ let cluster: [Target] = part(
       "BrokerProcess",
       [
         "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
-        "ProcessResources",
+        "ProcessResources", "Libc",
       ], settings: testable),
   ])
 

@@ -104,6 +104,7 @@ public final class BrokerConnection: Sendable {
   }
 
   /// Sends a request and waits for its response. The caller must check error codes in the response.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   package func send<Request: RequestMessage>(
     _ request: Request, upTo newest: Int16 = .max, timeout: Duration = .seconds(30)
   ) async throws(BrokerError) -> Request.Response {

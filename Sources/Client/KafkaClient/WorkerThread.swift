@@ -18,6 +18,7 @@ package enum WorkerThread {
   }
 
   /// Runs blocking work and waits for its result without blocking the caller's thread.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   package static func run<Value: Sendable, Failure: Error>(
     _ work: @escaping @Sendable () throws(Failure) -> Value
   ) async throws(Failure) -> Value {
@@ -29,6 +30,7 @@ package enum WorkerThread {
 
   /// The same for work that ends by itself after some time. If the task is cancelled, throws `cancelled` at once. Work
   /// that has begun then continues, and its result is ignored.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   static func run<Value: Sendable, Failure: Error>(
     orIfCancelled cancelled: Failure, _ work: @escaping @Sendable () throws(Failure) -> Value
   ) async throws(Failure) -> Value {

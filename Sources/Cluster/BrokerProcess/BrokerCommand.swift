@@ -1,14 +1,9 @@
 import Broker
 import CommitLog
 import EventLoop
+import Libc
 import Machine
 import Primitives
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 extension BrokerProcess {
   private static let usage = """

@@ -1,15 +1,10 @@
 import Broker
 import EventLoop
+import Libc
 import Machine
 import PosixFiles
 import Primitives
 import ProcessResources
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// Runs one node as a process, with its threads, directory lock, log, signals, `/metrics` and shutdown.
 public final class BrokerProcess {
@@ -76,8 +71,7 @@ public final class BrokerProcess {
   private static func beginAnew() -> Never {
     let words = CommandLine.arguments
     execvp(words[0], words.map { strdup($0) } + [nil])
-    StandardError.write(
-      "ERROR cannot restart the program; start the broker again reason=\"\(String(cString: strerror(errno)))\"")
+    StandardError.write("ERROR cannot restart the program; start the broker again reason=\"\(errorText())\"")
     endProcess(1)
   }
 
@@ -94,13 +88,12 @@ public final class BrokerProcess {
     for part in path.split(separator: "/") {
       made += "/\(part)"
       if mkdir(made, 0o755) != 0, errno != EEXIST {
-        throw ConfigurationError(
-          "cannot create \(made): \(String(cString: strerror(errno))); set log.dirs to a writable folder")
+        throw ConfigurationError("cannot create \(made): \(errorText()); set log.dirs to a writable folder")
       }
     }
     // The dot is there only if this is a folder.
     if access("\(path)/.", W_OK) != 0 {
-      throw ConfigurationError("\(path) is not writable: \(String(cString: strerror(errno))); change log.dirs")
+      throw ConfigurationError("\(path) is not writable: \(errorText()); change log.dirs")
     }
   }
 }

@@ -1,11 +1,6 @@
 import Broker
+import Libc
 import Primitives
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// Where a broker's command line says that its settings are. Options win over variables, and variables over the file.
 struct SettingArguments {
@@ -18,7 +13,7 @@ struct SettingArguments {
     var properties = PropertiesFile("")
     if let file {
       guard let text = SmallFile.text(of: file) else {
-        throw ConfigurationError("cannot read \(file): \(String(cString: strerror(errno)))")
+        throw ConfigurationError("cannot read \(file): \(errorText())")
       }
       properties = PropertiesFile(text, name: file)
     }

@@ -1,12 +1,7 @@
 import EventLoop
+import Libc
 import Primitives
 import ProcessResources
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// Writes a broker's log to standard error. Each line begins with the time and is written at once, so lines of several
 /// threads do not mix.

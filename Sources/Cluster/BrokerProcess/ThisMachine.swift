@@ -1,10 +1,5 @@
 import EventLoop
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Libc
 
 /// What a broker asks about its machine and process when it starts.
 enum ThisMachine {

@@ -32,9 +32,6 @@ final class UnfoldedRecords {
 
   func skip(_ count: Int) { unread = min(unread.lowerBound + count, unread.upperBound)..<unread.upperBound }
 
-  /// Whether there are no more bytes, and the compressed data is complete.
-  func isAtEnd() throws(RecordError) -> Bool { try peek(1).isEmpty }
-
   private func unfoldMore() throws(RecordError) {
     let room = max(1, try stream.roomForNext())
     guard room <= max(1, limit - total) else { throw .decompressedTooLarge(limit: limit) }

@@ -9,8 +9,6 @@ public struct Principal: Hashable, Sendable, CustomStringConvertible {
   public static let userType = "User"
   /// A client that did not authenticate.
   public static let anonymous = Principal(user: "ANONYMOUS")
-  /// Everybody, in access control entries.
-  static let everybody = Principal(user: "*")
 
   public init(type: String, name: String) {
     self.type = type

@@ -7,7 +7,8 @@ private let cores: Set<String> = [
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [
-  "Primitives", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine", "Metadata", "JSON",
+  "Primitives", "WireFormat", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine",
+  "Metadata", "JSON",
 ]
 /// The other modules of a broker.
 private let broker: Set<String> = [
@@ -135,7 +136,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 /// The modules of a broker that handle numbers from outside.
 private let reached = [
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Metadata", "LogStore", "Peers",
-  "Quorum", "Partitions", "Coordination", "Broker",
+  "Quorum", "Partitions", "Coordination", "Broker", "WireFormat",
 ]
 
 /// Numbers from outside may have any value. Plain arithmetic with them traps, and `&+` can turn the future into the
@@ -149,8 +150,7 @@ private let reached = [
   var fields: Set<Substring> = []
   var others: Set<Substring> = []
   for file in files {
-    let isMessage =
-      file.path.hasPrefix("Sources/Protocol/Wire/Messages/") || file.path.hasPrefix("Sources/Protocol/Wire/Records/")
+    let isMessage = file.path.contains("/Messages/") || file.path.hasPrefix("Sources/Protocol/Wire/Records/")
     for (name, type) in declarations(in: file.code) {
       if isMessage, numbers.contains(type) { fields.insert(name) }
       if !isMessage, checked.contains(type) { others.insert(name) }

@@ -117,6 +117,7 @@ package final class ServedApi: Sendable {
   }
 
   /// A request that nodes send to the active controller, on the controllers' listener.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   static func nodes<Request: ControllerRequest & AuthorizedRequest>(
     _ request: Request.Type, _ size: RequestSize = .naming, without: String = ""
   ) -> ServedApi {
@@ -124,6 +125,7 @@ package final class ServedApi: Sendable {
   }
 
   /// A request that operators send to the active controller. Any broker forwards it.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   static func operators<Request: ControllerRequest & AuthorizedRequest>(
     _ request: Request.Type, _ size: RequestSize = .naming, without: String = ""
   ) -> ServedApi {
@@ -133,6 +135,7 @@ package final class ServedApi: Sendable {
       request, clients: reading(forward), controllers: reading(decide), size, without: without, isForwarded: true)
   }
 
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   private static func reading<Handlers, Request: AuthorizedRequest>(
     _ method: @escaping Method<Handlers, Request>
   ) -> Choice<Handlers> {
@@ -140,6 +143,7 @@ package final class ServedApi: Sendable {
   }
 
   /// Decodes the request. With an authorizer, removes what its sender may not do.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   private static func decoding<Request: AuthorizedRequest>(
     for handler: @escaping (RequestContext, Request) -> Void
   ) -> Handler {

@@ -33,6 +33,7 @@ actor BrokerProbe {
   ///
   /// If the old connection is closed, it reconnects once. This shows within the same second whether the broker has
   /// restarted (it answers) or is down (it refuses).
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   func ask<Answer>(
     within timeout: Duration, _ question: (BrokerConnection, Duration) async throws(BrokerError) -> Answer
   ) async throws(BrokerError) -> Answer {
@@ -48,6 +49,7 @@ actor BrokerProbe {
   }
 
   /// The same for a single request.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   func send<Request: RequestMessage>(
     _ request: Request, upTo newest: Int16 = .max, timeout: Duration
   ) async throws(BrokerError) -> Request.Response {
@@ -94,6 +96,7 @@ actor BrokerProbe {
 
   /// Runs one piece of work at a time, in order. Returns nil if it is not done by the deadline. The work then
   /// continues, and its result is ignored. So nothing that hangs can delay the caller.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   nonisolated func bounded<Answer: Sendable>(
     by deadline: ContinuousClock.Instant, _ work: @escaping @Sendable (isolated BrokerProbe) async -> Answer
   ) async -> Answer? {
