@@ -71,7 +71,7 @@ class Tour:
 
     def __init__(self, build: Build):
         self.build = build
-        self.ports = {"dashboard": build.port + 30, "broker": build.port + 312, "gateway": build.gateway_port}
+        self.ports = {"dashboard": build.port + 30, "gateway": build.gateway_port}
 
     def run(self, watch: Watcher) -> None:
         with self.build.cluster("--dashboard-port", self.ports["dashboard"], "--allow-actions"):
@@ -135,8 +135,12 @@ class Tour:
 
     def look(self) -> set[str]:
         seen = {fact for line in COMMANDS for fact in self.command(line)}
-        for server, paths in {"dashboard": DASHBOARD, "broker": BROKER, "gateway": GATEWAY}.items():
+        for server, paths in {"dashboard": DASHBOARD, "gateway": GATEWAY}.items():
             seen.update(fact for path in paths for fact in self.request(server, f"GET {path}"))
+        # Some metrics are only on the active controller, which may be any of them.
+        for broker in (1, 2, 3):
+            self.ports["broker"] = self.build.port + 311 + broker
+            seen.update(fact for path in BROKER for fact in self.request("broker", f"GET {path}"))
         if self.build.has_platform:
             seen |= self.request("gateway", f"GET /v1/posts/{self.post_id}?as=2", name="GET /v1/posts/ID")
             seen |= self.command("verify -o json")
