@@ -207,8 +207,9 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
         described = json.loads(ok(cluster.program, "groups", "describe", f"{topic}-g", "-o", "json", *place).text)
         assert sum(entry["committed"] for entry in described["offsets"]) == 100
     finally:
+        # In a controlled shutdown, the last broker can wait for minutes for a quorum that has already ended.
         for broker in brokers:
-            broker.terminate()
+            broker.kill()
         for broker in brokers:
             broker.wait(60)
         cluster.up()
