@@ -175,7 +175,7 @@ package final class Coordinator<State: Shard>: PartitionObserver {
       return step(shard, .appendResult(token: token, .messageTooLarge))
     }
     // There is no deadline, because the shard itself answers clients that wait too long. But it must learn the result.
-    // Otherwise a deletion whose result is unknown would block its group for ever.
+    // Otherwise a deletion whose result is unknown would block later requests for ever.
     let outcome = bytes.withUnsafeMutableBytes { batch in
       partition.append(batch, from: .coordinator(records: records.count)) { [weak self] code in
         // After an unload, a new shard uses the same numbers for its appends.

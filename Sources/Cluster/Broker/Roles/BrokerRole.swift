@@ -6,7 +6,7 @@ import Quorum
 
 extension MetadataChanges: MetadataSubscriber {}
 
-/// Puts a broker together: its partitions, its listeners and its registration. No part refers back to this object.
+/// Puts a broker together: its partitions, its listeners and its registration. Parts do not name this type.
 ///
 /// It follows the quorum's metadata, and needs only a client of the controller. Unchecked: `lifecycle` is used on the
 /// control loop, and everything else on the data loop.
