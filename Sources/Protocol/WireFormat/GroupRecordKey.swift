@@ -1,4 +1,4 @@
-/// A key in `__consumer_offsets`: a 16-bit record type, then the body.
+/// A key in a coordinator's topic: a 16-bit record type, then the body.
 public protocol GroupRecordKey: Message {
   static var type: Int16 { get }
 }
