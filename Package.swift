@@ -92,6 +92,7 @@ let cluster: [Target] = part(
     library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata"]),
     library("Replication", ["Primitives"]),
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
+    library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
     library("Peers", ["Primitives", "Machine", "Wire", "Security"], settings: testable),
@@ -113,8 +114,8 @@ let cluster: [Target] = part(
       "Broker",
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
-        "LogStore", "Consensus", "Controller", "Groups", "Peers", "Quorum", "Partitions", "Coordination",
-        "ProcessResources", "Signatures",
+        "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions",
+        "Coordination", "ProcessResources", "Signatures",
       ], settings: testable),
     library(
       "BrokerProcess",

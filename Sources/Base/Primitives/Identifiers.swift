@@ -73,3 +73,14 @@ extension TypedNumber {
   @inlinable public init(rawValue: Int64) { self.rawValue = rawValue }
   @inlinable public static var none: ProducerID { ProducerID(rawValue: -1) }
 }
+
+/// A producer in one of its epochs. A higher epoch of the same id fences it.
+public struct ProducerIdentity: Hashable, Sendable {
+  public var id: ProducerID
+  public var epoch: Int16
+
+  public init(_ id: ProducerID, epoch: Int16) {
+    self.id = id
+    self.epoch = epoch
+  }
+}

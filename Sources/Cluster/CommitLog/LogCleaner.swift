@@ -89,6 +89,12 @@ public final class LogCleaner: @unchecked Sendable {
   private var isChanged = false
   /// The end of the output before the current source was added.
   private var joint = (position: 0, isChanged: false)
+  /// The producers whose current transaction has a batch that stays. Their next marker is needed.
+  private var unfinished: Set<ProducerID> = []
+  /// The same before the current source.
+  private var unfinishedAtJoint: Set<ProducerID> = []
+  /// Whether the current source has a transaction index. New segments need none, because they have no aborted records.
+  private var isIndexed = false
   private var pending: [UInt8] = []
 
   /// How many bytes a step reads. Steps are short, so that the pass can end soon and other work can use the thread.
@@ -243,6 +249,7 @@ public final class LogCleaner: @unchecked Sendable {
       let kept: [UInt8]?
       do throws(RecordError) { kept = try cleaned(header, bytes) } catch { throw damage(error, in: header) }
       if kept != nil { isChanged = true }
+      if header.isTransactional, !header.isControl, kept?.isEmpty != true { unfinished.insert(header.producerID) }
       let size = kept?.count ?? bytes.count
       if group.count > 1, written + size > config.segmentBytes {
         try takeBackSource()
@@ -270,8 +277,7 @@ public final class LogCleaner: @unchecked Sendable {
     let source = sources[index]
     try flush()
     try output.truncate(at: joint.position, offset: source.baseOffset)
-    try output.truncateTransactions(to: source.baseOffset)
-    isChanged = joint.isChanged
+    (isChanged, unfinished) = (joint.isChanged, unfinishedAtJoint)
     group = group.dropLast()
     isReading = false
   }
@@ -279,21 +285,19 @@ public final class LogCleaner: @unchecked Sendable {
   /// Adds the next source to the output. The first source creates the output.
   private func beginSource() throws(LogError) {
     let source = sources[index]
-    let segment: LogSegment
-    if let output {
-      segment = output
-    } else {
+    if output == nil {
       removeLeftovers(at: source.baseOffset)
-      segment = try LogSegment(
+      output = try LogSegment(
         baseOffset: source.baseOffset, directory: directory, fileSystem: fileSystem, openFiles: OpenFiles(limit: 1),
         create: true, now: source.created, ending: ".cleaned")
-      output = segment
       isChanged = false
       group = sources[index..<index]
     }
     group = sources[group.startIndex...index]
     joint = (written, isChanged)
-    for row in try aborted.rows(of: source.baseOffset) { try segment.append(row) }
+    unfinishedAtJoint = unfinished
+    isIndexed = try !aborted.rows(of: source.baseOffset).isEmpty
+    if isIndexed { isChanged = true }
   }
 
   private func append(_ batch: UnsafeRawBufferPointer) throws(LogError) {
@@ -328,21 +332,22 @@ public final class LogCleaner: @unchecked Sendable {
 
   /// The new content of a batch. Nil if it does not change, empty if it is removed.
   ///
-  /// Control batches stay. Three kinds of batches stay even without records: each producer's last batch, because its
+  /// Three kinds of batches stay even without records: each producer's last batch, because its
   /// sequence number is still needed; the first batch of each leader epoch, because followers learn from it where the
   /// epoch began; and the last batch of all, because it shows them where the log ends.
   private func cleaned(
     _ header: RecordBatchHeader, _ batch: UnsafeRawBufferPointer
   ) throws(RecordError) -> [UInt8]? {
-    if header.isControl || header.baseOffset >= end { return nil }
+    if header.isControl { return try cleanedMarker(header, batch) }
+    let isGone = aborted.contains(header)
+    if header.baseOffset >= end, !isGone { return nil }
     let horizon = header.hasDeleteHorizon ? header.baseTimestamp : nil
     var keepsTombstone = false
     var kept: [Int32] = []
-    let isGone = aborted.contains(header)
     var records = try RecordIterator(batch: batch)
-    while let record = try records.next() {
+    while !isGone, let record = try records.next() {
       if record.offset < end {
-        guard !isGone, let key = record.key, keys.latest(key).map({ $0 <= record.offset }) ?? true else { continue }
+        guard let key = record.key, keys.latest(key).map({ $0 <= record.offset }) ?? true else { continue }
         if record.value == nil {
           if let horizon, now >= horizon { continue }
           keepsTombstone = true
@@ -380,6 +385,32 @@ public final class LogCleaner: @unchecked Sendable {
     // The producer's state expires this long after the batch's timestamp, so keep the timestamp.
     if kept.isEmpty { bytes.withUnsafeMutableBytes { RecordBatch.setMaxTimestamp($0, to: header.maxTimestamp) } }
     return bytes
+  }
+
+  /// The same for a marker. Without batches of its transaction, it is kept for readers that have already seen them.
+  private func cleanedMarker(
+    _ header: RecordBatchHeader, _ batch: UnsafeRawBufferPointer
+  ) throws(RecordError) -> [UInt8]? {
+    guard unfinished.remove(header.producerID) == nil, let marker = try EndTransactionMarker.read(batch: batch) else {
+      return nil
+    }
+    guard header.hasDeleteHorizon else {
+      guard settings.datesTombstones else { return nil }
+      var bytes = try marker.batch(
+        producerID: header.producerID, producerEpoch: header.producerEpoch, timestamp: header.maxTimestamp,
+        deleteHorizon: now.adding(clamping: config.deleteRetentionMs))
+      bytes.withUnsafeMutableBytes { raw in
+        guard let start = raw.baseAddress else { return }
+        RecordBatch.stamp(start, baseOffset: header.baseOffset, leaderEpoch: header.leaderEpoch)
+      }
+      return bytes
+    }
+    // A crash can leave the old index beside the new segment. With a row whose marker is gone, readers would skip the
+    // producer's later transactions. A producer's last marker has its epoch.
+    let isNeeded =
+      isIndexed || producers.producer(header.producerID)?.lastTimestamp == header.maxTimestamp
+      || epochStarts.contains(header.baseOffset) || header.nextOffset == limit
+    return now >= header.baseTimestamp && !isNeeded ? [] : nil
   }
 
   /// The end of the sources. The log is never truncated below it, and all transactions below it have ended.

@@ -13,7 +13,8 @@ extension PartitionLog {
   /// Begins to compact the closed segments below `upTo`: only the last value of each key stays. Offsets do not change.
   ///
   /// Tombstones stay for `delete.retention.ms` after the first pass that sees them (KIP-534). Records of aborted
-  /// transactions are removed. Small neighbouring segments are merged. See ``LogCleaner`` for the next steps.
+  /// transactions are removed. A marker stays as long as a tombstone after its transaction's last record is gone.
+  /// Small neighbouring segments are merged. See ``LogCleaner`` for the next steps.
   ///
   /// - Parameter upTo: the high watermark. Compaction also stops at the first open transaction, and at records that are
   ///   not durable: a power failure could remove them after they have replaced others.
@@ -25,7 +26,7 @@ extension PartitionLog {
     guard damage == nil, damaged.isEmpty, replacement == nil else { return nil }
     // If the log was truncated below this offset, it may have new records there.
     cleanedUpTo = min(cleanedUpTo, logEndOffset)
-    let limit = min(upTo, producers.firstOpenTransactionOffset ?? upTo, recoveryPoint)
+    let limit = min(upTo, producers.firstUnstableOffset(highWatermark: upTo) ?? upTo, recoveryPoint)
     var closed = 0
     while closed + 1 < segments.count, segments[closed + 1].baseOffset <= limit { closed += 1 }
     guard

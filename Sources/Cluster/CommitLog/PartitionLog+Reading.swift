@@ -98,8 +98,9 @@ extension PartitionLog {
   public func abortedTransactions(from: Offset, to: Offset) throws(LogError) -> [AbortedTransaction] {
     var result: [AbortedTransaction] = []
     for segment in segments[segmentIndex(for: from)...] {
-      for aborted in try segment.abortedTransactions() {
-        if aborted.lastOffset >= from, aborted.firstOffset < to { result.append(aborted) }
+      let rows = try segment.abortedTransactions()
+      for aborted in rows[rows.binarySearch { $0.lastOffset >= from }...] {
+        if aborted.firstOffset < to { result.append(aborted) }
         if aborted.lastStableOffset >= to { return result }
       }
     }

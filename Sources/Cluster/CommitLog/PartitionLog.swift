@@ -132,7 +132,9 @@ public final class PartitionLog {
 
   /// The offset up to which read_committed consumers may read.
   public func lastStableOffset(highWatermark: Offset) -> Offset {
-    min(highWatermark, producers.firstUnstableOffset(highWatermark: highWatermark) ?? highWatermark)
+    guard let unstable = producers.firstUnstableOffset(highWatermark: highWatermark) else { return highWatermark }
+    // Retention may have deleted the first records of an open transaction.
+    return min(highWatermark, max(unstable, logStartOffset))
   }
 
   /// Forgets ended transactions whose markers are replicated, and the copies of batches that are.

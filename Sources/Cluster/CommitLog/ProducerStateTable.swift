@@ -75,9 +75,6 @@ public struct ProducerStateTable: Equatable, Sendable {
     return ended.map { min($0, open) } ?? open
   }
 
-  /// The first offset of the oldest transaction that is still open.
-  public var firstOpenTransactionOffset: Offset? { ongoing.first }
-
   /// Decides whether to append a batch.
   ///
   /// - Parameter isFromClient: false for replication and recovery, which accept everything that the leader accepted.
@@ -116,6 +113,17 @@ public struct ProducerStateTable: Equatable, Sendable {
         .invalidTxnState, "Producer \(header.producerID) wrote outside its open transaction")
     }
     return .append
+  }
+
+  /// Why a marker must not be appended. Nil if it may.
+  ///
+  /// - Parameter raisesEpoch: whether the marker has a higher epoch than its transaction (KIP-890). Then an open
+  ///   transaction in the marker's own epoch is already the next one.
+  public func refusal(of marker: EndTransactionMarker, by writer: ProducerIdentity, raisesEpoch: Bool) -> ErrorCode? {
+    guard let producer = producers[writer.id] else { return nil }
+    let isNext = raisesEpoch && producer.currentTransactionFirstOffset != nil && writer.epoch < .max
+    if writer.epoch < producer.epoch || (writer.epoch == producer.epoch && isNext) { return .invalidProducerEpoch }
+    return marker.coordinatorEpoch < producer.coordinatorEpoch ? .transactionCoordinatorFenced : nil
   }
 
   /// Records an appended data batch. Its header must have the final offsets.

@@ -40,6 +40,7 @@ extension ActiveController {
       (registration.fenced, registration.inControlledShutdown) = (old.fenced, old.inControlledShutdown)
     }
     records.append(.registerBroker(MetadataImage.record(registration)))
+    records += featureChanges(id, becoming: registration)
     if old != registration { append(records, at: now, into: &effects) }
     sessions[id] = BrokerSession(lastContact: now)
     response.brokerEpoch = epoch.rawValue
@@ -91,6 +92,7 @@ extension ActiveController {
       }
       if level < range.minSupportedVersion || range.maxSupportedVersion < level { return .unsupportedVersion }
     }
+    if lacksUsedFeature(BrokerRegistration(request, epoch: .none)) { return .unsupportedVersion }
     guard let old = image.broker(BrokerID(request.brokerId)) else { return nil }
     if old.incarnation != request.incarnationId { return isHeard(old.id, at: now) ? .duplicateBrokerRegistration : nil }
     // A running process does not change its directories or listeners. So another process must have copied this
@@ -227,7 +229,7 @@ extension ActiveController {
       response.errorMessage = "Broker \(id) is still being removed from its partitions. Try again in a moment"
       return response
     }
-    append(changes + [.unregisterBroker(record)], at: now, into: &effects)
+    append(changes + [.unregisterBroker(record)] + featureChanges(id, becoming: nil), at: now, into: &effects)
     sessions[id] = nil
     response.errorMessage = nil
     return response

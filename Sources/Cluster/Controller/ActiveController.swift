@@ -18,6 +18,8 @@ struct Caller: Sendable {
   var client: RequestClient?
   /// Whether it knows THROTTLING_QUOTA_EXCEEDED.
   var knowsQuotas = false
+  /// Until then, the response may wait for all brokers to learn of the change. Nil for a broker's own request.
+  var patientUntil: Instant?
 }
 
 /// The state of `ControllerState` while it is active. Each epoch starts with a new one.
@@ -27,6 +29,8 @@ public struct ActiveController: Sendable {
     var response: any ResponseMessage
     /// The response is sent once everything below this offset is committed.
     var after: Offset
+    /// Then it waits until all brokers have applied everything below `end`, or until the deadline.
+    var spreading: (end: Offset, deadline: Instant)?
   }
 
   let configuration: ControllerConfiguration
@@ -38,6 +42,7 @@ public struct ActiveController: Sendable {
   var sessions: [BrokerID: BrokerSession] = [:]
   /// In ascending order of `after`.
   var pending: [Pending] = []
+  var held = HeldResponses()
   var lastAppend: Instant
   /// When to give leaderships back to preferred replicas. Nil if there is nothing to do.
   var rebalanceAt: Instant?
@@ -77,17 +82,11 @@ public struct ActiveController: Sendable {
     random = RandomSource(seed: configuration.seed, number: epoch.rawValue).stream("controller.\(nextOffset)")
   }
 
-  var elrEnabled: Bool { (image.features["eligible.leader.replicas.version"] ?? 0) > 0 }
+  var elrEnabled: Bool { image.level(of: .eligibleLeaders) > 0 }
 
   mutating func start(unreachable: [BrokerID], at now: Instant, into effects: inout [ControllerEffect]) {
     if image.features.isEmpty {
-      let records = configuration.bootstrapFeatures.sorted { $0.name < $1.name }.map { feature in
-        var record = FeatureLevelRecord()
-        record.name = feature.name
-        record.featureLevel = feature.level
-        return MetadataRecord.featureLevel(record)
-      }
-      append(records, at: now, into: &effects)
+      append(configuration.bootstrapFeatures.map { .featureLevel($0.name, $0.level) }, at: now, into: &effects)
     }
     for broker in image.sortedBrokers where !broker.fenced {
       sessions[broker.id] = BrokerSession(lastContact: now)
@@ -199,11 +198,18 @@ public struct ActiveController: Sendable {
     guard end > committed else { return }
     committed = end
     let ready = pending.prefix { $0.after <= end }
-    for answer in ready { effects.append(.reply(answer.token, answer.response)) }
     pending.removeFirst(ready.count)
+    for answer in ready { send(answer, into: &effects) }
+  }
+
+  private mutating func send(_ answer: Pending, into effects: inout [ControllerEffect]) {
+    guard let (end, deadline) = answer.spreading else { return effects.append(.reply(answer.token, answer.response)) }
+    held.hold(answer.response, to: answer.token, after: end, until: deadline)
   }
 
   mutating func failPending(into effects: inout [ControllerEffect]) {
+    // These changes are committed. Their clients must not repeat them.
+    held.release(applied: nextOffset, at: .distantFuture, into: &effects)
     for answer in pending { effects.append(.notController(answer.token)) }
     if let unfinished { effects.append(.notController(unfinished.caller.token)) }
     for request in delayed { effects.append(.notController(request.caller.token)) }
@@ -217,7 +223,7 @@ public struct ActiveController: Sendable {
   var nextDeadline: Instant {
     if hasBacklogDue || hasOpenRequests { return .zero }
     var deadline = lastAppend + configuration.maxIdleInterval
-    deadline = min(deadline, comparisonsDue)
+    deadline = min(deadline, comparisonsDue, held.nextDeadline)
     if let rebalanceAt { deadline = min(deadline, rebalanceAt) }
     for session in sessions.values { deadline = min(deadline, session.lastContact + configuration.sessionTimeout) }
     return deadline
@@ -268,7 +274,11 @@ public struct ActiveController: Sendable {
     at now: Instant, into effects: inout [ControllerEffect]
   ) {
     let knowsQuotas = version >= type(of: request).firstVersionWithQuotaError
-    let caller = Caller(token: token, version: version, client: client, knowsQuotas: knowsQuotas)
+    var caller = Caller(token: token, version: version, client: client, knowsQuotas: knowsQuotas)
+    if request.sender == nil {
+      // The response must arrive before the broker that forwarded the request gives up.
+      caller.patientUntil = now + min(configuration.spreadingPatience, request.patience / 2)
+    }
     if request.sender == nil, hasOpenRequests {
       delayed.append((request, caller))
     } else {
@@ -285,17 +295,18 @@ public struct ActiveController: Sendable {
       request.itemCount > configuration.maxRecordsPerBatch
       ? request.refusedForItsSize()
       : request.answer(by: &self, version: caller.version, at: now, into: &effects)
+    if request.sender == nil, nextOffset > before { held.lastChange = nextOffset }
     // The turn that finishes the request sends the response. A registration may have begun another one meanwhile.
     if unfinished?.caller.token == caller.token { return }
     // An urgent request that wrote nothing must not wait for other requests' records.
     let isUrgent = type(of: request).isUrgent && nextOffset == before
-    respond(response, to: caller.token, throttled: mutations.wait, atOnce: isUrgent, into: &effects)
+    respond(response, to: caller, throttled: mutations.wait, atOnce: isUrgent, into: &effects)
   }
 
   /// Sends the response, `atOnce` or when everything appended so far is committed. `wait`: how many milliseconds the
   /// client has to wait because of a quota.
   mutating func respond(
-    _ response: any ResponseMessage, to token: ControllerRequestToken, throttled wait: Int64, atOnce: Bool = false,
+    _ response: any ResponseMessage, to caller: Caller, throttled wait: Int64, atOnce: Bool = false,
     into effects: inout [ControllerEffect]
   ) {
     var response = response
@@ -303,10 +314,8 @@ public struct ActiveController: Sendable {
       throttled.throttleTimeMs = Int32(clamping: wait)
       response = throttled
     }
-    if atOnce || nextOffset <= committed {
-      effects.append(.reply(token, response))
-    } else {
-      pending.append(Pending(token: token, response: response, after: nextOffset))
-    }
+    let spreading = caller.patientUntil.map { (held.lastChange, $0) }
+    let answer = Pending(token: caller.token, response: response, after: nextOffset, spreading: spreading)
+    if atOnce || nextOffset <= committed { send(answer, into: &effects) } else { pending.append(answer) }
   }
 }

@@ -1,3 +1,4 @@
+import Metadata
 import Primitives
 import Settings
 
@@ -43,9 +44,10 @@ public struct ControllerConfiguration: Sendable {
   /// may use its `controller_mutation_rate` for the whole time at once.
   public var mutationBurst: TimeSpan
   /// Written if the log is empty.
-  public var bootstrapFeatures: [(name: String, level: Int16)] = [
-    ("eligible.leader.replicas.version", 1), ("metadata.version", 30),
-  ]
+  public var bootstrapFeatures: [(name: String, level: Int16)] =
+    Feature.all.map { ($0.name, $0.levels.upperBound) }.filter { $0.1 > 0 }
+  /// How long a response to an operator waits at most for brokers that are slow to apply the change.
+  public var spreadingPatience = TimeSpan.seconds(3)
   /// The seed for topic ids and the placement of replicas.
   public var seed: UInt64 = 0
 

@@ -30,6 +30,9 @@ extension ControllerRequest {
   public var timeoutMs: Int32 { 10_000 }
   public static var firstVersionWithQuotaError: Int16 { .max }
 
+  /// How long a broker that has forwarded the request waits for the response.
+  public var patience: TimeSpan { .milliseconds(Int64(min(max(timeoutMs, 1000), 60_000))) }
+
   /// The response to a request that names too many things.
   public func refusedForItsSize() -> Response {
     failed(ActiveController.tooLarge.code.rawValue, ActiveController.tooLarge.message)

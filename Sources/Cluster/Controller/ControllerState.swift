@@ -7,7 +7,8 @@ import Wire
 /// While inactive, it answers NOT_CONTROLLER. While active, it has a working image: the committed metadata plus the
 /// records that it has appended since. All decisions use this image. A response is sent when the records that it
 /// depends on are committed. A request that writes nothing may have read uncommitted records, so its response waits for
-/// all records appended so far. Only heartbeats that write nothing are answered at once.
+/// all records appended so far. Only heartbeats that write nothing are answered at once. Operators also wait for the
+/// brokers: see `HeldResponses`.
 ///
 /// A pure core without clock or I/O. Random numbers come from the seed in the configuration, and no decision depends on
 /// the order of a dictionary.
@@ -63,5 +64,6 @@ public struct ControllerState: Sendable {
       active?.busy = partitions
     case .timer: active?.timer(at: now, into: &effects)
     }
+    active?.releaseResponses(at: now, into: &effects)
   }
 }

@@ -85,7 +85,8 @@ extension ActiveController {
     unfinished = nil
     begin(for: request.caller, at: now)
     if let response = request.goOn(by: &self, at: now, into: &effects) {
-      respond(response, to: request.caller.token, throttled: request.wait, into: &effects)
+      held.lastChange = nextOffset
+      respond(response, to: request.caller, throttled: request.wait, into: &effects)
     } else {
       unfinished = request
     }

@@ -11,6 +11,8 @@ package final class Coordinator<State: Shard>: PartitionObserver {
     let partition: HostedPartition
     var state: State
     var loader: ShardLoader?
+    /// An append's result may come at once and cause further appends. These must not overtake earlier ones.
+    var unwritten: ArraySlice<ShardEffect<State.Response>> = []
 
     init(_ partition: HostedPartition, _ state: State) {
       self.partition = partition
@@ -23,6 +25,8 @@ package final class Coordinator<State: Shard>: PartitionObserver {
   /// How long one turn of the loop works on loads, on answers and on deadlines.
   private static var longest: TimeSpan { .milliseconds(5) }
 
+  /// Gets what shards announce, with the shard's partition.
+  package var announced: ((PartitionID, State.Response) -> Void)?
   private let data: DataLoop
   /// What the shards store, for the log: "group".
   private let subject: String
@@ -70,7 +74,7 @@ package final class Coordinator<State: Shard>: PartitionObserver {
   /// Forgets the shards and the requests that wait. Nothing may run on the loop any more.
   package func release() {
     timer?.close()
-    (shards, replies) = ([:], [:])
+    (shards, replies, announced) = ([:], [:], nil)
     loads.release()
     answers.release()
   }
@@ -103,6 +107,15 @@ package final class Coordinator<State: Shard>: PartitionObserver {
     shards[partition.id.partition] = nil
   }
 
+  package func takesMarkers(in partition: HostedPartition) -> Bool {
+    shards[partition.id.partition]?.state.servingEpoch == partition.leaderEpoch
+  }
+
+  package func transactionEnded(in partition: HostedPartition, by producer: ProducerID, isCommit: Bool) {
+    guard takesMarkers(in: partition), let shard = shards[partition.id.partition] else { return }
+    step(shard, .transactionEnded(producer, isCommit: isCommit))
+  }
+
   package func topicsDeleted(_ names: Set<String>) {
     for id in partitions { shards[id].map { step($0, .topicsDeleted(names)) } }
   }
@@ -112,8 +125,12 @@ package final class Coordinator<State: Shard>: PartitionObserver {
     loads.add { [weak self] in
       guard let self, shard.loader === loader, !self.data.isClosed else { return }
       if loader.isCommitted { return self.restore(shard, loader) }
-      let progress = loader.readPiece { key, value, timestamp in
-        self.step(shard, .replay(key: key, value: value, timestamp: timestamp))
+      let progress = loader.readPiece { item in
+        switch item {
+        case .record(let key, let value, let timestamp, let producer):
+          self.step(shard, .replay(key: key, value: value, timestamp: timestamp, producer: producer))
+        case .marker(let producer, let isCommit): self.step(shard, .transactionEnded(producer, isCommit: isCommit))
+        }
       } skipped: { reason in
         self.data.log.error("\(self.subject) records skipped", "partition=\(shard.partition.name) reason=\"\(reason)\"")
       }
@@ -135,6 +152,7 @@ package final class Coordinator<State: Shard>: PartitionObserver {
 
   /// Sends an event that makes the shard forget its state. If that is large, another thread frees its memory.
   private func discardState(of shard: Hosted, _ event: ShardEvent<State.Request>) {
+    shard.unwritten = []
     guard shard.state.heldBytes > 1 << 20 else { return step(shard, event) }
     let parcel = Parcel(shard.state)
     step(shard, event)
@@ -154,10 +172,15 @@ package final class Coordinator<State: Shard>: PartitionObserver {
     arm(shard.state.nextDeadline)
     // Thousands of clients are answered in several turns of the loop. Everything else is done at once.
     let isPaced = effects.count > 500
+    for effect in effects { if case .append = effect { shard.unwritten.append(effect) } }
     for effect in effects {
       switch effect {
       case .reply(let token, let response): if !isPaced { replies.removeValue(forKey: token)?(response) }
-      case .append(let token, let records): write(records, token, shard)
+      case .append:
+        while case .append(let token, let records, let producer)? = shard.unwritten.popFirst() {
+          write(records, by: producer, token, shard)
+        }
+      case .announce(let news): announced?(shard.partition.id.partition, news)
       case .skippedRecord(let reason):
         data.log.warn("\(subject) record skipped", "shard=\(shard.partition.id.partition) reason=\"\(reason)\"")
       }
@@ -168,10 +191,12 @@ package final class Coordinator<State: Shard>: PartitionObserver {
     }
   }
 
-  private func write(_ records: [(key: [UInt8], value: [UInt8]?)], _ token: UInt64, _ shard: Hosted) {
+  private func write(
+    _ records: [(key: [UInt8], value: [UInt8]?)], by producer: ProducerIdentity?, _ token: UInt64, _ shard: Hosted
+  ) {
     let partition = shard.partition
     guard partition.isHosted else { return step(shard, .appendResult(token: token, .notLeaderOrFollower)) }
-    guard var bytes = batch(of: records, limit: batchBytes(shard)) else {
+    guard var bytes = batch(of: records, by: producer, limit: batchBytes(shard)) else {
       return step(shard, .appendResult(token: token, .messageTooLarge))
     }
     // There is no deadline, because the shard itself answers clients that wait too long. But it must learn the result.
@@ -189,9 +214,14 @@ package final class Coordinator<State: Shard>: PartitionObserver {
   }
 
   /// Nil if it would be too large. Such a batch could keep followers, or the next coordinator, from reading on.
-  private func batch(of records: [(key: [UInt8], value: [UInt8]?)], limit: Int) -> [UInt8]? {
+  private func batch(
+    of records: [(key: [UInt8], value: [UInt8]?)], by producer: ProducerIdentity?, limit: Int
+  ) -> [UInt8]? {
     guard records.reduce(0, { $0 + $1.key.count + ($1.value?.count ?? 0) }) <= limit else { return nil }
-    var builder = RecordBatchBuilder()
+    var builder =
+      producer.map {
+        RecordBatchBuilder(producerID: $0.id, producerEpoch: $0.epoch, baseSequence: 0, isTransactional: true)
+      } ?? RecordBatchBuilder()
     let time = data.wallClock
     for record in records { builder.append(key: record.key, value: record.value, timestamp: time) }
     return (try? builder.build()).flatMap { $0.count <= limit ? $0 : nil }

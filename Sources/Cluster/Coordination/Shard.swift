@@ -22,8 +22,12 @@ package protocol Shard: Sendable {
 package enum ShardEvent<Request> {
   /// The replica became leader. The shard discards its state.
   case load(LeaderEpoch)
-  /// One stored record, in the order of the log. A nil value is a tombstone.
-  case replay(key: [UInt8], value: [UInt8]?, timestamp: Int64)
+  /// One stored record, in the order of the log. A nil value is a tombstone. With a `producer`, the record belongs to
+  /// this producer's open transaction.
+  case replay(key: [UInt8], value: [UInt8]?, timestamp: Int64, producer: ProducerID?)
+  /// A marker in the shard's partition. It comes in the order of the log: among the replayed records, or among the
+  /// results of appends.
+  case transactionEnded(ProducerID, isCommit: Bool)
   /// All records were replayed, and all of them are committed.
   case loaded(LeaderEpoch)
   /// The replica no longer leads. The shard must answer all waiting requests.
@@ -37,10 +41,13 @@ package enum ShardEvent<Request> {
 }
 
 package enum ShardEffect<Response> {
-  /// Writes the records as one batch with acks=all. A nil value is a tombstone.
-  case append(token: UInt64, [(key: [UInt8], value: [UInt8]?)])
+  /// Writes the records as one batch with acks=all. A nil value is a tombstone. With a `producer`, they belong to its
+  /// transaction, whose coordinator must have confirmed the partition.
+  case append(token: UInt64, [(key: [UInt8], value: [UInt8]?)], producer: ProducerIdentity? = nil)
   /// Each request gets exactly one.
   case reply(token: UInt64, Response)
+  /// Work for the coordinator's owner that no request has asked for.
+  case announce(Response)
   /// A stored record could not be read and was skipped.
   case skippedRecord(reason: String)
 }

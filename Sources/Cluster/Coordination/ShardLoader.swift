@@ -22,7 +22,7 @@ final class ShardLoader {
 
   var position: Offset { reader.position }
 
-  func readPiece(_ replay: ([UInt8], [UInt8]?, Int64) -> Void, skipped: (String) -> Void) -> Progress {
+  func readPiece(_ replay: (ShardReader.Item) -> Void, skipped: (String) -> Void) -> Progress {
     // A piece that fails is read again.
     var next = reader
     var isSkipped = false

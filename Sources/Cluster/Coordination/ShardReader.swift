@@ -7,6 +7,12 @@ import Records
 ///
 /// It skips what cannot be read: one bad batch must not block everything that the partition stores.
 struct ShardReader {
+  enum Item {
+    /// `producer` is set if the record belongs to a transaction.
+    case record(key: [UInt8], value: [UInt8]?, timestamp: Int64, producer: ProducerID?)
+    case marker(ProducerID, isCommit: Bool)
+  }
+
   private let log: PartitionLog
   private(set) var position: Offset
   private let pieceBytes: Int
@@ -21,9 +27,7 @@ struct ShardReader {
   }
 
   /// Reads the next piece. Returns false if there is none left. Throws if the disk fails.
-  mutating func readPiece(
-    _ record: (_ key: [UInt8], _ value: [UInt8]?, _ timestamp: Int64) -> Void, passedOver: (String) -> Void
-  ) throws(FileError) -> Bool {
+  mutating func readPiece(_ found: (Item) -> Void, passedOver: (String) -> Void) throws(FileError) -> Bool {
     position = max(position, log.logStartOffset)
     guard position < log.logEndOffset else { return false }
     let bytes: [UInt8]
@@ -56,8 +60,7 @@ struct ShardReader {
         while let (header, batch) = try batches.next() {
           let first = position
           position = max(position, header.nextOffset)
-          guard !header.isControl else { continue }
-          do throws(RecordError) { try read(batch, header, record) } catch {
+          do throws(RecordError) { try read(batch, header, found) } catch {
             passedOver("offsets \(first) to \(position - 1): \(error)")
           }
         }
@@ -76,13 +79,21 @@ struct ShardReader {
   }
 
   private func read(
-    _ batch: UnsafeRawBufferPointer, _ header: RecordBatchHeader, _ record: ([UInt8], [UInt8]?, Int64) -> Void
+    _ batch: UnsafeRawBufferPointer, _ header: RecordBatchHeader, _ found: (Item) -> Void
   ) throws(RecordError) {
     try RecordBatch.verifyChecksum(batch, header: header)
+    if header.isControl {
+      if let marker = try EndTransactionMarker.read(batch: batch) {
+        found(.marker(header.producerID, isCommit: marker.isCommit))
+      }
+      return
+    }
+    let producer = header.isTransactional ? header.producerID : nil
     var records = try RecordIterator(batch: batch)
     while let next = try records.next() {
       guard let key = next.key else { continue }
-      record(Array(key), next.value.map { Array($0) }, next.timestamp)
+      found(
+        .record(key: Array(key), value: next.value.map { Array($0) }, timestamp: next.timestamp, producer: producer))
     }
   }
 

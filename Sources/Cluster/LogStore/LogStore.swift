@@ -398,6 +398,9 @@ package final class LogStore {
     }
   }
 
+  /// Compacts a log now, if that is worth it.
+  package func compact(_ name: TopicPartition) { upkeep?.compact(name) }
+
   /// Tells the next start what time it is if the wall clock may be wrong. Otherwise it would believe a wrong clock at
   /// once, because this process has written files with that time.
   private func noteTime() {

@@ -73,6 +73,13 @@ final class LogUpkeep: @unchecked Sendable {
 
   // MARK: Compaction
 
+  /// Compacts a log if that is worth it, without waiting for the next round.
+  func compact(_ name: TopicPartition) {
+    guard store.open[name]?.config.compacts == true, !compacted.contains(name) else { return }
+    compacted.append(name)
+    cleanNext()
+  }
+
   private func cleanNext() {
     let end = loop.now + Self.turn
     while !isCleaning, !store.isClosed, let name = compacted.popFirst() {

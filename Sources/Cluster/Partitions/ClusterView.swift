@@ -64,6 +64,18 @@ package final class ClusterView {
     return found
   }
 
+  package func partition(_ id: TopicIDPartition) -> PartitionRegistration? {
+    partition(id.partition, of: topic(id.topic))
+  }
+  package func partition(_ name: TopicPartition) -> PartitionRegistration? {
+    partition(name.partition, of: topic(named: name.topic))
+  }
+
+  private func partition(_ index: PartitionID, of topic: TopicRegistration?) -> PartitionRegistration? {
+    guard let topic, topic.partitions.indices.contains(Int(index.rawValue)) else { return nil }
+    return topic.partitions[Int(index.rawValue)]
+  }
+
   /// The error for a partition of which this broker has no replica.
   package func absence(of index: Int32, in topic: TopicRegistration) -> ErrorCode {
     topic.partitions.indices.contains(Int(index)) ? .notLeaderOrFollower : .unknownTopicOrPartition

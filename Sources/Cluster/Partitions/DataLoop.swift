@@ -43,6 +43,9 @@ package final class DataLoop {
   /// Until this moment, other brokers may have taken over from this one without its knowledge; see `LoopTick`.
   package var unsureUntil: Instant { tick.unsureUntil(at: now, wallClock: loop.wallClock) }
 
+  /// Runs `work` once before the loop sleeps.
+  package func atEndOfTurn(_ work: @escaping () -> Void) { endOfTurn.add(work) }
+
   /// Calls `upkeep` four times a second.
   func start(upkeep: @escaping (Instant) -> Void) {
     // Not weak, because that would make each use of this object slower. `release` removes them.

@@ -4,8 +4,9 @@ import Records
 
 /// Who wrote a batch. This decides what is checked before it is appended.
 package enum AppendOrigin {
-  /// `checked` is the result of another thread's check, after the outcome `needsCheck`.
-  case client(checked: Result<CheckedBatch, RecordError>?)
+  /// `checked` is the result of another thread's check, after the outcome `needsCheck`. `isTransactional`: whether the
+  /// request names a transactional id that the client may use.
+  case client(checked: Result<CheckedBatch, RecordError>?, isTransactional: Bool = false)
   /// A coordinator of this broker. Its batches are known to be valid.
   case coordinator(records: Int)
 
@@ -73,16 +74,24 @@ extension HostedPartition {
       return .answer(.failed(.invalidTopicException, "Cannot append to internal topic \(name.topic)"))
     }
     if let code = replica.checkProduce(acks: acks) {
-      return .answer((code == .notEnoughReplicas ? known(UnsafeRawBufferPointer(batch)) : nil) ?? .failed(code, nil))
+      let mayBeKnown = code == .notEnoughReplicas && origin.isClient
+      return .answer((mayBeKnown ? known(UnsafeRawBufferPointer(batch)) : nil) ?? .failed(code, nil))
     }
     switch origin {
-    case .coordinator(let records): return .write(records: records, recompressed: nil)
-    case .client(let checked):
+    case .coordinator(let records):
+      if let header = batch.baseAddress.map({ RecordBatchHeader.read(at: $0) }), header.isTransactional,
+        !header.isControl, let refusal = refusal(ofTransactional: header)
+      {
+        return .answer(refusal)
+      }
+      return .write(records: records, recompressed: nil)
+    case .client(let checked, let isTransactional):
       let bytes = UnsafeRawBufferPointer(batch)
       guard checked != nil || rules.isQuick(bytes) else { return .answer(.needsCheck(rules.all)) }
       do throws(RecordError) {
-        if let checked { return admit(batch, try checked.get()) }
-        return admit(batch, try CheckedBatch(bytes, rules: rules.quick, now: data.wallClock))
+        if let checked { return admit(batch, try checked.get(), mayTransact: isTransactional) }
+        let good = try CheckedBatch(bytes, rules: rules.quick, now: data.wallClock)
+        return admit(batch, good, mayTransact: isTransactional)
       } catch {
         if checked == nil, case .decompressedTooLarge(let limit) = error, limit < rules.all.maxDecompressedBytes {
           return .answer(.needsCheck(rules.all))
@@ -94,10 +103,10 @@ extension HostedPartition {
   }
 
   /// Compares a valid batch with its producer's earlier ones.
-  private func admit(_ batch: UnsafeMutableRawBufferPointer, _ good: CheckedBatch) -> Admission {
+  private func admit(_ batch: UnsafeMutableRawBufferPointer, _ good: CheckedBatch, mayTransact: Bool) -> Admission {
     let header = good.header
-    if header.isTransactional {
-      return .answer(.failed(.transactionalIdAuthorizationFailed, "Transactions are not supported"))
+    if header.isTransactional, !mayTransact {
+      return .answer(.failed(.transactionalIdAuthorizationFailed, "A transactional batch needs a transactional id"))
     }
     switch log.check(header) {
     case .append: break
@@ -107,6 +116,7 @@ extension HostedPartition {
       data.metrics.counts.invalidOffsetOrSequenceRecords += Int(header.recordCount)
       return .answer(.failed(code, reason))
     }
+    if header.isTransactional, let refusal = refusal(ofTransactional: header) { return .answer(refusal) }
     if good.recompressed == nil { RecordBatch.setMaxTimestamp(batch, to: header.maxTimestamp) }
     return .write(records: Int(header.recordCount), recompressed: good.recompressed)
   }

@@ -50,13 +50,23 @@ extension HostedPartition {
     }
   }
 
-  package func fillAborted(_ row: inout FetchResponse.PartitionData, _ slice: LogSlice) {
-    guard let found = try? log.abortedTransactions(from: slice.baseOffset, to: highWatermark) else { return }
-    row.abortedTransactions = found.map { aborted in
-      var entry = FetchResponse.AbortedTransaction()
-      entry.producerId = aborted.producerID.rawValue
-      entry.firstOffset = aborted.firstOffset.rawValue
-      return entry
+  /// The aborted transactions that have records among these batches. Nil if the index cannot be read: then the batches
+  /// must not be sent.
+  package func abortedTransactions(in payload: OutputBuffer, of slice: LogSlice) -> [FetchResponse.AbortedTransaction]?
+  {
+    do throws(LogError) {
+      var batches = RecordBatchSequence(UnsafeRawBufferPointer(rebasing: payload.bytes[..<payload.count]))
+      var end = slice.baseOffset
+      while let (header, _) = try? batches.next() { end = header.nextOffset }
+      return try log.abortedTransactions(from: slice.baseOffset, to: end).map { aborted in
+        var entry = FetchResponse.AbortedTransaction()
+        entry.producerId = aborted.producerID.rawValue
+        entry.firstOffset = aborted.firstOffset.rawValue
+        return entry
+      }
+    } catch {
+      storageFailed(error)
+      return nil
     }
   }
 

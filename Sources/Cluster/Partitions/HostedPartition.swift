@@ -8,7 +8,7 @@ import Wire
 /// A partition that this broker replicates: its replication core, its log, and the requests that wait for it.
 ///
 /// It belongs to the data loop. Each call performs the effects that it causes before it returns. This file has the way
-/// of a record and of a change of leader. Reads of consumers, checks of batches and failures have files of their own.
+/// of a record and of a change of leader. Reads, checks of batches, transactions and failures have files of their own.
 package final class HostedPartition {
   package let id: TopicIDPartition
   package let name: TopicPartition
@@ -16,7 +16,7 @@ package final class HostedPartition {
   package let topicMetrics: TopicMetrics
   let data: DataLoop
   let parts: ReplicationParts
-  private let observer: (any PartitionObserver)?
+  let observer: (any PartitionObserver)?
   private let notedHighWatermark: NotedHighWatermark
   var repair: DamagedLog
   var rules: BatchRules
@@ -26,6 +26,7 @@ package final class HostedPartition {
   /// When requests that wait for replication are checked next.
   private var armedFor = Instant.distantFuture
   var follows: BrokerID?
+  var transactionChecks = TransactionChecks()
 
   // Each request uses these. No call of the core leads back to this object, and the others are only read, replaced, or
   // changed by functions that know nothing of this object. So accesses never overlap.
@@ -79,6 +80,8 @@ package final class HostedPartition {
 
   func apply(_ registration: PartitionRegistration) {
     guard decideAboutDamage(.assigned(registration, node: data.cluster.nodeID)) else { return }
+    // Another leader may have appended markers.
+    if registration.leaderEpoch != leaderEpoch { transactionChecks.removeAll() }
     replica.brokerEpoch = data.cluster.brokerEpoch
     var adapter = ReplicaLogAdapter(log)
     replica.apply(PartitionMetadata(registration, in: data.cluster.image), at: data.now, log: &adapter, into: &effects)

@@ -183,6 +183,8 @@ final class LogFlusher {
       if isDone {
         // More segments may have become full meanwhile, and the next append may be much later.
         if partition.log.hasEndedSegmentsToFlush { self.flush(partition, .endedSegments) }
+        // The next coordinator has to read all of this log before it serves.
+        if partition.observer != nil, scope == .endedSegments { self.data.storage.compact(partition.name) }
       } else if !partition.log.hasFailed, partition.log.config.flushMs < .max {
         // Only file descriptors were missing, so the records are still due.
         self.timed[partition.id] = (self.data.now, partition)

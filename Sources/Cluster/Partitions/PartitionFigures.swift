@@ -15,6 +15,8 @@ package struct PartitionFigures: Sendable {
   package var logEnd: Int64
   /// How far the last stable offset is behind the high watermark.
   package var stableLag: Int64
+  /// Whether it leads, and has a transaction that its coordinator should have ended long ago.
+  package var hasLateTransaction: Bool
   /// How far a follower is behind its leader's high watermark.
   package var lag: Int64
   package var bytes: Int
@@ -24,13 +26,22 @@ package struct PartitionFigures: Sendable {
 
 extension HostedPartition {
   package var figures: PartitionFigures {
-    PartitionFigures(
+    let stableLag = max(0, highWatermark - log.lastStableOffset(highWatermark: highWatermark))
+    return PartitionFigures(
       name: name, isLeader: isLeader, follows: follows ?? .none, replicas: replica.metadata?.replicas.count ?? 0,
       inSync: isr.count, minInSync: replica.effectiveMinInSyncReplicas,
       isReassigning: data.cluster.image.partition(id)?.isReassigning ?? false, logStart: logStartOffset.rawValue,
       logEnd: log.logEndOffset.rawValue,
-      stableLag: max(0, highWatermark - log.lastStableOffset(highWatermark: highWatermark)), lag: lag,
+      stableLag: stableLag, hasLateTransaction: stableLag > 0 && isLeader && hasLateTransaction, lag: lag,
       bytes: log.sizeInBytes, segments: log.segmentCount, producers: log.producers.count)
+  }
+
+  /// As in Kafka, five minutes after the longest timeout.
+  private var hasLateTransaction: Bool {
+    let oldest = data.wallClock - Int64(data.cluster.file.integer(.transactionMaxTimeoutMs)) - 300_000
+    return log.producers.producers.values.contains {
+      $0.currentTransactionFirstOffset != nil && $0.lastTimestamp < oldest
+    }
   }
 
   /// The brokers that this leader has asked the controller to add to the ISR.

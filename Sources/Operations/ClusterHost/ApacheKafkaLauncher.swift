@@ -43,8 +43,6 @@ struct ApacheKafkaLauncher: BrokerLauncher {
     let replicas = "\(min(3, options.brokerCount))"
     let minimum = "\(max(1, min(2, options.brokerCount - 1)))"
     return [
-      BrokerProperty("transaction.state.log.replication.factor", replicas),
-      BrokerProperty("transaction.state.log.min.isr", minimum),
       BrokerProperty("share.coordinator.state.topic.replication.factor", replicas),
       BrokerProperty("share.coordinator.state.topic.min.isr", minimum),
       BrokerProperty("broker.heartbeat.interval.ms", "500"),

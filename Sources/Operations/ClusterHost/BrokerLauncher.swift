@@ -45,6 +45,8 @@ package enum CommonProperties {
       BrokerProperty("min.insync.replicas", "\(minimum)"),
       BrokerProperty("offsets.topic.replication.factor", "\(replicas)"),
       BrokerProperty("offsets.topic.num.partitions", "50"),
+      BrokerProperty("transaction.state.log.replication.factor", "\(replicas)"),
+      BrokerProperty("transaction.state.log.min.isr", "\(minimum)"),
       BrokerProperty("group.initial.rebalance.delay.ms", "0"),
     ]
   }

@@ -44,10 +44,11 @@ public struct EndTransactionMarker: Equatable, Sendable {
 
   /// A complete control batch with this marker.
   public func batch(
-    producerID: ProducerID, producerEpoch: Int16, timestamp: Int64
+    producerID: ProducerID, producerEpoch: Int16, timestamp: Int64, deleteHorizon: Int64? = nil
   ) throws(RecordError) -> [UInt8] {
     var builder = RecordBatchBuilder(
       producerID: producerID, producerEpoch: producerEpoch, isTransactional: true, isControl: true)
+    builder.deleteHorizon = deleteHorizon
     var value: [UInt8] = [0, 0]
     withUnsafeBytes(of: coordinatorEpoch.bigEndian) { value.append(contentsOf: $0) }
     builder.append(

@@ -33,7 +33,11 @@ public enum BrokerSettings {
     .replicaLagTimeMaxMs, .replicaSelectorClass, .groupInitialRebalanceDelayMs, .groupMaxSessionTimeoutMs,
     .groupMaxSize, .groupMinSessionTimeoutMs, .offsetMetadataMaxBytes, .offsetsRetentionCheckIntervalMs,
     .offsetsRetentionMinutes, .offsetsTopicNumPartitions, .offsetsTopicReplicationFactor, .offsetsTopicSegmentBytes,
-    .streamsocialGroupsMaxBytes,
+    .streamsocialGroupsMaxBytes, .streamsocialTransactionsMaxBytes,
+    .transactionAbortTimedOutTransactionCleanupIntervalMs, .transactionMaxTimeoutMs,
+    .transactionRemoveExpiredTransactionCleanupIntervalMs, .transactionStateLogMinISR,
+    .transactionStateLogNumPartitions, .transactionStateLogReplicationFactor, .transactionStateLogSegmentBytes,
+    .transactionalIDExpirationMs,
   ])
 
   /// The error if brokers' settings contradict each other, in Kafka's words.

@@ -206,4 +206,21 @@ extension Setting {
     "offsets.topic.segment.bytes", .int(from: 1_048_576), "104857600")
   public static let streamsocialGroupsMaxBytes = Setting(
     "streamsocial.groups.max.bytes", .long(16_777_216...1_099_511_627_776), "268435456")
+
+  // Transactions
+  public static let streamsocialTransactionsMaxBytes = Setting(
+    "streamsocial.transactions.max.bytes", .long(1_048_576...1_099_511_627_776), "134217728")
+  public static let transactionAbortTimedOutTransactionCleanupIntervalMs = Setting(
+    "transaction.abort.timed.out.transaction.cleanup.interval.ms", .int(from: 1), "1000")
+  public static let transactionMaxTimeoutMs = Setting("transaction.max.timeout.ms", .int(from: 1), "900000")
+  public static let transactionRemoveExpiredTransactionCleanupIntervalMs = Setting(
+    "transaction.remove.expired.transaction.cleanup.interval.ms", .int(from: 1), "3600000")
+  public static let transactionStateLogMinISR = Setting("transaction.state.log.min.isr", .int(from: 1), "2")
+  public static let transactionStateLogNumPartitions = Setting(
+    "transaction.state.log.num.partitions", .int(from: 1), "50")
+  public static let transactionStateLogReplicationFactor = Setting(
+    "transaction.state.log.replication.factor", .short(1...Int64(Int16.max)), "3")
+  public static let transactionStateLogSegmentBytes = Setting(
+    "transaction.state.log.segment.bytes", .int(from: 1_048_576), "2097152")
+  public static let transactionalIDExpirationMs = Setting("transactional.id.expiration.ms", .int(from: 1), "604800000")
 }

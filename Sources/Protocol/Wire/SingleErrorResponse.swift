@@ -12,7 +12,9 @@ extension SingleErrorResponse {
   }
 }
 
+extension AddOffsetsToTxnResponse: SingleErrorResponse {}
 extension BeginQuorumEpochResponse: SingleErrorResponse {}
+extension ConsumerGroupHeartbeatResponse: SingleErrorResponse {}
 extension DescribeAclsResponse: SingleErrorResponse {}
 extension DescribeClientQuotasResponse: SingleErrorResponse {}
 extension DescribeClusterResponse: SingleErrorResponse {}
@@ -20,6 +22,7 @@ extension DescribeLogDirsResponse: SingleErrorResponse {}
 extension DescribeQuorumResponse: SingleErrorResponse {}
 extension DescribeUserScramCredentialsResponse: SingleErrorResponse {}
 extension EndQuorumEpochResponse: SingleErrorResponse {}
+extension EndTxnResponse: SingleErrorResponse {}
 extension EnvelopeResponse: SingleErrorResponse {}
 extension FetchResponse: SingleErrorResponse {}
 extension FetchSnapshotResponse: SingleErrorResponse {}
@@ -28,6 +31,7 @@ extension JoinGroupResponse: SingleErrorResponse {}
 extension LeaveGroupResponse: SingleErrorResponse {}
 extension ListConfigResourcesResponse: SingleErrorResponse {}
 extension ListGroupsResponse: SingleErrorResponse {}
+extension ListTransactionsResponse: SingleErrorResponse {}
 extension OffsetDeleteResponse: SingleErrorResponse {}
 extension SyncGroupResponse: SingleErrorResponse {}
 extension VoteResponse: SingleErrorResponse {}

@@ -29,6 +29,7 @@ struct Harness {
     configuration.imbalanceCheckInterval = .seconds(3)
     configuration.maxIdleInterval = .milliseconds(500)
     configuration.lastLeaderPatience = .zero
+    configuration.spreadingPatience = .zero
     configuration.defaultPartitions = 1
     configure(&configuration)
     controller = ControllerState(configuration: configuration)
@@ -159,11 +160,12 @@ extension Harness {
     listener.host = "127.0.0.1"
     listener.port = UInt16(truncatingIfNeeded: 9000 + id)
     request.listeners = [listener]
-    var feature = BrokerRegistrationRequest.Feature()
-    feature.name = "metadata.version"
-    feature.minSupportedVersion = 7
-    feature.maxSupportedVersion = 30
-    request.features = [feature]
+    request.features = ([Feature.metadata] + Feature.following).map { known in
+      var feature = BrokerRegistrationRequest.Feature()
+      feature.name = known.name
+      (feature.minSupportedVersion, feature.maxSupportedVersion) = (known.levels.lowerBound, known.levels.upperBound)
+      return feature
+    }
     edit(&request)
     if let response = ask(request, version: version) {
       if response.errorCode == 0 { epochs[id] = response.brokerEpoch }

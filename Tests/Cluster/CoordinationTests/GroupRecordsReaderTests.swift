@@ -33,7 +33,8 @@ private func read(_ log: PartitionLog) throws -> (keys: [Int], passedOver: [Stri
   var (keys, passedOver): ([Int], [String]) = ([], [])
   var pieces = 0
   while try reader.readPiece(
-    { key, _, _ in keys.append(Int(String(decoding: key, as: UTF8.self)) ?? -1) }, passedOver: { passedOver.append($0) }
+    { if case .record(let key, _, _, _) = $0 { keys.append(Int(String(decoding: key, as: UTF8.self)) ?? -1) } },
+    passedOver: { passedOver.append($0) }
   ) {
     pieces += 1
     if pieces > 1000 { break }

@@ -18,7 +18,7 @@ private struct Sum: Shard {
     case .load, .unload:
       defer { self = Sum() }
       return waiting.keys.sorted().map { .reply(token: $0, .failure(.notCoordinator)) }
-    case .replay(let key, _, _): sum += Int(key[0])
+    case .replay(let key, _, _, _): sum += Int(key[0])
     case .loaded(let epoch): (servingEpoch, nextDeadline) = (epoch, time.now + .seconds(5))
     case .request(let token, let number, _):
       guard servingEpoch != nil else { return [.reply(token: token, .failure(.coordinatorLoadInProgress))] }
@@ -29,7 +29,7 @@ private struct Sum: Shard {
       guard let number = waiting.removeValue(forKey: token) else { return [] }
       if code == .none { sum += Int(number) }
       return [.reply(token: token, code == .none ? .success(sum) : .failure(code))]
-    case .topicsDeleted: break
+    case .topicsDeleted, .transactionEnded: break
     case .timer: (timers, nextDeadline) = (timers + 1, nil)
     }
     return []

@@ -3,7 +3,7 @@ import Testing
 
 /// Pure cores: value types that make decisions from events.
 private let cores: Set<String> = [
-  "Consensus", "Controller", "Replication", "Groups", "Social", "Checker", "BrokerMetrics",
+  "Consensus", "Controller", "Replication", "Groups", "Transactions", "Social", "Checker", "BrokerMetrics",
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [
@@ -135,7 +135,8 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 
 /// The modules of a broker that handle numbers from outside.
 private let reached = [
-  "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Metadata", "LogStore", "Peers",
+  "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
+  "LogStore", "Peers",
   "Quorum", "Partitions", "Coordination", "Broker", "WireFormat",
 ]
 

@@ -55,14 +55,6 @@ extension DescribeClusterRequest: AuthorizedRequest {
   }
 }
 
-extension ListTransactionsRequest: AuthorizedRequest {
-  mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<ListTransactionsResponse> {
-    .partly {
-      $0.transactionStates.removeAll { !access.allows(.describe, .transactionalID, $0.transactionalId, quietly: true) }
-    }
-  }
-}
-
 extension DescribeUserScramCredentialsRequest: AuthorizedRequest {
   mutating func authorize(
     _ access: Access, _ context: RequestContext

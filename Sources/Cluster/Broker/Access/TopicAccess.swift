@@ -138,25 +138,6 @@ extension DescribeProducersRequest: AuthorizedRequest {
   }
 }
 
-extension InitProducerIdRequest: AuthorizedRequest {
-  mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<InitProducerIdResponse> {
-    var response = InitProducerIdResponse()
-    if let transactionalId {
-      if access.allows(.write, .transactionalID, transactionalId) { return .granted }
-      response.errorCode = ErrorCode.transactionalIdAuthorizationFailed.rawValue
-    } else {
-      // A client that may write to any topic may do so idempotently (KIP-679).
-      if access.allowsOnCluster(.idempotentWrite, quietly: true) || access.allowsSomewhere(.write, .topic) {
-        return .granted
-      }
-      _ = access.allowsOnCluster(.idempotentWrite)
-      response.errorCode = ErrorCode.clusterAuthorizationFailed.rawValue
-    }
-    response.producerId = -1
-    return .refused(response)
-  }
-}
-
 // MARK: - Requests for the controller
 
 extension CreateTopicsRequest: AuthorizedRequest {

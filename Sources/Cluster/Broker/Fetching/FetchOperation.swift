@@ -339,9 +339,11 @@ final class FetchOperation {
       let partition = part.partition(in: partitions)
       var answer = answers[index]
       var payload: OutputBuffer?
+      var aborted: [FetchResponse.AbortedTransaction]? = []
       if let slice = answer.slice, slice.length > 0, let found = partition?.read(slice, forFollower: session.isFollower)
       {
-        if found.count > 0 {
+        if isReadCommitted { aborted = partition?.abortedTransactions(in: found, of: slice) }
+        if found.count > 0, aborted != nil {
           payload = found
         } else {
           // This error makes clients look for another leader, and there will be one soon.
@@ -373,7 +375,8 @@ final class FetchOperation {
       // The row is filled in its place, because it is large and slow to copy.
       let row = response.responses[place].partitions.count
       response.responses[place].partitions.append(FetchResponse.PartitionData())
-      fill(&response.responses[place].partitions[row], answer, payload, of: part, on: partition)
+      fill(&response.responses[place].partitions[row], answer, payload, of: part)
+      if let aborted, !aborted.isEmpty { response.responses[place].partitions[row].abortedTransactions = aborted }
     }
     let inOrder = payloads.count == 1 ? payloads[0] : payloads.flatMap { $0 }
     if parts.count > FetchHandler.manyPartitions {
@@ -384,8 +387,7 @@ final class FetchOperation {
   }
 
   private func fill(
-    _ row: inout FetchResponse.PartitionData, _ answer: Answer, _ payload: OutputBuffer?, of part: FetchedPartition,
-    on partition: HostedPartition?
+    _ row: inout FetchResponse.PartitionData, _ answer: Answer, _ payload: OutputBuffer?, of part: FetchedPartition
   ) {
     row.partitionIndex = part.key.partition
     row.errorCode = answer.errorCode
@@ -398,7 +400,6 @@ final class FetchOperation {
     row.currentLeader.leaderEpoch = answer.leaderEpoch.rawValue
     row.preferredReadReplica = answer.preferredReplica.rawValue
     row.records = payload.map { RecordBytes.gap($0.count) } ?? .owned([])
-    if isReadCommitted, let slice = answer.slice { partition?.fillAborted(&row, slice) }
   }
 
   private func addNode(_ leader: KnownLeader, _ response: inout FetchResponse) {

@@ -1,19 +1,21 @@
 import Machine
+import Metadata
 import Partitions
 import Primitives
 import Records
 import Wire
 
 /// Produce, versions 3–13. ApiVersions also lists 0–2 for old versions of librdkafka, but they are refused, as in
-/// Kafka. Transactional batches are refused, because there are no transactions. Other batches are checked and appended
-/// unchanged.
+/// Kafka. Batches are checked and appended unchanged.
 final class ProduceHandler {
   private let partitions: HostedPartitions
   private let largeBatches: LargeBatchWork
+  private let verifier: TransactionVerifier
   private let data: DataLoop
   private var lastToken: UInt64 = 0
 
-  init(_ partitions: HostedPartitions, _ largeBatches: LargeBatchWork) {
+  init(_ partitions: HostedPartitions, _ largeBatches: LargeBatchWork, _ verifier: TransactionVerifier) {
+    self.verifier = verifier
     self.partitions = partitions
     self.largeBatches = largeBatches
     data = partitions.data
@@ -26,10 +28,55 @@ final class ProduceHandler {
       operation.failAll(.invalidRequiredAcks)
       return operation.finish()
     }
-    guard request.transactionalId == nil else {
-      operation.failAll(.transactionalIdNotFound)
+    guard let id = request.transactionalId else { return append(frame, request, operation) }
+    guard context.access?.allows(.write, transactionalID: id) != false else {
+      operation.failAll(.transactionalIdAuthorizationFailed)
       return operation.finish()
     }
+    operation.unverified = [:]
+    guard let writes = firstWrites(of: id, frame, request, context) else { return append(frame, request, operation) }
+    // The client's next request has to wait, so that its batches stay in order.
+    let kept = operation.keep(frame)
+    context.session.hold()
+    verifier.verify(writes) { [weak self] refused in
+      operation.unverified = refused
+      withExtendedLifetime(kept) { self?.append(kept.bytes, request, operation) }
+      context.session.release()
+    }
+  }
+
+  /// The batches with which a transaction begins in their partitions. Nil if there are none.
+  private func firstWrites(
+    of id: String, _ frame: UnsafeMutableRawBufferPointer, _ request: ProduceRequest, _ context: RequestContext
+  ) -> TransactionVerifier.Writes? {
+    var writes: TransactionVerifier.Writes?
+    for named in request.topicData {
+      let topic = context.version >= 13 ? data.cluster.topic(named.topicId) : data.cluster.topic(named: named.name)
+      guard let topic, !InternalTopics.contains(topic.name),
+        context.access?.allows(.write, topic: topic.name, quietly: true) != false
+      else { continue }
+      for wanted in named.partitionData {
+        guard case .slice(let range) = wanted.records,
+          let header = try? RecordBatch.checkedHeader(UnsafeRawBufferPointer(rebasing: frame[range])),
+          header.isTransactional,
+          let partition = partitions.current(TopicIDPartition(topic.id, PartitionID(wanted.index)))
+        else { continue }
+        let producer = ProducerIdentity(header.producerID, epoch: header.producerEpoch)
+        guard partition.needsCheck(of: producer), writes?.producer ?? producer == producer else { continue }
+        if writes == nil {
+          writes = .init(
+            transactionalID: id, producer: producer, addsPartitions: context.version >= 12,
+            knowsAbortable: context.version >= 11)
+        }
+        writes?.batches.append((partition, header.baseSequence))
+      }
+    }
+    return writes
+  }
+
+  private func append(
+    _ frame: UnsafeMutableRawBufferPointer, _ request: ProduceRequest, _ operation: ProduceOperation
+  ) {
     let started = data.now
     let deadline = started + .milliseconds(Int64(max(0, request.timeoutMs)))
     lastToken += 1
@@ -119,6 +166,7 @@ final class ProduceHandler {
       return operation.fail(place, .invalidRecord, "Partition \(wanted.index) has no records")
     }
     if partition.isNamedAgain(by: token) { return operation.failRepeated(place, wanted.index) }
+    if let code = operation.unverified?[partition.name] { return operation.failUnverified(place, code) }
     let batch = UnsafeMutableRawBufferPointer(rebasing: frame[range])
     produce(batch, to: partition, acks: request.acks, deadline: deadline, operation, place)
   }
@@ -153,7 +201,8 @@ final class ProduceHandler {
   ) {
     if checked == nil { partition.topicMetrics.counters.produceRequests += 1 }
     let replicated = acks == -1 ? awaitReplication(of: partition, operation, place) : nil
-    switch partition.append(batch, from: .client(checked: checked), deadline: deadline, replicated: replicated) {
+    let origin = AppendOrigin.client(checked: checked, isTransactional: operation.unverified != nil)
+    switch partition.append(batch, from: origin, deadline: deadline, replicated: replicated) {
     case .appended(let base, _, let appendTime):
       operation.succeed(place, base: base, appendTime: appendTime, logStart: partition.logStartOffset)
       if partition.isAwaitingSync(then: operation.done) { operation.wait() }
@@ -241,133 +290,5 @@ private struct PartitionPlaces: IteratorProtocol {
     guard topic < topics.count else { return nil }
     defer { (partition, count) = (partition + 1, count + 1) }
     return (topic, partition)
-  }
-}
-
-/// One Produce request. It is answered when the results of all its partitions are known.
-final class ProduceOperation {
-  let context: RequestContext
-  private let acks: Int16
-  // Accesses never overlap, so they need no exclusivity checks.
-  @exclusivity(unchecked) private var response = ProduceResponse()
-  private var waiting = 1
-  private var hasFailed = false
-  private var isAnswered = false
-  /// Whether all partitions were handled. Until then, the connection passes on no other frame.
-  private var isHandled = false
-  /// The request's frame, if a part of it is still needed later.
-  private var frame: KeptFrame?
-
-  init(_ context: RequestContext, acks: Int16, _ topics: [ProduceRequest.TopicProduceData]) {
-    self.context = context
-    self.acks = acks
-    response.responses = topics.map { topic in
-      var row = ProduceResponse.TopicProduceResponse()
-      row.name = topic.name
-      row.topicId = topic.topicId
-      row.partitionResponses = topic.partitionData.map { data in
-        var entry = ProduceResponse.PartitionProduceResponse()
-        entry.index = data.index
-        return entry
-      }
-      return row
-    }
-  }
-
-  func wait() { waiting += 1 }
-
-  /// Keeps the frame or a part of it. Copying a hundred megabytes would take longer than a turn may, so the frame's own
-  /// memory is kept if possible.
-  func keep(_ part: UnsafeMutableRawBufferPointer) -> KeptFrame {
-    if !isHandled, frame == nil {
-      frame = context.session.connection.keepFrame()
-      if let frame { context.keep(frame.bytes.count) }
-    }
-    guard let frame, let start = frame.bytes.baseAddress, let first = part.baseAddress, first >= start,
-      first + part.count <= start + frame.bytes.count
-    else {
-      context.keep(part.count)
-      return KeptFrame(copying: UnsafeRawBufferPointer(part))
-    }
-    return KeptFrame(part) { _ = frame }
-  }
-
-  func succeed(_ place: (Int, Int), base: Offset, appendTime: Int64, logStart: Offset) {
-    change(place) { row in
-      // Its replication may have failed at once.
-      guard row.errorCode == 0 else { return }
-      row.baseOffset = base.rawValue
-      row.logAppendTimeMs = appendTime
-      row.logStartOffset = logStart.rawValue
-    }
-  }
-
-  private func change(_ place: (Int, Int), _ change: (inout ProduceResponse.PartitionProduceResponse) -> Void) {
-    change(&response.responses[place.0].partitionResponses[place.1])
-  }
-
-  func fail(_ place: (Int, Int), _ code: ErrorCode, _ message: String? = nil, _ records: [RecordRejection] = []) {
-    hasFailed = true
-    change(place) { row in
-      row.recordErrors = records.map { record in
-        var error = ProduceResponse.BatchIndexAndErrorMessage()
-        error.batchIndex = record.index
-        error.batchIndexErrorMessage = record.message
-        return error
-      }
-      row.errorCode = code.rawValue
-      row.errorMessage = message
-      row.baseOffset = -1
-      row.logStartOffset = -1
-    }
-  }
-
-  func failRepeated(_ place: (Int, Int), _ index: Int32) {
-    fail(place, .invalidRequest, "Partition \(index) is named more than once")
-  }
-
-  func failAll(_ code: ErrorCode) {
-    for topic in response.responses.indices {
-      for index in response.responses[topic].partitionResponses.indices { fail((topic, index), code) }
-    }
-  }
-
-  /// Refuses a batch. If it came to the wrong broker, the response names the leader.
-  func fail(
-    _ place: (Int, Int), _ code: ErrorCode, _ message: String? = nil, _ records: [RecordRejection] = [],
-    by partition: HostedPartition
-  ) {
-    fail(place, code, message, records)
-    guard let leader = partition.leaderHint(with: code, for: context.listener.name) else { return }
-    change(place) { row in
-      row.currentLeader.leaderId = leader.id.rawValue
-      row.currentLeader.leaderEpoch = leader.epoch.rawValue
-    }
-    guard !response.nodeEndpoints.contains(where: { $0.nodeId == leader.id.rawValue }) else { return }
-    var node = ProduceResponse.NodeEndpoint()
-    node.nodeId = leader.id.rawValue
-    node.host = leader.host
-    node.port = Int32(leader.port)
-    node.rack = leader.rack
-    response.nodeEndpoints.append(node)
-  }
-
-  /// All partitions were handled, but some may still wait.
-  func finish() {
-    isHandled = true
-    frame = nil
-    done()
-  }
-
-  func done() {
-    waiting -= 1
-    guard waiting == 0, !isAnswered else { return }
-    isAnswered = true
-    guard acks == 0 else {
-      return context.reply(response, rows: response.responses.reduce(0) { $0 + $1.partitionResponses.count })
-    }
-    // There is no response with acks=0. After an error the connection is closed, so that the client looks for the
-    // leader again.
-    if hasFailed { context.session.drop() } else { context.replyNothing() }
   }
 }

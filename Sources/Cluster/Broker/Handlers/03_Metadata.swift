@@ -67,7 +67,7 @@ final class MetadataHandler {
         response.topics.append(self.topic(topic, operations(topic.name)))
       } else if let name = wanted.name {
         let isValid = TopicName.isValid(name)
-        if isValid, InternalTopics.mayBeMade(name) { missing.append(name) }
+        if isValid, InternalTopics.mayBeMade(name, in: self.cluster.image) { missing.append(name) }
         var entry = self.failed(name, isValid ? .unknownTopicOrPartition : .invalidTopicException)
         entry.topicAuthorizedOperations = operations(name)
         response.topics.append(entry)

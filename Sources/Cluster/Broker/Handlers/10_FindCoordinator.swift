@@ -3,8 +3,8 @@ import Partitions
 import Primitives
 import Wire
 
-/// FindCoordinator, versions 0–6, for groups. The first request creates `__consumer_offsets`. For transactional ids,
-/// the broker names itself. There are no coordinators for share groups.
+/// FindCoordinator, versions 0–6, for groups and transactional ids. The first request of each kind creates its topic.
+/// There are no coordinators for share groups.
 final class FindCoordinatorHandler {
   private let cluster: ClusterView
   private let leaderAnswers: LeaderAnswers
@@ -26,7 +26,7 @@ final class FindCoordinatorHandler {
     var rows: [FindCoordinatorResponse.Coordinator] = []
     context.each(keys) { [unowned self] key in
       guard !isHeld else { return }
-      if request.keyType == 0, let leader = self.offsetsPartition(of: key)?.leader {
+      if let topic = Self.topic(for: request.keyType), let leader = self.partition(of: key, in: topic)?.leader {
         isHeld = self.leaderAnswers.holdIfLeaderIsLost(leader) { [weak self] in self?.answer(context, request) }
       }
       if !isHeld { rows.append(self.coordinator(of: key, type: request.keyType, context)) }
@@ -46,8 +46,12 @@ final class FindCoordinatorHandler {
     }
   }
 
-  private func offsetsPartition(of group: String) -> PartitionRegistration? {
-    cluster.offsetsPartition(of: group).flatMap { cluster.image.partition($0) }
+  private static func topic(for keyType: Int8) -> String? {
+    keyType == 0 ? InternalTopics.offsets : keyType == 1 ? InternalTopics.transactions : nil
+  }
+
+  private func partition(of key: String, in topic: String) -> PartitionRegistration? {
+    cluster.coordinatorsPartition(of: key, in: topic).flatMap { cluster.partition($0) }
   }
 
   private func coordinator(
@@ -62,23 +66,18 @@ final class FindCoordinatorHandler {
       row.errorMessage = message
       return row
     }
-    let coordinator: BrokerID?
-    switch type {
-    case 0:
-      guard let partition = offsetsPartition(of: key) else {
-        automaticTopics.create([InternalTopics.offsets])
-        return fail(.coordinatorNotAvailable, "\(InternalTopics.offsets) is being created")
-      }
-      coordinator = cluster.liveLeader(of: partition)
-    case 1:
-      // There are no transactions. Each broker says so in DescribeTransactions, and rejects producers in
-      // InitProducerId. After an error here, clients would ask again until their time is up, or report missing rights.
-      coordinator = cluster.nodeID
-    default:
+    guard let topic = Self.topic(for: type) else {
       return fail(.invalidRequest, "There is no coordinator of type \(type)")
     }
-    guard let broker = coordinator.flatMap({ cluster.image.broker($0) }) else {
-      return fail(.coordinatorNotAvailable, "The partition of \(InternalTopics.offsets) for \(key) has no leader now")
+    guard let partition = partition(of: key, in: topic) else {
+      guard InternalTopics.mayBeMade(topic, in: cluster.image) else {
+        return fail(.coordinatorNotAvailable, "Transactions begin to work when all brokers are upgraded")
+      }
+      automaticTopics.create([topic])
+      return fail(.coordinatorNotAvailable, "\(topic) is being created")
+    }
+    guard let broker = cluster.liveLeader(of: partition).flatMap({ cluster.image.broker($0) }) else {
+      return fail(.coordinatorNotAvailable, "The partition of \(topic) for \(key) has no leader now")
     }
     let endpoint = cluster.endpoint(of: broker, listener: context.listener.name)
     row.nodeId = broker.id.rawValue

@@ -1,3 +1,4 @@
+import Metadata
 import Primitives
 import Wire
 
@@ -20,11 +21,11 @@ enum ApiVersionsHandler {
     }
     guard version >= 3 else { return context.reply(response) }
     // Only version 4 may list features whose minimum is 0 (KAFKA-17011).
-    response.supportedFeatures = Features.supported.filter { version >= 4 || $0.range.lowerBound > 0 }.map { feature in
+    response.supportedFeatures = Feature.all.filter { version >= 4 || $0.levels.lowerBound > 0 }.map { feature in
       var key = ApiVersionsResponse.SupportedFeatureKey()
       key.name = feature.name
-      key.minVersion = feature.range.lowerBound
-      key.maxVersion = feature.range.upperBound
+      key.minVersion = feature.levels.lowerBound
+      key.maxVersion = feature.levels.upperBound
       return key
     }
     response.finalizedFeatures = context.image.features.sorted { $0.key < $1.key }.map { name, level in
@@ -46,13 +47,4 @@ private func isSoftwareName(_ text: String) -> Bool {
     return false
   }
   return text.utf8.allSatisfy { isAlphanumeric($0) || $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: ".") }
-}
-
-/// The features of a cluster that this broker knows (KIP-584).
-enum Features {
-  static let supported: [(name: String, range: ClosedRange<Int16>)] = [
-    ("eligible.leader.replicas.version", 0...1),
-    ("kraft.version", 0...0),
-    ("metadata.version", 7...30),
-  ]
 }

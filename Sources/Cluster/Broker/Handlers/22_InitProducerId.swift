@@ -1,74 +1,28 @@
-import Partitions
 import Primitives
+import Transactions
 import Wire
 
-/// InitProducerId, versions 0–5, for idempotent producers. Transactional ids are refused, because there are no
-/// transactions. The controller gives this broker blocks of ids that no other producer has had.
-final class ProducerIDHandler {
-  private let cluster: ClusterView
-  private let controller: ControllerCalls
-  private var next: Int64 = 0
-  private var end: Int64 = 0
-  private var isAsking = false
-  private var waiting: [(ProducerID?) -> Void] = []
-
-  init(_ cluster: ClusterView, _ controller: ControllerCalls) {
-    self.cluster = cluster
-    self.controller = controller
-  }
-
+/// InitProducerId, versions 0–5. Any broker gives an idempotent producer a new id. A transactional one gets its id
+/// and a new epoch from its coordinator, which first aborts the transaction of the previous epoch.
+extension TransactionsHandler {
   func initProducerId(_ context: RequestContext, _ request: InitProducerIdRequest) {
-    var response = InitProducerIdResponse()
-    response.producerId = -1
-    response.producerEpoch = -1
-    guard request.transactionalId == nil else {
-      response.errorCode = ErrorCode.transactionalIdAuthorizationFailed.rawValue
-      return context.reply(response)
-    }
-    allocate { id in
-      if let id {
-        response.producerId = id.rawValue
-        response.producerEpoch = 0
-      } else {
-        response.errorCode = ErrorCode.coordinatorLoadInProgress.rawValue
+    func reply(_ result: TransactionResponse) {
+      var response = InitProducerIdResponse()
+      (response.errorCode, response.producerEpoch) = (result.errorCode(knowsFencing: context.version >= 4), -1)
+      if case .done(let producer) = result {
+        (response.producerId, response.producerEpoch) = (producer.id.rawValue, producer.epoch)
       }
       context.reply(response)
     }
-  }
-
-  /// Calls `done` with a new id, now or later, or with nil if there is none in time.
-  private func allocate(_ done: @escaping (ProducerID?) -> Void) {
-    if next < end {
-      next += 1
-      return done(ProducerID(next - 1))
-    }
-    waiting.append(done)
-    guard !isAsking else { return }
-    isAsking = true
-    var request = AllocateProducerIdsRequest()
-    request.brokerId = cluster.nodeID.rawValue
-    request.brokerEpoch = cluster.brokerEpoch.rawValue
-    controller.call(request, timeout: .seconds(10)) { [weak self] in self?.received($0) }
-  }
-
-  private func received(_ response: AllocateProducerIdsResponse?) {
-    isAsking = false
-    if let response, response.errorCode == 0, response.producerIdLen > 0 {
-      next = response.producerIdStart
-      end = response.producerIdStart.adding(clamping: Int64(response.producerIdLen))
-    }
-    let answers = waiting
-    waiting = []
-    for done in answers {
-      guard next < end else {
-        done(nil)
-        continue
+    guard (request.producerId == -1) == (request.producerEpoch == -1) else { return reply(.failed(.invalidRequest)) }
+    guard let id = request.transactionalId else {
+      return producerIDs.allocate { id in
+        reply(id.map { .done(ProducerIdentity($0, epoch: 0)) } ?? .failed(.coordinatorLoadInProgress))
       }
-      next += 1
-      done(ProducerID(next - 1))
     }
+    let current =
+      request.producerId == -1 ? nil : ProducerIdentity(ProducerID(request.producerId), epoch: request.producerEpoch)
+    let action = TransactionRequest.Action.initProducer(timeoutMs: request.transactionTimeoutMs, current: current)
+    host.request(TransactionRequest(id, action), reply)
   }
-
-  /// Forgets the requests that wait, because they hold their connections.
-  func release() { waiting = [] }
 }

@@ -47,11 +47,11 @@ final class AutomaticTopics {
     let code = ErrorCode.invalidReplicationFactor.rawValue
     guard data.now >= nextLogLine, let topic = response?.topics.first(where: { $0.errorCode == code }) else { return }
     nextLogLine = data.now + .seconds(10)
-    let setting = topic.name == InternalTopics.offsets ? "offsets.topic" : "default"
+    let setting = CreatableTopics.layout(of: topic.name)?.replicas ?? .defaultReplicationFactor
     data.log.warn(
       "topic cannot be created",
       "topic=\(topic.name) reason=\"\(topic.errorMessage ?? "")\" "
-        + "next=\"start more brokers, or lower \(setting).replication.factor\"")
+        + "next=\"start more brokers, or lower \(setting)\"")
   }
 }
 
@@ -70,18 +70,39 @@ enum CreatableTopics {
 
   private static let partitionsPerRequest = 1000
 
+  /// The settings for a coordinator's topic. Nil for other topics.
+  static func layout(of name: String) -> (partitions: Setting, replicas: Setting, own: [(Setting, Setting)])? {
+    switch name {
+    case InternalTopics.offsets:
+      (
+        .offsetsTopicNumPartitions, .offsetsTopicReplicationFactor,
+        [(TopicSettings.segmentBytes, .offsetsTopicSegmentBytes)]
+      )
+    case InternalTopics.transactions:
+      (
+        .transactionStateLogNumPartitions, .transactionStateLogReplicationFactor,
+        [
+          (TopicSettings.segmentBytes, .transactionStateLogSegmentBytes),
+          (TopicSettings.minInsyncReplicas, .transactionStateLogMinISR),
+        ]
+      )
+    default: nil
+    }
+  }
+
   static func automatic(_ name: String, _ configuration: SettingSources) -> CreateTopicsRequest.CreatableTopic {
     var topic = CreateTopicsRequest.CreatableTopic()
     topic.name = name
     topic.numPartitions = -1
     topic.replicationFactor = -1
-    guard name == InternalTopics.offsets else { return topic }
-    topic.numPartitions = Int32(configuration.integer(.offsetsTopicNumPartitions))
-    topic.replicationFactor = Int16(configuration.integer(.offsetsTopicReplicationFactor))
-    for (setting, value) in [
-      (TopicSettings.cleanupPolicy, "compact"), (TopicSettings.compressionType, "producer"),
-      (TopicSettings.segmentBytes, "\(configuration.integer(.offsetsTopicSegmentBytes))"),
-    ] {
+    guard let layout = layout(of: name) else { return topic }
+    topic.numPartitions = Int32(configuration.integer(layout.partitions))
+    topic.replicationFactor = Int16(configuration.integer(layout.replicas))
+    var settings = [(TopicSettings.cleanupPolicy, "compact"), (TopicSettings.compressionType, "producer")]
+    settings += layout.own.map { ($0, "\(configuration.integer($1))") }
+    // A coordinator that has lost records could abort a transaction that is committed in some partitions.
+    if name == InternalTopics.transactions { settings.append((TopicSettings.uncleanLeaderElectionEnable, "false")) }
+    for (setting, value) in settings {
       var config = CreateTopicsRequest.CreatableTopicConfig()
       config.name = setting.name
       config.value = value

@@ -28,7 +28,7 @@ final class ForwardingHandler {
   }
 
   private func ask<Request: ControllerRequest>(_ context: RequestContext, _ request: Request, bytes: Int) {
-    let limit = TimeSpan.milliseconds(Int64(min(max(request.timeoutMs, 1000), 60_000)))
+    let limit = request.patience
     let client = WaitingClient<Request.Response> { [weak self] response in
       self?.answers.add {
         // Kafka's brokers send the same response when a forwarded request takes too long. The controller may carry out

@@ -90,8 +90,13 @@ final class GroupHost {
 extension ClusterView {
   /// The partition of `__consumer_offsets` whose leader coordinates the group. Nil while this topic does not exist.
   func offsetsPartition(of group: String) -> TopicIDPartition? {
-    guard let topic = topic(named: InternalTopics.offsets), !topic.partitions.isEmpty else { return nil }
-    return TopicIDPartition(topic.id, coordinatorPartition(for: group, count: Int32(topic.partitions.count)))
+    coordinatorsPartition(of: group, in: InternalTopics.offsets)
+  }
+
+  /// The partition of a coordinator's topic that stores `key`. Nil while the topic does not exist.
+  func coordinatorsPartition(of key: String, in name: String) -> TopicIDPartition? {
+    guard let topic = topic(named: name), !topic.partitions.isEmpty else { return nil }
+    return TopicIDPartition(topic.id, coordinatorPartition(for: key, count: Int32(topic.partitions.count)))
   }
 }
 
@@ -103,16 +108,17 @@ extension GroupShard: Shard {
     if case .request(_, _, let room) = event {
       (budget.room, budget.batchBytes) = (budget.total - room.heldBytes, room.batchBytes)
     }
+    if case .transactionEnded = event { return [] }
     let own: GroupEvent =
       switch event {
       case .load(let epoch): .load(epoch: epoch)
-      case .replay(let key, let value, let timestamp): .replay(key: key, value: value, timestamp: timestamp)
+      case .replay(let key, let value, let timestamp, _): .replay(key: key, value: value, timestamp: timestamp)
       case .loaded(let epoch): .loaded(epoch: epoch)
       case .unload: .unload
       case .request(let token, let (request, context), _): .request(token: token, request, context)
       case .appendResult(let token, let code): .appendResult(token, code)
       case .topicsDeleted(let names): .topicsDeleted(names)
-      case .timer: .timer
+      case .timer, .transactionEnded: .timer
       }
     var effects: [GroupEffect] = []
     handle(own, at: time.now, wallClockMs: time.wallClockMs, retentionClockMs: time.retentionClockMs, into: &effects)

@@ -7,8 +7,7 @@ package enum ServedApis {
   package static let all: [ServedApi] = [
     // The data path. These two handlers decode the frame themselves, to avoid allocations.
     ServedApi(
-      ProduceRequest.self, clients: { $0.produce.produce }, .large, announcedFrom: 0,
-      without: "transactions"),
+      ProduceRequest.self, clients: { $0.produce.produce }, .large, announcedFrom: 0),
     ServedApi(
       FetchRequest.self, clients: { $0.fetch.fetch }, controllers: { $0.quorum.fetch }, without: "tiered storage"),
     .questions(ListOffsetsRequest.self, { $0.listOffsets.listOffsets }, without: "tiered storage"),
@@ -16,7 +15,7 @@ package enum ServedApis {
     .clients(OffsetCommitRequest.self, { $0.offsets.offsetCommit }),
     .questions(OffsetFetchRequest.self, { $0.offsets.offsetFetch }),
     .questions(
-      FindCoordinatorRequest.self, { $0.findCoordinator.findCoordinator }, without: "transactions, share groups"),
+      FindCoordinatorRequest.self, { $0.findCoordinator.findCoordinator }, without: "share groups"),
     .members(JoinGroupRequest.self, { $0.groups.joinGroup }, tooLarge: .groupMaxSizeReached),
     .clients(HeartbeatRequest.self, { $0.groups.heartbeat }, .small),
     .clients(LeaveGroupRequest.self, { $0.groups.leaveGroup }),
@@ -29,8 +28,12 @@ package enum ServedApis {
     .operators(DeleteTopicsRequest.self),
     .clients(DeleteRecordsRequest.self, { $0.deleteRecords.deleteRecords }),
     .clients(
-      InitProducerIdRequest.self, { $0.producerIDs.initProducerId }, .small, versions: 0...5, without: "transactions"),
+      InitProducerIdRequest.self, { $0.transactions.initProducerId }, .small, versions: 0...5),
     .questions(OffsetForLeaderEpochRequest.self, { $0.leaderEpochs.offsetForLeaderEpoch }),
+    .clients(AddPartitionsToTxnRequest.self, { $0.addPartitions.addPartitionsToTxn }),
+    .clients(AddOffsetsToTxnRequest.self, { $0.addPartitions.addOffsetsToTxn }),
+    .clients(EndTxnRequest.self, { $0.transactions.endTxn }, .small),
+    .clients(WriteTxnMarkersRequest.self, { $0.markers.writeTxnMarkers }),
     .both(DescribeAclsRequest.self, AclsHandler.describeAcls, .small),
     .operators(CreateAclsRequest.self),
     .operators(DeleteAclsRequest.self),
@@ -54,6 +57,7 @@ package enum ServedApis {
     .controllers(EndQuorumEpochRequest.self, { $0.quorum.endQuorumEpoch }, .small),
     .both(DescribeQuorumRequest.self, { $0.forwarding.describeQuorum }, { $0.quorum.describeQuorum }, .small),
     .nodes(AlterPartitionRequest.self),
+    .operators(UpdateFeaturesRequest.self, .small),
     .controllers(EnvelopeRequest.self, { _ in EnvelopeHandler.envelope }),
     .controllers(FetchSnapshotRequest.self, { $0.quorum.fetchSnapshot }, .small),
     .both(DescribeClusterRequest.self, { $0.cluster.describeCluster }, { $0.quorum.describeCluster }, .small),
@@ -61,12 +65,8 @@ package enum ServedApis {
     .nodes(BrokerRegistrationRequest.self, .small),
     .nodes(BrokerHeartbeatRequest.self, .small),
     .operators(UnregisterBrokerRequest.self, .small),
-    .questions(
-      DescribeTransactionsRequest.self, { _ in TransactionsHandler.describeTransactions },
-      without: "transactions: every id is unknown"),
-    .questions(
-      ListTransactionsRequest.self, { _ in TransactionsHandler.listTransactions }, .small,
-      without: "transactions: the list is empty"),
+    .questions(DescribeTransactionsRequest.self, { $0.transactions.describeTransactions }),
+    .questions(ListTransactionsRequest.self, { $0.transactions.listTransactions }, .small),
     .nodes(AllocateProducerIdsRequest.self, .small),
     .nodes(ControllerRegistrationRequest.self, .small),
     .questions(ListConfigResourcesRequest.self, { $0.configs.listConfigResources }, .small),
@@ -89,6 +89,7 @@ extension ListConfigResourcesRequest: ClusterRequest { static let right = AclOpe
 
 // Operators' changes
 extension UnregisterBrokerRequest: ControllersClusterRequest { static let right = AclOperation.alter }
+extension UpdateFeaturesRequest: ControllersClusterRequest { static let right = AclOperation.alter }
 extension ElectLeadersRequest: ControllersClusterRequest { static let right = AclOperation.alter }
 extension AlterPartitionReassignmentsRequest: ControllersClusterRequest { static let right = AclOperation.alter }
 extension CreateAclsRequest: ControllersClusterRequest { static let right = AclOperation.alter }

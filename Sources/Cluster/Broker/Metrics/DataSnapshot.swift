@@ -20,6 +20,7 @@ package struct DataSnapshot: Sendable {
   var requests = RequestFigures()
   var partitions: [PartitionFigures] = []
   var groups = GroupCounts()
+  var transactions = TransactionHost.Counts()
   var fetchSessions = 0
   var fetchSessionPartitions = 0
   var fetchSessionEvictions = 0
@@ -46,6 +47,7 @@ extension BrokerRole {
     result.requests = server.requestMetrics.snapshot
     result.partitions = partitions.all.map(\.figures)
     result.groups = handlers.groupHost.counts
+    result.transactions = handlers.transactions.host.counts
     result.fetchSessions = handlers.fetchSessions.cache.count
     result.fetchSessionPartitions = handlers.fetchSessions.cache.partitionCount
     result.fetchSessionEvictions = handlers.fetchSessions.cache.evictions

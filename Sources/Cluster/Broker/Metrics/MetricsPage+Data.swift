@@ -9,6 +9,7 @@ extension MetricsPage {
     writeReplicas(data)
     writeWaiting(data)
     writeGroups(data)
+    writeTransactions(data)
   }
 
   private mutating func writeTopics(_ data: DataSnapshot) {

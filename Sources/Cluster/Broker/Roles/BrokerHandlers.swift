@@ -16,18 +16,21 @@ struct BrokerHandlers {
   let findCoordinator: FindCoordinatorHandler
   let groups: GroupsHandler
   let offsets: OffsetsHandler
-  let producerIDs: ProducerIDHandler
+  let transactions: TransactionsHandler
+  let addPartitions: AddPartitionsHandler
+  let markers: MarkersHandler
   let forwarding: ForwardingHandler
 
   // Parts with figures, or with work that must end with its connection.
   let groupHost: GroupHost
+  let verifier: TransactionVerifier
   let fetchSessions: FetchSessions
   let largeBatches: LargeBatchWork
   private let leaders: LeaderAnswers
 
   init(
     _ directory: NodeDirectory, _ partitions: HostedPartitions, _ controller: ControllerCalls, _ leaders: LeaderAnswers,
-    random: RandomSource
+    _ network: BrokerNetwork, random: RandomSource
   ) {
     self.leaders = leaders
     let (data, view) = (partitions.data, partitions.data.cluster)
@@ -35,7 +38,13 @@ struct BrokerHandlers {
     groupHost = GroupHost(partitions, random: random.stream("groups"))
     fetchSessions = FetchSessions(view.file, random: random.stream("data"))
     largeBatches = LargeBatchWork(data.loop)
-    produce = ProduceHandler(partitions, largeBatches)
+    let producerIDs = ProducerIDs(view, controller)
+    markers = MarkersHandler(partitions)
+    let transactionHost = TransactionHost(partitions, producerIDs, MarkerSender(data, network, local: markers))
+    transactions = TransactionsHandler(transactionHost, producerIDs)
+    addPartitions = AddPartitionsHandler(view, transactionHost)
+    verifier = TransactionVerifier(data, network, local: addPartitions)
+    produce = ProduceHandler(partitions, largeBatches, verifier)
     fetch = FetchHandler(partitions, fetchSessions)
     listOffsets = ListOffsetsHandler(partitions, largeBatches)
     deleteRecords = DeleteRecordsHandler(partitions)
@@ -48,8 +57,18 @@ struct BrokerHandlers {
     findCoordinator = FindCoordinatorHandler(view, leaders, automaticTopics)
     groups = GroupsHandler(groupHost)
     offsets = OffsetsHandler(view, groupHost)
-    producerIDs = ProducerIDHandler(view, controller)
     forwarding = ForwardingHandler(data, controller)
+  }
+
+  func metadataChanged() {
+    verifier.calls.metadataChanged()
+    transactions.host.markers.calls.metadataChanged()
+  }
+
+  /// Ends the connections to other brokers.
+  func close() {
+    verifier.calls.close()
+    transactions.host.markers.calls.close()
   }
 
   /// Forgets the requests that wait, because they hold their connections.
@@ -58,7 +77,9 @@ struct BrokerHandlers {
     fetchSessions.release()
     largeBatches.release()
     leaders.release()
-    producerIDs.release()
+    transactions.producerIDs.release()
+    transactions.host.release()
+    verifier.calls.release()
     forwarding.release()
   }
 }

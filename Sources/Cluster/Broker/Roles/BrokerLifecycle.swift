@@ -40,7 +40,7 @@ final class BrokerLifecycle {
   private var shutdownDone: (() -> Void)?
   private var shutdownDeadline = Instant.distantFuture
   /// The offset of the last metadata record that the partitions have applied.
-  var appliedOffset = Offset.none
+  private var appliedOffset = Offset.none
   /// Where the logs of partitions without in-sync replicas end.
   private var logEnds: [TopicIDPartition: ReplicaLogEnd] = [:]
   /// Partitions whose log end the controller does not know yet.
@@ -100,11 +100,11 @@ final class BrokerLifecycle {
       listener.securityProtocol = endpoint.securityProtocol.id
       return listener
     }
-    request.features = Features.supported.map { feature in
+    request.features = Feature.all.map { feature in
       var entry = BrokerRegistrationRequest.Feature()
       entry.name = feature.name
-      entry.minSupportedVersion = feature.range.lowerBound
-      entry.maxSupportedVersion = feature.range.upperBound
+      entry.minSupportedVersion = feature.levels.lowerBound
+      entry.maxSupportedVersion = feature.levels.upperBound
       return entry
     }
     controller.call(request, timeout: .seconds(2)) { [weak self] response in
@@ -134,8 +134,10 @@ final class BrokerLifecycle {
 
   // MARK: heartbeats
 
-  /// Sends these log ends to the controller with the next heartbeats.
-  func tell(_ ends: [ReplicaLogEnd]) {
+  /// Tells the controller at once how far the metadata is applied, because operators' responses wait for that. The log
+  /// ends go with the next heartbeats.
+  func applied(_ offset: Offset, logEnds ends: [ReplicaLogEnd]) {
+    appliedOffset = offset
     for end in ends {
       logEnds[end.id] = end
       unreportedLogEnds.insert(end.id)
@@ -168,11 +170,11 @@ final class BrokerLifecycle {
       if response?.errorCode == 0, round == self.reportRounds {
         for end in reported where self.logEnds[end.id] == end { self.unreportedLogEnds.remove(end.id) }
       }
-      self.answered(response)
+      self.answered(response, isOutdated: request.currentMetadataOffset < self.appliedOffset.rawValue)
     }
   }
 
-  private func answered(_ response: BrokerHeartbeatResponse?) {
+  private func answered(_ response: BrokerHeartbeatResponse?, isOutdated: Bool) {
     var wait = max(.milliseconds(1), configuration.span(.brokerHeartbeatIntervalMs))
     if let response {
       switch ErrorCode(rawValue: response.errorCode) ?? .unknownServerError {
@@ -185,6 +187,7 @@ final class BrokerLifecycle {
           wait = .milliseconds(10)
         } else {
           move(to: .running)
+          if isOutdated { wait = .zero }
         }
       case .staleBrokerEpoch, .brokerIdNotRegistered:
         log.warn("registration is gone", "broker_epoch=\(epoch)")

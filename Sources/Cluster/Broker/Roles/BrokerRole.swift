@@ -40,9 +40,9 @@ final class BrokerRole: @unchecked Sendable {
     let (calls, leaders) = (ControllerCalls(loop, controller, lifecycle), LeaderAnswers(data))
     let toBrokers = configuration.interBrokerListener.name
     let security = securities.first { $0.listener.name == toBrokers }?.toPeers ?? PeerSecurity()
-    partitions = HostedPartitions(
-      data, BrokerNetwork(listener: toBrokers, security: security, controller: calls, leaders: leaders))
-    let handlers = BrokerHandlers(directory, partitions, calls, leaders, random: random)
+    let network = BrokerNetwork(listener: toBrokers, security: security, controller: calls, leaders: leaders)
+    partitions = HostedPartitions(data, network)
+    let handlers = BrokerHandlers(directory, partitions, calls, leaders, network, random: random)
     self.handlers = handlers
     server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
     // A long poll would otherwise stay until its time is up.
@@ -50,7 +50,10 @@ final class BrokerRole: @unchecked Sendable {
       _ = session.waitingFetch?.tryToComplete(isLast: true)
       largeBatches.forget(session.number)
     }
-    partitions.metadata.handled = { [weak self] in self?.openToClients() }
+    partitions.metadata.handled = { [weak self] in
+      self?.handlers.metadataChanged()
+      self?.openToClients()
+    }
     quorum.subscriber = partitions.metadata
   }
 
@@ -81,6 +84,7 @@ final class BrokerRole: @unchecked Sendable {
   func close(epoch: BrokerEpoch, done: @escaping () -> Void) {
     server.close()
     partitions.close()
+    handlers.close()
     data.storage.close(brokerEpoch: epoch, done: done)
   }
 

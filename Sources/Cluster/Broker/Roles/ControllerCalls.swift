@@ -46,10 +46,7 @@ final class ControllerCalls: ControllerLink, @unchecked Sendable {
   }
 
   func metadataApplied(upTo end: Offset, logEnds: [ReplicaLogEnd]) {
-    client.loop.submit {
-      self.lifecycle.appliedOffset = end - 1
-      if !logEnds.isEmpty { self.lifecycle.tell(logEnds) }
-    }
+    client.loop.submit { self.lifecycle.applied(end - 1, logEnds: logEnds) }
   }
 
   func noteBusy(_ partitions: [TopicIDPartition]) { client.loop.submit { self.client.noteBusy(partitions) } }

@@ -8,6 +8,10 @@ package protocol PartitionObserver: AnyObject {
   func partitionChanged(_ partition: HostedPartition)
   func highWatermarkAdvanced(_ partition: HostedPartition)
   func partitionGone(_ partition: HostedPartition)
+  /// Whether markers may be appended now. Not while the observer reads the log, because it would hear of them twice.
+  func takesMarkers(in partition: HostedPartition) -> Bool
+  /// A marker is replicated. This comes in the order of the log, among the results of the observer's own appends.
+  func transactionEnded(in partition: HostedPartition, by producer: ProducerID, isCommit: Bool)
   /// Any topics of the cluster were deleted.
   func topicsDeleted(_ names: Set<String>)
 }

@@ -27,8 +27,8 @@ package protocol LeaderWatcher: AnyObject {
 /// How a broker reaches the others.
 package struct BrokerNetwork {
   /// The name of the brokers' listener.
-  let listener: String
-  let security: PeerSecurity
+  package let listener: String
+  package let security: PeerSecurity
   let controller: any ControllerLink
   let leaders: any LeaderWatcher
 

@@ -1,0 +1,98 @@
+import Metadata
+import Primitives
+import Wire
+
+extension ActiveController {
+  /// The records that turn features on or off when `broker` replaces the registration of `id`. Nil unregisters it.
+  ///
+  /// A feature follows only a change in what all brokers support. So a level that an operator has lowered stays.
+  func featureChanges(_ id: BrokerID, becoming broker: BrokerRegistration?) -> [MetadataRecord] {
+    Feature.following.compactMap { feature in
+      let will = broker?.has(feature) != false && image.brokers.values.allSatisfy { $0.id == id || $0.has(feature) }
+      let level = will ? feature.levels.upperBound : 0
+      guard will != image.isEverywhere(feature), level != image.level(of: feature) else { return nil }
+      return .featureLevel(feature.name, level)
+    }
+  }
+
+  /// Whether the broker is too old for transactions that the cluster has had. It would leave them open for ever.
+  func lacksUsedFeature(_ broker: BrokerRegistration) -> Bool {
+    !broker.has(.transactions) && image.level(of: .transactions) > 0
+      && image.topicID(InternalTopics.transactions) != nil
+  }
+
+  /// UpdateFeatures (KIP-584, KIP-778). Either all of the updates are made, or none.
+  mutating func updateFeatures(
+    _ request: UpdateFeaturesRequest, at now: Instant, into effects: inout [ControllerEffect]
+  ) -> UpdateFeaturesResponse {
+    var named: Set<String> = []
+    for update in request.featureUpdates {
+      guard named.insert(update.feature).inserted else {
+        return request.failed(.invalidRequest, "The feature \(update.feature) is named more than once.")
+      }
+      guard let problem = problem(with: update) else { continue }
+      return request.failed(
+        .invalidUpdateVersion,
+        "The update failed for all features since the following feature had an error: Invalid update version "
+          + "\(update.maxVersionLevel) for feature \(update.feature). \(problem)")
+    }
+    let changed = request.featureUpdates.filter { $0.maxVersionLevel != image.features[$0.feature] ?? 0 }
+    if !request.validateOnly {
+      append(changed.map { .featureLevel($0.feature, $0.maxVersionLevel) }, at: now, into: &effects)
+    }
+    var response = UpdateFeaturesResponse()
+    response.errorMessage = nil
+    response.results = request.featureUpdates.map { update in
+      var result = UpdateFeaturesResponse.UpdatableFeatureResult()
+      (result.feature, result.errorMessage) = (update.feature, nil)
+      return result
+    }
+    return response
+  }
+
+  private func problem(with update: UpdateFeaturesRequest.FeatureUpdateKey) -> String? {
+    let (name, level) = (update.feature, update.maxVersionLevel)
+    guard (1...3).contains(update.upgradeType) else { return "The controller does not support the given upgrade type." }
+    guard level >= 0 else { return "A feature version cannot be less than 0." }
+    let levels = Feature.all.first { $0.name == name }?.levels ?? 0...0
+    guard levels.contains(level) else {
+      return levels == 0...0
+        ? "The controller does not support this feature."
+        : "The controller only supports versions \(levels.lowerBound)-\(levels.upperBound)"
+    }
+    if let broker = image.sortedBrokers.first(where: { !$0.supports(name, level: level) }) {
+      return "Broker \(broker.id) does not support this version. Upgrade it first."
+    }
+    guard level < image.features[name] ?? 0 else { return nil }
+    // Records are always written in their newest versions.
+    if name == Feature.metadata.name { return "The metadata cannot be written in an older version." }
+    // Version 0 of the request has the flag, and later ones have the type.
+    guard update.upgradeType == 1, !update.allowDowngrade else { return nil }
+    return "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe "
+      + "downgrade."
+  }
+}
+
+extension MetadataRecord {
+  static func featureLevel(_ name: String, _ level: Int16) -> MetadataRecord {
+    var record = FeatureLevelRecord()
+    (record.name, record.featureLevel) = (name, level)
+    return .featureLevel(record)
+  }
+}
+
+extension UpdateFeaturesRequest: ControllerRequest {
+  public var itemCount: Int { featureUpdates.count }
+
+  public func answer(
+    by controller: inout ActiveController, version: Int16, at now: Instant, into effects: inout [ControllerEffect]
+  ) -> UpdateFeaturesResponse {
+    controller.updateFeatures(self, at: now, into: &effects)
+  }
+
+  public func failed(_ code: Int16, _ message: String) -> UpdateFeaturesResponse {
+    var response = UpdateFeaturesResponse()
+    (response.errorCode, response.errorMessage) = (code, message)
+    return response
+  }
+}
