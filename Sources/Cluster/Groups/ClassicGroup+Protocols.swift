@@ -2,10 +2,8 @@ import Primitives
 import Wire
 
 extension ClassicGroup {
-  /// Whether clients can see this group.
-  var isKnown: Bool {
-    stored != nil || !offsets.isEmpty || state != .empty || !members.isEmpty || !pendingMembers.isEmpty
-  }
+  /// Whether it has anything in the log or in memory.
+  var isKnown: Bool { stored != nil || state != .empty || !members.isEmpty || !pendingMembers.isEmpty }
 
   /// Whether a member with these protocols has one in common with all current members.
   func supports(_ type: String, _ protocols: [SupportedProtocol]) -> Bool {

@@ -18,14 +18,12 @@ enum GroupState: String, Sendable {
 /// | CompletingRebalance | the leader's assignment is in the log | Stable |
 /// | CompletingRebalance, Stable | a member joins, leaves or times out | PreparingRebalance |
 ///
-/// Only `apply` changes the state that is in the log (`stored`, `offsets`), both for live appends and for replay. The
-/// rest is volatile. The next coordinator rebuilds it from `stored`.
+/// Only `stored` is in the log. The rest is volatile, and the next coordinator rebuilds it from `stored`.
 struct ClassicGroup: Sendable {
   let id: String
 
   // MARK: state in the log
   var stored: GroupMetadataValue?
-  var offsets: [String: [Int32: CommittedOffset]] = [:]
 
   // MARK: volatile state
   var state = GroupState.empty
@@ -49,12 +47,9 @@ struct ClassicGroup: Sendable {
   private var nextOrder: UInt64 = 0
   /// Member ids that were sent with MEMBER_ID_REQUIRED, with the time at which each expires.
   private(set) var pendingMembers: [String: Instant] = [:]
-  /// Estimated memory for members, pending members and committed offsets. Bytes.
+  /// Estimated memory for members and pending members. Bytes.
   private(set) var memberBytes = 0
   private(set) var pendingMemberBytes = 0
-  var committedBytes = 0
-  /// The number of committed offsets.
-  var committedCount = 0
   /// Members that have not sent SyncGroup in this generation.
   var pendingSync: Set<String> = []
   var joinDeadline: Instant?
@@ -63,17 +58,8 @@ struct ClassicGroup: Sendable {
   var initialDelay: InitialDelay?
   /// The append of this generation's assignment, until it is replicated.
   var assignmentAppend: AppendToken?
-  /// Appends of this group without a final result, oldest first.
-  var openAppends: [AppendToken] = []
-  /// The last append of the group's deletion. Requests that change the group wait until the deletion ends.
-  var deletion: AppendToken?
-  /// Whether more offsets have expired than one batch could delete. The others follow once it is replicated.
-  var hasMoreExpired = false
-  var deferred: [DeferredRequest] = []
   /// A lower bound for the group's deadlines.
   var earliestDeadline = Instant.distantFuture
-  /// The time of the group's valid entry in the queue of deadlines.
-  var scheduled = Instant.distantFuture
 
   struct InitialDelay: Sendable {
     /// What remains of the rebalance timeout after the current delay.
@@ -81,12 +67,6 @@ struct ClassicGroup: Sendable {
     /// The current delay.
     var delay: TimeSpan
     var newMemberAdded = false
-  }
-
-  struct DeferredRequest: Sendable {
-    var token: RequestToken
-    var request: GroupRequest
-    var context: GroupRequestContext
   }
 
   init(id: String) { self.id = id }
@@ -101,11 +81,6 @@ struct ClassicGroup: Sendable {
     .milliseconds(Int64(members.values.reduce(0) { max($0, $1.rebalanceTimeoutMs) }))
   }
   var allMembersJoined: Bool { awaitingJoinCount == members.count && pendingMembers.isEmpty }
-  /// Whether the group has nothing in the log and nothing in memory, so it can be removed.
-  var isForgotten: Bool {
-    stored == nil && offsets.isEmpty && state == .empty && members.isEmpty && pendingMembers.isEmpty
-      && openAppends.isEmpty && deferred.isEmpty && deletion == nil
-  }
 
   mutating func schedule(_ deadline: Instant) { earliestDeadline = min(earliestDeadline, deadline) }
 

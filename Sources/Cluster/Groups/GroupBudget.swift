@@ -23,12 +23,13 @@ public struct GroupBudget: Sendable, Equatable {
   var roomForNewGroups: Int { room - total / 4 }
 }
 
-extension ClassicGroup {
+extension Group {
   static let baseBytes = 400
-  static let offsetBytes = 200
 
   /// Estimated memory for the group. Bytes.
-  var heldBytes: Int { Self.baseBytes + id.utf8.count + memberBytes + pendingMemberBytes + committedBytes }
+  var heldBytes: Int {
+    Self.baseBytes + id.utf8.count + classic.memberBytes + classic.pendingMemberBytes + offsets.heldBytes
+  }
 }
 
 extension GroupMember {
@@ -47,9 +48,9 @@ extension StoredChange {
   /// Estimated memory for the change. Bytes. A group's metadata is already counted for its members.
   var heldBytes: Int {
     if case .offset(let topic, _, let offset) = self {
-      return ClassicGroup.offsetBytes + topic.utf8.count + (offset?.metadata.utf8.count ?? 0)
+      return GroupOffsets.offsetBytes + topic.utf8.count + (offset?.metadata.utf8.count ?? 0)
     }
-    return ClassicGroup.baseBytes
+    return Group.baseBytes
   }
 
   /// The smallest possible size of its record in a batch. Bytes.

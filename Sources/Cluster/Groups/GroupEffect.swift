@@ -1,9 +1,11 @@
+import Primitives
 import Wire
 
 /// What the shell has to do for a group shard.
 public enum GroupEffect: Sendable, Equatable {
   /// Write the records as one batch to the shard's partition with acks=all. Report the outcome with `appendResult`.
-  case append(AppendToken, [GroupRecord])
+  /// With a `producer`, the records belong to its transaction.
+  case append(AppendToken, [GroupRecord], producer: ProducerIdentity?)
   /// Send a response. Each request gets exactly one.
   case reply(RequestToken, GroupResponse)
   /// A stored record could not be read and was skipped. Log the reason.

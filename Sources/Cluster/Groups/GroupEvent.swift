@@ -14,8 +14,11 @@ public typealias AppendToken = UInt64
 public enum GroupEvent: Sendable {
   /// The replica became leader and starts to read its partition. The shard discards its state.
   case load(epoch: LeaderEpoch)
-  /// One stored record, in the order of the log. A nil value is a tombstone.
-  case replay(key: [UInt8], value: [UInt8]?, timestamp: Int64)
+  /// One stored record, in the order of the log. A nil value is a tombstone. With a `producer`, the record belongs to
+  /// this producer's open transaction.
+  case replay(key: [UInt8], value: [UInt8]?, timestamp: Int64, producer: ProducerID? = nil)
+  /// A marker, in the order of the log: among the replayed records, or among the results of appends.
+  case transactionEnded(ProducerID, isCommit: Bool)
   /// All records up to the high watermark at the start of the epoch have been replayed. The shard now serves requests,
   /// unless ``GroupShard/isRestoring`` is true. Then the shell sends the event again in another turn.
   case loaded(epoch: LeaderEpoch)
@@ -66,7 +69,8 @@ public enum GroupRequest: Sendable, Equatable {
   case syncGroup(SyncGroupRequest)
   case heartbeat(HeartbeatRequest)
   case leaveGroup(LeaveGroupRequest)
-  case offsetCommit(OffsetCommitRequest)
+  /// With a `producer`, it stands for a TxnOffsetCommit that the transaction's coordinator has confirmed.
+  case offsetCommit(OffsetCommitRequest, producer: ProducerIdentity? = nil)
   case offsetFetch(OffsetFetchRequest)
   case describeGroup(String)
   case deleteGroup(String)

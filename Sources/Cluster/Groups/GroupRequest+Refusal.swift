@@ -9,7 +9,7 @@ extension GroupRequest {
     case .syncGroup: .syncGroup(.refusal(code))
     case .heartbeat: .heartbeat(.refusal(code))
     case .leaveGroup: .leaveGroup(.refusal(code))
-    case .offsetCommit(let request): .offsetCommit(.refusal(code, of: request))
+    case .offsetCommit(let request, _): .offsetCommit(.refusal(code, of: request))
     case .offsetFetch(let request): .offsetFetch(.refusal(code, of: request, version: version))
     case .describeGroup(let id): .describeGroup(.refusal(code, group: id))
     case .deleteGroup(let id): .deleteGroup(.result(code, group: id))
@@ -34,7 +34,7 @@ extension JoinGroupResponse {
 
 extension OffsetCommitResponse {
   /// Rejects every partition with the same code. OffsetCommit has no error code for the whole request.
-  static func refusal(_ code: ErrorCode, of request: OffsetCommitRequest) -> Self {
+  public static func refusal(_ code: ErrorCode, of request: OffsetCommitRequest) -> Self {
     var response = Self()
     response.topics = request.topics.map { topic in
       var answer = OffsetCommitResponseTopic()

@@ -3,19 +3,16 @@ import Wire
 
 extension GroupShard {
   /// Starts to append a batch. State that must be in the log does not change before the result.
+  @discardableResult
   mutating func append(
-    _ changes: [StoredChange], to group: inout ClassicGroup, for purpose: PendingAppend.Purpose,
+    _ changes: [StoredChange], to id: String, by producer: ProducerIdentity? = nil, for purpose: PendingAppend.Purpose,
     at time: Moment, into effects: inout [GroupEffect]
   ) -> AppendToken {
-    let token = begin(PendingAppend(group: group.id, changes: changes, purpose: purpose), at: time)
-    group.openAppends.append(token)
-    effects.append(.append(token, changes.map { $0.record(group: group.id) }))
-    return token
-  }
-
-  mutating func begin(_ append: PendingAppend, at time: Moment) -> AppendToken {
+    let append = PendingAppend(group: id, changes: changes, purpose: purpose, producer: producer?.id)
     let token = nextAppendToken
     nextAppendToken += 1
+    openAppends[id, default: []].append(token)
+    effects.append(.append(token, changes.map { $0.record(group: id) }, producer: producer))
     appends[token] = append
     heldBytes += append.heldBytes
     appendBytes += append.heldBytes
@@ -41,12 +38,10 @@ extension GroupShard {
     switch code {
     case .none:
       // The high watermark passes records in order, so earlier batches are replicated as well.
-      while let first = appendsInDoubt.first, first <= token {
-        _ = appendsInDoubt.popFirst()
-        if first < token { succeed(first, at: time, into: &effects) }
-      }
+      settleAppends(through: token, at: time, into: &effects)
       succeed(token, at: time, into: &effects)
     case .requestTimedOut, .notEnoughReplicasAfterAppend:
+      if code == .notEnoughReplicasAfterAppend { lastReportedAppend = token }
       guard appends[token]?.isInDoubt == false else { return }
       appends[token]?.isInDoubt = true
       appendsInDoubt.append(token)
@@ -59,33 +54,41 @@ extension GroupShard {
     while let first = appendTimeouts.first, appends[first.append] == nil { appendTimeouts.removeFirst() }
   }
 
+  /// The appends in doubt up to this one are replicated.
+  mutating func settleAppends(through token: AppendToken, at time: Moment, into effects: inout [GroupEffect]) {
+    while let first = appendsInDoubt.first, first <= token {
+      appendsInDoubt.removeFirst()
+      succeed(first, at: time, into: &effects)
+    }
+  }
+
   private mutating func forget(_ token: AppendToken) -> PendingAppend? {
     guard let append = appends.removeValue(forKey: token) else { return nil }
     heldBytes -= append.heldBytes
     appendBytes -= append.heldBytes
+    openAppends[append.group]?.removeAll { $0 == token }
+    if openAppends[append.group]?.isEmpty == true { openAppends[append.group] = nil }
     return append
   }
 
   private mutating func succeed(_ token: AppendToken, at time: Moment, into effects: inout [GroupEffect]) {
     guard let pending = forget(token) else { return }
-    var group = take(pending.group) ?? ClassicGroup(id: pending.group)
-    group.close(token)
-    for change in pending.changes { _ = group.apply(change) }
+    for change in pending.changes { apply(change, to: pending.group, by: pending.producer) }
+    guard var group = take(pending.group) else { return }
     switch pending.purpose {
     case .creation: break
     case .offsetCommit(let request, let response): effects.append(.reply(request, .offsetCommit(response)))
     case .assignment(let generation):
-      assignmentStored(&group, generation: generation, append: token, at: time, into: &effects)
+      assignmentStored(&group.classic, generation: generation, append: token, at: time, into: &effects)
     case .staticMember(let request, let memberID, _, let generation, let response):
-      guard group.state == .stable, group.generation == generation, group.members[memberID]?.joinToken == request
-      else { break }
-      group.setJoinToken(nil, of: memberID)
-      group.restartSession(of: memberID, at: time)
+      guard group.classic.isWaiting(memberID, with: request, in: generation) else { break }
+      group.classic.setJoinToken(nil, of: memberID)
+      group.classic.restartSession(of: memberID, at: time)
       effects.append(.reply(request, .joinGroup(response)))
     case .emptied(let leaves):
       for leave in leaves { effects.append(.reply(leave.token, .leaveGroup(leave.response))) }
     case .deletion(let request):
-      if !group.offsets.isEmpty || group.stored != nil {
+      if !group.offsets.isEmpty || group.classic.stored != nil {
         // Another turn deletes the next offsets.
         unfinishedDeletions.append((group.id, request))
         break
@@ -115,23 +118,21 @@ extension GroupShard {
     } else {
       _ = forget(token)
       if pending.isInDoubt { appendsInDoubt.removeAll { $0 == token } }
-      group.close(token)
     }
     switch pending.purpose {
     case .creation:
-      if !isInDoubt { creationFailed(&group, PendingAppend.groupError(code), into: &effects) }
+      if !isInDoubt { creationFailed(&group.classic, PendingAppend.groupError(code), into: &effects) }
     case .assignment(let generation):
       assignmentFailed(
-        &group, generation: generation, append: token, PendingAppend.groupError(code), at: time, into: &effects)
+        &group.classic, generation: generation, append: token, PendingAppend.groupError(code), at: time, into: &effects)
     case .staticMember(let request, let memberID, let instanceID, let generation, _):
-      guard group.state == .stable, group.generation == generation, group.members[memberID]?.joinToken == request
-      else { break }
-      group.setJoinToken(nil, of: memberID)
+      guard group.classic.isWaiting(memberID, with: request, in: generation) else { break }
+      group.classic.setJoinToken(nil, of: memberID)
       effects.append(.reply(request, .joinGroup(.refusal(PendingAppend.groupError(code), memberID: memberID))))
       if isInDoubt {
-        group.restartSession(of: memberID, at: time)
+        group.classic.restartSession(of: memberID, at: time)
       } else {
-        group.restoreStaticMember(memberID, instanceID: instanceID, at: time)
+        group.classic.restoreStaticMember(memberID, instanceID: instanceID, at: time)
       }
     case .deletion:
       if !isInDoubt {
@@ -145,7 +146,7 @@ extension GroupShard {
 
   /// Handles the requests that waited for the result of a deletion.
   private mutating func endDeletion(
-    of group: consuming ClassicGroup, survives: Bool, at time: Moment, into effects: inout [GroupEffect]
+    of group: consuming Group, survives: Bool, at time: Moment, into effects: inout [GroupEffect]
   ) {
     let deferred = group.deferred
     if survives {
@@ -160,44 +161,16 @@ extension GroupShard {
   private mutating func creationFailed(
     _ group: inout ClassicGroup, _ code: ErrorCode, into effects: inout [GroupEffect]
   ) {
-    guard group.stored == nil, group.openAppends.isEmpty else { return }
+    guard group.stored == nil, openAppends[group.id] == nil else { return }
     for member in group.sortedMembers { dismiss(member.id, from: &group, code, into: &effects) }
-    var blank = ClassicGroup(id: group.id)
-    blank.offsets = group.offsets
-    blank.committedBytes = group.committedBytes
-    blank.committedCount = group.committedCount
-    blank.deletion = group.deletion
-    blank.deferred = group.deferred
-    group = blank
+    group = ClassicGroup(id: group.id)
   }
 }
 
 extension ClassicGroup {
-  /// Applies a record to the state that is in the log, for live appends and for replay. Returns by how many bytes the
-  /// group's estimated size grows.
-  mutating func apply(_ change: StoredChange) -> Int {
-    var previous: CommittedOffset?
-    switch change {
-    case .metadata(let value):
-      stored = value
-      return 0
-    case .offset(let topic, let partition, let offset?):
-      previous = offsets[topic, default: [:]].updateValue(offset.asStored, forKey: partition)
-    case .offset(let topic, let partition, nil):
-      previous = offsets[topic]?.removeValue(forKey: partition)
-      if offsets[topic]?.isEmpty == true { offsets[topic] = nil }
-    }
-    func size(_ offset: CommittedOffset?) -> Int { offset.map { Self.offsetBytes + $0.metadata.utf8.count } ?? 0 }
-    guard case .offset(_, _, let offset) = change else { return 0 }
-    let growth = size(offset) - size(previous)
-    committedBytes += growth
-    committedCount += (offset == nil ? 0 : 1) - (previous == nil ? 0 : 1)
-    return growth
-  }
-
-  /// Removes an append that has its final result. Usually it is the oldest.
-  mutating func close(_ token: AppendToken) {
-    if let index = openAppends.firstIndex(of: token) { openAppends.remove(at: index) }
+  /// Whether a static member that returned during this generation still waits for the response to its JoinGroup.
+  func isWaiting(_ memberID: String, with request: RequestToken, in generation: Int32) -> Bool {
+    state == .stable && self.generation == generation && members[memberID]?.joinToken == request
   }
 
   mutating func restartSession(of memberID: String, at time: Moment) {

@@ -28,13 +28,13 @@ extension GroupShard {
     guard servingEpoch != nil else { return counts }
     // There may be very many groups, so they are not copied.
     for index in groups.indices {
-      switch groups.values[index].state {
+      switch groups.values[index].classic.state {
       case .empty: counts.empty += 1
       case .preparingRebalance: counts.preparingRebalance += 1
       case .completingRebalance: counts.completingRebalance += 1
       case .stable: counts.stable += 1
       }
-      counts.offsets += groups.values[index].committedCount
+      counts.offsets += groups.values[index].offsets.count
     }
     return counts
   }

@@ -7,9 +7,9 @@ extension GroupShard {
   ) {
     func refuse(_ code: ErrorCode) { effects.append(.reply(token, .deleteGroup(.result(code, group: id)))) }
     guard groups[id]?.isKnown == true, var group = take(id) else { return refuse(.groupIdNotFound) }
-    if group.state == .empty {
+    if group.classic.state == .empty {
       // Member ids given out before are no longer valid. Their owners will get an error and ask for a new one.
-      group.removePendingMembers()
+      group.classic.removePendingMembers()
       delete(&group, for: token, at: time, into: &effects)
     } else {
       refuse(.nonEmptyGroup)
@@ -20,12 +20,12 @@ extension GroupShard {
   /// Writes tombstones for a group's offsets, and in the last batch for the group itself. If they need several batches,
   /// the next one follows in another turn, once this one is replicated.
   mutating func delete(
-    _ group: inout ClassicGroup, for request: RequestToken?, at time: Moment, into effects: inout [GroupEffect]
+    _ group: inout Group, for request: RequestToken?, at time: Moment, into effects: inout [GroupEffect]
   ) {
     var offsets = Heap(partitions(of: group, topics: nil))
     var changes = nextTombstones(from: &offsets, group: group.id)
     if offsets.isEmpty { changes.append(.metadata(nil)) }
-    group.deletion = append(changes, to: &group, for: .deletion(request), at: time, into: &effects)
+    group.deletion = append(changes, to: group.id, for: .deletion(request), at: time, into: &effects)
   }
 
   /// Goes on with one group that has more offsets than one batch could delete.
@@ -43,18 +43,18 @@ extension GroupShard {
   ) {
     func refuse(_ code: ErrorCode) { effects.append(.reply(token, .offsetDelete(.refusal(code)))) }
     let id = request.groupId
-    guard groups[id]?.isKnown == true, var group = take(id) else { return refuse(.groupIdNotFound) }
-    guard group.state == .empty || group.protocolType == ClassicGroup.consumerProtocolType else {
-      keep(group)
+    guard groups[id]?.isKnown == true, let group = groups[id] else { return refuse(.groupIdNotFound) }
+    let isConsuming = group.classic.protocolType == ClassicGroup.consumerProtocolType
+    guard group.classic.state == .empty || isConsuming else {
       return refuse(.nonEmptyGroup)
     }
-    let inFlight = pendingOffsets(of: group)
+    let inFlight = offsetsInFlight(of: id)
     var response = OffsetDeleteResponse()
     var changes: [StoredChange] = []
     // If the subscriptions are unknown, all topics count as read, as in Kafka.
-    let subscribed = group.subscribedTopics
+    let subscribed = group.classic.subscribedTopics
     for topic in request.topics {
-      let isRead = subscribed?.contains(topic.name) ?? (group.protocolType == ClassicGroup.consumerProtocolType)
+      let isRead = subscribed?.contains(topic.name) ?? isConsuming
       let code: ErrorCode = isRead ? .groupSubscribedToTopic : .none
       var answer = OffsetDeleteResponse.OffsetDeleteResponseTopic()
       answer.name = topic.name
@@ -66,29 +66,24 @@ extension GroupShard {
       }
       response.topics.append(answer)
       guard code == .none else { continue }
-      for index in topic.partitions.lazy.map(\.partitionIndex)
-      where group.offsets[topic.name]?[index] != nil || inFlight[topic.name]?.contains(index) == true {
+      for index in topic.partitions.lazy.map(\.partitionIndex) {
+        let name = TopicPartition(topic.name, PartitionID(index))
+        guard group.offsets.contains(name) || inFlight.contains(name) else { continue }
         changes.append(.offset(topic: topic.name, partition: index, nil))
       }
     }
     if changes.isEmpty {
       effects.append(.reply(token, .offsetDelete(response)))
     } else {
-      _ = append(changes, to: &group, for: .offsetDeletion(token, response), at: time, into: &effects)
+      append(changes, to: group.id, for: .offsetDeletion(token, response), at: time, into: &effects)
     }
-    keep(group)
   }
 
   /// Deletes the offsets of deleted topics. A new topic with the same name must start without offsets.
   mutating func removeOffsets(ofTopics gone: Set<String>, at time: Moment, into effects: inout [GroupEffect]) {
     if case .loading = phase { deletedDuringLoad.formUnion(gone) }
     guard servingEpoch != nil else { return }
-    // There may be very many groups, and very many topics may go at once.
-    func isConcerned(_ offsets: [String: [Int32: CommittedOffset]]) -> Bool {
-      if offsets.count < gone.count { return offsets.keys.contains { gone.contains($0) } }
-      return gone.contains { offsets[$0] != nil }
-    }
-    for id in ids(at: { !groups.values[$0].openAppends.isEmpty || isConcerned(groups.values[$0].offsets) }) {
+    for id in ids(at: { openAppends[groups.keys[$0]] != nil || groups.values[$0].offsets.contains(anyOf: gone) }) {
       deletedTopics[id] = deletedTopics[id]?.union(gone) ?? gone
     }
     deletionQueue = Heap(deletedTopics.keys)
@@ -107,29 +102,27 @@ extension GroupShard {
   /// Returns the number of offsets.
   @discardableResult
   mutating func removeDeletedTopics(from id: String, at time: Moment, into effects: inout [GroupEffect]) -> Int {
-    guard let gone = deletedTopics.removeValue(forKey: id), var group = take(id) else { return 0 }
+    guard let gone = deletedTopics.removeValue(forKey: id), let group = groups[id] else { return 0 }
     var offsets = Heap(partitions(of: group, topics: gone))
     let count = offsets.count
     while !offsets.isEmpty {
       let changes = nextTombstones(from: &offsets, group: id)
-      _ = append(changes, to: &group, for: .offsetDeletion(nil, OffsetDeleteResponse()), at: time, into: &effects)
+      append(changes, to: group.id, for: .offsetDeletion(nil, OffsetDeleteResponse()), at: time, into: &effects)
     }
-    keep(group)
     return count
   }
 
-  /// The partitions for which a group has offsets in these topics (nil: in all). They include those whose append is not
-  /// finished yet.
-  private func partitions(of group: ClassicGroup, topics: Set<String>?) -> [TopicPartition] {
+  /// The partitions for which a group has offsets in these topics (nil: in all). They include those whose append or
+  /// transaction is not finished yet.
+  private func partitions(of group: Group, topics: Set<String>?) -> [TopicPartition] {
     func isWanted(_ topic: String) -> Bool { topics?.contains(topic) ?? true }
     var partitions: [TopicPartition] = []
-    for (topic, offsets) in group.offsets where isWanted(topic) {
+    for (topic, offsets) in group.offsets.committed where isWanted(topic) {
       for index in offsets.keys { partitions.append(TopicPartition(topic, PartitionID(index))) }
     }
-    for (topic, indexes) in pendingOffsets(of: group) where isWanted(topic) {
-      for index in indexes where group.offsets[topic]?[index] == nil {
-        partitions.append(TopicPartition(topic, PartitionID(index)))
-      }
+    for name in offsetsInFlight(of: group.id).union(group.offsets.pending.keys)
+    where isWanted(name.topic) && group.offsets.committed[name.topic]?[name.partition.rawValue] == nil {
+      partitions.append(name)
     }
     return partitions
   }

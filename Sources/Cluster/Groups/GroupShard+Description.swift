@@ -6,7 +6,7 @@ extension GroupShard {
   func describe(_ id: String, version: Int16) -> DescribeGroupsResponse.DescribedGroup {
     var answer = DescribeGroupsResponse.DescribedGroup()
     answer.groupId = id
-    guard let group = groups[id], group.isKnown else {
+    guard groups[id]?.isKnown == true, let group = groups[id]?.classic else {
       answer.groupState = "Dead"
       if version >= 6 {
         answer.errorCode = ErrorCode.groupIdNotFound.rawValue
@@ -40,7 +40,7 @@ extension GroupShard {
     guard types.isEmpty || types.contains(Self.groupType) else { return response }
     let states = Set(request.statesFilter.map { $0.lowercased() })
     for id in ids {
-      guard let group = groups[id], group.isKnown else { continue }
+      guard groups[id]?.isKnown == true, let group = groups[id]?.classic else { continue }
       guard states.isEmpty || states.contains(group.state.rawValue.lowercased()) else { continue }
       var entry = ListGroupsResponse.ListedGroup()
       entry.groupId = group.id

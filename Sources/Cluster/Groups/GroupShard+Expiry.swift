@@ -11,11 +11,10 @@ extension GroupShard {
     var left = Self.groupsAtOnce
     while left > 0, let entry = deadlines.popFirst(where: { $0.moment <= time.now }) {
       guard groups[entry.group]?.scheduled == entry.moment, var group = take(entry.group) else { continue }
-      left -= 1 + (group.members.count + group.pendingMembers.count) / Self.membersLikeAGroup
+      left -= 1 + (group.classic.members.count + group.classic.pendingMembers.count) / Self.membersLikeAGroup
       group.scheduled = .distantFuture
-      group.earliestDeadline = .distantFuture
-      expireDeadlines(&group, at: time, into: &effects)
-      group.earliestDeadline = group.nextDeadline
+      expireDeadlines(&group.classic, at: time, into: &effects)
+      group.classic.earliestDeadline = group.classic.nextDeadline
       keep(group)
     }
     if let check = nextRetentionCheck, check <= time.now, retentionQueue.isEmpty {
@@ -72,37 +71,26 @@ extension GroupShard {
 
   /// Writes tombstones for expired offsets, or deletes the group if nothing else is left.
   private mutating func expireOffsets(
-    _ group: inout ClassicGroup, at time: Moment, into effects: inout [GroupEffect]
+    _ group: inout Group, at time: Moment, into effects: inout [GroupEffect]
   ) {
     guard group.deletion == nil else { return }
     let (expired, isNothingLeft) = group.expiredOffsets(
       retentionMs: Int64(configuration.offsetsRetentionMinutes) * 60_000, at: time)
-    let isIdle = group.state == .empty && group.pendingMembers.isEmpty && group.openAppends.isEmpty
+    let isIdle = group.classic.state == .empty && group.classic.pendingMembers.isEmpty && openAppends[group.id] == nil
     if isIdle, isNothingLeft, group.isKnown {
       return delete(&group, for: nil, at: time, into: &effects)
     }
-    let inFlight = pendingOffsets(of: group)
-    var offsets = Heap(expired.filter { inFlight[$0.topic]?.contains($0.partition.rawValue) != true })
+    let inFlight = offsetsInFlight(of: group.id)
+    var offsets = Heap(expired.filter { !inFlight.contains($0) })
     let changes = nextTombstones(from: &offsets, group: group.id)
     group.hasMoreExpired = !offsets.isEmpty
     if !changes.isEmpty {
-      _ = append(changes, to: &group, for: .offsetDeletion(nil, OffsetDeleteResponse()), at: time, into: &effects)
-    } else if isIdle, let stored = group.stored, !stored.members.isEmpty {
+      append(changes, to: group.id, for: .offsetDeletion(nil, OffsetDeleteResponse()), at: time, into: &effects)
+    } else if isIdle, let stored = group.classic.stored, !stored.members.isEmpty {
       // The record that this group is empty could not be written. Without it, the group would never expire on another
       // coordinator.
-      _ = append([.metadata(group.metadata { _ in [] })], to: &group, for: .emptied([]), at: time, into: &effects)
+      append([.metadata(group.classic.metadata { _ in [] })], to: group.id, for: .emptied([]), at: time, into: &effects)
     }
-  }
-
-  /// Partitions with a commit or a tombstone that is not replicated yet.
-  func pendingOffsets(of group: ClassicGroup) -> [String: Set<Int32>] {
-    var partitions: [String: Set<Int32>] = [:]
-    for token in group.openAppends {
-      for case .offset(let topic, let partition, _) in appends[token]?.changes ?? [] {
-        partitions[topic, default: []].insert(partition)
-      }
-    }
-    return partitions
   }
 }
 
@@ -113,23 +101,25 @@ extension ClassicGroup {
     for member in members.values where !member.isExemptFromSession { earliest = min(earliest, member.sessionDeadline) }
     return earliest
   }
+}
 
+extension Group {
   /// The partitions whose offsets have expired, and whether the group has no others.
   ///
   /// KIP-211: the offsets of an empty group expire some time after it became empty. These expire some time after their
   /// commit: offsets of simple consumers (no protocol type), and of topics that a stable consumer group no longer
-  /// reads.
+  /// reads. An offset does not expire while a transaction may replace it.
   func expiredOffsets(retentionMs: Int64, at time: Moment) -> (expired: [TopicPartition], isNothingLeft: Bool) {
     if offsets.isEmpty { return ([], true) }
     let isUsed: (String) -> Bool
     let base: (CommittedOffset) -> Int64
-    if protocolType == nil {
+    if classic.protocolType == nil {
       isUsed = { _ in false }
       base = { $0.commitTimestamp }
-    } else if state == .empty {
+    } else if classic.state == .empty {
       isUsed = { _ in false }
-      base = { stateTimestamp ?? $0.commitTimestamp }
-    } else if state == .stable, let topics = subscribedTopics {
+      base = { classic.stateTimestamp ?? $0.commitTimestamp }
+    } else if classic.state == .stable, let topics = classic.subscribedTopics {
       isUsed = { topics.contains($0) }
       base = { $0.commitTimestamp }
     } else {
@@ -137,14 +127,15 @@ extension ClassicGroup {
     }
     let now = time.retentionClockMs
     var expired: [TopicPartition] = []
-    var isNothingLeft = true
-    for (topic, partitions) in offsets {
+    var isNothingLeft = offsets.pending.isEmpty
+    for (topic, partitions) in offsets.committed {
       for (partition, offset) in partitions {
         let age = now.subtractingReportingOverflow(base(offset))
         let isDue =
           offset.expireTimestamp.map { now >= $0 } ?? (!age.overflow && age.partialValue >= retentionMs)
-        if isDue, !isUsed(topic) {
-          expired.append(TopicPartition(topic, PartitionID(partition)))
+        let name = TopicPartition(topic, PartitionID(partition))
+        if isDue, !isUsed(topic), offsets.pending[name] == nil {
+          expired.append(name)
         } else {
           isNothingLeft = false
         }

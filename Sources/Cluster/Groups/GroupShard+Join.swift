@@ -25,31 +25,31 @@ extension GroupShard {
       if let existing { keep(existing) }
       return refuse(.unknownMemberId)
     }
-    var group = existing ?? ClassicGroup(id: request.groupId)
+    var group = existing ?? Group(id: request.groupId)
     let before = nextAppendToken
     let join = Join(token: token, request: request, context: context)
-    if !hasRoom(for: request.memberId, in: group) {
+    if !hasRoom(for: request.memberId, in: group.classic) {
       refuse(.groupMaxSizeReached)
-      if group.removePendingMember(request.memberId) {
-        completeJoinIfAllJoined(&group, at: time, into: &effects)
+      if group.classic.removePendingMember(request.memberId) {
+        completeJoinIfAllJoined(&group.classic, at: time, into: &effects)
       }
     } else if let code = growthRefusal(join, of: group, isNew: isNewGroup) {
       refuse(code)
-    } else if !group.supports(request.protocolType, [SupportedProtocol](request)) {
+    } else if !group.classic.supports(request.protocolType, [SupportedProtocol](request)) {
       refuse(.inconsistentGroupProtocol)
     } else if request.memberId.isEmpty {
-      joinWithoutID(join, &group, at: time, into: &effects)
-    } else if request.groupInstanceId == nil, group.removePendingMember(request.memberId) {
+      joinWithoutID(join, &group.classic, at: time, into: &effects)
+    } else if request.groupInstanceId == nil, group.classic.removePendingMember(request.memberId) {
       // Only dynamic members have to join twice. With an instance id, there could be two members of that instance.
-      addMember(request.memberId, join, to: &group, at: time, into: &effects)
-    } else if let code = group.validate(request.memberId, instanceID: request.groupInstanceId) {
+      addMember(request.memberId, join, to: &group.classic, at: time, into: &effects)
+    } else if let code = group.classic.validate(request.memberId, instanceID: request.groupInstanceId) {
       refuse(code)
     } else {
-      rejoin(join, &group, at: time, into: &effects)
+      rejoin(join, &group.classic, at: time, into: &effects)
     }
     if isNewGroup, group.isKnown, before == nextAppendToken {
       // Like Kafka, first write an empty group, so that the next coordinator knows it too.
-      _ = append([.metadata(.newGroup(at: time))], to: &group, for: .creation, at: time, into: &effects)
+      append([.metadata(.newGroup(at: time))], to: group.id, for: .creation, at: time, into: &effects)
     }
     keep(group)
   }
@@ -77,8 +77,8 @@ extension GroupShard {
   }
 
   /// Why the group would become too large with this member. Nil if it would not.
-  private func growthRefusal(_ join: Join, of group: ClassicGroup, isNew: Bool) -> ErrorCode? {
-    let request = join.request
+  private func growthRefusal(_ join: Join, of whole: Group, isNew: Bool) -> ErrorCode? {
+    let (request, group) = (join.request, whole.classic)
     let returns = request.groupInstanceId.map { group.staticMembers[$0] != nil } ?? false
     if group.members.count >= budget.members, group.members[request.memberId] == nil, !returns {
       return .groupMaxSizeReached
@@ -88,7 +88,7 @@ extension GroupShard {
       + 2 * (request.groupInstanceId?.utf8.count ?? 0)
     let growth = brought - (group.members[request.memberId]?.heldBytes ?? 0)
     guard growth > 0 else { return nil }
-    if group.heldBytes + growth > budget.group { return .groupMaxSizeReached }
+    if whole.heldBytes + growth > budget.group { return .groupMaxSizeReached }
     return growth > (isNew ? budget.roomForNewGroups : budget.room) ? .coordinatorNotAvailable : nil
   }
 

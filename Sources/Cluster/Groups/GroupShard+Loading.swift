@@ -8,9 +8,9 @@ extension GroupShard {
     for case (let group, let request?) in unfinishedDeletions {
       effects.append(.reply(request, .deleteGroup(.result(.notCoordinator, group: group))))
     }
-    let waiting = ids { !groups.values[$0].members.isEmpty || !groups.values[$0].deferred.isEmpty }
+    let waiting = ids { !groups.values[$0].classic.members.isEmpty || !groups.values[$0].deferred.isEmpty }
     for group in waiting.sorted().compactMap({ groups[$0] }) {
-      for member in group.sortedMembers(where: { $0.joinToken != nil || $0.syncToken != nil }) {
+      for member in group.classic.sortedMembers(where: { $0.joinToken != nil || $0.syncToken != nil }) {
         if let token = member.joinToken {
           effects.append(.reply(token, .joinGroup(.refusal(.notCoordinator, memberID: member.id))))
         }
@@ -33,6 +33,8 @@ extension GroupShard {
     unfinishedDeletions = []
     deletedDuringLoad = []
     appends = [:]
+    openAppends = [:]
+    transactions = [:]
     appendsInDoubt = []
     appendTimeouts.removeAll()
     deadlines.removeAll()
@@ -41,12 +43,11 @@ extension GroupShard {
   }
 
   /// Applies one stored record. Skips records of other kinds of groups.
-  mutating func replay(key: [UInt8], value: [UInt8]?, into effects: inout [GroupEffect]) {
+  mutating func replay(key: [UInt8], value: [UInt8]?, by producer: ProducerID?, into effects: inout [GroupEffect]) {
     guard case .loading = phase else { return }
     do throws(DecodeError) {
       guard let (id, change) = try StoredChange.decode(key: key, value: value) else { return }
-      if groups[id] == nil { heldBytes += ClassicGroup(id: id).heldBytes }
-      heldBytes += groups[id, default: ClassicGroup(id: id)].apply(change)
+      apply(change, to: id, by: producer)
     } catch {
       effects.append(.unreadableRecord(reason: "\(error)"))
     }
@@ -62,14 +63,14 @@ extension GroupShard {
     if !isRestoring {
       isRestoring = true
       // Most groups may have only offsets and no other state.
-      restorationQueue = Heap(ids { groups.values[$0].stored != nil || groups.values[$0].offsets.isEmpty })
+      restorationQueue = Heap(ids { groups.values[$0].classic.stored != nil || groups.values[$0].offsets.isEmpty })
     }
     var work = Self.groupBytesAtOnce
     while work > 0, let id = restorationQueue.popFirst() {
       guard var group = take(id) else { continue }
-      group.restoreVolatileState(at: time)
-      if group.members.count > Int(configuration.groupMaxSize) {
-        _ = prepareRebalance(&group, at: time, into: &effects)
+      group.classic.restoreVolatileState(at: time)
+      if group.classic.members.count > Int(configuration.groupMaxSize) {
+        _ = prepareRebalance(&group.classic, at: time, into: &effects)
       }
       work -= group.heldBytes
       keep(group)

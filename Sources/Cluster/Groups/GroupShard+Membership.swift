@@ -7,14 +7,14 @@ extension GroupShard {
   ) {
     let code = heartbeatResult(request)
     if code == .none || code == .rebalanceInProgress {
-      groups[request.groupId]?.restartSession(of: request.memberId, at: time)
+      groups[request.groupId]?.classic.restartSession(of: request.memberId, at: time)
       keepScheduled(request.groupId)
     }
     effects.append(.reply(token, .heartbeat(.refusal(code))))
   }
 
   private func heartbeatResult(_ request: HeartbeatRequest) -> ErrorCode {
-    guard let group = groups[request.groupId] else { return .unknownMemberId }
+    guard let group = groups[request.groupId]?.classic else { return .unknownMemberId }
     if let code = group.validate(request.memberId, instanceID: request.groupInstanceId) { return code }
     if request.generationId != group.generation { return .illegalGeneration }
     switch group.state {
@@ -42,13 +42,13 @@ extension GroupShard {
     var results: [LeaveGroupResponse.MemberResponse] = []
     var haveMembersLeft = false
     for leaver in leavers {
-      let code = leave(leaver, &group, into: &effects)
+      let code = leave(leaver, &group.classic, into: &effects)
       haveMembersLeft = haveMembersLeft || code == .none
       results.append(.init(leaver, code))
     }
     let response = LeaveGroupResponse(results, version: context.version)
     var emptied: AppendToken?
-    if haveMembersLeft { emptied = memberGone(&group, at: time, into: &effects) }
+    if haveMembersLeft { emptied = memberGone(&group.classic, at: time, into: &effects) }
     if let emptied {
       appends[emptied]?.purpose = .emptied([.init(token: token, response: response)])
     } else {

@@ -3,10 +3,11 @@ import Wire
 
 extension GroupShard {
   mutating func offsetCommit(
-    _ token: RequestToken, _ request: OffsetCommitRequest, at time: Moment, into effects: inout [GroupEffect]
+    _ token: RequestToken, _ request: OffsetCommitRequest, by producer: ProducerIdentity?, at time: Moment,
+    into effects: inout [GroupEffect]
   ) {
     let id = request.groupId
-    if let code = commitRefusal(request) {
+    if let code = commitRefusal(request, isTransactional: producer != nil) {
       effects.append(.reply(token, .offsetCommit(.refusal(code, of: request))))
       return
     }
@@ -20,7 +21,7 @@ extension GroupShard {
       return
     }
     // Like a heartbeat, a commit restarts the member's session timeout.
-    groups[id]?.restartSession(of: request.memberId, at: time)
+    if producer == nil { groups[id]?.classic.restartSession(of: request.memberId, at: time) }
 
     var expireTimestamp: Int64?
     if request.retentionTimeMs != -1 {
@@ -43,23 +44,23 @@ extension GroupShard {
       effects.append(.reply(token, .offsetCommit(response)))
       return
     }
-    if let code = growthRefusal(changes, of: id) {
+    if let code = growthRefusal(changes, of: id, isTransactional: producer != nil) {
       effects.append(.reply(token, .offsetCommit(response.failed(code))))
       return
     }
     // Change the group in place: commits are the most frequent requests, and the group may be large.
-    if groups[id] == nil { heldBytes += ClassicGroup(id: id).heldBytes }
-    let append = begin(
-      PendingAppend(group: id, changes: changes, purpose: .offsetCommit(token, response)), at: time)
-    groups[id, default: ClassicGroup(id: id)].openAppends.append(append)
+    if groups[id] == nil {
+      groups[id] = Group(id: id)
+      heldBytes += Group(id: id).heldBytes
+    }
+    append(changes, to: id, by: producer, for: .offsetCommit(token, response), at: time, into: &effects)
     keepScheduled(id)
-    effects.append(.append(append, changes.map { $0.record(group: id) }))
   }
 
   /// Why the whole commit is rejected. Nil if it is not.
-  private func commitRefusal(_ request: OffsetCommitRequest) -> ErrorCode? {
+  private func commitRefusal(_ request: OffsetCommitRequest, isTransactional: Bool) -> ErrorCode? {
     let generation = request.generationIdOrMemberEpoch
-    guard let group = groups[request.groupId] else {
+    guard let group = groups[request.groupId]?.classic else {
       // A consumer that assigns its own partitions needs no members. Its first commit creates the group.
       return generation < 0 ? nil : .illegalGeneration
     }
@@ -67,23 +68,26 @@ extension GroupShard {
     if generation >= 0 || !request.memberId.isEmpty || request.groupInstanceId != nil {
       if let code = group.validate(request.memberId, instanceID: request.groupInstanceId) { return code }
       if generation != group.generation { return .illegalGeneration }
-    } else {
+    } else if !isTransactional {
       return .unknownMemberId
     }
-    return group.state == .completingRebalance ? .rebalanceInProgress : nil
+    // A transaction's offsets are safe during a rebalance: the next owner waits for them.
+    return group.state == .completingRebalance && !isTransactional ? .rebalanceInProgress : nil
   }
 
   /// Why the group may not store these offsets. Nil if it may. New offsets for known partitions need no additional
   /// memory.
-  private func growthRefusal(_ changes: [StoredChange], of id: String) -> ErrorCode? {
+  private func growthRefusal(_ changes: [StoredChange], of id: String, isTransactional: Bool) -> ErrorCode? {
     let group = groups[id]
     let held = group?.heldBytes ?? 0
     let room = group == nil ? budget.roomForNewGroups : budget.room
     let most = changes.reduce(0) { $0 + $1.heldBytes }
     if most <= room, held + most <= budget.group { return nil }
     var growth = 0
-    for case .offset(let topic, let partition, _) in changes where group?.offsets[topic]?[partition] == nil {
-      growth += ClassicGroup.offsetBytes
+    for case .offset(let topic, let partition, _) in changes {
+      // Any number of transactions may have an offset for the same partition.
+      let isContested = isTransactional && group?.offsets.pending[TopicPartition(topic, PartitionID(partition))] != nil
+      if isContested || group?.offsets.committed[topic]?[partition] == nil { growth += GroupOffsets.offsetBytes }
     }
     if growth == 0 { return nil }
     if held + growth > budget.group { return .invalidCommitOffsetSize }

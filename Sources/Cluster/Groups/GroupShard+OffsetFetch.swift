@@ -6,10 +6,11 @@ extension GroupShard {
   func offsets(_ request: OffsetFetchRequest, version: Int16) -> OffsetFetchResponse {
     var response = OffsetFetchResponse()
     if version >= 8 {
-      response.groups = request.groups.map(offsets)
+      response.groups = request.groups.map { offsets($0, requireStable: request.requireStable) }
       return response
     }
-    response.topics = offsets(request.groups.first ?? request.onlyGroup).topics.map { topic in
+    let group = offsets(request.groups.first ?? request.onlyGroup, requireStable: request.requireStable)
+    response.topics = group.topics.map { topic in
       var answer = OffsetFetchResponse.OffsetFetchResponseTopic()
       answer.name = topic.name
       answer.partitions = topic.partitions.map { partition in
@@ -18,6 +19,7 @@ extension GroupShard {
         result.committedOffset = partition.committedOffset
         result.committedLeaderEpoch = partition.committedLeaderEpoch
         result.metadata = partition.metadata
+        result.errorCode = partition.errorCode
         return result
       }
       return answer
@@ -25,12 +27,31 @@ extension GroupShard {
     return response
   }
 
+  /// KIP-447: with `requireStable`, the client must ask again for offsets that an open transaction may replace.
   private func offsets(
+    _ request: OffsetFetchRequest.OffsetFetchRequestGroup, requireStable: Bool
+  ) -> OffsetFetchResponse.OffsetFetchResponseGroup {
+    var response = committedOffsets(request)
+    guard requireStable, let pending = groups[request.groupId]?.offsets.pending else { return response }
+    let inFlight = offsetsInFlight(of: request.groupId) { $0.producer != nil }
+    guard !pending.isEmpty || !inFlight.isEmpty else { return response }
+    for (place, topic) in response.topics.enumerated() {
+      for (index, partition) in topic.partitions.enumerated() {
+        let name = TopicPartition(topic.name, PartitionID(partition.partitionIndex))
+        guard pending[name] != nil || inFlight.contains(name) else { continue }
+        response.topics[place].partitions[index] = .init(partition.partitionIndex, nil, topicID: .zero)
+        response.topics[place].partitions[index].errorCode = ErrorCode.unstableOffsetCommit.rawValue
+      }
+    }
+    return response
+  }
+
+  private func committedOffsets(
     _ request: OffsetFetchRequest.OffsetFetchRequestGroup
   ) -> OffsetFetchResponse.OffsetFetchResponseGroup {
     var response = OffsetFetchResponse.OffsetFetchResponseGroup()
     response.groupId = request.groupId
-    let committed = groups[request.groupId]?.offsets ?? [:]
+    let committed = groups[request.groupId]?.offsets.committed ?? [:]
     if let topics = request.topics {
       response.topics = topics.map { wanted in
         var topic = OffsetFetchResponse.OffsetFetchResponseTopics()

@@ -77,7 +77,7 @@ extension GroupShard {
       group.protocolName = nil
       group.leader = nil
       group.enter(.empty, at: time)
-      return append([.metadata(group.metadata { _ in [] })], to: &group, for: .emptied([]), at: time, into: &effects)
+      return append([.metadata(group.metadata { _ in [] })], to: group.id, for: .emptied([]), at: time, into: &effects)
     }
     guard electLeader(&group) else {
       // Static members stay in the group without joining again. But without a leader nobody can assign partitions, so

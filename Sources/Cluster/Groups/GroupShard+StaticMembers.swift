@@ -36,8 +36,8 @@ extension GroupShard {
     // member id as leader, so they do not assign partitions.
     response.skipAssignment = isLeader && canSkip
     if !canSkip { response.leader = previousLeader ?? "" }
-    _ = append(
-      [.metadata(group.metadata { $0.assignment })], to: &group,
+    append(
+      [.metadata(group.metadata { $0.assignment })], to: group.id,
       for: .staticMember(
         join.token, memberID: memberID, instanceID: join.request.groupInstanceId ?? "", generation: group.generation,
         response), at: time, into: &effects)

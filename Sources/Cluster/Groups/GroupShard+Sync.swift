@@ -5,8 +5,16 @@ extension GroupShard {
   mutating func syncGroup(
     _ token: RequestToken, _ request: SyncGroupRequest, at time: Moment, into effects: inout [GroupEffect]
   ) {
+    var group = take(request.groupId) ?? Group(id: request.groupId)
+    syncGroup(token, request, &group.classic, at: time, into: &effects)
+    keep(group)
+  }
+
+  private mutating func syncGroup(
+    _ token: RequestToken, _ request: SyncGroupRequest, _ group: inout ClassicGroup, at time: Moment,
+    into effects: inout [GroupEffect]
+  ) {
     func refuse(_ code: ErrorCode) { effects.append(.reply(token, .syncGroup(.refusal(code)))) }
-    guard var group = take(request.groupId) else { return refuse(.unknownMemberId) }
     let memberID = request.memberId
     if let code = group.validate(memberID, instanceID: request.groupInstanceId) {
       refuse(code)
@@ -26,7 +34,6 @@ extension GroupShard {
         effects.append(.reply(token, .syncGroup(group.syncResponse(for: memberID))))
       }
     }
-    keep(group)
   }
 
   private mutating func awaitAssignment(
@@ -47,7 +54,7 @@ extension GroupShard {
       assignments[entry.memberId] = entry.assignment
     }
     group.assignmentAppend = append(
-      [.metadata(group.metadata { assignments[$0.id] ?? [] })], to: &group,
+      [.metadata(group.metadata { assignments[$0.id] ?? [] })], to: group.id,
       for: .assignment(generation: group.generation), at: time, into: &effects)
   }
 

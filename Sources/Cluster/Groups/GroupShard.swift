@@ -4,15 +4,21 @@ import Wire
 /// The group coordinator for one partition of `__consumer_offsets`: all groups stored there, and their offsets.
 ///
 /// A pure core, owned by one event loop. It implements the classic group protocol of Apache Kafka 4.3 (KIP-62, 345,
-/// 394, 559, 800, 814), without the consumer protocol of KIP-848 and without transactional commits.
+/// 394, 559, 800, 814), without the consumer protocol of KIP-848.
 ///
 /// A change becomes visible, and its request is answered, only when its records are replicated. So the state in memory
 /// always equals a replay of the replicated log, and the next coordinator knows everything that clients were told.
 public struct GroupShard: Sendable {
   public let configuration: GroupConfiguration
   var phase = Phase.loading
-  var groups: [String: ClassicGroup] = [:]
+  var groups: [String: Group] = [:]
   var appends: [AppendToken: PendingAppend] = [:]
+  /// Each group's appends without a final result, oldest first.
+  var openAppends: [String: [AppendToken]] = [:]
+  /// The last append that the partition has reported as written, but with too few replicas.
+  var lastReportedAppend: AppendToken = 0
+  /// The partitions for which each open transaction has written offsets, by group.
+  var transactions: [ProducerID: [String: Set<TopicPartition>]] = [:]
   /// Appends that are in the log but may not be replicated yet, oldest first.
   var appendsInDoubt: ArraySlice<AppendToken> = []
   var nextAppendToken: AppendToken = 1
@@ -89,8 +95,10 @@ public struct GroupShard: Sendable {
     case .load:
       unload(into: &effects)
       phase = .loading
-    case .replay(let key, let value, _):
-      replay(key: key, value: value, into: &effects)
+    case .replay(let key, let value, _, let producer):
+      replay(key: key, value: value, by: producer, into: &effects)
+    case .transactionEnded(let producer, let isCommit):
+      endTransaction(of: producer, isCommit: isCommit, at: time, into: &effects)
     case .loaded(let epoch):
       finishLoading(epoch: epoch, at: time, into: &effects)
     case .unload:
@@ -145,7 +153,7 @@ public struct GroupShard: Sendable {
     case .syncGroup(let sync): syncGroup(token, sync, at: time, into: &effects)
     case .heartbeat(let heartbeat): self.heartbeat(token, heartbeat, at: time, into: &effects)
     case .leaveGroup(let leave): leaveGroup(token, leave, context, at: time, into: &effects)
-    case .offsetCommit(let commit): offsetCommit(token, commit, at: time, into: &effects)
+    case .offsetCommit(let commit, let producer): offsetCommit(token, commit, by: producer, at: time, into: &effects)
     case .offsetFetch(let fetch): effects.append(.reply(token, .offsetFetch(offsets(fetch, version: context.version))))
     case .describeGroup(let id): effects.append(.reply(token, .describeGroup(describe(id, version: context.version))))
     case .deleteGroup(let id): deleteGroup(token, id, at: time, into: &effects)
@@ -159,21 +167,23 @@ public struct GroupShard: Sendable {
 
   /// The ids of the groups that fit. Not sorted. `fits` gets a group's place in `groups`, and should not copy the
   /// group, because there may be very many.
-  func ids(at fits: (Dictionary<String, ClassicGroup>.Index) -> Bool) -> [String] {
+  func ids(at fits: (Dictionary<String, Group>.Index) -> Bool) -> [String] {
     groups.indices.filter(fits).map { groups.keys[$0] }
   }
 
   // MARK: changing groups
 
   /// Removes a group in order to change it without a copy. Put it back with `keep`.
-  mutating func take(_ id: String) -> ClassicGroup? {
+  mutating func take(_ id: String) -> Group? {
     guard let group = groups.removeValue(forKey: id) else { return nil }
     heldBytes -= group.heldBytes
     return group
   }
 
-  mutating func keep(_ group: consuming ClassicGroup) {
-    if group.isForgotten { return }
+  mutating func keep(_ group: consuming Group) {
+    guard group.isKnown || openAppends[group.id] != nil || group.deletion != nil || !group.deferred.isEmpty else {
+      return
+    }
     heldBytes += group.heldBytes
     if group.earliestDeadline < group.scheduled {
       group.scheduled = group.earliestDeadline
@@ -194,7 +204,7 @@ extension GroupRequest {
     case .syncGroup(let request): request.groupId
     case .heartbeat(let request): request.groupId
     case .leaveGroup(let request): request.groupId
-    case .offsetCommit(let request): request.groupId
+    case .offsetCommit(let request, _): request.groupId
     case .offsetDelete(let request): request.groupId
     case .deleteGroup(let id): id
     case .offsetFetch, .describeGroup, .listGroups: nil

@@ -6,14 +6,10 @@ struct PendingAppend: Sendable {
   var group: String
   var changes: [StoredChange]
   var purpose: Purpose
+  /// Set if the batch belongs to this producer's transaction.
+  var producer: ProducerID?
   /// The batch is in the log, but may not be replicated yet.
   var isInDoubt = false
-
-  init(group: String, changes: [StoredChange], purpose: Purpose) {
-    self.group = group
-    self.changes = changes
-    self.purpose = purpose
-  }
 
   /// Estimated memory for the append. Bytes.
   var heldBytes: Int { changes.reduce(300) { $0 + $1.heldBytes } }

@@ -53,7 +53,7 @@ func clientsHearWhatKafkaTellsThem(_ client: String) throws {
   #expect(own == 14)
   #expect(shard.describe("deleted-group", version: 6).groupState == "Dead")
   #expect(shard.describe("group-classic", version: 6).groupState == "Stable")
-  #expect(shard.groups["only-offsets"]?.offsets["user-actions"]?[1]?.offset == 12)
+  #expect(shard.groups["only-offsets"]?.offsets.committed["user-actions"]?[1]?.offset == 12)
 }
 
 private func readLines(_ name: String) throws -> [String] {

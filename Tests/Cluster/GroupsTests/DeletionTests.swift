@@ -155,7 +155,7 @@ func deletedTopicsLoseTheirOffsetsInEveryGroup(topics: [String]) {
   let groups = (0..<100).map { "group-\($0)" }
   for group in groups { _ = world.commit(group, topic: "gone", offset: 5) }
   world.perform(.topicsDeleted(["gone"]))
-  func left() -> Int { world.shard.groups.values.filter { $0.offsets["gone"]?.isEmpty == false }.count }
+  func left() -> Int { world.shard.groups.values.filter { $0.offsets.committed["gone"]?.isEmpty == false }.count }
   #expect(left() > 50)
   let last = groups.sorted()[99]
   let commit = world.commit(last, topic: "gone", offset: 7)

@@ -67,7 +67,7 @@ struct GroupWorld {
         if outstanding.remove(token) == nil { violations.append("request \(token) answered twice: \(response)") }
         replies[token] = response
         replyOrder.append(token)
-      case .append(let token, let records):
+      case .append(let token, let records, _):
         if records.isEmpty { violations.append("empty batch \(token)") }
         queue.append(Batch(token: token, records: records))
         appended.append(token)
@@ -148,15 +148,15 @@ struct GroupWorld {
       violations.append("the shard takes \(shard.heldBytes) bytes by its own count, \(groups) by its groups'")
     }
     for group in shard.groups.values {
-      let members = group.members.values.reduce(0) { $0 + $1.heldBytes }
-      let offsets = group.offsets.values.joined().reduce(0) {
-        $0 + ClassicGroup.offsetBytes + $1.value.metadata.utf8.count
+      let members = group.classic.members.values.reduce(0) { $0 + $1.heldBytes }
+      let offsets = group.offsets.committed.values.joined().reduce(0) {
+        $0 + GroupOffsets.offsetBytes + $1.value.metadata.utf8.count
       }
-      let count = group.offsets.values.reduce(0) { $0 + $1.count }
-      if group.committedCount != count { violations.append("\(group.id) counts other offsets than its \(count)") }
-      if group.memberBytes != members || group.committedBytes != offsets {
+      let count = group.offsets.committed.values.reduce(0) { $0 + $1.count }
+      if group.offsets.count != count { violations.append("\(group.id) counts other offsets than its \(count)") }
+      if group.classic.memberBytes != members || group.offsets.heldBytes != offsets {
         violations.append(
-          "\(group.id) counts \(group.memberBytes) and \(group.committedBytes), not \(members), \(offsets)")
+          "\(group.id) counts \(group.classic.memberBytes) and \(group.offsets.heldBytes), not \(members), \(offsets)")
       }
     }
     guard shard.servingEpoch != nil else { return }
@@ -164,7 +164,7 @@ struct GroupWorld {
     foldedBatches = log.count
     let held = Self.storedState(of: shard)
     if replayed != held { violations.append("memory \(held)\nis not the log's \(replayed)") }
-    for group in shard.groups.values where group.state == .stable && group.openAppends.isEmpty {
+    for group in shard.groups.values.map(\.classic) where group.state == .stable && shard.openAppends[group.id] == nil {
       guard let stored = group.stored else {
         violations.append("stable group \(group.id) is not in the log")
         continue
@@ -180,8 +180,8 @@ struct GroupWorld {
   }
 
   static func storedState(of shard: GroupShard) -> [String: Stored] {
-    shard.groups.filter { $0.value.stored != nil || !$0.value.offsets.isEmpty }
-      .mapValues { Stored(metadata: $0.stored, offsets: $0.offsets) }
+    shard.groups.filter { $0.value.classic.stored != nil || !$0.value.offsets.isEmpty }
+      .mapValues { Stored(metadata: $0.classic.stored, offsets: $0.offsets.committed) }
   }
 
   /// Computes the groups from the log, without the shard. Only the last record of each key counts.

@@ -253,7 +253,7 @@ func sessionTimeoutHasBounds(_ milliseconds: Int32, _ isAllowed: Bool) {
   var world = GroupWorld { $0.groupInitialRebalanceDelayMs = 3000 }
   let first = world.join(version: 3)
   #expect(world.isWaiting(first))
-  let member = world.shard.groups["g"]?.leader ?? ""
+  let member = world.shard.groups["g"]?.classic.leader ?? ""
   _ = world.leave([(member, nil)])
   #expect(world.state() == "PreparingRebalance")
   let second = world.join(protocols: [("sticky", subscription(["t"]))], version: 3)

@@ -145,7 +145,7 @@ private func requests(group: String) -> [(GroupRequest, Int16)] {
 @Test func veryManyGroupsAreRestoredInSeveralTurns() {
   var world = GroupWorld()
   _ = world.stableGroup()
-  let stored = StoredChange.metadata(world.shard.groups["g"]?.stored)
+  let stored = StoredChange.metadata(world.shard.groups["g"]?.classic.stored)
   var shard = GroupShard(configuration: GroupWorld.configuration(), random: RandomSource(seed: 1))
   var effects: [GroupEffect] = []
   for index in 0..<5000 {
@@ -162,7 +162,7 @@ private func requests(group: String) -> [(GroupRequest, Int16)] {
   #expect(turns > 1)
   #expect(shard.servingEpoch == .zero)
   #expect(shard.groups.count == 5000)
-  #expect(shard.groups.values.allSatisfy { $0.state == .stable })
+  #expect(shard.groups.values.allSatisfy { $0.classic.state == .stable })
 }
 
 /// Goal: a new topic starts without the offsets of a deleted one with the same name. Method: the topic is deleted after

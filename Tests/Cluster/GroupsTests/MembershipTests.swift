@@ -163,8 +163,8 @@ import Wire
   let group = world.stableGroup(members: 3)
   _ = world.leave([(group.leader, nil)])
   for member in group.members where member != group.leader { _ = world.join(member: member) }
-  #expect(world.shard.groups["g"]?.state == .completingRebalance)
-  #expect(world.shard.groups["g"]?.chosenLeader != nil)
+  #expect(world.shard.groups["g"]?.classic.state == .completingRebalance)
+  #expect(world.shard.groups["g"]?.classic.chosenLeader != nil)
 }
 
 /// Goal: if thousands of groups lose their members at the same time, other requests do not wait. Method: each turn
@@ -177,7 +177,7 @@ import Wire
   func turn() -> Int {
     var effects: [GroupEffect] = []
     shard.handle(.timer, at: now, wallClockMs: world.wallClockMs, into: &effects)
-    return shard.groups.values.filter { !$0.pendingMembers.isEmpty }.count
+    return shard.groups.values.filter { !$0.classic.pendingMembers.isEmpty }.count
   }
   #expect(turn() > 50)
   for _ in 0..<100 where shard.nextDeadline.map({ $0 <= now }) == true { _ = turn() }
@@ -207,7 +207,7 @@ import Wire
   }
   repeat { perform(.loaded(epoch: .zero)) } while shard.isRestoring
   let end = Instant.zero + .milliseconds(10_000)
-  func withMembers() -> Int { shard.groups.values.filter { !$0.members.isEmpty }.count }
+  func withMembers() -> Int { shard.groups.values.filter { !$0.classic.members.isEmpty }.count }
   #expect(withMembers() == 10)
   perform(.timer, at: end)
   #expect(withMembers() > 3)

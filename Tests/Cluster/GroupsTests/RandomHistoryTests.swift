@@ -159,7 +159,7 @@ private struct RandomHistory {
     shard.handle(event, at: now, wallClockMs: 1_700_000_000_000 + now.nanoseconds / 1_000_000, into: &effects)
     for effect in effects {
       switch effect {
-      case .append(let token, let records): queue.append(Batch(token: token, records: records))
+      case .append(let token, let records, _): queue.append(Batch(token: token, records: records))
       case .unreadableRecord(let reason): violations.append(reason)
       case .reply(let token, let response):
         guard let index = asked.removeValue(forKey: token) else {
@@ -250,7 +250,7 @@ private struct RandomHistory {
   }
 
   static func stored(_ shard: GroupShard) -> [String: Stored] {
-    shard.groups.filter { $0.value.stored != nil || !$0.value.offsets.isEmpty }
-      .mapValues { Stored(metadata: $0.stored, offsets: $0.offsets) }
+    shard.groups.filter { $0.value.classic.stored != nil || !$0.value.offsets.isEmpty }
+      .mapValues { Stored(metadata: $0.classic.stored, offsets: $0.offsets.committed) }
   }
 }

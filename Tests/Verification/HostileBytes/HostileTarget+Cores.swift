@@ -85,7 +85,7 @@ extension HostileTarget {
         while let next = events.popLast() {
           var effects: [GroupEffect] = []
           shard.handle(next, at: time, wallClockMs: 1_700_000_000_000, into: &effects)
-          for case .append(let token, let records) in effects {
+          for case .append(let token, let records, _) in effects {
             invariant(records.allSatisfy { $0.key.count < 1 << 20 }, "a stored key of more than a megabyte")
             events.append(.appendResult(token, .none))
           }
@@ -109,7 +109,7 @@ extension HostileTarget {
     case let r as SyncGroupRequest: [.syncGroup(r)]
     case let r as HeartbeatRequest: [.heartbeat(r)]
     case let r as LeaveGroupRequest: [.leaveGroup(r)]
-    case let r as OffsetCommitRequest: [.offsetCommit(r)]
+    case let r as OffsetCommitRequest: [.offsetCommit(r), .offsetCommit(r, producer: .init(ProducerID(1), epoch: 0))]
     case let r as OffsetFetchRequest: [.offsetFetch(r)]
     case let r as OffsetDeleteRequest: [.offsetDelete(r)]
     case let r as ListGroupsRequest: [.listGroups(r, among: ["", "g"])]

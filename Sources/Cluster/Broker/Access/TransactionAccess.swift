@@ -55,6 +55,23 @@ extension AddOffsetsToTxnRequest: AuthorizedRequest {
   }
 }
 
+extension TxnOffsetCommitRequest: AuthorizedRequest {
+  mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<Response> {
+    func refuse(_ topics: [TxnOffsetCommitRequestTopic], _ code: ErrorCode) -> Response {
+      var response = Response()
+      response.topics = topics.map { .init($0.name, $0.partitions.map { ($0.partitionIndex, code.rawValue) }) }
+      return response
+    }
+    guard access.allows(.write, transactionalID: transactionalId) else {
+      return .refused(refuse(topics, .transactionalIdAuthorizationFailed))
+    }
+    guard access.allows(.read, group: groupId) else { return .refused(refuse(topics, .groupAuthorizationFailed)) }
+    return .without(topics.withdraw { access.allows(.read, topic: $0.name) }) { response, denied in
+      response.topics += refuse(denied, .topicAuthorizationFailed).topics
+    }
+  }
+}
+
 extension EndTxnRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<Response> {
     access.allows(.write, transactionalID: transactionalId)

@@ -1,3 +1,4 @@
+import Groups
 import Metadata
 import Partitions
 import Primitives
@@ -8,13 +9,25 @@ import Wire
 final class OffsetsHandler {
   private let cluster: ClusterView
   private let groups: GroupHost
+  private let verifier: TransactionVerifier
 
-  init(_ cluster: ClusterView, _ groups: GroupHost) {
+  init(_ cluster: ClusterView, _ groups: GroupHost, _ verifier: TransactionVerifier) {
     self.cluster = cluster
     self.groups = groups
+    self.verifier = verifier
   }
 
   func offsetCommit(_ context: RequestContext, _ request: OffsetCommitRequest) {
+    commit(request, context) { response in
+      context.reply(response, rows: response.topics.reduce(0) { $0 + 1 + $1.partitions.count })
+    }
+  }
+
+  /// Commits the offsets of the partitions that exist. With `transaction`, they become part of it.
+  func commit(
+    _ request: OffsetCommitRequest, in transaction: TransactionVerifier.Writes? = nil, _ context: RequestContext,
+    reply: @escaping (OffsetCommitResponse) -> Void
+  ) {
     var known = request
     known.topics = []
     var refused: [OffsetCommitResponse.OffsetCommitResponseTopic] = []
@@ -40,40 +53,56 @@ final class OffsetsHandler {
       }
       if !topic.partitions.isEmpty { known.topics.append(topic) }
     } then: { [unowned self] in
-      self.commit(known, context, refused: refused)
-      context.session.release()
+      self.store(known, in: transaction, context) { reply(Self.joined($0, refused)) }
     }
   }
 
-  private func commit(
-    _ known: OffsetCommitRequest, _ context: RequestContext, refused: [OffsetCommitResponse.OffsetCommitResponseTopic]
+  /// Ends the hold on the session as soon as the commit has its place in the log.
+  private func store(
+    _ known: OffsetCommitRequest, in transaction: TransactionVerifier.Writes?, _ context: RequestContext,
+    reply: @escaping (OffsetCommitResponse) -> Void
   ) {
-    func answer(_ response: OffsetCommitResponse) {
-      var response = response
-      var places: [String: Int] = [:]
-      for (index, topic) in response.topics.enumerated() where places[topic.name] == nil { places[topic.name] = index }
-      for topic in refused {
-        // Unknown ids have no name.
-        if !topic.name.isEmpty, let index = places[topic.name] {
-          response.topics[index].partitions += topic.partitions
-        } else {
-          places[topic.name] = response.topics.count
-          response.topics.append(topic)
-        }
-      }
-      context.reply(response, rows: response.topics.reduce(0) { $0 + 1 + $1.partitions.count })
+    func refuse(_ code: ErrorCode) {
+      reply(.refusal(code, of: known))
+      context.session.release()
     }
-    guard !known.topics.isEmpty else { return answer(OffsetCommitResponse()) }
+    let ask = { [groups] in
+      groups.request(.offsetCommit(known, producer: transaction?.producer), group: known.groupId, context) {
+        if case .offsetCommit(let response) = $0 { reply(response) }
+      }
+      context.session.release()
+    }
+    guard !known.topics.isEmpty else { return refuse(.none) }
     // One batch has to contain all of these offsets. Kafka finds out if they fit when it creates the batch.
     let size = Self.leastSize(of: known)
     if size > 64 << 10, size > cluster.logConfig(InternalTopics.offsets).maxMessageBytes {
-      var response = OffsetCommitResponse()
-      response.topics = known.topics.map { self.refusal($0, $0.partitions, .invalidCommitOffsetSize) }
-      return answer(response)
+      return refuse(.invalidCommitOffsetSize)
     }
-    groups.request(.offsetCommit(known), group: known.groupId, context) {
-      if case .offsetCommit(let response) = $0 { answer(response) }
+    guard var writes = transaction, let partition = groups.partition(of: known.groupId) else { return ask() }
+    writes.batches = [(partition, 0)]
+    verifier.verify(writes) { refused in
+      guard let code = refused[partition.name] else { return ask() }
+      // After this code, clients try again without looking for the group's coordinator.
+      refuse(code == .coordinatorNotAvailable ? .coordinatorLoadInProgress : code)
     }
+  }
+
+  private static func joined(
+    _ response: OffsetCommitResponse, _ refused: [OffsetCommitResponse.OffsetCommitResponseTopic]
+  ) -> OffsetCommitResponse {
+    var response = response
+    var places: [String: Int] = [:]
+    for (index, topic) in response.topics.enumerated() where places[topic.name] == nil { places[topic.name] = index }
+    for topic in refused {
+      // Unknown ids have no name.
+      if !topic.name.isEmpty, let index = places[topic.name] {
+        response.topics[index].partitions += topic.partitions
+      } else {
+        places[topic.name] = response.topics.count
+        response.topics.append(topic)
+      }
+    }
+    return response
   }
 
   /// The minimum size of a commit's records. Each has a key with group, topic and partition, and a value with the

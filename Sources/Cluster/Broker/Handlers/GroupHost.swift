@@ -29,6 +29,11 @@ final class GroupHost {
     coordinator.partitions.compactMap { coordinator.read($0, \.counts) }.reduce(GroupCounts(), +)
   }
 
+  /// The partition that stores the group, if this broker has it.
+  func partition(of group: String) -> HostedPartition? {
+    data.cluster.offsetsPartition(of: group).flatMap { partitions.current($0) }
+  }
+
   func release() { coordinator.release() }
 
   /// Passes a request to the shard of `group`. If this broker does not coordinate the group, the response is
@@ -108,23 +113,25 @@ extension GroupShard: Shard {
     if case .request(_, _, let room) = event {
       (budget.room, budget.batchBytes) = (budget.total - room.heldBytes, room.batchBytes)
     }
-    if case .transactionEnded = event { return [] }
     let own: GroupEvent =
       switch event {
       case .load(let epoch): .load(epoch: epoch)
-      case .replay(let key, let value, let timestamp, _): .replay(key: key, value: value, timestamp: timestamp)
+      case .replay(let key, let value, let timestamp, let producer):
+        .replay(key: key, value: value, timestamp: timestamp, producer: producer)
+      case .transactionEnded(let producer, let isCommit): .transactionEnded(producer, isCommit: isCommit)
       case .loaded(let epoch): .loaded(epoch: epoch)
       case .unload: .unload
       case .request(let token, let (request, context), _): .request(token: token, request, context)
       case .appendResult(let token, let code): .appendResult(token, code)
       case .topicsDeleted(let names): .topicsDeleted(names)
-      case .timer, .transactionEnded: .timer
+      case .timer: .timer
       }
     var effects: [GroupEffect] = []
     handle(own, at: time.now, wallClockMs: time.wallClockMs, retentionClockMs: time.retentionClockMs, into: &effects)
     return effects.map { effect in
       switch effect {
-      case .append(let token, let records): .append(token: token, records.map { ($0.key, $0.value) })
+      case .append(let token, let records, let producer):
+        .append(token: token, records.map { ($0.key, $0.value) }, producer: producer)
       case .reply(let token, let response): .reply(token: token, response)
       case .unreadableRecord(let reason): .skippedRecord(reason: reason)
       }

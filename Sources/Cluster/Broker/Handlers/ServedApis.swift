@@ -34,6 +34,7 @@ package enum ServedApis {
     .clients(AddOffsetsToTxnRequest.self, { $0.addPartitions.addOffsetsToTxn }),
     .clients(EndTxnRequest.self, { $0.transactions.endTxn }, .small),
     .clients(WriteTxnMarkersRequest.self, { $0.markers.writeTxnMarkers }),
+    .clients(TxnOffsetCommitRequest.self, { $0.offsets.txnOffsetCommit }),
     .both(DescribeAclsRequest.self, AclsHandler.describeAcls, .small),
     .operators(CreateAclsRequest.self),
     .operators(DeleteAclsRequest.self),

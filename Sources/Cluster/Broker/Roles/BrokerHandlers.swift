@@ -56,7 +56,7 @@ struct BrokerHandlers {
     configs = ConfigsHandler(view)
     findCoordinator = FindCoordinatorHandler(view, leaders, automaticTopics)
     groups = GroupsHandler(groupHost)
-    offsets = OffsetsHandler(view, groupHost)
+    offsets = OffsetsHandler(view, groupHost, verifier)
     forwarding = ForwardingHandler(data, controller)
   }
 

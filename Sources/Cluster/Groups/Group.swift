@@ -1,0 +1,43 @@
+import Primitives
+import Wire
+
+/// Everything that a shard keeps under one group id: the offsets, and the members.
+///
+/// Only `apply` changes the state that is in the log, both for live appends and for replay.
+struct Group: Sendable {
+  var offsets = GroupOffsets()
+  var classic: ClassicGroup
+  /// The last append of the group's deletion. Requests that change the group wait until the deletion ends.
+  var deletion: AppendToken?
+  var deferred: [DeferredRequest] = []
+  /// Whether more offsets have expired than one batch could delete. The others follow once it is replicated.
+  var hasMoreExpired = false
+  /// The time of the group's valid entry in the queue of deadlines.
+  var scheduled = Instant.distantFuture
+
+  struct DeferredRequest: Sendable {
+    var token: RequestToken
+    var request: GroupRequest
+    var context: GroupRequestContext
+  }
+
+  init(id: String) { classic = ClassicGroup(id: id) }
+
+  var id: String { classic.id }
+  /// Whether clients can see this group.
+  var isKnown: Bool { !offsets.isEmpty || classic.isKnown }
+  /// A lower bound for the group's deadlines.
+  var earliestDeadline: Instant { classic.earliestDeadline }
+
+  /// Applies a record. With a `producer`, it belongs to this producer's transaction. Returns by how many bytes the
+  /// group's estimated size grows.
+  mutating func apply(_ change: StoredChange, by producer: ProducerID?) -> Int {
+    let before = heldBytes
+    switch change {
+    case .metadata(let value): classic.stored = value
+    case .offset(let topic, let partition, let offset):
+      offsets.store(offset?.asStored, for: TopicPartition(topic, PartitionID(partition)), by: producer)
+    }
+    return heldBytes - before
+  }
+}

@@ -1,0 +1,36 @@
+import Primitives
+
+extension GroupShard {
+  /// Applies a replicated record to a group. The group must not be taken.
+  mutating func apply(_ change: StoredChange, to id: String, by producer: ProducerID?) {
+    if groups[id] == nil { heldBytes += Group(id: id).heldBytes }
+    heldBytes += groups[id, default: Group(id: id)].apply(change, by: producer)
+    guard let producer, case .offset(let topic, let partition, _?) = change else { return }
+    transactions[producer, default: [:]][id, default: []].insert(TopicPartition(topic, PartitionID(partition)))
+  }
+
+  /// Applies a marker: the producer's offsets become committed, or are dropped.
+  mutating func endTransaction(
+    of producer: ProducerID, isCommit: Bool, at time: Moment, into effects: inout [GroupEffect]
+  ) {
+    // The marker is replicated, and so is all that came before it.
+    settleAppends(through: lastReportedAppend, at: time, into: &effects)
+    for (id, partitions) in transactions.removeValue(forKey: producer) ?? [:] {
+      guard var group = take(id) else { continue }
+      for name in partitions { group.offsets.endTransaction(of: producer, for: name, isCommit: isCommit) }
+      keep(group)
+    }
+  }
+
+  /// Partitions with a commit or a tombstone that is not replicated yet.
+  func offsetsInFlight(of id: String, where fits: (PendingAppend) -> Bool = { _ in true }) -> Set<TopicPartition> {
+    var partitions: Set<TopicPartition> = []
+    for token in openAppends[id] ?? [] {
+      guard let append = appends[token], fits(append) else { continue }
+      for case .offset(let topic, let partition, _) in append.changes {
+        partitions.insert(TopicPartition(topic, PartitionID(partition)))
+      }
+    }
+    return partitions
+  }
+}
