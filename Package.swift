@@ -80,6 +80,7 @@ let formats: [Target] = part(
     library("Wire", ["Primitives", "WireFormat"]),
     library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
     library("Settings", ["Primitives"]),
+    library("Patterns", []),
     library("Security", ["Primitives", "Signatures", "Wire"], settings: testable),
   ])
 
@@ -115,7 +116,7 @@ let cluster: [Target] = part(
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions",
-        "Coordination", "ProcessResources", "Signatures",
+        "Coordination", "Patterns", "ProcessResources", "Signatures",
       ], settings: testable),
     library(
       "BrokerProcess",
@@ -290,6 +291,7 @@ let testParts: [[Target]] = [
     [
       tests("WireTests", ["KafkaVectors", "Wire", "Primitives"]),
       tests("SettingsTests", ["Settings"]),
+      tests("PatternsTests", ["Patterns"]),
       tests("SecurityTests", ["KafkaVectors", "Security", "Signatures", "Primitives"]),
       tests("RecordsTests", ["Records", "Primitives"]),
     ]),

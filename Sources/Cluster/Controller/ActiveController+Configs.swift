@@ -142,6 +142,7 @@ extension ActiveController {
       if let conflict = BrokerSettings.conflict(defaults.merging(settings) { $1 }) { return conflict }
     }
     if resource == .clusterDefault { return conflict(ofTopic: [:], defaults: settings) }
+    if resource.type == 32 { return configuration.groupLimits.conflict(in: settings) }
     guard resource.type == 2 else { return nil }
     if resource.name == TopicName.consumerOffsets {
       let policy = SettingValue.items(settings[TopicSettings.cleanupPolicy.name] ?? "")

@@ -27,6 +27,8 @@ public struct ControllerConfiguration: Sendable {
   public var lastLeaderPatience: TimeSpan
   /// `delete.topic.enable`.
   public var allowsTopicDeletion: Bool
+  /// The ranges for the settings of groups.
+  public var groupLimits: GroupSettingLimits
   /// The most records in one atomic batch, and for one request (Kafka's limit).
   public var maxRecordsPerBatch = mostRecordsPerBatch
   public static let mostRecordsPerBatch = 10_000
@@ -66,6 +68,7 @@ public struct ControllerConfiguration: Sendable {
     uncleanLeaderElection = settings.flag(.uncleanLeaderElectionEnable)
     lastLeaderPatience = max(.seconds(3), sessionTimeout * 2)
     maxPartitions = settings.integer(.streamsocialMaxPartitions)
+    groupLimits = GroupSettingLimits(settings)
     allowsTopicDeletion = settings.flag(.deleteTopicEnable)
     mutationBurst =
       settings.seconds(.controllerQuotaWindowSizeSeconds)

@@ -11,7 +11,7 @@ struct SettingChange {
   var table: SettingTable? {
     switch resource.type {
     case 2: TopicSettings.table
-    case 4: BrokerSettings.table
+    case 4: BrokerSettings.forRequests
     case 16: ClientMetricsSettings.table
     case 32: GroupSettings.table
     default: nil

@@ -76,15 +76,19 @@ extension ClassicGroup {
 
   static let consumerProtocolType = "consumer"
 
-  /// The topics of a `ConsumerProtocolSubscription`. Versions newer than ours only add fields at the end, so they are
-  /// readable.
+  /// The topics of a `ConsumerProtocolSubscription`.
   static func topics(ofSubscription bytes: [UInt8]) -> Set<String>? {
-    guard let version = leadingInt16(bytes), version >= 0 else { return nil }
-    let known = min(version, ConsumerProtocolSubscription.validVersions.upperBound)
-    do throws(DecodeError) {
-      return Set(try ConsumerProtocolSubscription.decode(Array(bytes[2...]), version: known).topics)
-    } catch {
-      return nil
-    }
+    ConsumerProtocolSubscription(embedded: bytes).map { Set($0.topics) }
+  }
+}
+
+extension Message {
+  /// Reads a subscription or an assignment of the classic protocol. Versions newer than ours only add fields at the
+  /// end, so they are readable.
+  init?(embedded bytes: [UInt8]) {
+    guard let version = leadingInt16(bytes), version >= 0,
+      let value = try? Self.decode(Array(bytes[2...]), version: min(version, Self.validVersions.upperBound))
+    else { return nil }
+    self = value
   }
 }

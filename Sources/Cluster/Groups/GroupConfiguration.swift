@@ -23,9 +23,11 @@ public struct GroupConfiguration: Sendable, Equatable {
   /// Kafka's internal `group.classic.new.member.join.timeout.ms`: how long a new member may wait for its JoinGroup
   /// response. Then it is removed, because it cannot send heartbeats yet.
   public var newMemberJoinTimeoutMs: Int32 = 300_000
+  let consumer: ConsumerConfiguration
 
   /// Takes the values of a node's settings. Without an argument, these are the defaults.
   public init(_ settings: SettingSources = SettingSources()) {
+    consumer = ConsumerConfiguration(settings)
     groupMinSessionTimeoutMs = Int32(clamping: settings.integer(.groupMinSessionTimeoutMs))
     groupMaxSessionTimeoutMs = Int32(clamping: settings.integer(.groupMaxSessionTimeoutMs))
     groupInitialRebalanceDelayMs = Int32(clamping: settings.integer(.groupInitialRebalanceDelayMs))

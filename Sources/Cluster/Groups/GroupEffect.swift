@@ -31,6 +31,8 @@ public enum GroupResponse: Sendable, Equatable {
   case syncGroup(SyncGroupResponse)
   case heartbeat(HeartbeatResponse)
   case leaveGroup(LeaveGroupResponse)
+  case consumerHeartbeat(ConsumerGroupHeartbeatResponse)
+  case describeConsumerGroup(ConsumerGroupDescribeResponse.DescribedGroup)
   case offsetCommit(OffsetCommitResponse)
   case offsetFetch(OffsetFetchResponse)
   case describeGroup(DescribeGroupsResponse.DescribedGroup)

@@ -30,8 +30,8 @@ public enum GroupEvent: Sendable {
   ///
   /// - `none`: the batch is replicated, and so are all earlier ones whose result was unknown.
   /// - `requestTimedOut`, `notEnoughReplicasAfterAppend`: the batch is in the log, but may not be replicated yet.
-  ///   Waiting requests fail, but the append stays open: the shell reports again when the high watermark has passed the
-  ///   batch. The shard itself does the same when an append takes longer than `offsetsCommitTimeoutMs`.
+  ///   Waiting requests fail, but the append stays open: the shell reports again when the high watermark has passed this
+  ///   batch or a later one. The shard itself does the same when an append takes longer than `offsetsCommitTimeoutMs`.
   /// - `notLeaderOrFollower`, `kafkaStorageError`: the replica lost its leadership. Same as `unload`.
   /// - any other code: the batch is not in the log and never will be.
   case appendResult(AppendToken, ErrorCode)
@@ -69,6 +69,9 @@ public enum GroupRequest: Sendable, Equatable {
   case syncGroup(SyncGroupRequest)
   case heartbeat(HeartbeatRequest)
   case leaveGroup(LeaveGroupRequest)
+  /// The shell has checked its regular expression, and adds the topics of an `outdatedExpression`.
+  case consumerHeartbeat(ConsumerGroupHeartbeatRequest, matched: MatchedTopics? = nil)
+  case describeConsumerGroup(String)
   /// With a `producer`, it stands for a TxnOffsetCommit that the transaction's coordinator has confirmed.
   case offsetCommit(OffsetCommitRequest, producer: ProducerIdentity? = nil)
   case offsetFetch(OffsetFetchRequest)

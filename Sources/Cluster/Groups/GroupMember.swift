@@ -51,6 +51,13 @@ extension GroupMember {
       assignment: stored.assignment, isNew: false)
   }
 
+  init(_ id: String, _ join: GroupShard.Join) {
+    self.init(
+      id: id, instanceID: join.request.groupInstanceId, clientID: join.context.clientID,
+      clientHost: join.context.clientHost, rebalanceTimeoutMs: join.rebalanceTimeoutMs,
+      sessionTimeoutMs: join.request.sessionTimeoutMs, protocols: [SupportedProtocol](join.request))
+  }
+
   func stored(protocolName: String?, assignment: [UInt8]) -> GroupMetadataValue.MemberMetadata {
     var value = GroupMetadataValue.MemberMetadata()
     value.memberId = id

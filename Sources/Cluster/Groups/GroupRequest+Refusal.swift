@@ -9,6 +9,8 @@ extension GroupRequest {
     case .syncGroup: .syncGroup(.refusal(code))
     case .heartbeat: .heartbeat(.refusal(code))
     case .leaveGroup: .leaveGroup(.refusal(code))
+    case .consumerHeartbeat: .consumerHeartbeat(.refusal(code))
+    case .describeConsumerGroup(let id): .describeConsumerGroup(.refusal(code, group: id))
     case .offsetCommit(let request, _): .offsetCommit(.refusal(code, of: request))
     case .offsetFetch(let request): .offsetFetch(.refusal(code, of: request, version: version))
     case .describeGroup(let id): .describeGroup(.refusal(code, group: id))
@@ -103,6 +105,15 @@ extension OffsetFetchResponse.OffsetFetchResponseGroup {
 
 extension DescribeGroupsResponse.DescribedGroup {
   static func refusal(_ code: ErrorCode, group: String) -> Self {
+    var response = Self()
+    response.groupId = group
+    response.errorCode = code.rawValue
+    return response
+  }
+}
+
+extension ConsumerGroupDescribeResponse.DescribedGroup {
+  public static func refusal(_ code: ErrorCode, group: String) -> Self {
     var response = Self()
     response.groupId = group
     response.errorCode = code.rawValue

@@ -34,7 +34,10 @@ extension GroupShard {
     _ token: AppendToken, _ code: ErrorCode, at time: Moment, into effects: inout [GroupEffect]
   ) {
     // The append belongs to an earlier epoch or already has its final result.
-    guard appends[token] != nil else { return }
+    guard let purpose = appends[token]?.purpose else { return }
+    var code = code
+    // The high watermark has passed this batch. No later one could show that, because the group waits for this one.
+    if code == .notEnoughReplicasAfterAppend, case .revision = purpose { code = .none }
     switch code {
     case .none:
       // The high watermark passes records in order, so earlier batches are replicated as well.
@@ -85,17 +88,22 @@ extension GroupShard {
       group.classic.setJoinToken(nil, of: memberID)
       group.classic.restartSession(of: memberID, at: time)
       effects.append(.reply(request, .joinGroup(response)))
+    case .revision(let answers):
+      // The members could send no heartbeats while the append was in doubt.
+      if pending.isInDoubt { restartSessions(&group, at: time) }
+      revisionStored(pending.changes, answers, &group, at: time, into: &effects)
     case .emptied(let leaves):
       for leave in leaves { effects.append(.reply(leave.token, .leaveGroup(leave.response))) }
     case .deletion(let request):
-      if !group.offsets.isEmpty || group.classic.stored != nil {
+      if !group.offsets.isEmpty || group.classic.stored != nil || group.consumer != nil {
         // Another turn deletes the next offsets.
         unfinishedDeletions.append((group.id, request))
         break
       }
       if let request { effects.append(.reply(request, .deleteGroup(.result(.none, group: group.id)))) }
-      endDeletion(of: group, survives: false, at: time, into: &effects)
-      return
+      let deferred = group.deferred
+      group = Group(id: group.id)
+      group.deferred = deferred
     case .offsetDeletion(let request, let response):
       if let request { effects.append(.reply(request, .offsetDelete(response))) }
       if group.hasMoreExpired {
@@ -104,6 +112,7 @@ extension GroupShard {
       }
     }
     keep(group)
+    resume(pending.group, at: time, into: &effects)
   }
 
   /// Fails the waiting requests: the append failed, or (`isInDoubt`) the batch is in the log but not replicated yet.
@@ -134,27 +143,16 @@ extension GroupShard {
       } else {
         group.classic.restoreStaticMember(memberID, instanceID: instanceID, at: time)
       }
-    case .deletion:
-      if !isInDoubt {
-        endDeletion(of: group, survives: true, at: time, into: &effects)
-        return
-      }
+    case .revision:
+      effects += group.deferred.map { $0.refusal(.coordinatorNotAvailable) }
+      group.deferred = []
+      (group.sessions.checkedFacts, group.sessions.checkedExpressions) = (nil, [:])
+      if !isInDoubt { group.revision = nil }
+    case .deletion: if !isInDoubt { group.deletion = nil }
     case .emptied, .offsetCommit, .offsetDeletion: break
     }
     keep(group)
-  }
-
-  /// Handles the requests that waited for the result of a deletion.
-  private mutating func endDeletion(
-    of group: consuming Group, survives: Bool, at time: Moment, into effects: inout [GroupEffect]
-  ) {
-    let deferred = group.deferred
-    if survives {
-      group.deletion = nil
-      group.deferred = []
-      keep(group)
-    }
-    for entry in deferred { receive(entry.token, entry.request, entry.context, at: time, into: &effects) }
+    resume(pending.group, at: time, into: &effects)
   }
 
   /// The group's first record could not be written, so all members must leave.

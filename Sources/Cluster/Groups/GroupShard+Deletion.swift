@@ -7,7 +7,7 @@ extension GroupShard {
   ) {
     func refuse(_ code: ErrorCode) { effects.append(.reply(token, .deleteGroup(.result(code, group: id)))) }
     guard groups[id]?.isKnown == true, var group = take(id) else { return refuse(.groupIdNotFound) }
-    if group.classic.state == .empty {
+    if !group.hasMembers {
       // Member ids given out before are no longer valid. Their owners will get an error and ask for a new one.
       group.classic.removePendingMembers()
       delete(&group, for: token, at: time, into: &effects)
@@ -24,7 +24,7 @@ extension GroupShard {
   ) {
     var offsets = Heap(partitions(of: group, topics: nil))
     var changes = nextTombstones(from: &offsets, group: group.id)
-    if offsets.isEmpty { changes.append(.metadata(nil)) }
+    if offsets.isEmpty { changes += group.consumer?.removal.map { .consumer($0) } ?? [.metadata(nil)] }
     group.deletion = append(changes, to: group.id, for: .deletion(request), at: time, into: &effects)
   }
 
@@ -44,15 +44,15 @@ extension GroupShard {
     func refuse(_ code: ErrorCode) { effects.append(.reply(token, .offsetDelete(.refusal(code)))) }
     let id = request.groupId
     guard groups[id]?.isKnown == true, let group = groups[id] else { return refuse(.groupIdNotFound) }
-    let isConsuming = group.classic.protocolType == ClassicGroup.consumerProtocolType
-    guard group.classic.state == .empty || isConsuming else {
+    let isConsuming = group.protocolType == ClassicGroup.consumerProtocolType
+    guard !group.hasMembers || isConsuming else {
       return refuse(.nonEmptyGroup)
     }
     let inFlight = offsetsInFlight(of: id)
     var response = OffsetDeleteResponse()
     var changes: [StoredChange] = []
     // If the subscriptions are unknown, all topics count as read, as in Kafka.
-    let subscribed = group.classic.subscribedTopics
+    let subscribed = group.subscribedTopics
     for topic in request.topics {
       let isRead = subscribed?.contains(topic.name) ?? isConsuming
       let code: ErrorCode = isRead ? .groupSubscribedToTopic : .none

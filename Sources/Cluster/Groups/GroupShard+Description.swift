@@ -6,11 +6,12 @@ extension GroupShard {
   func describe(_ id: String, version: Int16) -> DescribeGroupsResponse.DescribedGroup {
     var answer = DescribeGroupsResponse.DescribedGroup()
     answer.groupId = id
-    guard groups[id]?.isKnown == true, let group = groups[id]?.classic else {
+    guard groups[id]?.isKnown == true, groups[id]?.consumer == nil, let group = groups[id]?.classic else {
       answer.groupState = "Dead"
       if version >= 6 {
         answer.errorCode = ErrorCode.groupIdNotFound.rawValue
-        answer.errorMessage = "Group \(id) not found."
+        answer.errorMessage =
+          groups[id]?.consumer == nil ? "Group \(id) not found." : "Group \(id) is not a classic group."
       }
       return answer
     }
@@ -37,20 +38,17 @@ extension GroupShard {
   func list(_ request: ListGroupsRequest, among ids: [String]) -> ListGroupsResponse {
     var response = ListGroupsResponse()
     let types = Set(request.typesFilter.map { $0.lowercased() })
-    guard types.isEmpty || types.contains(Self.groupType) else { return response }
     let states = Set(request.statesFilter.map { $0.lowercased() })
     for id in ids {
-      guard groups[id]?.isKnown == true, let group = groups[id]?.classic else { continue }
-      guard states.isEmpty || states.contains(group.state.rawValue.lowercased()) else { continue }
+      guard let group = groups[id], group.isKnown else { continue }
       var entry = ListGroupsResponse.ListedGroup()
       entry.groupId = group.id
       entry.protocolType = group.protocolType ?? ""
-      entry.groupState = group.state.rawValue
-      entry.groupType = Self.groupType
-      response.groups.append(entry)
+      entry.groupState = group.consumer?.state.rawValue ?? group.classic.state.rawValue
+      entry.groupType = group.consumer == nil ? "classic" : "consumer"
+      guard types.isEmpty || types.contains(entry.groupType) else { continue }
+      if states.isEmpty || states.contains(entry.groupState.lowercased()) { response.groups.append(entry) }
     }
     return response
   }
-
-  private static let groupType = "classic"
 }

@@ -11,10 +11,15 @@ extension GroupShard {
     var left = Self.groupsAtOnce
     while left > 0, let entry = deadlines.popFirst(where: { $0.moment <= time.now }) {
       guard groups[entry.group]?.scheduled == entry.moment, var group = take(entry.group) else { continue }
-      left -= 1 + (group.classic.members.count + group.classic.pendingMembers.count) / Self.membersLikeAGroup
+      left -=
+        1 + (group.classic.members.count + group.classic.pendingMembers.count + group.consumerMembers)
+        / Self.membersLikeAGroup
       group.scheduled = .distantFuture
-      expireDeadlines(&group.classic, at: time, into: &effects)
-      group.classic.earliestDeadline = group.classic.nextDeadline
+      // A classic group must not change while its upgrade is being stored.
+      if group.revision == nil { expireDeadlines(&group.classic, at: time, into: &effects) }
+      let soonest = group.revision == nil ? Instant.zero : time.now + .milliseconds(100)
+      group.classic.earliestDeadline = max(group.classic.nextDeadline, soonest)
+      expireMembers(&group, at: time, into: &effects)
       keep(group)
     }
     if let check = nextRetentionCheck, check <= time.now, retentionQueue.isEmpty {
@@ -76,7 +81,7 @@ extension GroupShard {
     guard group.deletion == nil else { return }
     let (expired, isNothingLeft) = group.expiredOffsets(
       retentionMs: Int64(configuration.offsetsRetentionMinutes) * 60_000, at: time)
-    let isIdle = group.classic.state == .empty && group.classic.pendingMembers.isEmpty && openAppends[group.id] == nil
+    let isIdle = !group.hasMembers && group.classic.pendingMembers.isEmpty && openAppends[group.id] == nil
     if isIdle, isNothingLeft, group.isKnown {
       return delete(&group, for: nil, at: time, into: &effects)
     }
@@ -113,7 +118,12 @@ extension Group {
     if offsets.isEmpty { return ([], true) }
     let isUsed: (String) -> Bool
     let base: (CommittedOffset) -> Int64
-    if classic.protocolType == nil {
+    if let consumer {
+      isUsed = { consumer.topics[$0] != nil }
+      // The last target is as old as the last member's departure.
+      let emptied = consumer.members.isEmpty ? consumer.targetMetadata?.assignmentTimestamp ?? 0 : 0
+      base = { max($0.commitTimestamp, emptied) }
+    } else if classic.protocolType == nil {
       isUsed = { _ in false }
       base = { $0.commitTimestamp }
     } else if classic.state == .empty {

@@ -9,14 +9,8 @@ extension GroupShard {
     func refuse(_ code: ErrorCode) {
       effects.append(.reply(token, .joinGroup(.refusal(code, memberID: request.memberId))))
     }
-    guard request.isStorable, isStorable(context.clientID), isStorable(context.clientHost) else {
-      return refuse(.invalidRequest)
-    }
-    let allowed =
-      configuration
-      .groupMinSessionTimeoutMs...max(
-        configuration.groupMinSessionTimeoutMs, configuration.groupMaxSessionTimeoutMs)
-    guard allowed.contains(request.sessionTimeoutMs) else { return refuse(.invalidSessionTimeout) }
+    let join = Join(token: token, request: request, context: context)
+    if let code = refusal(of: join) { return refuse(code) }
 
     let existing = take(request.groupId)
     let isNewGroup = existing?.isKnown != true
@@ -27,7 +21,6 @@ extension GroupShard {
     }
     var group = existing ?? Group(id: request.groupId)
     let before = nextAppendToken
-    let join = Join(token: token, request: request, context: context)
     if !hasRoom(for: request.memberId, in: group.classic) {
       refuse(.groupMaxSizeReached)
       if group.classic.removePendingMember(request.memberId) {
@@ -65,6 +58,20 @@ extension GroupShard {
     }
   }
 
+  /// Why no group would accept this request. Nil if one may.
+  func refusal(of join: Join) -> ErrorCode? {
+    guard join.request.isStorable, isStorable(join.context.clientID), isStorable(join.context.clientHost) else {
+      return .invalidRequest
+    }
+    let least = configuration.groupMinSessionTimeoutMs
+    let allowed = least...max(least, configuration.groupMaxSessionTimeoutMs)
+    return allowed.contains(join.request.sessionTimeoutMs) ? nil : .invalidSessionTimeout
+  }
+
+  mutating func newMemberID(for join: Join) -> String {
+    "\(join.request.groupInstanceId ?? join.context.clientID)-\(UUID128.random(using: &random).javaText)"
+  }
+
   private func hasRoom(for memberID: String, in group: ClassicGroup) -> Bool {
     let limit = Int(configuration.groupMaxSize)
     switch group.state {
@@ -96,7 +103,7 @@ extension GroupShard {
     _ join: Join, _ group: inout ClassicGroup, at time: Moment, into effects: inout [GroupEffect]
   ) {
     let request = join.request
-    let memberID = "\(request.groupInstanceId ?? join.context.clientID)-\(UUID128.random(using: &random).javaText)"
+    let memberID = newMemberID(for: join)
     if let instanceID = request.groupInstanceId {
       if let previous = group.staticMembers[instanceID] {
         replaceStaticMember(previous, with: memberID, join, &group, at: time, into: &effects)
@@ -120,12 +127,9 @@ extension GroupShard {
     let request = join.request
     if group.members.isEmpty { group.protocolType = request.protocolType }
     let deadline = time.now + .milliseconds(Int64(configuration.newMemberJoinTimeoutMs))
-    group.add(
-      GroupMember(
-        id: memberID, instanceID: request.groupInstanceId, clientID: join.context.clientID,
-        clientHost: join.context.clientHost, rebalanceTimeoutMs: join.rebalanceTimeoutMs,
-        sessionTimeoutMs: request.sessionTimeoutMs, protocols: [SupportedProtocol](request), joinToken: join.token,
-        sessionDeadline: deadline))
+    var member = GroupMember(memberID, join)
+    (member.joinToken, member.sessionDeadline) = (join.token, deadline)
+    group.add(member)
     group.schedule(deadline)
     group.initialDelay?.newMemberAdded = true
     rebalance(&group, at: time, into: &effects)

@@ -18,15 +18,14 @@ extension GroupShard {
           effects.append(.reply(token, .syncGroup(.refusal(.notCoordinator))))
         }
       }
-      for entry in group.deferred {
-        effects.append(.reply(entry.token, entry.request.refusal(.notCoordinator, version: entry.context.version)))
-      }
+      effects += group.deferred.map { $0.refusal(.notCoordinator) }
     }
     groups = [:]
     restorationQueue.removeAll()
     isRestoring = false
     heldBytes = 0
     appendBytes = 0
+    consumerMembers = 0
     retentionQueue.removeAll()
     deletedTopics = [:]
     deletionQueue.removeAll()
@@ -42,7 +41,7 @@ extension GroupShard {
     phase = .unloaded
   }
 
-  /// Applies one stored record. Skips records of other kinds of groups.
+  /// Applies one stored record. Skips records of share groups and streams groups.
   mutating func replay(key: [UInt8], value: [UInt8]?, by producer: ProducerID?, into effects: inout [GroupEffect]) {
     guard case .loading = phase else { return }
     do throws(DecodeError) {
@@ -63,15 +62,16 @@ extension GroupShard {
     if !isRestoring {
       isRestoring = true
       // Most groups may have only offsets and no other state.
-      restorationQueue = Heap(ids { groups.values[$0].classic.stored != nil || groups.values[$0].offsets.isEmpty })
+      restorationQueue = Heap(
+        ids {
+          groups.values[$0].classic.stored != nil || groups.values[$0].consumer != nil
+            || groups.values[$0].offsets.isEmpty
+        })
     }
     var work = Self.groupBytesAtOnce
     while work > 0, let id = restorationQueue.popFirst() {
       guard var group = take(id) else { continue }
-      group.classic.restoreVolatileState(at: time)
-      if group.classic.members.count > Int(configuration.groupMaxSize) {
-        _ = prepareRebalance(&group.classic, at: time, into: &effects)
-      }
+      restore(&group, at: time, into: &effects)
       work -= group.heldBytes
       keep(group)
     }
@@ -81,6 +81,17 @@ extension GroupShard {
     nextRetentionCheck = time.now + .milliseconds(max(1, configuration.offsetsRetentionCheckIntervalMs))
     if !deletedDuringLoad.isEmpty { removeOffsets(ofTopics: deletedDuringLoad, at: time, into: &effects) }
     deletedDuringLoad = []
+  }
+
+  /// Rebuilds a group's volatile state from its records.
+  mutating func restore(_ group: inout Group, at time: Moment, into effects: inout [GroupEffect]) {
+    guard group.consumer == nil else { return restartSessions(&group, at: time) }
+    group.classic.restoreVolatileState(at: time)
+    // Members without a leader come from a consumer group, and have not been assigned all partitions yet.
+    let isDowngraded = group.hasMembers && group.classic.stored?.leader == nil
+    if isDowngraded || group.classic.members.count > Int(configuration.groupMaxSize) {
+      _ = prepareRebalance(&group.classic, at: time, into: &effects)
+    }
   }
 }
 

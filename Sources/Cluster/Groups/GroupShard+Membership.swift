@@ -28,12 +28,7 @@ extension GroupShard {
     _ token: RequestToken, _ request: LeaveGroupRequest, _ context: GroupRequestContext, at time: Moment,
     into effects: inout [GroupEffect]
   ) {
-    var leavers = request.members
-    if context.version < 3 {
-      var only = LeaveGroupRequest.MemberIdentity()
-      only.memberId = request.memberId
-      leavers = [only]
-    }
+    let leavers = request.leavers(version: context.version)
     guard var group = take(request.groupId) else {
       let results = leavers.map { LeaveGroupResponse.MemberResponse($0, .unknownMemberId) }
       effects.append(.reply(token, .leaveGroup(.init(results, version: context.version))))
@@ -98,6 +93,16 @@ extension GroupShard {
     case .preparingRebalance: completeJoinIfAllJoined(&group, at: time, into: &effects)
     case .completingRebalance, .stable: prepareRebalance(&group, at: time, into: &effects)
     }
+  }
+}
+
+extension LeaveGroupRequest {
+  /// Before version 3, a request names one member in another field.
+  func leavers(version: Int16) -> [MemberIdentity] {
+    guard version < 3 else { return members }
+    var only = MemberIdentity()
+    only.memberId = memberId
+    return [only]
   }
 }
 

@@ -3,11 +3,12 @@ import Wire
 
 extension GroupShard {
   mutating func offsetCommit(
-    _ token: RequestToken, _ request: OffsetCommitRequest, by producer: ProducerIdentity?, at time: Moment,
+    _ token: RequestToken, _ request: OffsetCommitRequest, _ context: GroupRequestContext,
+    by producer: ProducerIdentity?, at time: Moment,
     into effects: inout [GroupEffect]
   ) {
     let id = request.groupId
-    if let code = commitRefusal(request, isTransactional: producer != nil) {
+    if let code = commitRefusal(request, version: context.version, isTransactional: producer != nil) {
       effects.append(.reply(token, .offsetCommit(.refusal(code, of: request))))
       return
     }
@@ -49,16 +50,16 @@ extension GroupShard {
       return
     }
     // Change the group in place: commits are the most frequent requests, and the group may be large.
-    if groups[id] == nil {
-      groups[id] = Group(id: id)
-      heldBytes += Group(id: id).heldBytes
-    }
+    addIfMissing(id)
     append(changes, to: id, by: producer, for: .offsetCommit(token, response), at: time, into: &effects)
     keepScheduled(id)
   }
 
   /// Why the whole commit is rejected. Nil if it is not.
-  private func commitRefusal(_ request: OffsetCommitRequest, isTransactional: Bool) -> ErrorCode? {
+  private func commitRefusal(_ request: OffsetCommitRequest, version: Int16, isTransactional: Bool) -> ErrorCode? {
+    if let consumer = groups[request.groupId]?.consumer {
+      return consumer.refusal(of: request, version: version, isTransactional: isTransactional)
+    }
     let generation = request.generationIdOrMemberEpoch
     guard let group = groups[request.groupId]?.classic else {
       // A consumer that assigns its own partitions needs no members. Its first commit creates the group.

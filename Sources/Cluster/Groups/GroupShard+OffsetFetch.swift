@@ -31,6 +31,9 @@ extension GroupShard {
   private func offsets(
     _ request: OffsetFetchRequest.OffsetFetchRequestGroup, requireStable: Bool
   ) -> OffsetFetchResponse.OffsetFetchResponseGroup {
+    if let code = groups[request.groupId]?.consumer?.refusal(of: request) {
+      return .refusal(code, group: request.groupId)
+    }
     var response = committedOffsets(request)
     guard requireStable, let pending = groups[request.groupId]?.offsets.pending else { return response }
     let inFlight = offsetsInFlight(of: request.groupId) { $0.producer != nil }

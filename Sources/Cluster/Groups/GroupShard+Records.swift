@@ -3,10 +3,19 @@ import Primitives
 extension GroupShard {
   /// Applies a replicated record to a group. The group must not be taken.
   mutating func apply(_ change: StoredChange, to id: String, by producer: ProducerID?) {
-    if groups[id] == nil { heldBytes += Group(id: id).heldBytes }
-    heldBytes += groups[id, default: Group(id: id)].apply(change, by: producer)
+    addIfMissing(id)
+    guard let place = groups.index(forKey: id) else { return }
+    consumerMembers -= groups.values[place].consumerMembers
+    heldBytes += groups.values[place].apply(change, by: producer)
+    consumerMembers += groups.values[place].consumerMembers
     guard let producer, case .offset(let topic, let partition, _?) = change else { return }
     transactions[producer, default: [:]][id, default: []].insert(TopicPartition(topic, PartitionID(partition)))
+  }
+
+  mutating func addIfMissing(_ id: String) {
+    guard groups.index(forKey: id) == nil else { return }
+    groups[id] = Group(id: id)
+    heldBytes += Group(id: id).heldBytes
   }
 
   /// Applies a marker: the producer's offsets become committed, or are dropped.

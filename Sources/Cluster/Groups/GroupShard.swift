@@ -3,13 +3,15 @@ import Wire
 
 /// The group coordinator for one partition of `__consumer_offsets`: all groups stored there, and their offsets.
 ///
-/// A pure core, owned by one event loop. It implements the classic group protocol of Apache Kafka 4.3 (KIP-62, 345,
-/// 394, 559, 800, 814), without the consumer protocol of KIP-848.
+/// A pure core, owned by one event loop. It implements both group protocols of Apache Kafka 4.3: the classic one
+/// (KIP-62, 345, 394, 559, 800, 814), and in `Consumer/` that of KIP-848.
 ///
 /// A change becomes visible, and its request is answered, only when its records are replicated. So the state in memory
 /// always equals a replay of the replicated log, and the next coordinator knows everything that clients were told.
 public struct GroupShard: Sendable {
   public let configuration: GroupConfiguration
+  /// The topics that consumer groups assign. The shell sets it.
+  public var facts: any ClusterFacts = StatedFacts()
   var phase = Phase.loading
   var groups: [String: Group] = [:]
   var appends: [AppendToken: PendingAppend] = [:]
@@ -47,6 +49,10 @@ public struct GroupShard: Sendable {
   public internal(set) var heldBytes = 0
   /// The part of it for appends that are not finished.
   var appendBytes = 0
+  /// The number of members in all consumer groups.
+  var consumerMembers = 0
+  /// How many epochs consumer groups have begun here.
+  var rebalances = 0
 
   enum Phase: Sendable {
     case loading
@@ -115,53 +121,6 @@ public struct GroupShard: Sendable {
     return heldBytes - before
   }
 
-  // MARK: requests
-
-  mutating func receive(
-    _ token: RequestToken, _ request: GroupRequest, _ context: GroupRequestContext, at time: Moment,
-    into effects: inout [GroupEffect]
-  ) {
-    switch phase {
-    case .serving: break
-    case .loading:
-      // Like Kafka, accept heartbeats while loading.
-      if case .heartbeat = request {
-        effects.append(.reply(token, .heartbeat(HeartbeatResponse())))
-      } else {
-        effects.append(.reply(token, request.refusal(.coordinatorLoadInProgress, version: context.version)))
-      }
-      return
-    case .unloaded:
-      effects.append(.reply(token, request.refusal(.notCoordinator, version: context.version)))
-      return
-    }
-    if !deletedTopics.isEmpty {
-      for group in request.groupsWithOffsets { removeDeletedTopics(from: group, at: time, into: &effects) }
-    }
-    if let group = request.changedGroup {
-      if !isStorable(group) || (group.isEmpty && !request.allowsEmptyGroupID) {
-        effects.append(.reply(token, request.refusal(.invalidGroupId, version: context.version)))
-        return
-      }
-      if request.canReviveGroup, groups[group]?.deletion != nil {
-        groups[group]?.deferred.append(.init(token: token, request: request, context: context))
-        return
-      }
-    }
-    switch request {
-    case .joinGroup(let join): joinGroup(token, join, context, at: time, into: &effects)
-    case .syncGroup(let sync): syncGroup(token, sync, at: time, into: &effects)
-    case .heartbeat(let heartbeat): self.heartbeat(token, heartbeat, at: time, into: &effects)
-    case .leaveGroup(let leave): leaveGroup(token, leave, context, at: time, into: &effects)
-    case .offsetCommit(let commit, let producer): offsetCommit(token, commit, by: producer, at: time, into: &effects)
-    case .offsetFetch(let fetch): effects.append(.reply(token, .offsetFetch(offsets(fetch, version: context.version))))
-    case .describeGroup(let id): effects.append(.reply(token, .describeGroup(describe(id, version: context.version))))
-    case .deleteGroup(let id): deleteGroup(token, id, at: time, into: &effects)
-    case .offsetDelete(let delete): offsetDelete(token, delete, at: time, into: &effects)
-    case .listGroups(let list, let ids): effects.append(.reply(token, .listGroups(self.list(list, among: ids))))
-    }
-  }
-
   /// Not sorted.
   public var groupIDs: [String] { Array(groups.keys) }
 
@@ -177,14 +136,16 @@ public struct GroupShard: Sendable {
   mutating func take(_ id: String) -> Group? {
     guard let group = groups.removeValue(forKey: id) else { return nil }
     heldBytes -= group.heldBytes
+    consumerMembers -= group.consumerMembers
     return group
   }
 
   mutating func keep(_ group: consuming Group) {
-    guard group.isKnown || openAppends[group.id] != nil || group.deletion != nil || !group.deferred.isEmpty else {
+    guard group.isKnown || openAppends[group.id] != nil || group.isBusy || !group.deferred.isEmpty else {
       return
     }
     heldBytes += group.heldBytes
+    consumerMembers += group.consumerMembers
     if group.earliestDeadline < group.scheduled {
       group.scheduled = group.earliestDeadline
       deadlines.insert(GroupDeadline(moment: group.scheduled, group: group.id))
@@ -195,43 +156,3 @@ public struct GroupShard: Sendable {
 
 /// Whether a string fits into a stored record, where lengths have 16 bits.
 func isStorable(_ text: String) -> Bool { text.utf8.count <= Int(Int16.max) }
-
-extension GroupRequest {
-  /// The group that the request may change. Nil for requests that only read.
-  var changedGroup: String? {
-    switch self {
-    case .joinGroup(let request): request.groupId
-    case .syncGroup(let request): request.groupId
-    case .heartbeat(let request): request.groupId
-    case .leaveGroup(let request): request.groupId
-    case .offsetCommit(let request, _): request.groupId
-    case .offsetDelete(let request): request.groupId
-    case .deleteGroup(let id): id
-    case .offsetFetch, .describeGroup, .listGroups: nil
-    }
-  }
-
-  /// The groups whose offsets it reads or changes.
-  var groupsWithOffsets: [String] {
-    if case .offsetFetch(let request) = self { return [request.groupId] + request.groups.map(\.groupId) }
-    return changedGroup.map { [$0] } ?? []
-  }
-
-  /// Whether the request must wait until a deletion of its group has succeeded or failed. Requests of members need not
-  /// wait: a group that is being deleted has no members, so they fail in any case.
-  var canReviveGroup: Bool {
-    switch self {
-    case .joinGroup, .offsetCommit, .offsetDelete, .deleteGroup: true
-    case .syncGroup, .heartbeat, .leaveGroup, .offsetFetch, .describeGroup, .listGroups: false
-    }
-  }
-
-  /// Early versions of Kafka allowed commits for the group with the empty id. Such offsets can still be committed, read
-  /// and deleted.
-  var allowsEmptyGroupID: Bool {
-    switch self {
-    case .offsetCommit, .offsetFetch, .offsetDelete, .deleteGroup, .describeGroup, .listGroups: true
-    case .joinGroup, .syncGroup, .heartbeat, .leaveGroup: false
-    }
-  }
-}

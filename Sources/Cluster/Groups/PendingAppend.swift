@@ -25,6 +25,8 @@ struct PendingAppend: Sendable {
     case staticMember(RequestToken, memberID: String, instanceID: String, generation: Int32, JoinGroupResponse)
     /// The group became empty. Contains the responses to the LeaveGroup requests, if these were the reason.
     case emptied([Leave])
+    /// The records of a `Revision`, and the responses if the append succeeds.
+    case revision([GroupShard.Answer])
     /// The group's tombstone. The token is nil if the group expired.
     case deletion(RequestToken?)
     /// Tombstones for offsets. The token is nil if they expired or their topics were deleted.
@@ -44,6 +46,7 @@ struct PendingAppend: Sendable {
       return [.reply(token, .offsetCommit(response.failed(Self.commitError(code))))]
     case .emptied(let leaves):
       return leaves.map { .reply($0.token, .leaveGroup(.refusal(Self.groupError(code)))) }
+    case .revision(let answers): return answers.map { $0.asked.refusal(Self.groupError(code)) }
     case .deletion(let token?):
       return [.reply(token, .deleteGroup(.result(Self.groupError(code), group: group)))]
     case .offsetDeletion(let token?, _):
@@ -57,6 +60,7 @@ struct PendingAppend: Sendable {
   mutating func forgetWaiting() {
     switch purpose {
     case .emptied: purpose = .emptied([])
+    case .revision: purpose = .revision([])
     case .deletion: purpose = .deletion(nil)
     case .offsetCommit, .offsetDeletion: purpose = .offsetDeletion(nil, OffsetDeleteResponse())
     case .creation, .assignment, .staticMember: break

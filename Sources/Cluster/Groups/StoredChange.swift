@@ -4,6 +4,7 @@ import Wire
 enum StoredChange: Sendable, Equatable {
   case offset(topic: String, partition: Int32, CommittedOffset?)
   case metadata(GroupMetadataValue?)
+  case consumer(ConsumerChange)
 
   func record(group: String) -> GroupRecord {
     switch self {
@@ -13,6 +14,7 @@ enum StoredChange: Sendable, Equatable {
       key.topic = topic
       key.partition = partition
       return GroupRecord(key: key.encodedWithPrefix(OffsetCommitKey.type, version: 0), value: offset?.encoded)
+    case .consumer(let change): return change.record(group: group)
     case .metadata(let value):
       var key = GroupMetadataKey()
       key.group = group
@@ -22,7 +24,7 @@ enum StoredChange: Sendable, Equatable {
     }
   }
 
-  /// Reads a stored record. Nil for records of other coordinators (KIP-848 groups, share groups, streams).
+  /// Reads a stored record. Nil for records of share groups and streams groups.
   static func decode(key: [UInt8], value: [UInt8]?) throws(DecodeError) -> (group: String, change: StoredChange)? {
     guard let type = leadingInt16(key) else { throw .truncated(at: 0) }
     switch type {
@@ -37,7 +39,7 @@ enum StoredChange: Sendable, Equatable {
       if let value { metadata = try GroupMetadataValue.decodeWithVersionPrefix(value) }
       return (key.group, .metadata(metadata))
     default:
-      return nil
+      return try ConsumerChange.decode(type: type, key: Array(key[2...]), value: value).map { ($0, .consumer($1)) }
     }
   }
 }

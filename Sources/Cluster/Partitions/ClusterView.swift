@@ -15,6 +15,8 @@ package final class ClusterView {
   @exclusivity(unchecked) package private(set) var image = MetadataImage()
   /// The topic that was last looked up by its name. Most requests name the same one. Nil after each change of `image`.
   @exclusivity(unchecked) private var lastTopic: TopicRegistration?
+  /// Rises whenever a topic is created or deleted.
+  package private(set) var topicsGeneration = 0
   /// Identifies this start of the process in its registration.
   package let incarnation: UUID128
   /// None until the controller has registered this start of the process.
@@ -34,11 +36,16 @@ package final class ClusterView {
 
   func apply(_ record: MetadataRecord, at offset: Offset, into delta: inout MetadataDelta) throws(MetadataError) {
     lastTopic = nil
+    switch record {
+    case .topic, .removeTopic: topicsGeneration += 1
+    default: break
+    }
     try image.apply(record, at: offset, into: &delta)
   }
 
   func replace(with fresh: MetadataImage) {
     lastTopic = nil
+    topicsGeneration += 1
     image = fresh.replacing(image)
   }
 
@@ -81,7 +88,12 @@ package final class ClusterView {
     topic.partitions.indices.contains(Int(index)) ? .notLeaderOrFollower : .unknownTopicOrPartition
   }
 
-  // These two do not copy the image, either.
+  // These do not copy the image, either.
+  package var offset: Offset { image.offset }
+  package var features: [String: Int16] { image.features }
+  package func settings(ofGroup id: String) -> [String: String] {
+    image.configs[ConfigResource(type: 32, name: id)] ?? [:]
+  }
   package var securityGeneration: Int { image.security.generation }
   package var hasQuotas: Bool { !image.security.quotas.values.isEmpty }
 

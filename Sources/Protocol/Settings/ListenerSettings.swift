@@ -16,6 +16,17 @@ public enum ListenerSettings {
     return isOfListeners ? BrokerSettings.table[own] : nil
   }
 
+  /// The setting for such a name in the cluster's metadata. Nil if Kafka cannot change it for a single listener.
+  static func dynamic(_ name: String, in settings: [String: Setting]) -> Setting? {
+    guard name.hasPrefix(prefix), let dot = name.dropFirst(prefix.count).firstIndex(of: ".") else { return nil }
+    let own = name.hasSuffix(".\(jaas)") ? jaas : String(name[name.index(after: dot)...])
+    let kinds = ["ssl.", "sasl.", "principal.builder.", "max.connection", "num.network."]
+    guard let general = settings[own], general.change != .atStart, kinds.contains(where: own.hasPrefix) else {
+      return nil
+    }
+    return Setting(name, general.rule, nil, .anyTime, withoutEffect: NoEffect.listeners)
+  }
+
   /// The name of a setting for a single listener.
   public static func name(_ setting: String, of listener: String) -> String {
     "\(prefix)\(listener.lowercased()).\(setting)"

@@ -42,8 +42,9 @@ extension Setting {
   public static let advertisedListeners = Setting("advertised.listeners", .list, nil)
   public static let connectionsMaxIdleMs = Setting("connections.max.idle.ms", .anyLong, "600000")
   public static let interBrokerListenerName = Setting("inter.broker.listener.name", .string, nil)
-  public static let listenerSecurityProtocolMap = Setting("listener.security.protocol.map", .string, nil)
-  public static let listeners = Setting("listeners", .list, "PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9192")
+  public static let listenerSecurityProtocolMap = Setting("listener.security.protocol.map", .string, nil, .inFileOnly)
+  public static let listeners = Setting(
+    "listeners", .list, "PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9192", .inFileOnly)
   public static let maxConnectionCreationRate = Setting(
     "max.connection.creation.rate", .int(from: 0), "2147483647", .anyTime)
   public static let maxConnections = Setting("max.connections", .int(from: 0), "2147483647", .anyTime)
@@ -72,32 +73,34 @@ extension Setting {
 
   // Encryption and authentication. With the prefix `listener.name.NAME.` they apply to one listener.
   public static let connectionsMaxReauthMs = Setting("connections.max.reauth.ms", .long(from: 0), "0")
-  public static let saslEnabledMechanisms = Setting("sasl.enabled.mechanisms", .listOf(saslMechanisms), "SCRAM-SHA-512")
-  public static let saslJaasConfig = Setting("sasl.jaas.config", .password, nil)
+  public static let saslEnabledMechanisms = Setting(
+    "sasl.enabled.mechanisms", .listOf(saslMechanisms), "SCRAM-SHA-512", .inFileOnly)
+  public static let saslJaasConfig = Setting("sasl.jaas.config", .password, nil, .inFileOnly)
   public static let saslMechanismControllerProtocol = Setting(
     "sasl.mechanism.controller.protocol", .oneOf(saslMechanisms), "SCRAM-SHA-512")
   public static let saslMechanismInterBrokerProtocol = Setting(
-    "sasl.mechanism.inter.broker.protocol", .oneOf(saslMechanisms), "SCRAM-SHA-512")
+    "sasl.mechanism.inter.broker.protocol", .oneOf(saslMechanisms), "SCRAM-SHA-512", .inFileOnly)
   public static let saslServerMaxReceiveSize = Setting("sasl.server.max.receive.size", .int(from: 1), "524288")
   public static let securityInterBrokerProtocol = Setting(
     "security.inter.broker.protocol", .oneOf(["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"]), nil)
-  public static let sslCipherSuites = Setting("ssl.cipher.suites", .list, "")
-  public static let sslClientAuth = Setting("ssl.client.auth", .oneOf(["required", "requested", "none"]), "none")
+  public static let sslCipherSuites = Setting("ssl.cipher.suites", .list, "", .inFileOnly)
+  public static let sslClientAuth = Setting(
+    "ssl.client.auth", .oneOf(["required", "requested", "none"]), "none", .inFileOnly)
   public static let sslEnabledProtocols = Setting(
-    "ssl.enabled.protocols", .listOf(["TLSv1.2", "TLSv1.3"]), "TLSv1.2,TLSv1.3")
+    "ssl.enabled.protocols", .listOf(["TLSv1.2", "TLSv1.3"]), "TLSv1.2,TLSv1.3", .inFileOnly)
   public static let sslEndpointIdentificationAlgorithm = Setting(
-    "ssl.endpoint.identification.algorithm", .string, "https")
-  public static let sslKeyPassword = Setting("ssl.key.password", .password, nil)
-  public static let sslKeystoreCertificateChain = Setting("ssl.keystore.certificate.chain", .password, nil)
-  public static let sslKeystoreKey = Setting("ssl.keystore.key", .password, nil)
-  public static let sslKeystoreLocation = Setting("ssl.keystore.location", .string, nil)
-  public static let sslKeystorePassword = Setting("ssl.keystore.password", .password, nil)
-  public static let sslKeystoreType = Setting("ssl.keystore.type", .oneOf(storeTypes), "PEM")
+    "ssl.endpoint.identification.algorithm", .string, "https", .inFileOnly)
+  public static let sslKeyPassword = Setting("ssl.key.password", .password, nil, .inFileOnly)
+  public static let sslKeystoreCertificateChain = Setting("ssl.keystore.certificate.chain", .password, nil, .inFileOnly)
+  public static let sslKeystoreKey = Setting("ssl.keystore.key", .password, nil, .inFileOnly)
+  public static let sslKeystoreLocation = Setting("ssl.keystore.location", .string, nil, .inFileOnly)
+  public static let sslKeystorePassword = Setting("ssl.keystore.password", .password, nil, .inFileOnly)
+  public static let sslKeystoreType = Setting("ssl.keystore.type", .oneOf(storeTypes), "PEM", .inFileOnly)
   public static let sslPrincipalMappingRules = Setting("ssl.principal.mapping.rules", .string, "DEFAULT")
-  public static let sslTruststoreCertificates = Setting("ssl.truststore.certificates", .password, nil)
-  public static let sslTruststoreLocation = Setting("ssl.truststore.location", .string, nil)
-  public static let sslTruststorePassword = Setting("ssl.truststore.password", .password, nil)
-  public static let sslTruststoreType = Setting("ssl.truststore.type", .oneOf(storeTypes), "PEM")
+  public static let sslTruststoreCertificates = Setting("ssl.truststore.certificates", .password, nil, .inFileOnly)
+  public static let sslTruststoreLocation = Setting("ssl.truststore.location", .string, nil, .inFileOnly)
+  public static let sslTruststorePassword = Setting("ssl.truststore.password", .password, nil, .inFileOnly)
+  public static let sslTruststoreType = Setting("ssl.truststore.type", .oneOf(storeTypes), "PEM", .inFileOnly)
 
   // Topics: settings that the controller uses
   public static let autoCreateTopicsEnable = Setting("auto.create.topics.enable", .boolean, "true")
@@ -120,8 +123,9 @@ extension Setting {
     "compression.zstd.level", .zstdLevels, "3", .anyTime, withoutEffect: NoEffect.levels)
   public static let logCleanerDeleteRetentionMs = Setting(
     "log.cleaner.delete.retention.ms", .long(from: 0), "86400000", .anyTime)
-  public static let logCleanerDedupeBufferSize = Setting("log.cleaner.dedupe.buffer.size", .long(from: 0), "134217728")
-  public static let logCleanerIOBufferSize = Setting("log.cleaner.io.buffer.size", .int(from: 0), "524288")
+  public static let logCleanerDedupeBufferSize = Setting(
+    "log.cleaner.dedupe.buffer.size", .long(from: 0), "134217728", .inFileOnly)
+  public static let logCleanerIOBufferSize = Setting("log.cleaner.io.buffer.size", .int(from: 0), "524288", .inFileOnly)
   public static let logCleanerMaxCompactionLagMs = Setting(
     "log.cleaner.max.compaction.lag.ms", .long(from: 1), "9223372036854775807", .anyTime)
   public static let logCleanerMinCleanableRatio = Setting(
@@ -191,6 +195,22 @@ extension Setting {
   public static let replicaSelectorClass = Setting("replica.selector.class", .string, nil)
 
   // Groups
+  public static let groupConsumerAssignors = Setting(
+    "group.consumer.assignors", .listOf(["uniform", "range"]), "uniform,range")
+  public static let groupConsumerHeartbeatIntervalMs = Setting(
+    "group.consumer.heartbeat.interval.ms", .int(from: 1), "5000")
+  public static let groupConsumerMaxHeartbeatIntervalMs = Setting(
+    "group.consumer.max.heartbeat.interval.ms", .int(from: 1), "15000")
+  public static let groupConsumerMaxSessionTimeoutMs = Setting(
+    "group.consumer.max.session.timeout.ms", .int(from: 1), "60000")
+  public static let groupConsumerMaxSize = Setting("group.consumer.max.size", .int(from: 1), "2147483647")
+  public static let groupConsumerMigrationPolicy = Setting(
+    "group.consumer.migration.policy", .oneOf(["bidirectional", "upgrade", "downgrade", "disabled"]), "bidirectional")
+  public static let groupConsumerMinHeartbeatIntervalMs = Setting(
+    "group.consumer.min.heartbeat.interval.ms", .int(from: 1), "5000")
+  public static let groupConsumerMinSessionTimeoutMs = Setting(
+    "group.consumer.min.session.timeout.ms", .int(from: 1), "45000")
+  public static let groupConsumerSessionTimeoutMs = Setting("group.consumer.session.timeout.ms", .int(from: 1), "45000")
   public static let groupInitialRebalanceDelayMs = Setting("group.initial.rebalance.delay.ms", .int(from: 0), "0")
   public static let groupMaxSessionTimeoutMs = Setting("group.max.session.timeout.ms", .int(from: 1), "1800000")
   public static let groupMaxSize = Setting("group.max.size", .int(from: 1), "2147483647")

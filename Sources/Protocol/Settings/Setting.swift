@@ -7,11 +7,13 @@ public struct Setting: Sendable, CustomStringConvertible {
   public enum Change: Sendable {
     /// Only in the file. A change needs a restart.
     case atStart
+    /// Kafka changes it while brokers run. Here the cluster's metadata accepts a value, but only the file's has an effect.
+    case inFileOnly
     /// Also while brokers run, in the cluster's metadata: for one broker or for all.
     case anyTime
   }
 
-  /// A broker's setting that is the default for a topic's setting. `factor` converts its unit.
+  /// A broker's setting that is the default for a topic's or group's setting. `factor` converts its unit.
   public struct Inherited: Sendable {
     public let setting: Setting
     let factor: Int64
@@ -26,7 +28,7 @@ public struct Setting: Sendable, CustomStringConvertible {
   public let change: Change
   /// Why the setting is accepted but has no effect. Nil if it has an effect.
   public let withoutEffect: String?
-  /// Only for topics: the broker's settings that apply if the topic does not have this setting. The first one with a
+  /// Only for topics and groups: the broker's settings that apply if they do not have this setting. The first one with a
   /// value wins.
   public let inherits: [Inherited]
   /// Whether the setting identifies the node. Then an invalid value is never replaced by another.
@@ -92,13 +94,18 @@ public struct Setting: Sendable, CustomStringConvertible {
 public struct SettingTable: Sendable {
   public let all: [Setting]
   private let byName: [String: Setting]
+  private let hasListeners: Bool
 
-  init(_ settings: [Setting]) {
+  init(_ settings: [Setting], hasListeners: Bool = false) {
+    self.hasListeners = hasListeners
     all = settings.sorted { $0.name < $1.name }
     byName = Dictionary(settings.map { ($0.name, $0) }) { first, _ in first }
   }
 
-  public subscript(name: String) -> Setting? { byName[name] }
+  /// Where names may begin with `listener.name.NAME.`, the setting for such a name has no effect.
+  public subscript(name: String) -> Setting? {
+    byName[name] ?? (hasListeners ? ListenerSettings.dynamic(name, in: byName) : nil)
+  }
 
   /// The warning for a value that is already in the metadata or in a file. Nil if the value is valid and has an effect.
   public func warning(_ name: String, _ value: String) -> (summary: String, reason: String)? {
@@ -107,6 +114,7 @@ public struct SettingTable: Sendable {
       let used = setting.usable(value).map { "\($0.description) is used instead" } ?? "ignored"
       return ("is not allowed", "\(problem); \(used)")
     }
+    if setting.change == .inFileOnly { return ("has no effect here", NoEffect.file) }
     guard let reason = setting.withoutEffect, setting.usable(value) != setting.standardValue else { return nil }
     return ("has no effect here", reason)
   }

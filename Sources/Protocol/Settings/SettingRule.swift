@@ -9,6 +9,8 @@ public enum SettingRule: Sendable {
   case unlimitedOrPositive
   case double(ClosedRange<Double>)
   case string
+  /// The name of a Java class.
+  case className
   /// A text that is never shown to anyone.
   case password
   case oneOf([String])
@@ -24,8 +26,7 @@ public enum SettingRule: Sendable {
   /// Kafka's numbers for types, as in DescribeConfigs.
   public enum Kind: Int8, Sendable {
     case boolean = 1
-    case string, int, short, long, double, list
-    case password = 9
+    case string, int, short, long, double, list, `class`, password
   }
 
   public var kind: Kind {
@@ -36,6 +37,7 @@ public enum SettingRule: Sendable {
     case .long, .unlimitedOrPositive: .long
     case .double: .double
     case .string, .oneOf, .offsetReset: .string
+    case .className: .class
     case .password: .password
     case .list, .listOf, .throttledReplicas, .clientMatch: .list
     }
@@ -69,7 +71,7 @@ public enum SettingRule: Sendable {
       guard value >= range.lowerBound else { throw refuse("Value must be at least \(plain(range.lowerBound))") }
       guard value <= range.upperBound else { throw refuse("Value must be no more than \(plain(range.upperBound))") }
       return .fraction(value)
-    case .string, .password: return .text(text)
+    case .string, .className, .password: return .text(text)
     case .oneOf(let values):
       guard values.contains(text) else {
         throw refuse("String must be one of: \(values.joined(separator: ", "))")

@@ -53,11 +53,12 @@ public struct SettingSources: Sendable {
     return found
   }
 
-  /// All values of a topic's setting, the one that applies first. `own` is the topic's own value.
-  public func found(_ setting: Setting, ofTopic own: String?) -> [Found] {
+  /// All values of a topic's setting, the one that applies first. `own` is the topic's own value. With `source`, the
+  /// same for a group.
+  public func found(_ setting: Setting, ofTopic own: String?, source: Source = .topic) -> [Found] {
     var found: [Found] = []
     if let value = own.flatMap(setting.usable) {
-      found.append(Found(source: .topic, name: setting.name, stated: value, value: value))
+      found.append(Found(source: source, name: setting.name, stated: value, value: value))
     }
     func add(_ source: Source, _ text: (Setting) -> String?) {
       for inherited in setting.inherits {

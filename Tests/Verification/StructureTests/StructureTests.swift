@@ -7,7 +7,8 @@ private let cores: Set<String> = [
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [
-  "Primitives", "WireFormat", "Wire", "Settings", "Signatures", "Security", "Records", "CommitLog", "Machine",
+  "Primitives", "WireFormat", "Wire", "Settings", "Patterns", "Signatures", "Security", "Records", "CommitLog",
+  "Machine",
   "Metadata", "JSON",
 ]
 /// The other modules of a broker.

@@ -3,7 +3,7 @@ import Wire
 
 /// The classic group protocol: JoinGroup (11) 0–9, Heartbeat (12) 0–4, LeaveGroup (13) 0–5, SyncGroup (14) 0–5,
 /// OffsetCommit (8) 2–10, OffsetFetch (9) 1–10, DescribeGroups (15) 0–6, ListGroups (16) 0–5, DeleteGroups (42) 0–2,
-/// OffsetDelete (47) 0. The consumer protocol of KIP-848 is not served.
+/// OffsetDelete (47) 0.
 final class GroupsHandler {
   private let groups: GroupHost
 

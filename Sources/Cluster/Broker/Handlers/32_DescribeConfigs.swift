@@ -5,7 +5,7 @@ import Settings
 import Wire
 
 /// DescribeConfigs, versions 1–4: settings of topics, brokers, groups and client metrics, with sources and synonyms.
-/// The values are those in effect, which are always of the right type and in range. There are no documentation texts.
+/// The values are always of the right type and in range. The documentation says if a setting has no effect.
 final class ConfigsHandler {
   private let cluster: ClusterView
 
@@ -24,7 +24,8 @@ final class ConfigsHandler {
     context.each(request.resources.once { Resource(type: $0.resourceType, name: $0.resourceName) }) {
       [unowned self] resource in
       let result = self.describe(resource, request)
-      rows += result.configs.count
+      // A text takes about as much memory as the rest of its row.
+      rows += result.configs.count * (request.includeDocumentation ? 2 : 1)
       response.results.append(result)
       if rows > Self.maxDescribedConfigs { context.session.end("DescribeConfigs asks for more than \(rows) settings") }
     } then: {
@@ -50,7 +51,7 @@ final class ConfigsHandler {
     let key = ConfigResource(type: resource.resourceType, name: resource.resourceName)
     // As in Kafka, an empty list means all settings.
     let names = resource.configurationKeys.flatMap { $0.isEmpty ? nil : Set($0) }
-    result.configs = rows(of: key, names, withSynonyms: request.includeSynonyms)
+    result.configs = rows(of: key, names, request)
     return result
   }
 
@@ -71,26 +72,28 @@ final class ConfigsHandler {
     }
   }
 
-  private func rows(of resource: ConfigResource, _ names: Set<String>?, withSynonyms: Bool) -> [Row] {
+  private func rows(of resource: ConfigResource, _ names: Set<String>?, _ request: DescribeConfigsRequest) -> [Row] {
     let own = cluster.image.configs[resource] ?? [:]
     let sources = cluster.settings
     func rows(_ table: SettingTable, _ found: (Setting) -> [Found]) -> [Row] {
-      table.all.filter { names?.contains($0.name) ?? true }.map { row($0, found($0), withSynonyms: withSynonyms) }
+      // Settings of single listeners are listed only if they are set.
+      let ofListeners = own.keys.filter { $0.hasPrefix("listener.name.") }.sorted().compactMap { table[$0] }
+      return (table.all + ofListeners).filter { names?.contains($0.name) ?? true }.map { row($0, found($0), request) }
     }
     switch resource.type {
     case 2: return rows(TopicSettings.table) { sources.found($0, ofTopic: own[$0.name]) }
     case 16: return rows(ClientMetricsSettings.table) { SettingSources.found($0, own: own[$0.name], .clientMetrics) }
-    case 32: return rows(GroupSettings.table) { SettingSources.found($0, own: own[$0.name], .group) }
+    case 32: return rows(GroupSettings.table) { sources.found($0, ofTopic: own[$0.name], source: .group) }
     default:
-      guard resource == .clusterDefault else { return rows(BrokerSettings.table, sources.found) }
+      guard resource == .clusterDefault else { return rows(BrokerSettings.forRequests, sources.found) }
       // Only those defaults of all brokers that are set.
-      return rows(BrokerSettings.table) { SettingSources.found($0, own: own[$0.name], .allBrokers) }.filter {
+      return rows(BrokerSettings.forRequests) { SettingSources.found($0, own: own[$0.name], .allBrokers) }.filter {
         $0.configSource == SettingSources.Source.allBrokers.rawValue
       }
     }
   }
 
-  private func row(_ setting: Setting, _ found: [Found], withSynonyms: Bool) -> Row {
+  private func row(_ setting: Setting, _ found: [Found], _ request: DescribeConfigsRequest) -> Row {
     var row = Row()
     row.name = setting.name
     let isSecret = setting.rule.kind == .password
@@ -99,7 +102,8 @@ final class ConfigsHandler {
     row.configSource = (found.first?.source ?? .standard).rawValue
     row.readOnly = setting.change == .atStart
     row.configType = setting.rule.kind.rawValue
-    guard withSynonyms else { return row }
+    row.documentation = request.includeDocumentation ? setting.documentation : nil
+    guard request.includeSynonyms else { return row }
     row.synonyms = found.map { found in
       var synonym = DescribeConfigsResponse.DescribeConfigsSynonym()
       synonym.name = found.name

@@ -1,3 +1,4 @@
+import Patterns
 import Primitives
 import Transactions
 import Wire
@@ -10,6 +11,10 @@ extension TransactionsHandler {
     let coordinator = host.coordinator
     guard coordinator.partitions.allSatisfy({ coordinator.read($0) { $0.servingEpoch != nil } == true }) else {
       return context.reply(ListTransactionsResponse(.coordinatorLoadInProgress))
+    }
+    let expression = request.transactionalIdPattern ?? ""
+    guard let pattern = try? Pattern(expression) else {
+      return context.reply(ListTransactionsResponse(.invalidRegularExpression))
     }
     var response = ListTransactionsResponse()
     response.unknownStateFilters = request.stateFilters.once { $0 }.filter { !Self.states.contains($0) }
@@ -29,6 +34,12 @@ extension TransactionsHandler {
     } then: {
       context.reply(of: response) { response in
         var response = response
+        if !expression.isEmpty {
+          guard let matching = try? pattern.filter(response.transactionStates, by: \.transactionalId) else {
+            return ListTransactionsResponse(.invalidRegularExpression)
+          }
+          response.transactionStates = matching
+        }
         response.transactionStates.sort { $0.transactionalId < $1.transactionalId }
         return response
       }

@@ -15,11 +15,13 @@ final class GroupHost {
     self.partitions = partitions
     data = partitions.data
     let settings = data.cluster.file
+    let facts = ViewedFacts(cluster: data.cluster)
     var random = random
     coordinator = Coordinator(data, of: "group") { id in
       random = RandomSource(seed: random.next())
       var shard = GroupShard(configuration: GroupConfiguration(settings), random: random.stream("shard-\(id)"))
       shard.budget.total = settings.integer(.streamsocialGroupsMaxBytes)
+      shard.facts = facts
       return shard
     }
     partitions.observe(InternalTopics.offsets, with: coordinator)
@@ -32,6 +34,12 @@ final class GroupHost {
   /// The partition that stores the group, if this broker has it.
   func partition(of group: String) -> HostedPartition? {
     data.cluster.offsetsPartition(of: group).flatMap { partitions.current($0) }
+  }
+
+  /// The member's regular expression, if the group needs its topics for this version of topics and rights.
+  func outdatedExpression(of request: ConsumerGroupHeartbeatRequest, version: Int) -> String? {
+    guard let id = data.cluster.offsetsPartition(of: request.groupId) else { return nil }
+    return coordinator.read(id.partition) { $0.outdatedExpression(of: request, version: version) } ?? nil
   }
 
   func release() { coordinator.release() }
@@ -102,6 +110,19 @@ extension ClusterView {
   func coordinatorsPartition(of key: String, in name: String) -> TopicIDPartition? {
     guard let topic = topic(named: name), !topic.partitions.isEmpty else { return nil }
     return TopicIDPartition(topic.id, coordinatorPartition(for: key, count: Int32(topic.partitions.count)))
+  }
+}
+
+/// Shards read the broker's metadata in place, because each change of it would copy an image that they kept. Unchecked:
+/// they do so only on the data loop.
+private struct ViewedFacts: ClusterFacts, @unchecked Sendable {
+  let cluster: ClusterView
+
+  var version: Int64 { cluster.offset.rawValue }
+  func name(of topic: TopicID) -> String? { cluster.topic(topic)?.name }
+  func settings(ofGroup id: String) -> [String: String] { cluster.settings(ofGroup: id) }
+  func topic(named name: String) -> TopicFacts? {
+    cluster.topic(named: name).map { TopicFacts(id: $0.id, partitionCount: $0.partitions.count) }
   }
 }
 

@@ -136,12 +136,13 @@ extension MetricsPage {
   private mutating func writeGroups(_ data: DataSnapshot) {
     let prefix = "kafka_coordinator_group_groupmetadatamanager_"
     let groups = data.groups
-    gauge(prefix + "numgroups", groups.groups, "Groups that this broker coordinates.")
+    gauge(prefix + "numgroups", groups.groups, "Classic groups that this broker coordinates.")
     gauge(prefix + "numgroupsempty", groups.empty, "Groups without members.")
     gauge(prefix + "numgroupspreparingrebalance", groups.preparingRebalance, "Groups that wait for members to join.")
     gauge(
       prefix + "numgroupscompletingrebalance", groups.completingRebalance, "Groups that wait for their assignment.")
     gauge(prefix + "numgroupsstable", groups.stable, "Groups in the state Stable.")
     gauge(prefix + "numoffsets", groups.offsets, "Committed offsets that this broker keeps.")
+    writeConsumerGroups(groups)
   }
 }

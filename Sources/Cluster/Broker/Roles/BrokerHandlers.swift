@@ -15,6 +15,7 @@ struct BrokerHandlers {
   let configs: ConfigsHandler
   let findCoordinator: FindCoordinatorHandler
   let groups: GroupsHandler
+  let consumerGroups: ConsumerGroupsHandler
   let offsets: OffsetsHandler
   let transactions: TransactionsHandler
   let addPartitions: AddPartitionsHandler
@@ -56,6 +57,7 @@ struct BrokerHandlers {
     configs = ConfigsHandler(view)
     findCoordinator = FindCoordinatorHandler(view, leaders, automaticTopics)
     groups = GroupsHandler(groupHost)
+    consumerGroups = ConsumerGroupsHandler(view, groupHost)
     offsets = OffsetsHandler(view, groupHost, verifier)
     forwarding = ForwardingHandler(data, controller)
   }

@@ -32,7 +32,7 @@ struct SettingWarnings {
     let (table, kind) =
       switch resource.type {
       case 2: (TopicSettings.table, "topic")
-      case 4: (BrokerSettings.table, "broker")
+      case 4: (BrokerSettings.forRequests, "broker")
       case 16: (ClientMetricsSettings.table, "client_metrics")
       default: (GroupSettings.table, "group")
       }
@@ -41,9 +41,10 @@ struct SettingWarnings {
       guard let warning = table.warning(name, value), named[resource, default: []].insert(name).inserted else {
         continue
       }
+      let shown = table[name]?.rule.kind == .password ? "[hidden]" : value.prefix(100)
       log.warn(
         "\(kind) setting \(warning.summary)",
-        "\(kind)=\(resource.name.prefix(249)) setting=\(name.prefix(100)) value=\(value.prefix(100)) "
+        "\(kind)=\(resource.name.prefix(249)) setting=\(name.prefix(100)) value=\(shown) "
           + "reason=\"\(warning.reason.prefix(300))\"")
       warnings += 1
     }
