@@ -300,6 +300,7 @@ let testParts: [[Target]] = [
       tests("ConsensusTests", ["Consensus", "Simulator", "Primitives"]),
       tests("ControllerTests", ["Controller", "Metadata", "Security", "Settings", "Wire", "Primitives"]),
       tests("ReplicationTests", ["Replication", "Primitives"]),
+      tests("TransactionsTests", ["Transactions", "Settings", "Wire", "Primitives"]),
       tests("GroupsTests", ["Groups", "Wire", "Primitives"]),
       tests(
         "LogStoreTests",

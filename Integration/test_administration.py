@@ -6,7 +6,7 @@ import aiokafka.admin
 import kafka
 import kafka.admin
 import pytest
-from confluent_kafka import KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import TopicPartition
 from confluent_kafka.admin import (
     AdminClient,
     AlterConfigOpType,
@@ -18,7 +18,6 @@ from confluent_kafka.admin import (
     ResourceType,
 )
 
-from support import frames
 from support.clients import BY_NAME
 from support.waiting import until
 
@@ -114,24 +113,3 @@ def test_a_deleted_topic_can_be_created_again(cluster):
         admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
         admin.delete_topics(["again"])["again"].result(15)
         until(lambda: not cluster.partitions("again"), 15, "the topic is gone")
-
-
-def test_no_transactions_are_listed(cluster):
-    """ListTransactions v0 returns each unknown state once."""
-    states = [frames.compact_string(state) for state in ("Ongoing", "Bogus", "ongoing", "Bogus")]
-    body = frames.unsigned_varint(len(states) + 1) + b"".join(states) + b"\x01\x00"
-    with cluster.connect_to_any() as connection:
-        reader = connection.ask(66, 0, body, flexible=True)
-    assert reader.take(1) == b"\x00" and reader.int32() == 0 and reader.int16() == frames.NONE
-    unknown = [reader.take(reader.number("B") - 1).decode() for _ in range(reader.number("B") - 1)]
-    assert sorted(unknown) == ["Bogus", "ongoing"]
-    assert reader.take(reader.left) == b"\x01\x00", "no transaction, no tagged field"
-
-
-@pytest.mark.embedded_only
-def test_a_transactional_producer_fails_at_once(cluster):
-    """It must not search for a coordinator until its time is up."""
-    producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "payments", "log_level": 0})
-    with pytest.raises(KafkaException) as failure:
-        producer.init_transactions(30)
-    assert failure.value.args[0].code() == KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED

@@ -9,7 +9,7 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from .failure import Failure
 
@@ -71,11 +71,13 @@ def environment(folder: pathlib.Path) -> dict[str, str]:
 class Brokers:
     """Clients connect to `port` and the two ports after it. The controllers have the next three."""
 
-    def __init__(self, port: int) -> None:
+    def __init__(self, port: int, settings: Mapping[str, object] | None = None) -> None:
+        self.settings = settings or {}
         self.client_ports = {node: port + node - 1 for node in NODES}
         self.controller_ports = {node: port + node + 2 for node in NODES}
         self.servers = ",".join(f"127.0.0.1:{port}" for port in self.client_ports.values())
         self.processes: dict[pathlib.Path, subprocess.Popen[bytes]] = {}
+        self.commands: dict[pathlib.Path, list[str]] = {}
         self.launched_at = 0.0
 
     @contextlib.contextmanager
@@ -101,6 +103,17 @@ class Brokers:
                 for process in self.processes.values():
                     process.wait()
 
+    @contextlib.contextmanager
+    def killed(self, node: int) -> Iterator[None]:
+        """The broker is dead during the block, and listens again after it."""
+        folder = list(self.processes)[NODES.index(node)]
+        self.processes[folder].kill()
+        self.processes[folder].wait()
+        yield
+        self.launched_at = time.monotonic()
+        self.launch(self.commands[folder], folder)
+        self.await_listeners()
+
     def check_ports(self) -> None:
         for port in [*self.client_ports.values(), *self.controller_ports.values()]:
             try:
@@ -123,6 +136,7 @@ class Brokers:
             "num.partitions": PARTITIONS,
             "default.replication.factor": len(NODES),
             "min.insync.replicas": 2,
+            **self.settings,
         }
         folder.mkdir()
         file = folder / "server.properties"
@@ -130,6 +144,7 @@ class Brokers:
         return file
 
     def launch(self, command: list[str], folder: pathlib.Path) -> None:
+        self.commands[folder] = command
         with (folder / "output").open("wb") as output:
             self.processes[folder] = subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment(folder)

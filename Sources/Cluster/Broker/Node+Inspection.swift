@@ -2,6 +2,7 @@ import CommitLog
 import Metadata
 import Partitions
 import Primitives
+import Transactions
 
 /// State that simulations compare between two turns of a node's loops. Not for loops that run on threads of their own.
 extension Node {
@@ -40,6 +41,12 @@ extension Node {
         id: $0.id, name: $0.name, log: $0.log, isLeader: $0.isLeader, leaderEpoch: $0.leaderEpoch,
         highWatermark: $0.highWatermark, isr: $0.isr)
     }.sorted { $0.id < $1.id }
+  }
+
+  /// The keys and values that its transaction coordinator has in memory. Nil unless it serves the partition, and all its
+  /// appends have their results.
+  package func transactionRecords(in partition: PartitionID) -> [[UInt8]: [UInt8]]? {
+    broker.handlers.transactions.host.coordinator.read(partition, \.settledRecords) ?? nil
   }
 
   /// The brokers that this node, as a leader, has asked the controller to add to an ISR.

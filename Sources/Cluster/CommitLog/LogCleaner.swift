@@ -77,6 +77,7 @@ public final class LogCleaner: @unchecked Sendable {
   private let config: LogConfig
   private let producers: ProducerStateTable
   private let epochStarts: Set<Offset>
+  private let keepsMarkers: Bool
   private let now: Int64
   private let settings: CleanerSettings
   /// Created by the first step that needs it, because filling this much memory would block the log's thread.
@@ -111,6 +112,7 @@ public final class LogCleaner: @unchecked Sendable {
     config = log.config
     producers = log.producers
     epochStarts = Set(log.epochs.entries.map(\.startOffset))
+    keepsMarkers = log.keepsMarkers
     self.sources = sources
     self.dirtyFrom = dirtyFrom
     self.now = now
@@ -391,6 +393,7 @@ public final class LogCleaner: @unchecked Sendable {
   private func cleanedMarker(
     _ header: RecordBatchHeader, _ batch: UnsafeRawBufferPointer
   ) throws(RecordError) -> [UInt8]? {
+    if flaw("compaction removes markers that are needed") { unfinished = [] }
     guard unfinished.remove(header.producerID) == nil, let marker = try EndTransactionMarker.read(batch: batch) else {
       return nil
     }
@@ -408,7 +411,7 @@ public final class LogCleaner: @unchecked Sendable {
     // A crash can leave the old index beside the new segment. With a row whose marker is gone, readers would skip the
     // producer's later transactions. A producer's last marker has its epoch.
     let isNeeded =
-      isIndexed || producers.producer(header.producerID)?.lastTimestamp == header.maxTimestamp
+      keepsMarkers || isIndexed || producers.producer(header.producerID)?.lastTimestamp == header.maxTimestamp
       || epochStarts.contains(header.baseOffset) || header.nextOffset == limit
     return now >= header.baseTimestamp && !isNeeded ? [] : nil
   }

@@ -35,6 +35,9 @@ public final class PartitionLog {
   /// Compaction has processed everything below. It is stored in `cleaner-offset-checkpoint`. If that is lost, 0 only
   /// costs another pass.
   public var cleanedUpTo = Offset.zero
+  /// Whether compaction keeps all markers, because some replica may still lack them. Without its marker, a transaction
+  /// would stay open there, and the producer's next marker would decide it.
+  public var keepsMarkers = false
   /// The number of bytes that were read and checked when the log was opened. 0 after a clean shutdown.
   public internal(set) var recoveredBytes = 0
   /// From here on, records may be missing although there are later ones. Recovery could not find out whether compaction
@@ -132,6 +135,7 @@ public final class PartitionLog {
 
   /// The offset up to which read_committed consumers may read.
   public func lastStableOffset(highWatermark: Offset) -> Offset {
+    if flaw("readers pass open transactions") { return highWatermark }
     guard let unstable = producers.firstUnstableOffset(highWatermark: highWatermark) else { return highWatermark }
     // Retention may have deleted the first records of an open transaction.
     return min(highWatermark, max(unstable, logStartOffset))
@@ -315,6 +319,7 @@ public final class PartitionLog {
     let marker: EndTransactionMarker?
     do { marker = try EndTransactionMarker.read(batch: batch) } catch { throw .invalidBatch(error.message) }
     guard let marker, let ended = producers.complete(header, marker: marker), ended.isAborted, isIndexed else { return }
+    if flaw("aborted transactions are not indexed") { return }
     try segment.append(
       AbortedTransaction(
         producerID: ended.producerID, firstOffset: ended.firstOffset, lastOffset: ended.lastOffset,

@@ -80,6 +80,7 @@ package final class HostedPartition {
 
   func apply(_ registration: PartitionRegistration) {
     guard decideAboutDamage(.assigned(registration, node: data.cluster.nodeID)) else { return }
+    log.keepsMarkers = registration.isr.count < registration.replicas.count
     // Another leader may have appended markers.
     if registration.leaderEpoch != leaderEpoch { transactionChecks.removeAll() }
     replica.brokerEpoch = data.cluster.brokerEpoch

@@ -38,6 +38,7 @@ extension TransactionRecord {
     _ timeoutMs: Int32, _ current: ProducerIdentity?, unusedID: ProducerID?
   ) -> TransactionResponse? {
     if let current, current != producer, current != former { return .failed(.producerFenced) }
+    if current == nil, state != .ongoing, flaw("a new producer does not fence the old one") { return .done(producer) }
     if state == .ongoing {
       abort()
       if current == nil { former = nil }
@@ -114,7 +115,7 @@ extension TransactionRecord {
 
   private mutating func end(in ending: TransactionState) {
     (state, raisesEpoch, former) = (ending, true, producer)
-    if !flaw("a transaction ends without a new epoch") { producer.epoch = producer.epoch.adding(clamping: 1) }
+    producer.epoch = producer.epoch.adding(clamping: 1)
   }
 
   /// Call it when the markers are written.

@@ -47,6 +47,12 @@ package struct TransactionShard: Sendable {
   /// The number of transactions that are ongoing or ending.
   package var openCount: Int { active.count { ids[$0]?.stored?.partitions.isEmpty == false } }
 
+  /// Its memory in the form of stored records. Nil while it loads, or while appends have no result.
+  package var settledRecords: [[UInt8]: [UInt8]]? {
+    guard servingEpoch != nil, appends.isEmpty else { return nil }
+    return ids.reduce(into: [:]) { $0[TransactionRecord.key($1.key)] = $1.value.stored?.stored }
+  }
+
   package mutating func handle(
     _ event: TransactionEvent, at time: TransactionTime, into effects: inout [TransactionEffect]
   ) {
@@ -54,7 +60,8 @@ package struct TransactionShard: Sendable {
     case .load, .unload:
       unload(into: &effects)
       if case .load = event { isUnloaded = false }
-    case .replay(let key, let value): if servingEpoch == nil { replayed[key] = value }
+    case .replay(let key, let value):
+      if servingEpoch == nil, value != nil || !flaw("a coordinator ignores tombstones") { replayed[key] = value }
     case .loaded(let epoch): restore(in: epoch, at: time, into: &effects)
     case .request(let token, let request): receive(token, request, at: time, into: &effects)
     case .appendResult(let token, let code): appendEnded(token, code, at: time, into: &effects)

@@ -141,6 +141,6 @@ import Testing
     try log.add(try makeBatch(1, key: "b"))
     _ = try log.compact(now: start, upTo: log.logEndOffset)
     #expect(try contents(of: log).filter { $0.key == "a" }.map(\.value) == ["kept"])
-    #expect(try log.abortedTransactions(from: .zero, to: log.logEndOffset).count == 1)
+    #expect(try log.abortedTransactions(from: .zero, to: log.logEndOffset).isEmpty)
   }
 }

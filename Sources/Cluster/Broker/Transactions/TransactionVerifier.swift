@@ -61,7 +61,10 @@ final class TransactionVerifier {
     let item = AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction(writes, checks.map(\.partition.name))
     let cluster = data.cluster
     let coordinator = cluster.transactionsPartition(of: writes.transactionalID).flatMap { cluster.partition($0) }
-    guard let leader = coordinator?.leader else { return answered(nil) }
+    // After a marker of a later coordinator, this one may still believe that the transaction is open.
+    let latest = checks.compactMap { $0.partition.log.producers.producer(writes.producer.id)?.coordinatorEpoch }.max()
+    guard let coordinator, coordinator.leaderEpoch.rawValue >= latest ?? 0 else { return answered(nil) }
+    let leader = coordinator.leader
     if leader == cluster.nodeID {
       local.add(item, isShared: false, answered)
     } else {

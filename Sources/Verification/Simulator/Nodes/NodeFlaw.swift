@@ -31,6 +31,30 @@ extension NodeSimulation: FlawedSimulation {
     // Groups
     NodeFlaw("groups are served before they are loaded", noticedBy: ["G2"]),
     NodeFlaw("offset commits are answered before replication", noticedBy: ["G2"]),
+    // Transactions
+    NodeFlaw("readers pass open transactions", noticedBy: ["T1"], manyTransactions),
+    NodeFlaw("aborted transactions are not indexed", noticedBy: ["T1"], manyTransactions),
+    NodeFlaw("a transaction begins without its coordinator", noticedBy: ["T1", "T3"], manyTransactions),
+    NodeFlaw("a marker leaves the coordinator's word valid", noticedBy: ["T1", "T3"]) {
+      manyTransactions(&$0)
+      // It matters if the coordinator's response takes longer than its marker.
+      $0.loss = 0.02
+    },
+    NodeFlaw("the coordinator serves old producer epochs", noticedBy: ["T1", "T2", "T4"], manyTransactions),
+    NodeFlaw("a new producer does not fence the old one", noticedBy: ["T1", "T2", "T4"], manyTransactions),
+    NodeFlaw("transactions are answered before replication", noticedBy: ["T1", "T2", "T3", "T4"], manyTransactions),
+    NodeFlaw("failed markers are not sent again", noticedBy: ["T1", "T2", "T3"], manyTransactions),
+    NodeFlaw("a new coordinator writes no markers", noticedBy: ["T3"], manyTransactions),
+    NodeFlaw("transactions never time out", noticedBy: ["T3"], manyTransactions),
+    NodeFlaw("a coordinator ignores tombstones", noticedBy: ["T5"]) {
+      manyTransactions(&$0)
+      $0.settings.append("transactional.id.expiration.ms=50")
+      $0.replace(.startTransactor, every: 500)
+    },
+    NodeFlaw("compaction removes markers that are needed", noticedBy: ["T1", "T2", "T3"]) {
+      manyTransactions(&$0)
+      $0.add(.loseDisk, every: 1000)
+    },
     // Controllers
     NodeFlaw("a controller acts before its epoch is committed", noticedBy: ["P1", "P15", "P20", "R10", "S1", "P21"]),
     NodeFlaw("unclean shutdowns are ignored", noticedBy: ["P3", "P4"]) { $0.add(.powerLoss, every: 400) },
@@ -80,6 +104,11 @@ extension NodeSimulation: FlawedSimulation {
     NodeFlaw("one batch too few is remembered", noticedBy: ["P14"]),
     NodeFlaw("snapshots have only a producer's last batch", noticedBy: ["P14"]),
   ]
+
+  @Sendable private static func manyTransactions(_ world: inout NodeWorld) {
+    world.replace(.startTransactor, every: 100)
+    world.replace(.kill, every: 700)
+  }
 
   /// Histories in which leaders that are cut off have synced records that no other node has. The power fails soon after
   /// these records were truncated.

@@ -86,7 +86,9 @@ final class NodeInvariants {
     if !holds { broken(text()) }
   }
 
-  static func isCompacted(_ topic: String) -> Bool { topic == "latest" || topic == "__consumer_offsets" }
+  static func isCompacted(_ topic: String) -> Bool {
+    topic == "latest" || topic == TransactionHistory.compacted || InternalTopics.contains(topic)
+  }
 
   // MARK: metadata
 
@@ -259,6 +261,8 @@ final class NodeInvariants {
         all.epochs.append(.init(epoch: header.leaderEpoch, startOffset: header.baseOffset))
       }
       if isCompacted {
+        // Whether these stay depends on their markers; see `TransactionHistory`.
+        guard !header.isTransactional else { return }
         for record in StoredRecord.all(in: batch) { if let key = record.key { all.latest[key] = record } }
       } else {
         all.batches.append(header)
@@ -286,7 +290,7 @@ final class NodeInvariants {
     return header.baseSequence == 0
   }
 
-  private func read(
+  func read(
     _ replica: Node.Replica, from: Offset, upTo end: Offset,
     _ found: (RecordBatchHeader, UnsafeRawBufferPointer) -> Void
   ) {

@@ -56,6 +56,14 @@ package struct NodeSimulation: SeededSimulation {
       // With the default of 11, short bursts stay below a quota.
       if draw.chance(0.7) { world.settings.append("quota.window.num=2") }
     }
+    world.settings += [
+      "transaction.state.log.num.partitions=1", "transaction.abort.timed.out.transaction.cleanup.interval.ms=100",
+      "transaction.remove.expired.transaction.cleanup.interval.ms=200",
+    ]
+    if draw.chance(0.4) {
+      world.add(.startTransactor, every: any(30...300))
+      if draw.chance(0.3) { world.settings.append("transactional.id.expiration.ms=\(any(200...1000))") }
+    }
     return world
   }
 
@@ -92,6 +100,7 @@ package struct NodeSimulation: SeededSimulation {
   /// the group reads all records.
   private func recover(_ storm: NodeStorm) {
     storm.heal()
+    storm.transactions?.finish()
     // Replicas must agree even if nobody writes any more.
     guard storm.run(for: .seconds(30), until: { storm.producers.allSatisfy(\.isIdle) && storm.isWhole }) else {
       return complain(storm)

@@ -45,6 +45,7 @@ extension NodeStorm {
     case .changeTopics: changeTopics()
     case .deleteRecords: deleteRecords()
     case .changeQuotas: changeQuotas()
+    case .startTransactor: transactions?.disturb()
     }
   }
 

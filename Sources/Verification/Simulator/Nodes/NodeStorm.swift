@@ -14,6 +14,7 @@ final class NodeStorm {
   let clients: SimulatedClients
   private(set) var producers: [SimulatedProducer] = []
   private(set) var members: [SimulatedGroupMember] = []
+  private(set) var transactions: TransactionWorkload?
   let admin: ClientChannels
   var chance: RandomSource
   var debts = [Debt.none, .none, .none]
@@ -77,6 +78,7 @@ final class NodeStorm {
       cluster.world.run(for: .milliseconds(10)) { invariants.violation != nil }
       for (index, node) in cluster.nodes.enumerated() where cluster.hosts[index].process != nil {
         if let node { invariants.lookAtMemberships(of: node, index) }
+        if let node { transactions?.look(at: node, index) }
       }
       lookForStandstill()
     }
@@ -108,6 +110,7 @@ final class NodeStorm {
 
   func end() {
     cluster.end()
+    transactions = nil
     producers = []
     members = []
   }
@@ -136,6 +139,7 @@ final class NodeStorm {
       ("latest", 1, [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0.1")]),
       ("brief", 1, [("retention.bytes", "2000")]),
     ])
+    if world.hasTransactions { create(TransactionWorkload.topics) }
     clients.after(.milliseconds(100)) { [weak self] in self?.createTopics() }
   }
 
@@ -167,10 +171,11 @@ final class NodeStorm {
     }
   }
 
-  var areTopicsThere: Bool { SimulatedClients.names.allSatisfy { invariants.image.topicID($0) != nil } }
+  var areTopicsThere: Bool { clients.names.allSatisfy { invariants.image.topicID($0) != nil } }
 
   func startClients() {
     clients.refresh()
+    if world.hasTransactions { transactions = TransactionWorkload(self) }
     producers =
       [("events", 0), ("events", 1), ("events", 1), ("latest", 0), ("brief", 0)].map {
         SimulatedProducer(clients, topic: $0.0, partition: Int32($0.1))

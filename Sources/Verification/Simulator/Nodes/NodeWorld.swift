@@ -30,6 +30,8 @@ package struct NodeWorld: Sendable {
   /// The length of the phase with faults.
   package var safetyPhase = TimeSpan.seconds(4)
 
+  var hasTransactions: Bool { disturbances.contains { $0.kind == .startTransactor } }
+
   mutating func add(_ kind: NodeDisturbance, every mean: Int64) { disturbances.append((kind, .milliseconds(mean))) }
   mutating func replace(_ kind: NodeDisturbance, every mean: Int64) {
     disturbances.removeAll { $0.kind == kind }
@@ -60,6 +62,8 @@ package enum NodeDisturbance: Sendable, CaseIterable {
   case reassign, changeTopics, deleteRecords
   /// An administrator limits how much clients may write or read, or lifts a limit.
   case changeQuotas
+  /// A transactional producer starts, perhaps beside the one that it replaces.
+  case startTransactor
 }
 
 /// Counts events, to check that all kinds happen in a series of runs.
@@ -101,6 +105,10 @@ package struct NodeCounters: SimulationCounters {
   package var producersReplaced = 0
   package var producerEpochs = 0
   package var producerGaps = 0
+  package var transactionsCommitted = 0
+  package var transactionsAborted = 0
+  package var transactorsRefused = 0
+  package var lateRequests = 0
   package var consumed = 0
   package var consumedFromFollowers = 0
   package var throttledFetches = 0
@@ -119,6 +127,7 @@ package struct NodeCounters: SimulationCounters {
       \.reassignmentsCancelled, \.reassignmentsEnded, \.topicsMade, \.topicsDeleted, \.recordsDeleted, \.quotasSet,
       \.quotasLifted, \.truncations, \.compactions, \.retentions,
       \.acknowledged, \.refusedProduces, \.throttledProduces, \.recompressed, \.largeBatches, \.turnsWithLargeBatch,
+      \.transactionsCommitted, \.transactionsAborted, \.transactorsRefused, \.lateRequests,
       \.producersReplaced, \.producerEpochs, \.producerGaps, \.consumed,
       \.consumedFromFollowers, \.throttledFetches, \.commits, \.offsetFetches, \.generations,
       \.membersLeft,

@@ -7,7 +7,9 @@ import Wire
 /// What all clients have in common: a machine, and the leaders according to the last response. They know the cluster
 /// only from its responses.
 final class SimulatedClients {
-  static let names = ["events", "latest", "brief"]
+  var names: [String] {
+    ["events", "latest", "brief"] + (world.hasTransactions ? TransactionWorkload.topics.map(\.name) : [])
+  }
 
   let cluster: NodeCluster
   let invariants: NodeInvariants
@@ -40,7 +42,7 @@ final class SimulatedClients {
     isAsking = true
     var request = MetadataRequest()
     request.allowAutoTopicCreation = false
-    request.topics = Self.names.map { name in
+    request.topics = names.map { name in
       var topic = MetadataRequest.MetadataRequestTopic()
       topic.name = name
       return topic
