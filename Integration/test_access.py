@@ -16,6 +16,7 @@ from support import access_matrix as matrix
 from support.cluster import Cluster
 from support.frames import INVALID_REQUEST, Closed, Connection
 from support.messages import ask
+from support.transactions import ManualProducer
 from support.waiting import until
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -52,6 +53,15 @@ def guarded(engine, port, scratch):
     cluster.down()
 
 
+def lead_transactions(guarded, connection, broker):
+    """Makes the broker the coordinator of all transactional ids."""
+    topic = {"name": "__transaction_state", "num_partitions": -1, "replication_factor": -1, "configs": [],
+             "assignments": [{"partition_index": 0, "broker_ids": [broker]}]}
+    made = ask(connection, "CreateTopics", 7, {"topics": [topic], "timeout_ms": 15000, "validate_only": False})
+    assert made["topics"][0]["error_code"] == 0, made
+    assert ManualProducer(guarded, "first", matrix.SEEN).init() == 0
+
+
 @pytest.fixture(scope="module")
 def prepared(guarded):
     """Creates the topic and the group of the matrix. Returns the broker that serves both, and the topic's id."""
@@ -59,6 +69,7 @@ def prepared(guarded):
         group = {"group_id": matrix.READERS, "generation_id_or_member_epoch": -1, "member_id": "", "topics": []}
         until(lambda: connection.find_coordinator(matrix.READERS)[0] == 0, 30, "the group has a coordinator")
         broker = connection.find_coordinator(matrix.READERS)[1]
+        lead_transactions(guarded, connection, broker)
         topic = {"name": matrix.SEEN, "num_partitions": -1, "replication_factor": -1, "configs": [],
                  "assignments": [{"partition_index": 0, "broker_ids": [broker]}]}
         made = ask(connection, "CreateTopics", 7, {"topics": [topic], "timeout_ms": 15000, "validate_only": False})
@@ -129,8 +140,6 @@ def test_transactional_ids_that_nobody_has_used_are_unknown(guarded, prepared):
         return {state["transactional_id"]: state["error_code"] for state in answer["transaction_states"]}
 
     with guarded.connect(broker) as connection:
-        # Apache Kafka has no coordinators before somebody looks for one.
-        ask(connection, "FindCoordinator", 4, {"key_type": 1, "coordinator_keys": ["payments"]})
         until(lambda: errors(connection, "payments") == {"payments": TRANSACTIONAL_ID_NOT_FOUND}, 30, "an answer")
         assert errors(connection, "") == {"": INVALID_REQUEST}
         matrix.grant([connection], [(matrix.TRANSACTION, "payments", matrix.DESCRIBE)])

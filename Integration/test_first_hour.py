@@ -15,6 +15,7 @@ import pytest
 from conftest import ROOT
 from support.cluster import BROKERS, clean_environment
 from support.commands import ok, run
+from support.transactions import ManualProducer, read_committed
 from support.waiting import until
 
 
@@ -178,10 +179,17 @@ def test_the_java_example_works(cluster, kafka_tools, tmp_path):
 @pytest.mark.embedded_only
 @pytest.mark.kafka_tools
 def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools, tmp_path):
-    """The steps of docs/guides/apache-kafka.md, with records, groups and offsets. On a copy, because other tests need this
-    cluster."""
+    """The steps of docs/guides/apache-kafka.md, with records, groups, offsets and transactions. On a copy, because other
+    tests need this cluster."""
     cli("produce", topic, "--raw", "-q", given="".join(f"{number}\n" for number in range(100)))
     cli("consume", topic, "-g", f"{topic}-g", "-e")
+    # One transaction will go on, one will time out, and one is complete.
+    cluster.create_topic(f"{topic}-t")
+    going, abandoned, complete = (ManualProducer(cluster, f"{topic}-{n}", f"{topic}-t", n != 1) for n in range(3))
+    for partition, producer in enumerate((going, abandoned, complete)):
+        producer.init(timeout=5000 if producer is abandoned else 600_000)
+        producer.begin(partition, b"%d" % partition)
+    assert complete.end(True) == 0
     cluster.down()
     brokers = []
     try:
@@ -206,6 +214,10 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
         assert sorted(map(int, read)) == list(range(100))
         described = json.loads(ok(cluster.program, "groups", "describe", f"{topic}-g", "-o", "json", *place).text)
         assert sum(entry["committed"] for entry in described["offsets"]) == 100
+        assert going.end(True) == 0
+        going.await_state("CompleteCommit")
+        abandoned.await_state("CompleteAbort")
+        assert read_committed(cluster.bootstrap, f"{topic}-t") == [b"0", b"2"]
     finally:
         # In a controlled shutdown, the last broker can wait for minutes for a quorum that has already ended.
         for broker in brokers:

@@ -32,6 +32,10 @@ def readers(operation):
     return (GROUP, READERS, operation)
 
 
+def transaction(operation):
+    return (TRANSACTION, "transaction", operation)
+
+
 def cluster(operation):
     return (CLUSTER, "kafka-cluster", operation)
 
@@ -79,7 +83,7 @@ def cases(topic_id):
                 [readers(DESCRIBE)], [readers(READ), seen(DESCRIBE)], [seen(DESCRIBE)]]
     yield "FindCoordinator", 3, {"key": READERS, "key_type": 0}, [[readers(DESCRIBE)], [readers(DELETE)]]
     yield "FindCoordinator", 4, {"key_type": 0, "coordinator_keys": [READERS, "others"]}, [[readers(READ)]]
-    yield "FindCoordinator", 4, {"key_type": 1, "coordinator_keys": ["transaction"]}, []
+    yield "FindCoordinator", 4, {"key_type": 1, "coordinator_keys": ["transaction"]}, [[transaction(WRITE)]]
     member = {"group_id": READERS, "member_id": "", "group_instance_id": None}
     yield "JoinGroup", 7, member | {
         "session_timeout_ms": 10000, "rebalance_timeout_ms": 10000, "protocol_type": "consumer",
@@ -124,6 +128,27 @@ def cases(topic_id):
         [cluster(IDEMPOTENT_WRITE)], [missing(WRITE)], [missing(READ)]]
     yield "InitProducerId", 4, producer | {"transactional_id": "transaction"}, [[cluster(IDEMPOTENT_WRITE)]]
 
+    # Transactions. Nobody has used the id, so a request that is allowed fails at the coordinator.
+    identity = {"transactional_id": "transaction", "producer_id": 5, "producer_epoch": 0}
+    writes = [[transaction(WRITE)], [transaction(DESCRIBE), seen(WRITE), readers(READ)]]
+    topics = {"topics": [{"name": SEEN, "partitions": [0]}]}
+    yield "AddPartitionsToTxn", 3, {f"v3_and_below_{key}": value for key, value in (identity | topics).items()}, [
+        *writes, [transaction(WRITE), seen(WRITE)]]
+    yield "AddPartitionsToTxn", 5, {"transactions": [identity | topics | {"verify_only": True}]}, [
+        [cluster(CLUSTER_ACTION)], [transaction(WRITE), seen(WRITE)]]
+    yield "AddOffsetsToTxn", 3, identity | {"group_id": READERS}, [*writes, [transaction(WRITE), readers(READ)]]
+    yield "EndTxn", 5, identity | {"committed": True}, writes
+    offsets = {"group_id": READERS, "generation_id": -1, "member_id": "", "topics": commit["topics"]}
+    yield "TxnOffsetCommit", 4, identity | offsets, [
+        *writes, [transaction(WRITE), readers(READ)], [transaction(WRITE), readers(READ), missing(READ)]]
+    marked = frames.record_batch([b"x"], int(time.time() * 1000), attributes=0x10, producer=(5, 0, 0))
+    yield "Produce", 11, {"transactional_id": "transaction", "acks": -1, "timeout_ms": 5000, "topic_data": [
+        {"name": SEEN, "partition_data": [{"index": 0, "records": marked}]}]}, [*writes, [transaction(WRITE), seen(WRITE)]]
+    yield "WriteTxnMarkers", 1, {"markers": [{
+        "producer_id": 5, "producer_epoch": 0, "transaction_result": False, "coordinator_epoch": 0,
+        "topics": [{"name": MISSING, "partition_indexes": [0]}],
+    }]}, [[cluster(ALTER)], [cluster(CLUSTER_ACTION)], [missing(ALL)]]
+
     # Settings
     def resources(broker):
         named = [(2, SEEN), (4, broker), (32, READERS)]
@@ -148,6 +173,8 @@ def cases(topic_id):
                               "timeout_ms": 5000}, alters
     yield "AlterPartitionReassignments", 0, {"timeout_ms": 5000, "topics": []}, alters
     yield "ListPartitionReassignments", 0, {"timeout_ms": 5000, "topics": None}, sees
+    yield "UpdateFeatures", 2, {"timeout_ms": 5000, "validate_only": True, "feature_updates": [
+        {"feature": "transaction.version", "max_version_level": 2, "upgrade_type": 1}]}, alters
     yield "ListTransactions", 0, {"state_filters": [], "producer_id_filters": []}, []
     yield "DescribeClientQuotas", 1, {"components": [], "strict": False}, sees
     yield "AlterClientQuotas", 1, {"entries": [
@@ -226,6 +253,6 @@ def essence(value):
 
 
 def label(rights):
-    kinds = {TOPIC: "topic", GROUP: "group", CLUSTER: "cluster"}
+    kinds = {TOPIC: "topic", GROUP: "group", CLUSTER: "cluster", TRANSACTION: "transactional id"}
     words = "- - ALL READ WRITE CREATE DELETE ALTER DESCRIBE CLUSTER_ACTION DESCRIBE_CONFIGS ALTER_CONFIGS IDEMPOTENT_WRITE"
     return ", ".join(f"{words.split()[operation]} {kinds[kind]} {name}" for kind, name, operation in rights) or "none"

@@ -1,6 +1,7 @@
 """scripts/test-upgrade: replaces three brokers of one build by another build, one after the other, while clients write.
 
 Afterwards no acknowledged record may be missing, duplicated or out of order, and a group must find its offsets.
+New features must turn themselves on with the last broker, and work.
 """
 
 import argparse
@@ -19,6 +20,7 @@ import confluent_kafka  # noqa: E402
 from soak.writers import Kept, LastValues, client_settings  # noqa: E402
 from support.cluster import BROKERS, CLUSTER_ALONE, Cluster  # noqa: E402
 from support.findings import print_pass  # noqa: E402
+from support.messages import ask  # noqa: E402
 from upgrade.brokers import Brokers  # noqa: E402
 
 RELEASE = pathlib.Path(__file__).resolve().parent.parent.parent / ".build" / "release"
@@ -37,6 +39,30 @@ def commit(servers, offset):
         consumer.close()
 
 
+def features(cluster):
+    with cluster.connect_to_any() as connection:
+        answer = ask(connection, "ApiVersions", 3, {"client_software_name": "upgrade", "client_software_version": "1"})
+    return {row["name"]: row["max_version_level"] for row in answer["finalized_features"]}
+
+
+def use_new_features(cluster):
+    """Commits a transaction, and reads its record with the consumer protocol of KIP-848."""
+    cluster_settings = client_settings(cluster.bootstrap)
+    producer = confluent_kafka.Producer(cluster_settings | {"transactional.id": "upgraded"})
+    producer.init_transactions(30)
+    producer.begin_transaction()
+    producer.produce("new-features", b"committed")
+    producer.commit_transaction(30)
+    member = {"group.id": "new-features", "group.protocol": "consumer", "auto.offset.reset": "earliest"}
+    consumer = confluent_kafka.Consumer(cluster_settings | member)
+    try:
+        consumer.subscribe(["new-features"])
+        message = consumer.poll(30)
+        assert message and message.value() == b"committed", "the transaction's record was not read"
+    finally:
+        consumer.close()
+
+
 def upgrade(old, new, port, rate, pause, say):
     """Returns rows with a name and a finding. An AssertionError names the lost records."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="streamsocial-upgrade-")) / "cluster"
@@ -47,6 +73,7 @@ def upgrade(old, new, port, rate, pause, say):
     cluster.up()
     try:
         cluster.create_topic("kept")
+        cluster.create_topic("new-features")
         cluster.create_topic("last-values", configs=[("cleanup.policy", "compact"), ("segment.bytes", "1048576")])
     finally:
         cluster.down()
@@ -59,18 +86,24 @@ def upgrade(old, new, port, rate, pause, say):
         for writer in writers:
             writer.start()
         commit(cluster.bootstrap, 1)
+        before = features(cluster)
         for count, broker in enumerate(BROKERS, 1):
             time.sleep(pause)
+            assert features(cluster).items() <= before.items(), "a feature is on, but some broker has the old build"
             brokers.stop(broker)
             brokers.start(broker, new)
             brokers.wait_until_whole()
             found = commit(cluster.bootstrap, count + 1)
             assert found == count, f"the group committed {count} and found {found}"
             say(f"broker {broker} has the new build; {sum(writer.acknowledged for writer in writers):,} acknowledged")
+        gained = dict(features(cluster).items() - before.items())
+        if "transaction.version" in gained:
+            use_new_features(cluster)
         time.sleep(pause)
         for writer in writers:
             writer.stop()
         rows = [(writer.topic, writer.check()) for writer in writers]
+        rows.append(("new features", ", ".join(f"{name}={gained[name]}" for name in sorted(gained)) or "none"))
         rows.append(("longest silence", f"{max(writer.longest_silence for writer in writers):.2f} s without an acknowledgement"))
     finally:
         brokers.stop_all()

@@ -37,7 +37,7 @@ private func partition(_ topic: String, _ id: Int32, leads: Bool = true, inSync:
   PartitionFigures(
     name: TopicPartition(topic, PartitionID(id)), isLeader: leads, follows: leads ? .none : BrokerID(2),
     replicas: 3, inSync: inSync, minInSync: 2, isReassigning: false, logStart: 3, logEnd: 10, stableLag: 0,
-    lag: leads ? 0 : 4, bytes: 700, segments: 1, producers: 1)
+    hasLateTransaction: false, lag: leads ? 0 : 4, bytes: 700, segments: 1, producers: 1)
 }
 
 private func facts(_ partitions: [PartitionFigures]) -> MetricsPage.Facts {
