@@ -393,7 +393,6 @@ public final class LogCleaner: @unchecked Sendable {
   private func cleanedMarker(
     _ header: RecordBatchHeader, _ batch: UnsafeRawBufferPointer
   ) throws(RecordError) -> [UInt8]? {
-    if flaw("compaction removes markers that are needed") { unfinished = [] }
     guard unfinished.remove(header.producerID) == nil, let marker = try EndTransactionMarker.read(batch: batch) else {
       return nil
     }

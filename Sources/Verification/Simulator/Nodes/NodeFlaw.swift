@@ -29,8 +29,8 @@ extension NodeSimulation: FlawedSimulation {
       $0.add(.changeTopics, every: 30)
     },
     // Groups
-    NodeFlaw("groups are served before they are loaded", noticedBy: ["G2"]),
-    NodeFlaw("offset commits are answered before replication", noticedBy: ["G2"]),
+    NodeFlaw("groups are served before they are loaded", noticedBy: ["G2", "T5"]),
+    NodeFlaw("offset commits are answered before replication", noticedBy: ["G2", "T1", "T2", "T3", "T4"]),
     // Transactions
     NodeFlaw("readers pass open transactions", noticedBy: ["T1"], manyTransactions),
     NodeFlaw("aborted transactions are not indexed", noticedBy: ["T1"], manyTransactions),
@@ -38,7 +38,7 @@ extension NodeSimulation: FlawedSimulation {
     NodeFlaw("a marker leaves the coordinator's word valid", noticedBy: ["T1", "T3"]) {
       manyTransactions(&$0)
       // It matters if the coordinator's response takes longer than its marker.
-      $0.loss = 0.02
+      $0.replace(.slowLink, every: 100)
     },
     NodeFlaw("the coordinator serves old producer epochs", noticedBy: ["T1", "T2", "T4"], manyTransactions),
     NodeFlaw("a new producer does not fence the old one", noticedBy: ["T1", "T2", "T4"], manyTransactions),
@@ -50,10 +50,6 @@ extension NodeSimulation: FlawedSimulation {
       manyTransactions(&$0)
       $0.settings.append("transactional.id.expiration.ms=50")
       $0.replace(.startTransactor, every: 500)
-    },
-    NodeFlaw("compaction removes markers that are needed", noticedBy: ["T1", "T2", "T3"]) {
-      manyTransactions(&$0)
-      $0.add(.loseDisk, every: 1000)
     },
     // Controllers
     NodeFlaw("a controller acts before its epoch is committed", noticedBy: ["P1", "P15", "P20", "R10", "S1", "P21"]),

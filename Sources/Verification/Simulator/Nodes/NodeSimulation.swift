@@ -100,7 +100,6 @@ package struct NodeSimulation: SeededSimulation {
   /// the group reads all records.
   private func recover(_ storm: NodeStorm) {
     storm.heal()
-    storm.transactions?.finish()
     // Replicas must agree even if nobody writes any more.
     guard storm.run(for: .seconds(30), until: { storm.producers.allSatisfy(\.isIdle) && storm.isWhole }) else {
       return complain(storm)
@@ -113,6 +112,7 @@ package struct NodeSimulation: SeededSimulation {
       return silent.isEmpty && storm.producers.allSatisfy(\.isIdle) && storm.isWhole
     }
     guard isWhole else { return complain(storm) }
+    storm.transactions?.finish()
     let invariants = storm.invariants
     if world.disturbances.contains(where: { $0.kind == .reassign }) { reassign(storm) }
     guard invariants.violation == nil else { return }

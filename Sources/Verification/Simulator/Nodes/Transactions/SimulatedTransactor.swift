@@ -116,10 +116,9 @@ final class SimulatedTransactor {
 
   /// The producer has given up on a batch that is still on its way. It arrives at about the time of the marker.
   private func abortWhileWriting(_ number: Int, to partition: TopicPartition) {
-    let within = clients.world.delay.upperBound.milliseconds * 4 + 1
-    client.sendLate(
-      produce(number, to: partition), version: raisesEpoch ? 12 : 11, to: .leader(partition), within: within)
-    end(number, commit: false)
+    let request = produce(number, to: partition)
+    client.sendLate(request, version: raisesEpoch ? 12 : 11, to: .leader(partition), within: 5)
+    clients.after(clients.random.span(in: .zero ... .milliseconds(10))) { [self] in end(number, commit: false) }
   }
 
   private func commitOffset(_ number: Int, _ done: @escaping (Bool) -> Void) {

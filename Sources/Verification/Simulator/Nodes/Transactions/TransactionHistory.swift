@@ -24,7 +24,8 @@ final class TransactionHistory {
   /// Each has a transactional id, and the group's offset of one partition.
   static let slots: [Int32] = [0, 1]
   static func id(_ slot: Int32) -> String { "mover-\(slot)" }
-  static func key(of number: Int) -> [UInt8] { [UInt8(number % 5)] }
+  /// Some keys are used once, so that their transactions outlive compaction.
+  static func key(of number: Int) -> [UInt8] { Array("\(number.isMultiple(of: 7) ? number + 5 : number % 5)".utf8) }
 
   private let invariants: NodeInvariants
   private var transactions: [Transaction] = []
