@@ -194,7 +194,7 @@ let verification: [Target] = part(
       "Simulator",
       [
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
-        "Metadata", "Peers", "Checker", "Broker",
+        "Metadata", "Groups", "Peers", "Checker", "Broker",
       ]),
     library(
       "ConsumerSimulator", ["Simulator", "Sinks", "Database", "Social", "Checker", "CheckerInput", "Primitives"]),
@@ -303,7 +303,7 @@ let testParts: [[Target]] = [
       tests("ControllerTests", ["Controller", "Metadata", "Security", "Settings", "Wire", "Primitives"]),
       tests("ReplicationTests", ["Replication", "Primitives"]),
       tests("TransactionsTests", ["Transactions", "Settings", "Wire", "Primitives"]),
-      tests("GroupsTests", ["Groups", "Wire", "Primitives"]),
+      tests("GroupsTests", ["Groups", "Settings", "Wire", "Primitives"]),
       tests(
         "LogStoreTests",
         [

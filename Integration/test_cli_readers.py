@@ -74,7 +74,6 @@ def test_reading_without_a_group_needs_no_right_for_a_group(port, scratch):
         cluster.down()
 
 
-@pytest.mark.kafka_only
 def test_a_group_with_the_consumer_protocol_is_described(cluster, topic):
     settings = {"bootstrap.servers": cluster.bootstrap, "group.id": "new", "group.protocol": "consumer"}
     consumer = confluent_kafka.Consumer(settings)
@@ -85,6 +84,7 @@ def test_a_group_with_the_consumer_protocol_is_described(cluster, topic):
             consumer.poll(0.2)
             ended = run(PROGRAM, "groups", "describe", "new", "-o", "json", "-b", cluster.bootstrap)
             group = json.loads(ended.text) if ended.code == 0 else {}
+            assert group.get("type", "consumer") == "consumer"
             return group.get("state") == "Stable" and [len(member["partitions"]) for member in group["members"]]
 
         until(lambda: described() == [3], 60, "its member has all partitions")

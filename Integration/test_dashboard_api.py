@@ -139,7 +139,6 @@ def test_group_detail_has_its_partitions(api, cluster, topic):
     assert api.ask("GET", "/api/v1/groups/nobody").status == 404
 
 
-@pytest.mark.kafka_only
 def test_groups_of_the_newer_protocol_are_not_dead(api, cluster, topic):
     """KIP-848: DescribeGroups reports such groups as dead, without members."""
     produce(cluster, topic, awkward_records(2)[:10])
@@ -169,7 +168,8 @@ def test_groups_of_the_newer_protocol_are_not_dead(api, cluster, topic):
 
     found = until(group, 30, "its lag is known")
     assert found["state"] == "Stable" and found["progress"] == "OK"
-    assert "members" not in found
+    assert (found["type"], found["members"]) == ("consumer", 1)
+    assert all(partition["member"] for partition in found["partitions"])
     consumer.close()
 
 

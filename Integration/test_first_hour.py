@@ -15,6 +15,7 @@ import pytest
 from conftest import ROOT
 from support.cluster import BROKERS, clean_environment
 from support.commands import ok, run
+from support.groups import Group
 from support.transactions import ManualProducer, read_committed
 from support.waiting import until
 
@@ -190,6 +191,18 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
         producer.init(timeout=5000 if producer is abandoned else 600_000)
         producer.begin(partition, b"%d" % partition)
     assert complete.end(True) == 0
+    # A group that has changed its protocol three times keeps its members.
+    mixed, shared = Group(cluster, f"{topic}-mixed"), f"{topic}-shared"
+    cluster.create_topic(shared)
+    mixed.add(shared, "classic")
+    mixed.settle(shared, 3)
+    visitor = mixed.add(shared)
+    mixed.settle(shared, 1, 2)
+    mixed.remove(visitor)
+    mixed.settle(shared, 3)
+    mixed.add(f"^{shared}.*", group_instance_id="static")
+    mixed.settle(shared, 1, 2)
+    members = {member["id"] for member in mixed.described()["members"]}
     cluster.down()
     brokers = []
     try:
@@ -218,7 +231,11 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
         going.await_state("CompleteCommit")
         abandoned.await_state("CompleteAbort")
         assert read_committed(cluster.bootstrap, f"{topic}-t") == [b"0", b"2"]
+        assert {member["id"] for member in mixed.described()["members"]} == members
+        mixed.add(shared)
+        mixed.settle(shared, 1, 1, 1)
     finally:
+        mixed.close()
         # In a controlled shutdown, the last broker can wait for minutes for a quorum that has already ended.
         for broker in brokers:
             broker.kill()

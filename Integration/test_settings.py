@@ -2,6 +2,7 @@
 
 import socket
 import struct
+import json
 import subprocess
 import time
 
@@ -10,6 +11,7 @@ import pytest
 from conftest import ROOT
 from support.cluster import Cluster
 from support.frames import INVALID_CONFIG, INVALID_REQUEST, NONE, array, record_batch, string
+from support.messages import ask
 from support.waiting import until
 
 TOPIC_DELETION_DISABLED = 73
@@ -121,3 +123,31 @@ def test_an_absurd_setting_is_refused_and_harms_nobody(with_settings):
     with cluster.connect(cluster.leader("t")) as connection:
         assert connection.produce("t", 0, record_batch([b"x"]))[0] == NONE
     assert cluster.process_ids() == processes
+
+
+@pytest.mark.embedded_only
+def test_every_dynamic_setting_of_kafka_is_accepted_and_described(with_settings):
+    cluster = with_settings()
+    kafkas = json.loads((ROOT / "Tests/Vectors/controller/broker-configs.json").read_text())
+    names = [name for name, setting in kafkas.items() if setting.get("dynamic") and name != "min.insync.replicas"]
+    secret = "listener.name.plaintext.ssl.key.password"
+    with cluster.connect(1) as connection:
+
+        def described():
+            wanted = {"resource_type": BROKERS, "resource_name": "1", "configuration_keys": None}
+            body = {"resources": [wanted], "include_synonyms": False, "include_documentation": True}
+            return {row["name"]: row for row in ask(connection, "DescribeConfigs", 4, body)["results"][0]["configs"]}
+
+        before = described()
+        values = {name: before[name]["value"] or "" for name in names if before[name]["value"] is not None}
+        values |= {"log.cleaner.threads": "2", secret: "very-secret"}
+        changes = [{"name": name, "config_operation": 0, "value": value} for name, value in values.items()]
+        body = {"resources": [{"resource_type": BROKERS, "resource_name": "1", "configs": changes}]}
+        answer = ask(connection, "IncrementalAlterConfigs", 1, body | {"validate_only": False})["responses"][0]
+        assert answer["error_code"] == NONE, answer
+        after = described()
+    assert all(row["documentation"] for row in after.values()) and not any(after[name]["read_only"] for name in names)
+    assert after["log.cleaner.threads"]["value"] == "2" and "no effect" in after["log.cleaner.threads"]["documentation"]
+    assert after[secret]["is_sensitive"] and after[secret]["value"] is None
+    logs = "".join(file.read_text() for file in cluster.directory.glob("broker-1/*.log"))
+    assert "log.cleaner.threads" in logs and "very-secret" not in logs

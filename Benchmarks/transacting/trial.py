@@ -1,8 +1,6 @@
 """The measurements of one engine."""
 
 import contextlib
-import os
-import pathlib
 import socket
 import statistics
 import struct
@@ -12,10 +10,9 @@ import time
 from collections.abc import Callable, Iterator
 
 from comparison.brokers import PARTITIONS, Brokers, Engine
+from comparison.clients import CLIENTS, client_command
 from comparison.failure import Failure
 
-HERE = pathlib.Path(__file__).resolve().parent
-CLIENTS = ("java", "librdkafka")
 # Apache Kafka's default of 9 s would be most of its pause.
 SHORT_SESSION = {"broker.session.timeout.ms": 1500, "broker.heartbeat.interval.ms": 300}
 
@@ -43,14 +40,8 @@ class Load:
 
 @contextlib.contextmanager
 def load(client: str, brokers: Brokers) -> Iterator[Load]:
-    jars = pathlib.Path(os.environ.get("KAFKA_HOME", "")) / "libs"
-    # Without a logger among its jars, the client prints no log.
-    classes = ":".join(str(jar) for name in ("kafka-clients", "slf4j-api") for jar in jars.glob(f"{name}-*.jar"))
-    commands = {
-        "java": ["java", "-XX:+UseSerialGC", "-Xmx512M", "-cp", classes, str(HERE / "Load.java")],
-        "librdkafka": [str(HERE.parents[1] / ".build/venv/bin/python"), str(HERE / "load.py")],
-    }
-    words = [*commands[client], brokers.servers, str(PARTITIONS)]
+    words = client_command(client, java="transacting/Load.java", python="transacting/load.py")
+    words += [brokers.servers, str(PARTITIONS)]
     with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         try:
             yield Load(client, process)

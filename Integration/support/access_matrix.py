@@ -97,6 +97,10 @@ def cases(topic_id):
         [readers(READ)], [readers(DESCRIBE)]]
     yield "DescribeGroups", 5, {"groups": [READERS], "include_authorized_operations": False}, [
         [readers(DESCRIBE)], [readers(READ)]]
+    # The request names an unknown assignor, so no member stays and changes later answers.
+    yield "ConsumerGroupHeartbeat", 1, {"group_id": READERS, "topics": both, "assignor": "none"}, [
+        [readers(DESCRIBE)], [readers(READ), seen(READ)], [readers(READ), seen(DESCRIBE), missing(DESCRIBE)]]
+    yield "ConsumerGroupDescribe", 1, {"group_id": "nobodys"}, [[(GROUP, "nobodys", DESCRIBE)], [readers(DESCRIBE)]]
     yield "ListGroups", 4, {"states_filter": []}, [[readers(DESCRIBE)], [readers(READ)], [cluster(DESCRIBE)]]
     yield "DeleteGroups", 2, {"groups_names": ["nobodys", READERS]}, [[(GROUP, "nobodys", DELETE)], [readers(READ)]]
     yield "OffsetDelete", 0, {"group_id": READERS, "topics": [{"name": MISSING, "partitions": [partition]}]}, [

@@ -7,6 +7,7 @@ import kafka.protocol.consumer
 import kafka.protocol.metadata
 import kafka.protocol.producer
 
+from . import consumer_protocol
 from .frames import Connection
 
 _CLASSES = {
@@ -40,6 +41,8 @@ def _plain(value):
 
 def ask(connection: Connection, name, version, body=None):
     """Sends one request and returns the response: `ask(connection, "DescribeAcls", 3, {"operation": 1, …})`."""
+    if name in consumer_protocol.BY_NAME:
+        return consumer_protocol.BY_NAME[name](connection, body)
     request = _CLASSES[f"{name}Request"]
     message = request[version](**_filled(request._struct.fields, body or {}))
     connection.correlation += 1

@@ -20,6 +20,8 @@ public struct GroupDescription: Sendable, Equatable {
     public var host: String
     /// The partitions that it reads. Empty if this is not a consumer group.
     public var partitions: [TopicPartition] = []
+    /// Its protocol. A group of type `consumer` may have `classic` members.
+    public var type = "classic"
   }
   /// How far the group has read a partition.
   public struct Position: Sendable, Equatable {
@@ -39,6 +41,10 @@ public struct GroupDescription: Sendable, Equatable {
   public var coordinator: Int32
   public var members: [Member]
   public var positions: [Position]
+  /// The protocol: `classic` or `consumer`. Apache Kafka also has `share` and `streams`.
+  public var type = "classic"
+  /// Such as `range` or `uniform`. Nil if the group has none, or if a classic group is rebalancing.
+  public var assignor: String?
 }
 
 extension Admin {
@@ -78,40 +84,41 @@ extension Admin {
     let positions = try await positions(of: name, at: connection, timeout: timeout)
     // DescribeGroups knows only the classic protocol, and calls all other groups dead.
     if group.errorCode != 0 || group.groupState == "Dead",
-      let (state, members) = try await otherGroup(name, at: connection, timeout: timeout)
+      var other = try await otherGroup(name, of: coordinator, at: connection, timeout: timeout)
     {
-      return GroupDescription(id: name, state: state, coordinator: coordinator, members: members, positions: positions)
+      other.positions = positions
+      return other
     }
     if positions.isEmpty { try BrokerError.check(group.errorCode, group.errorMessage) }
     return GroupDescription(
       id: name, state: group.groupState, coordinator: coordinator,
-      members: group.members.map {
-        GroupDescription.Member(
-          id: $0.memberId, instanceID: $0.groupInstanceId, clientID: $0.clientId, host: $0.clientHost,
-          partitions: GroupAssignment.partitions($0.memberAssignment))
-      }, positions: positions)
+      members: group.members.map { .init($0) }, positions: positions,
+      assignor: group.protocolData.isEmpty ? nil : group.protocolData)
   }
 
   /// A group with the consumer protocol of KIP-848. Of share and streams groups, only the state is known. Nil if the
   /// coordinator has no such group.
   private func otherGroup(
-    _ name: String, at coordinator: BrokerConnection, timeout: Duration
-  ) async throws(BrokerError) -> (state: String, members: [GroupDescription.Member])? {
+    _ name: String, of node: Int32, at coordinator: BrokerConnection, timeout: Duration
+  ) async throws(BrokerError) -> GroupDescription? {
     guard coordinator.version(for: ConsumerGroupDescribeRequest.self) != nil else { return nil }
     var request = ConsumerGroupDescribeRequest()
     request.groupIds = [name]
-    guard let group = try await coordinator.send(request, timeout: timeout).groups.first, group.errorCode == 0 else {
+    let group = try await coordinator.send(request, timeout: timeout).groups.first
+    guard let group, group.errorCode == 0 else {
+      if let group, group.errorCode == ErrorCode.topicAuthorizationFailed.rawValue {
+        try BrokerError.check(group.errorCode, group.errorMessage)
+      }
       let listed = try await coordinator.send(ListGroupsRequest(), timeout: timeout).groups
-      return listed.first { $0.groupId == name }.map { (state: $0.groupState, members: []) }
+      return listed.first { $0.groupId == name }.map {
+        GroupDescription(
+          id: name, state: $0.groupState, coordinator: node, members: [], positions: [], type: $0.groupType.lowercased()
+        )
+      }
     }
-    let members = group.members.map { member in
-      GroupDescription.Member(
-        id: member.memberId, instanceID: member.instanceId, clientID: member.clientId, host: member.clientHost,
-        partitions: member.assignment.topicPartitions.flatMap { topic in
-          topic.partitions.map { TopicPartition(topic.topicName, PartitionID($0)) }
-        })
-    }
-    return (group.groupState, members)
+    return GroupDescription(
+      id: name, state: group.groupState, coordinator: node, members: group.members.map { .init($0) }, positions: [],
+      type: "consumer", assignor: group.assignorName)
   }
 
   /// The broker that coordinates a group.

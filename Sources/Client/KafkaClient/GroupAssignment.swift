@@ -18,3 +18,20 @@ package enum GroupAssignment {
     }.sorted()
   }
 }
+
+extension GroupDescription.Member {
+  package init(_ member: DescribeGroupsResponse.DescribedGroupMember) {
+    self.init(
+      id: member.memberId, instanceID: member.groupInstanceId, clientID: member.clientId, host: member.clientHost,
+      partitions: GroupAssignment.partitions(member.memberAssignment))
+  }
+
+  package init(_ member: ConsumerGroupDescribeResponse.Member) {
+    let partitions = member.assignment.topicPartitions.flatMap { topic in
+      topic.partitions.map { TopicPartition(topic.topicName, PartitionID($0)) }
+    }
+    self.init(
+      id: member.memberId, instanceID: member.instanceId, clientID: member.clientId, host: member.clientHost,
+      partitions: partitions.sorted(), type: member.memberType == 0 ? "classic" : "consumer")
+  }
+}

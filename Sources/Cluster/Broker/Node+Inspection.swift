@@ -1,4 +1,5 @@
 import CommitLog
+import Groups
 import Metadata
 import Partitions
 import Primitives
@@ -47,6 +48,11 @@ extension Node {
   /// appends have their results.
   package func transactionRecords(in partition: PartitionID) -> [[UInt8]: [UInt8]]? {
     broker.handlers.transactions.host.coordinator.read(partition, \.settledRecords) ?? nil
+  }
+
+  /// A copy of its group coordinator's state. Nil unless it serves the partition.
+  package func groupShard(_ partition: PartitionID) -> GroupShard? {
+    broker.handlers.groupHost.coordinator.read(partition) { $0.servingEpoch == nil ? nil : $0 } ?? nil
   }
 
   /// The brokers that this node, as a leader, has asked the controller to add to an ISR.

@@ -19,7 +19,8 @@ enum ConsumerGroups {
   static let groups = Positional("GROUP", help: "The consumer groups", kind: .group, repeats: true, aliases: aliases)
 
   static let list: Command = Command(
-    "list", aliases: ["ls"], summary: "List all consumer groups", options: SharedOptions.connection + [SharedOptions.output.spec],
+    "list", aliases: ["ls"], summary: "List all consumer groups",
+    options: SharedOptions.connection + [SharedOptions.output.spec],
     examples: [Example("streamsocial groups list", "one line for each group")]
   ) { arguments in
     let groups = try await SharedOptions.connect(arguments).groups(timeout: SharedOptions.patience(arguments)) {
@@ -41,7 +42,8 @@ enum ConsumerGroups {
     for group in groups { table.add([group.id, group.state, group.type, "\(group.coordinator)"]) }
     Terminal.print(
       groups.isEmpty
-        ? "There are no consumer groups. To create one: \(SharedOptions.place(arguments).command("consume TOPIC --group readers"))" : table.rendered())
+        ? "There are no consumer groups. To create one: \(SharedOptions.place(arguments).command("consume TOPIC --group readers"))"
+        : table.rendered())
     return .success
   }
 
@@ -70,7 +72,8 @@ enum ConsumerGroups {
   }
 
   static let delete: Command = Command(
-    "delete", aliases: ["rm", "remove"], summary: "Delete groups and their offsets; rejected while they have members", positionals: [groups],
+    "delete", aliases: ["rm", "remove"], summary: "Delete groups and their offsets; rejected while they have members",
+    positionals: [groups],
     options: SharedOptions.connection,
     examples: [Example("streamsocial groups delete readers", "if used again, the group starts from the beginning")]
   ) { arguments in
@@ -84,7 +87,8 @@ enum ConsumerGroups {
         case .refused(code: .nonEmptyGroup, _):
           throw ClusterError(
             .notPossible,
-            "group \(name) has members; stop them first. To list them: \(place.command("groups describe \(Shell.word(name))"))")
+            "group \(name) has members; stop them first. To list them: \(place.command("groups describe \(Shell.word(name))"))"
+          )
         default: throw await explained(error, group: name, admin, arguments)
         }
       }
@@ -110,7 +114,8 @@ enum ConsumerGroups {
     let unknown = known.count < group.positions.count ? " (some partitions unknown)" : ""
     var lines = [
       "\(group.id)  \(group.state.isEmpty ? "Empty" : group.state)  coordinator \(group.coordinator)  "
-        + "members \(group.members.count)  lag \(known.reduce(0, +))\(unknown)"
+        + "members \(group.members.count)  lag \(known.reduce(0, +))\(unknown)  type \(group.type)"
+        + (group.assignor.map { "  assignor \($0)" } ?? "")
     ]
     var table = Table(["TOPIC", ">PARTITION", ">COMMITTED", ">END", ">LAG", "MEMBER", "CLIENT", "HOST"])
     for position in group.positions {
@@ -145,11 +150,12 @@ enum ConsumerGroups {
   private static func json(_ group: GroupDescription) -> JSON {
     [
       "id": .string(group.id), "state": .string(group.state), "coordinator": .integer(Int(group.coordinator)),
+      "type": .string(group.type), "assignor": group.assignor.json,
       "members": .array(
         group.members.map { member in
           [
             "id": .string(member.id), "instance_id": member.instanceID.json,
-            "client_id": .string(member.clientID), "host": .string(member.host),
+            "client_id": .string(member.clientID), "host": .string(member.host), "type": .string(member.type),
             "partitions": .array(
               member.partitions.map {
                 ["topic": .string($0.topic), "partition": .integer(Int($0.partition.rawValue))]

@@ -141,6 +141,7 @@ private struct Conversation {
     case .syncGroup(let message): return message.encoded(version: version)
     case .offsetDelete(let message): return message.encoded(version: version)
     case .listGroups(let message): return message.encoded(version: version)
+    case .consumerHeartbeat, .describeConsumerGroup: return []
     case .describeGroup(let group):
       var message = DescribeGroupsResponse()
       message.groups = [group]

@@ -139,6 +139,7 @@ struct GroupTranscript {
       switch change {
       case .offset(_, let partition, let offset):
         return "offset of \(partition) \(offset.map { "\($0.offset)" } ?? "gone")"
+      case .consumer(let change): return "\(change)"
       case .metadata(nil): return "group gone"
       case .metadata(let value?):
         let members = value.members.map { "\(label($0.memberId)) \($0.assignment.map(Int.init))" }

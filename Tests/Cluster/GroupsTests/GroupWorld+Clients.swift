@@ -262,6 +262,8 @@ extension GroupResponse {
     case .offsetDelete(let response):
       response.errorCode != 0 ? response.errorCode : response.topics.first?.partitions.first?.errorCode ?? 0
     case .listGroups(let response): response.errorCode
+    case .consumerHeartbeat(let response): response.errorCode
+    case .describeConsumerGroup(let response): response.errorCode
     }
   }
 }

@@ -36,6 +36,11 @@ struct GroupWorld {
   private var foldedBatches = 0
   private(set) var epoch: Int32 = 0
   let seed: UInt64
+  var facts = StatedFacts() { didSet { shard.facts = facts } }
+  /// That of topic `t`, which has four partitions.
+  static let topicID = TopicID(high: 7, low: 7)
+  /// The consumer groups according to the log.
+  private var consumerGroups: [String: ConsumerGroup] = [:]
 
   static func configuration(_ change: (inout GroupConfiguration) -> Void = { _ in }) -> GroupConfiguration {
     var configuration = GroupConfiguration()
@@ -48,6 +53,8 @@ struct GroupWorld {
   init(seed: UInt64 = 1, loads: Bool = true, _ change: (inout GroupConfiguration) -> Void = { _ in }) {
     self.seed = seed
     shard = GroupShard(configuration: Self.configuration(change), random: RandomSource(seed: seed))
+    facts.topics["t"] = TopicFacts(id: Self.topicID, partitionCount: 4)
+    shard.facts = facts
     if loads { perform(.loaded(epoch: LeaderEpoch(epoch))) }
   }
 
@@ -161,6 +168,17 @@ struct GroupWorld {
     }
     guard shard.servingEpoch != nil else { return }
     Self.fold(log[foldedBatches...].joined(), into: &replayed)
+    for record in log[foldedBatches...].joined() {
+      guard case (let id, .consumer(let change))? = try? StoredChange.decode(key: record.key, value: record.value)
+      else { continue }
+      consumerGroups[id, default: ConsumerGroup()].apply(change)
+    }
+    if consumerGroups.filter({ !$0.value.isBlank }) != shard.groups.compactMapValues(\.consumer) {
+      violations.append("the consumer groups in memory are not the log's")
+    }
+    if shard.consumerMembers != consumerGroups.values.reduce(0, { $0 + $1.members.count }) {
+      violations.append("the shard counts \(shard.consumerMembers) members")
+    }
     foldedBatches = log.count
     let held = Self.storedState(of: shard)
     if replayed != held { violations.append("memory \(held)\nis not the log's \(replayed)") }
@@ -197,7 +215,7 @@ struct GroupWorld {
           group.offsets[key.topic, default: [:]][key.partition] = offset
           if group.offsets[key.topic]?.isEmpty == true { group.offsets[key.topic] = nil }
           state[key.group] = group
-        } else {
+        } else if type == GroupMetadataKey.type {
           let key = try GroupMetadataKey.decode(Array(record.key[2...]), version: 0)
           var group = state[key.group] ?? Stored(metadata: nil, offsets: [:])
           group.metadata = nil

@@ -1,3 +1,4 @@
+import KafkaClient
 import Primitives
 import Testing
 import Wire
@@ -7,15 +8,14 @@ import Wire
 /// Conclusions from a coordinator's answers about a group.
 @Suite struct GroupObservationTests {
   private var listed = ListGroupsResponse.ListedGroup()
-  private var described = DescribeGroupsResponse.DescribedGroup()
+  private var described: BrokerProbe.Membership? = (
+    "PreparingRebalance", [.init(DescribeGroupsResponse.DescribedGroupMember())]
+  )
 
   init() {
     listed.groupId = "g"
     listed.groupState = "Stable"
     listed.groupType = "classic"
-    described.groupId = "g"
-    described.groupState = "PreparingRebalance"
-    described.members = [DescribeGroupsResponse.DescribedGroupMember()]
   }
 
   private func group() -> ClusterObservation.Group {
@@ -31,9 +31,7 @@ import Wire
   }
 
   @Test mutating func aGroupWithoutADescriptionIsNotEmpty() {
-    described.errorCode = ErrorCode.groupAuthorizationFailed.rawValue
-    described.groupState = ""
-    described.members = []
+    described = nil
     #expect(group().state == "Stable")
     #expect(group().members == nil)
     // Before version 4, lists have no states.
@@ -42,12 +40,11 @@ import Wire
     #expect(group().state == nil)
   }
 
-  @Test(arguments: ["Consumer", "consumer", "share"])
-  mutating func groupsOfOtherProtocolsAreNotDead(_ type: String) {
-    listed.groupType = type
-    described.groupState = "Dead"
-    described.members = []
-    #expect(group().state == "Stable")
-    #expect(group().members == nil)
+  @Test mutating func aConsumerGroupShowsItsOwners() {
+    var member = ConsumerGroupDescribeResponse.Member()
+    (member.memberId, member.assignment.topicPartitions) = ("m", [.init()])
+    (member.assignment.topicPartitions[0].topicName, member.assignment.topicPartitions[0].partitions) = ("t", [0])
+    (listed.groupType, described) = ("Consumer", ("Reconciling", [.init(member)]))
+    #expect(group().type == "consumer" && group().positions?.map(\.member) == ["m"])
   }
 }

@@ -160,18 +160,19 @@ import Testing
     #expect(view.committedPartitions == 0)
   }
 
-  /// Groups of KIP-848. DescribeGroups does not return their members.
+  /// Share groups, whose members are not known.
   @Test(arguments: [("Stable", .stalled), ("Empty", .ended), (nil, .unknown)] as [(String?, GroupView.Progress)])
   mutating func unknownMembersFollowFromTheState(_ state: String?, _ expected: GroupView.Progress) {
     end = 100
     var view: GroupView?
     for _ in 0..<20 {
       at += 1000
-      view = observe([
-        .init(
-          name: "g", state: state, coordinator: 1, members: nil,
-          positions: [.init(topic: "t", partition: 0, committed: 5)])
-      ])[0]
+      view =
+        observe([
+          .init(
+            name: "g", state: state, coordinator: 1, members: nil,
+            positions: [.init(topic: "t", partition: 0, committed: 5)])
+        ])[0]
     }
     #expect(view?.progress == expected)
     #expect(view?.members == nil)

@@ -6,7 +6,7 @@ import Testing
 /// Checks every setting against its own rule and against Apache Kafka 4.3.
 @Suite struct SettingTableTests {
   static let tables: [(kind: String, table: SettingTable)] = [
-    ("broker", BrokerSettings.table), ("topic", TopicSettings.table), ("group", GroupSettings.table),
+    ("broker", BrokerSettings.forRequests), ("topic", TopicSettings.table), ("group", GroupSettings.table),
     ("client metrics", ClientMetricsSettings.table),
   ]
 
@@ -30,7 +30,7 @@ import Testing
         #expect(setting.problem(with: "0") != nil && setting.usable("0") == .number(1))
       case .double(let range):
         for good in [range.lowerBound, range.upperBound] { #expect(setting.problem(with: "\(good)") == nil) }
-        for (bad, nearest) in [(range.lowerBound - 0.1, range.lowerBound), (range.upperBound + 0.1, range.upperBound)] {
+        for (bad, nearest) in [(range.lowerBound - 0.1, range.lowerBound), (range.upperBound * 1.1, range.upperBound)] {
           #expect(setting.problem(with: "\(bad)") != nil && setting.usable("\(bad)") == .fraction(nearest))
         }
         #expect(setting.usable("Infinity") == .fraction(range.upperBound))
@@ -46,10 +46,11 @@ import Testing
         #expect(setting.usable(values.joined(separator: " , ")) == .list(values))
         #expect(setting.problem(with: "\(values[0]),nonsense") != nil)
         #expect(setting.problem(with: "\(values[0]),") != nil)
-      case .string, .password, .list, .throttledReplicas, .offsetReset, .clientMatch: break
+      case .string, .className, .password, .list, .throttledReplicas, .offsetReset, .clientMatch: break
       }
+      #expect(!setting.documentation.isEmpty, "\(setting.name) has no documentation")
       #expect(setting.problem(with: String(repeating: "x", count: 40_000)) != nil, "\(setting.name) takes any length")
-      guard ![.string, .password, .list].contains(setting.rule.kind) else { continue }
+      guard ![.string, .class, .password, .list].contains(setting.rule.kind) else { continue }
       for bad in Self.junk {
         #expect(setting.problem(with: bad) != nil, "\(setting.name)=\(bad)")
         #expect(setting.usable(bad) == nil, "\(setting.name)=\(bad)")
@@ -97,30 +98,44 @@ import Testing
     "socket.request.max.bytes",
   ]
 
-  /// Kafka can change these while a broker runs. Ours reads them only at its start.
-  static let readAtStart: Set<String> = ["log.cleaner.dedupe.buffer.size", "log.cleaner.io.buffer.size"]
-
   /// Types, minimums, and whether a setting can change while brokers run, are the same as in Kafka.
   @Test(arguments: ["broker", "topic", "group"])
   func typesAndRangesAreKafkas(_ kind: String) throws {
     let table = try #require(Self.tables.first { $0.kind == kind }).table
     let kafkas = try Self.kafkas(kind)
+    for (name, kafka) in kafkas where kafka.dynamic == true { #expect(table[name] != nil, "\(name) is missing") }
     if kind != "broker" { #expect(Set(table.all.map(\.name)) == Set(kafkas.keys)) }
     for setting in table.all {
       guard let kafka = kafkas[setting.name] else { continue }
       let type = "\(setting.rule.kind)".uppercased()
       #expect(
         type == kafka.type || setting.name == "log.dir" || kafka.type == "STRING" && type == "LIST", "\(setting.name)")
-      // Our listeners do not change while a broker runs. Only new certificate files are noticed.
-      let isOfListeners = ["listener", "ssl.", "sasl."].contains { setting.name.hasPrefix($0) }
-      let isDynamic = kafka.dynamic == true && !isOfListeners && !Self.readAtStart.contains(setting.name)
-      if kind == "broker" { #expect((setting.change == .anyTime) == isDynamic, "\(setting.name)") }
+      let isDynamic = kafka.dynamic == true || setting.name.hasPrefix("replica.alter.")
+      if kind == "broker" { #expect((setting.change != .atStart) == isDynamic, "\(setting.name)") }
       guard kind != "group", !Self.narrower.contains(setting.name), ["INT", "LONG", "SHORT"].contains(type),
         let valid = kafka.valid, valid.hasPrefix("["), let least = Int64(valid.dropFirst().prefix { $0 != "," })
       else { continue }
       #expect(setting.problem(with: "\(least)") == nil, "\(setting.name)=\(least)")
       #expect(setting.problem(with: "\(least - 1)") != nil || valid.hasSuffix("or \(least - 1)"), "\(setting.name)")
     }
+  }
+
+  @Test func settingsThatOnlyTheFileChangesSaySo() {
+    for name in ["ssl.client.auth", "listener.name.clients.ssl.client.auth", "log.cleaner.threads"] {
+      let value = name.hasSuffix("threads") ? "2" : "required"
+      #expect(BrokerSettings.forRequests.warning(name, value)?.summary == "has no effect here")
+      #expect(BrokerSettings.forRequests[name]?.documentation.contains("has no effect here") == true)
+    }
+    #expect(BrokerSettings.forRequests["listener.name.clients.log.retention.ms"] == nil)
+  }
+
+  @Test func aGroupsSettingsMustFitTheBrokersLimits() {
+    let limits = GroupSettingLimits(SettingSources(file: ["group.consumer.min.session.timeout.ms": "1000"]))
+    let timeout = GroupSettings.sessionTimeoutMs.name
+    #expect(limits.conflict(in: [timeout: "6000"]) == nil)
+    #expect(limits.conflict(in: [timeout: "999"])?.contains("group.consumer.min.session.timeout.ms") == true)
+    #expect(limits.conflict(in: [timeout: "60001"])?.contains("group.consumer.max.session.timeout.ms") == true)
+    #expect(limits.conflict(in: [timeout: "5000"])?.contains("consumer.heartbeat.interval.ms") == true)
   }
 
   @Test func topicsInheritFromTheBrokersSettingsThatKafkaNames() throws {

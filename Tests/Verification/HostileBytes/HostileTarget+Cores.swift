@@ -74,7 +74,7 @@ extension HostileTarget {
     seeds: {
       try RequestFrames.seeds(of: [
         .joinGroup, .syncGroup, .heartbeat, .leaveGroup, .offsetCommit, .offsetFetch, .offsetDelete, .describeGroups,
-        .deleteGroups, .listGroups,
+        .deleteGroups, .listGroups, .consumerGroupHeartbeat, .consumerGroupDescribe,
       ])
     },
     read: { bytes in
@@ -110,6 +110,8 @@ extension HostileTarget {
     case let r as HeartbeatRequest: [.heartbeat(r)]
     case let r as LeaveGroupRequest: [.leaveGroup(r)]
     case let r as OffsetCommitRequest: [.offsetCommit(r), .offsetCommit(r, producer: .init(ProducerID(1), epoch: 0))]
+    case let r as ConsumerGroupHeartbeatRequest: [.consumerHeartbeat(r)]
+    case let r as ConsumerGroupDescribeRequest: r.groupIds.map { .describeConsumerGroup($0) }
     case let r as OffsetFetchRequest: [.offsetFetch(r)]
     case let r as OffsetDeleteRequest: [.offsetDelete(r)]
     case let r as ListGroupsRequest: [.listGroups(r, among: ["", "g"])]
@@ -130,10 +132,9 @@ extension HostileTarget {
         }
       }
       func sized(_ bytes: [UInt8]) -> [[UInt8]] { [Mutator.bigEndian(UInt16(truncatingIfNeeded: bytes.count)), bytes] }
-      return [("OffsetCommitKey", "OffsetCommitValue"), ("GroupMetadataKey", "GroupMetadataValue")].flatMap {
-        key, value in
-        (stored[key] ?? []).flatMap { key in
-          (stored[value] ?? []).map { value in
+      return stored.keys.filter { $0.hasSuffix("Key") }.sorted().flatMap { name in
+        (stored[name] ?? []).flatMap { key in
+          (stored[name.dropLast(3) + "Value"] ?? []).map { value in
             Seed(
               fields: sized(key) + [Array(sized(value)[0])]
                 + Seed(value, startingAt: stride(from: 2, to: 200, by: 4)).fields)

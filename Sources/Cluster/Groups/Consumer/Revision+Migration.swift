@@ -43,7 +43,7 @@ extension Revision {
       shares[member, default: []].formUnion(partitions.filter { taken.insert($0).inserted })
     }
     for (member, _) in claims {
-      let share = shares[member] ?? []
+      let share = flaw("an upgrade forgets what classic members own") ? [] : shares[member] ?? []
       let assigned = Dictionary(uniqueKeysWithValues: share.map { ($0, classic.generation) })
       write(.target(member: member, share))
       write(

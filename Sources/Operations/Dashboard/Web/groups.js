@@ -19,7 +19,7 @@ const columns = [
   { name: "consumed", label: "Reads/s", class: "number", width: 7 },
   { name: "clear", label: "Time to clear", class: "number", width: 13 },
   { name: "members", label: "Members", class: "number" },
-  { name: "state", label: "State", width: 19 },
+  { name: "state", label: "State", width: 22, title: "Groups with the consumer protocol of KIP-848 say so; the others are classic" },
 ];
 
 const verdicts = {
@@ -87,7 +87,7 @@ function showRow(row, group, now) {
   setAttribute(row.toggle, "aria-expanded", group.name === open);
   setPill(row.pill, ...verdicts[progress], progress);
   setText(row.since, `for ${span(now - group.since)}`);
-  setText(named.state, group.state === undefined ? unknown : cut(group.state, 40));
+  setText(named.state, group.state === undefined ? unknown : cut(group.state, 40) + (group.type && group.type !== "classic" ? ` (${cut(group.type, 20)})` : ""));
   setText(named.members, count(group.members));
   setText(named.lag, count(group.lag));
   setText(named.seconds, lagSpan(group.lagMilliseconds));

@@ -17,39 +17,55 @@ extension BrokerProbe {
     let listed = answer.groups.sorted { $0.groupId < $1.groupId }.prefix(Self.groupsMax)
     guard !listed.isEmpty else { return ([], 0) }
     let names = listed.map(\.groupId)
-    var describe = DescribeGroupsRequest()
-    describe.groups = names
-    let described = try await send(describe, timeout: Self.left(until: deadline)).groups
+    let described = try await descriptions(of: Array(listed), by: deadline)
     let positions = try await positions(of: names, by: deadline)
-    let groups = listed.map { group in
-      Self.group(group, described.first { $0.groupId == group.groupId }, positions[group.groupId], coordinator: id)
-    }
+    let groups = listed.map { Self.group($0, described[$0.groupId], positions[$0.groupId], coordinator: id) }
     return (groups, answer.groups.count - listed.count)
   }
 
-  /// `positions` is nil if unknown.
+  typealias Membership = (state: String, members: [GroupDescription.Member])
+
+  /// Each protocol has its own request. Share groups and streams groups are missing, as are those with errors.
+  private func descriptions(
+    of listed: [ListGroupsResponse.ListedGroup], by deadline: ContinuousClock.Instant
+  ) async throws(BrokerError) -> [String: Membership] {
+    var result: [String: Membership] = [:]
+    var (classic, consumer) = (DescribeGroupsRequest(), ConsumerGroupDescribeRequest())
+    classic.groups = listed.filter { $0.type == "classic" }.map(\.groupId)
+    consumer.groupIds = listed.filter { $0.type == "consumer" }.map(\.groupId)
+    if !classic.groups.isEmpty {
+      for group in try await send(classic, timeout: Self.left(until: deadline)).groups where group.errorCode == 0 {
+        result[group.groupId] = (group.groupState, group.members.map { .init($0) })
+      }
+    }
+    if !consumer.groupIds.isEmpty {
+      for group in try await send(consumer, timeout: Self.left(until: deadline)).groups where group.errorCode == 0 {
+        result[group.groupId] = (group.groupState, group.members.map { .init($0) })
+      }
+    }
+    return result
+  }
+
+  /// `known` and `positions` are nil if unknown.
   static func group(
-    _ listed: ListGroupsResponse.ListedGroup, _ described: DescribeGroupsResponse.DescribedGroup?,
+    _ listed: ListGroupsResponse.ListedGroup, _ known: Membership?,
     _ positions: [ClusterObservation.Group.Position]?, coordinator: Int32
   ) -> ClusterObservation.Group {
-    // DescribeGroups reports groups with other protocols than the classic one (KIP-848, KIP-932) as dead.
-    let isClassic = listed.groupType.isEmpty || listed.groupType.lowercased() == "classic"
-    let known = described.flatMap { isClassic && $0.errorCode == 0 ? $0 : nil }
     var owners: [ClusterHealth.TopicPartition: (member: String, client: String)] = [:]
     for member in known?.members ?? [] {
-      for place in GroupAssignment.partitions(member.memberAssignment) {
-        owners[.init(topic: place.topic, partition: place.partition.rawValue)] = (member.memberId, member.clientId)
+      for place in member.partitions {
+        owners[.init(topic: place.topic, partition: place.partition.rawValue)] = (member.id, member.clientID)
       }
     }
     return ClusterObservation.Group(
-      name: listed.groupId, state: known?.groupState ?? (listed.groupState.isEmpty ? nil : listed.groupState),
+      name: listed.groupId, state: known?.state ?? (listed.groupState.isEmpty ? nil : listed.groupState),
       coordinator: coordinator, members: known?.members.count,
       positions: positions?.map { position in
         let owner = owners[.init(topic: position.topic, partition: position.partition)]
         return .init(
           topic: position.topic, partition: position.partition, committed: position.committed, member: owner?.member,
           client: owner?.client)
-      })
+      }, type: listed.type)
   }
 
   /// Positions by group. Groups with unknown positions are missing.
@@ -67,4 +83,9 @@ extension BrokerProbe {
     }
     return result
   }
+}
+
+extension ListGroupsResponse.ListedGroup {
+  /// Before version 5, lists have no types, and all groups are classic.
+  fileprivate var type: String { groupType.isEmpty ? "classic" : groupType.lowercased() }
 }

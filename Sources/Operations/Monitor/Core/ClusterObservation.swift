@@ -38,11 +38,12 @@ public struct ClusterObservation: Sendable, Equatable {
     /// Kafka's name of the state. Nil if the coordinator did not return it.
     public var state: String?
     public var coordinator: Int32?
-    /// Nil if the coordinator did not return it, for example for groups of KIP-848, which DescribeGroups does not
-    /// support.
+    /// Nil if the coordinator did not return it, for example for share groups.
     public var members: Int?
     /// The committed offsets. Nil if the coordinator did not return them.
     public var positions: [Position]?
+    /// The protocol, such as `classic` or `consumer`.
+    public var type: String?
   }
 
   /// A broker's log directories (DescribeLogDirs).

@@ -98,6 +98,7 @@ public struct GroupProgress: Sendable {
     memory.seenAt = at
     guard let positions = group.positions else {
       memory.becomeUnknown(at: at)
+      memory.view.type = group.type
       memory.view.state = group.state
       memory.view.coordinator = group.coordinator
       memory.view.members = group.members
@@ -106,6 +107,7 @@ public struct GroupProgress: Sendable {
     }
     var view = GroupView(
       name: group.name, progress: positions.isEmpty ? .unknown : .ok, since: memory.view.since)
+    view.type = group.type
     view.state = group.state
     view.coordinator = group.coordinator
     view.members = group.members

@@ -18,7 +18,10 @@ public struct GroupView: Codable, Sendable, Equatable {
   }
 
   public var name: String
-  /// Kafka's state: Stable, PreparingRebalance, CompletingRebalance, Empty, Dead.
+  /// The protocol: `classic` or `consumer`. Apache Kafka also has `share` and `streams`.
+  public var type: String?
+  /// Kafka's state: Stable, Empty or Dead; PreparingRebalance or CompletingRebalance if it is classic; Assigning or
+  /// Reconciling otherwise.
   public var state: String?
   public var coordinator: Int32?
   public var members: Int?

@@ -29,8 +29,12 @@ extension NodeSimulation: FlawedSimulation {
       $0.add(.changeTopics, every: 30)
     },
     // Groups
-    NodeFlaw("groups are served before they are loaded", noticedBy: ["G2", "T5"]),
-    NodeFlaw("offset commits are answered before replication", noticedBy: ["G2", "T1", "T2", "T3", "T4"]),
+    NodeFlaw("groups are served before they are loaded", noticedBy: ["G2", "G3", "G4", "T5"]),
+    NodeFlaw("offset commits are answered before replication", noticedBy: ["G2", "G3", "G4", "T1", "T2", "T3", "T4"]),
+    NodeFlaw("partitions that are being revoked are not stored", noticedBy: ["G3"], manyConsumers),
+    NodeFlaw("a partition is assigned before its owner releases it", noticedBy: ["G4"], manyConsumers),
+    NodeFlaw("an upgrade forgets what classic members own", noticedBy: ["G4"], manyConsumers),
+    NodeFlaw("silent members of consumer groups stay", noticedBy: ["G5"], manyConsumers),
     // Transactions
     NodeFlaw("readers pass open transactions", noticedBy: ["T1"], manyTransactions),
     NodeFlaw("aborted transactions are not indexed", noticedBy: ["T1"], manyTransactions),
@@ -100,6 +104,8 @@ extension NodeSimulation: FlawedSimulation {
     NodeFlaw("one batch too few is remembered", noticedBy: ["P14"]),
     NodeFlaw("snapshots have only a producer's last batch", noticedBy: ["P14"]),
   ]
+
+  @Sendable private static func manyConsumers(_ world: inout NodeWorld) { world.replace(.startConsumer, every: 100) }
 
   @Sendable private static func manyTransactions(_ world: inout NodeWorld) {
     world.replace(.startTransactor, every: 100)

@@ -64,6 +64,8 @@ package struct NodeSimulation: SeededSimulation {
       world.add(.startTransactor, every: any(30...300))
       if draw.chance(0.3) { world.settings.append("transactional.id.expiration.ms=\(any(200...1000))") }
     }
+    world.settings.append("group.consumer.session.timeout.ms=\(SimulatedConsumer.timeoutMs)")
+    if draw.chance(0.4) { world.add(.startConsumer, every: any(50...500)) }
     return world
   }
 
@@ -113,6 +115,7 @@ package struct NodeSimulation: SeededSimulation {
     }
     guard isWhole else { return complain(storm) }
     storm.transactions?.finish()
+    storm.groups?.finish()
     let invariants = storm.invariants
     if world.disturbances.contains(where: { $0.kind == .reassign }) { reassign(storm) }
     guard invariants.violation == nil else { return }

@@ -46,6 +46,7 @@ extension NodeStorm {
     case .deleteRecords: deleteRecords()
     case .changeQuotas: changeQuotas()
     case .startTransactor: transactions?.disturb()
+    case .startConsumer: groups?.disturb()
     }
   }
 

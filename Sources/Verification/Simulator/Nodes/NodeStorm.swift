@@ -15,6 +15,7 @@ final class NodeStorm {
   private(set) var producers: [SimulatedProducer] = []
   private(set) var members: [SimulatedGroupMember] = []
   private(set) var transactions: TransactionWorkload?
+  private(set) var groups: GroupWorkload?
   let admin: ClientChannels
   var chance: RandomSource
   var debts = [Debt.none, .none, .none]
@@ -79,6 +80,7 @@ final class NodeStorm {
       for (index, node) in cluster.nodes.enumerated() where cluster.hosts[index].process != nil {
         if let node { invariants.lookAtMemberships(of: node, index) }
         if let node { transactions?.look(at: node, index) }
+        if let node { groups?.look(at: node, index) }
       }
       lookForStandstill()
     }
@@ -111,6 +113,7 @@ final class NodeStorm {
   func end() {
     cluster.end()
     transactions = nil
+    groups = nil
     producers = []
     members = []
   }
@@ -176,6 +179,7 @@ final class NodeStorm {
   func startClients() {
     clients.refresh()
     if world.hasTransactions { transactions = TransactionWorkload(self) }
+    groups = GroupWorkload(self)
     producers =
       [("events", 0), ("events", 1), ("events", 1), ("latest", 0), ("brief", 0)].map {
         SimulatedProducer(clients, topic: $0.0, partition: Int32($0.1))

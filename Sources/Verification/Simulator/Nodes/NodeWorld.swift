@@ -64,6 +64,8 @@ package enum NodeDisturbance: Sendable, CaseIterable {
   case changeQuotas
   /// A transactional producer starts, perhaps beside the one that it replaces.
   case startTransactor
+  /// A member of either protocol joins a group.
+  case startConsumer
 }
 
 /// Counts events, to check that all kinds happen in a series of runs.
@@ -116,6 +118,8 @@ package struct NodeCounters: SimulationCounters {
   package var offsetFetches = 0
   package var generations = 0
   package var membersLeft = 0
+  package var partitionsAssigned = 0
+  package var classicJoinsOfConsumerGroups = 0
 
   package init() {}
 
@@ -130,7 +134,7 @@ package struct NodeCounters: SimulationCounters {
       \.transactionsCommitted, \.transactionsAborted, \.transactorsRefused, \.lateRequests,
       \.producersReplaced, \.producerEpochs, \.producerGaps, \.consumed,
       \.consumedFromFollowers, \.throttledFetches, \.commits, \.offsetFetches, \.generations,
-      \.membersLeft,
+      \.membersLeft, \.partitionsAssigned, \.classicJoinsOfConsumerGroups,
     ]
   }
 }
