@@ -30,7 +30,7 @@ func clientsHearWhatKafkaTellsThem(_ client: String) throws {
 }
 
 /// Goal: Apache Kafka's tools can read our records, and we can read Kafka's. Method: reads and writes all records of
-/// the classic protocol from a real cluster's logs. The bytes must be the same.
+/// both protocols from a real cluster's logs. The bytes must be the same, but Kafka writes topics' ids in any order.
 @Test func recordsAreByteForByteAsKafkaWritesThem() throws {
   struct Row: Decodable {
     var key: String
@@ -46,11 +46,20 @@ func clientsHearWhatKafkaTellsThem(_ client: String) throws {
       .replay(key: record.key, value: record.value, timestamp: 0), at: .zero, wallClockMs: 0, into: &effects)
     guard let (group, change) = try StoredChange.decode(key: record.key, value: record.value) else { continue }
     own += 1
-    #expect(change.record(group: group) == record)
+    let ours = change.record(group: group)
+    switch change {
+    case .consumer(.target), .consumer(.progress):
+      #expect(ours.key == record.key && ours.value?.sorted() == record.value?.sorted())
+      #expect(try StoredChange.decode(key: ours.key, value: ours.value)?.change == change)
+    default: #expect(ours == record)
+    }
   }
   shard.handle(.loaded(epoch: .zero), at: .zero, wallClockMs: 0, into: &effects)
   #expect(effects == [])
-  #expect(own == 14)
+  #expect(own == 20)
+  let member = try #require(shard.describeConsumerGroup("group-consumer").members.first)
+  #expect(member.instanceId == "consumer-static" && member.memberEpoch == -2 && member.memberType == 1)
+  #expect(shard.groups["group-consumer"]?.consumer?.owners.count == 3)
   #expect(shard.describe("deleted-group", version: 6).groupState == "Dead")
   #expect(shard.describe("group-classic", version: 6).groupState == "Stable")
   #expect(shard.groups["only-offsets"]?.offsets.committed["user-actions"]?[1]?.offset == 12)

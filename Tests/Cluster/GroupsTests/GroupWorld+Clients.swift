@@ -171,10 +171,12 @@ extension GroupWorld {
 
   // MARK: answers
 
+  // Those that are `mutating` see what their argument does to the world: `world.error(world.delete())`.
+
   func isWaiting(_ token: RequestToken) -> Bool { outstanding.contains(token) }
 
   /// The response to JoinGroup. Records an issue if there is none yet.
-  func joined(_ token: RequestToken) -> JoinGroupResponse {
+  mutating func joined(_ token: RequestToken) -> JoinGroupResponse {
     guard case .joinGroup(let response) = replies[token] else {
       Issue.record("JoinGroup \(token) was not answered")
       return .init()
@@ -182,7 +184,7 @@ extension GroupWorld {
     return response
   }
 
-  func synced(_ token: RequestToken) -> SyncGroupResponse {
+  mutating func synced(_ token: RequestToken) -> SyncGroupResponse {
     guard case .syncGroup(let response) = replies[token] else {
       Issue.record("SyncGroup \(token) was not answered")
       return .init()
@@ -199,7 +201,7 @@ extension GroupWorld {
   }
 
   /// The error code of a response, or of its first part. Nil if there is no response yet.
-  func error(_ token: RequestToken) -> ErrorCode? {
+  mutating func error(_ token: RequestToken) -> ErrorCode? {
     guard let response = replies[token] else { return nil }
     return ErrorCode(rawValue: response.firstError)
   }

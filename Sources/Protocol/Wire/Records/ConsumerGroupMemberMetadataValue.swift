@@ -28,7 +28,7 @@ public struct ConsumerGroupMemberMetadataValue: Message {
     try c.nullableString(&serverAssignor)
     try c.beginTags()
     if c.tag(0, when: classicMemberMetadata != ClassicMemberMetadata()) {
-      try c.nullableStructure(&classicMemberMetadata)
+      try c.taggedNullableStructure(&classicMemberMetadata)
       try c.endTag()
     }
     try c.endTags(&unknownTags)
