@@ -86,7 +86,8 @@ extension TransactionRecord {
   private mutating func endInNextEpoch(
     isCommit: Bool, _ sender: ProducerIdentity, unusedID: ProducerID?
   ) -> TransactionResponse {
-    if state.isComplete, sender == predecessor {
+    // If the last end has not raised the epoch, InitProducerId has. Then the previous epoch is a fenced producer's.
+    if state.isComplete, raisesEpoch, sender == predecessor {
       guard producer.epoch <= Self.lastEpoch else { return .failed(.producerFenced) }
       if isCommit == (state == .completeCommit) { return .done(producer) }
       // A commit that is too late finds that the coordinator has aborted the transaction.

@@ -29,6 +29,14 @@ import Testing
     #expect(bench.record?.state == .ongoing, "the fenced one cannot abort its successor's transaction")
   }
 
+  @Test func aFencedProducerIsNotTakenForOneThatRepeatsItsSuccessorsAbort() throws {
+    let old = try bench.start()
+    let new = try bench.begin(raisesEpoch: false)
+    bench.ask(.end(isCommit: false, new, raisesEpoch: false))
+    bench.writeMarkers()
+    #expect(bench.ask(.end(isCommit: false, old, raisesEpoch: true)) == .failed(.producerFenced))
+  }
+
   @Test func aRepeatedRequestForAnEpochGetsTheSameOne() throws {
     let producer = try bench.start()
     for _ in 0..<2 { #expect(bench.ask(.initProducer(timeoutMs: 1000, current: producer)) == .done(producer.after(1))) }

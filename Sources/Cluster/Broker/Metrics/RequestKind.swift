@@ -17,6 +17,11 @@ struct RequestKind: Hashable, Sendable {
   /// by then.
   var keepsRequest: Bool { self != RequestKind(.produce) }
 
+  /// Whether brokers send it for all their clients. Quotas do not apply then.
+  var isBetweenBrokers: Bool {
+    self == .followerFetch || self == RequestKind(.addPartitionsToTxn) || self == RequestKind(.writeTxnMarkers)
+  }
+
   /// Kafka's name, `Produce`, `FetchConsumer`, `FetchFollower`.
   var name: String {
     switch self {

@@ -320,7 +320,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   func account(
     to throttle: ClientThrottle, _ slot: Int, clientID: String?, answerBytes: Int, waiting: TimeSpan
   ) -> TimeSpan {
-    guard let request = responses[slot], request.timing.kind != .followerFetch else { return .zero }
+    guard let request = responses[slot], !(isBrokers && request.timing.kind.isBetweenBrokers) else { return .zero }
     let timing = request.timing
     let (now, quotas) = (loop.now, image.security.quotas)
     func record(_ amount: Double, _ quota: ClientQuotaKey) -> TimeSpan {
