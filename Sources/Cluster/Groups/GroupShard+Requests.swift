@@ -34,7 +34,7 @@ extension GroupShard {
         groups[group]?.deferred.append(asked)
         return
       }
-      if request.canReviveGroup, groups[group]?.deletion != nil {
+      if groups[group]?.deletion != nil, request.canReviveGroup || groups[group]?.consumer != nil {
         groups[group]?.deferred.append(asked)
         return
       }
@@ -101,8 +101,8 @@ extension GroupRequest {
     return changedGroup.map { [$0] } ?? []
   }
 
-  /// Whether the request must wait until a deletion of its group has succeeded or failed. Requests of members need not
-  /// wait: a group that is being deleted has no members, so they fail in any case.
+  /// Whether the request must wait until a deletion of its group has succeeded or failed. Requests of a classic group's
+  /// members need not wait: a group that is being deleted has no members, so they fail in any case.
   var canReviveGroup: Bool {
     switch self {
     case .joinGroup, .consumerHeartbeat, .offsetCommit, .offsetDelete, .deleteGroup: true
