@@ -11,13 +11,15 @@ extension ConsumerGroup {
   /// Changes when a subscribed topic is created, deleted or enlarged. Kafka has another function, so the epoch rises
   /// once when a group moves between the two.
   func topicsHash(_ facts: any ClusterFacts) -> Int64 {
-    var sum: UInt64 = 0
+    var hashes: UInt64 = 0
     for name in topics.keys {
       guard let topic = facts.topic(named: name) else { continue }
-      var mixer = RandomSource(seed: (topic.id.high &* 31 &+ topic.id.low) &* 31 &+ UInt64(topic.partitionCount))
-      sum &+= mixer.next()
+      var hash = ContentHash()
+      for word in [topic.id.high, topic.id.low, UInt64(topic.partitionCount)] { hash.add(word) }
+      // The order of the topics must not matter.
+      hashes ^= hash.value
     }
-    return Int64(bitPattern: sum)
+    return Int64(bitPattern: hashes)
   }
 
   /// Runs the assignor, and returns the targets that change.
