@@ -369,7 +369,7 @@ let testParts: [[Target]] = [
         name: "HostileBytes",
         dependencies: [
           "KafkaVectors", "Primitives", "Machine", "SimulatedMachine", "Wire", "Settings", "Records", "CommitLog",
-          "Consensus", "Controller", "Groups", "Metadata", "Quorum", "Broker",
+          "Consensus", "Controller", "Groups", "Transactions", "Metadata", "Quorum", "Broker",
         ], swiftSettings: strict),
       .executableTarget(
         name: "hostile-bytes", dependencies: ["HostileBytes"], swiftSettings: strict),

@@ -12,7 +12,8 @@ public struct HostileTarget: Sendable {
   public let read: @Sendable ([UInt8]) -> Void
 
   public static let all: [HostileTarget] = [
-    messages, requests, controller, quorum, groups, batches, partitionLog, metadataRecords, metadataSnapshot,
+    messages, requests, controller, quorum, groups, transactionRecords,
+    batches, partitionLog, metadataRecords, metadataSnapshot,
     groupRecords, directory, settings,
   ]
 
