@@ -46,7 +46,7 @@ def guarded(engine, port, scratch):
     cluster = Cluster(
         ROOT / "streamsocial", engine, port, scratch / "guarded",
         properties=[AUTHORIZER, "allow.everyone.if.no.acl.found=true", "offsets.topic.num.partitions=1",
-                    "quota.window.num=2"],
+                    "quota.window.num=2", "transaction.state.log.num.partitions=1"],
         options=("--dashboard-port", 0, "--brokers", len(brokers(engine))))
     cluster.up()
     yield cluster

@@ -95,7 +95,7 @@ import Testing
     "broker.heartbeat.interval.ms", "broker.id", "broker.session.timeout.ms",
     "controller.quorum.election.timeout.ms", "controller.quorum.fetch.timeout.ms",
     "controller.quorum.request.timeout.ms", "default.replication.factor", "offsets.topic.segment.bytes",
-    "socket.request.max.bytes",
+    "socket.request.max.bytes", "transaction.state.log.segment.bytes",
   ]
 
   /// Types, minimums, and whether a setting can change while brokers run, are the same as in Kafka.
