@@ -29,8 +29,10 @@ public struct GroupDescription: Sendable, Equatable {
     public var committed: Int64
     /// The partition's high watermark. Nil if its leader does not answer.
     public var end: Int64?
+    /// The number of offsets from `committed` on that have only markers and aborted records.
+    var hidden: Int64 = 0
     /// The number of records that the group has not read yet.
-    public var lag: Int64? { end.map { max(0, $0 - committed) } }
+    public var lag: Int64? { end.map { max(0, $0 - committed - hidden) } }
   }
   public var id: String
   /// Kafka's name of the state, such as `Stable` or `Empty`.
@@ -118,10 +120,16 @@ extension Admin {
   public func coordinator(of group: String, timeout: Duration = .seconds(30)) async throws(BrokerError)
     -> (id: Int32, address: ServerAddress)
   {
+    try await coordinator(of: group, keyType: 0, timeout: timeout)
+  }
+
+  /// `keyType`: 0 for a group, 1 for a transactional id.
+  func coordinator(of key: String, keyType: Int8, timeout: Duration) async throws(BrokerError)
+    -> (id: Int32, address: ServerAddress)
+  {
     var request = FindCoordinatorRequest()
-    request.key = group
-    request.coordinatorKeys = [group]
-    // A cluster's first such request creates the topic of the offsets, which takes a moment.
+    (request.key, request.coordinatorKeys, request.keyType) = (key, [key], keyType)
+    // A cluster's first such request creates the coordinators' topic, which takes a moment.
     let deadline = ContinuousClock.now + min(timeout / 2, .seconds(5))
     var response = try await broker.send(request, timeout: timeout)
     while response.coordinators.first?.errorCode ?? response.errorCode == ErrorCode.coordinatorNotAvailable.rawValue,
@@ -152,6 +160,7 @@ extension Admin {
     for index in result.indices {
       result[index].end = ends[TopicPartition(result[index].topic, PartitionID(result[index].partition))]
     }
+    await findHiddenOffsets(&result, timeout: timeout)
     return result.sorted { ($0.topic, $0.partition) < ($1.topic, $1.partition) }
   }
 }

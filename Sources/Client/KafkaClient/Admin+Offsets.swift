@@ -43,29 +43,12 @@ extension Admin {
   public func offsets(
     of partitions: [TopicPartition], at spec: OffsetSpec, timeout: Duration = .seconds(30)
   ) async throws(BrokerError) -> [TopicPartition: Int64] {
-    guard !partitions.isEmpty else { return [:] }
-    let state = try await broker.clusterState(ofTopics: Set(partitions.map(\.topic)).sorted(), timeout: timeout)
-    var leaders: [TopicPartition: Int32] = [:]
-    for topic in state.topics {
-      for partition in topic.partitions {
-        leaders[TopicPartition(topic.name, PartitionID(partition.id))] = partition.leader
-      }
-    }
-    let found = await withTaskGroup(of: [ListedOffset].self) { group in
-      for (leader, led) in Dictionary(grouping: partitions, by: { leaders[$0] ?? -1 }) {
-        guard let address = state.address(of: leader) else { continue }
-        let topics = Self.byTopic(led, { $0 }).map { ($0.name, $0.rows.map(\.partition.rawValue)) }
-        group.addTask {
-          guard let connection = try? await broker.connect(to: address),
-            let found = try? await connection.offsets(of: topics, at: spec, timeout: timeout)
-          else { return [] }
-          if !found.contains(where: { $0.error == nil && $0.offset == nil }) { return found }
-          let ends = (try? await connection.offsets(of: topics, at: .latest, timeout: timeout)) ?? []
-          return ends + found
-        }
-      }
-      return await group.reduce(into: []) { $0 += $1 }
-    }
+    let found = try await askLeaders(of: partitions, timeout: timeout) { leader, led async throws(BrokerError) in
+      let found = try await leader.offsets(of: led, at: spec, timeout: timeout)
+      if !found.contains(where: { $0.error == nil && $0.offset == nil }) { return found }
+      let ends = (try? await leader.offsets(of: led, at: .latest, timeout: timeout)) ?? []
+      return ends + found
+    }.rows
     var result: [TopicPartition: Int64] = [:]
     for row in found where row.error == nil {
       if let offset = row.offset { result[TopicPartition(row.topic, PartitionID(row.partition))] = offset }

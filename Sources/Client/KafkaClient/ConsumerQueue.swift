@@ -85,6 +85,9 @@ final class ConsumerQueue: Sendable {
 
   deinit { close() }
 
+  var hasJoined: Bool { isInGroup.load(ordering: .relaxed) }
+  var ownedPlaces: [Place] { owned.withLock { $0 } }
+
   /// Calls `work` with the client. Nil if the client is closed.
   func withClient<Value: Sendable>(_ work: (OpaquePointer) throws(ClientError) -> Value) throws(ClientError) -> Value? {
     try handles.withLock { handles throws(ClientError) -> Value? in
@@ -261,7 +264,7 @@ final class ConsumerQueue: Sendable {
     let code = rd_kafka_event_error(event)
     if code.concernsOneBroker { return nil }
     // librdkafka needs a group's name and asks for its coordinator, even if it never joins. Reading works without it.
-    if code == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED, !isInGroup.load(ordering: .relaxed) { return nil }
+    if code == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED, !hasJoined { return nil }
     let partition = rd_kafka_event_topic_partition(event)
     defer { if let partition { rd_kafka_topic_partition_destroy(partition) } }
     let place = partition.flatMap { found in

@@ -1,7 +1,7 @@
 import CRDKafka
 
 /// A static member of a consumer group (KIP-345) that stores its offsets itself, together with its results. The group
-/// only assigns the partitions. If you do not need this, use a `Consumer`.
+/// only assigns the partitions. Or it commits them in a `Transaction`. If you need neither, use a `Consumer`.
 ///
 ///     for await event in member.events {
 ///       switch event {
@@ -57,7 +57,7 @@ public final class GroupMember: Sendable {
     }
   }
 
-  private let queue: ConsumerQueue
+  let queue: ConsumerQueue
 
   /// - Parameters:
   ///   - instanceID: a member that returns with the same id gets its partitions back at once.

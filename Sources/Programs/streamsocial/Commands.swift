@@ -16,7 +16,7 @@ enum Commands {
       PlatformCommand.command, TrafficCommand.command, ConsumerRepair.rebuild, ConsumerRepair.skip, Verify.command,
       Operate.kill, Operate.pause, Operate.resume, Operate.start,
       Topics.command,
-      Produce.command, Consume.command,
+      Produce.command, Consume.command, TransactionsCommand.command,
       ConsumerGroups.command, Users.command, Acls.command, Certificates.command, LogDump.command, BrokerCommand.command,
       completion,
     ])

@@ -28,6 +28,9 @@ enum Demo {
     help: "Preferred leader of all partitions of content-interactions; 0: none")
   static let consumers = Option.flag("no-consumers", help: "Run only the brokers, without the platform's consumers")
   static let keep = Option.flag("keep", help: "Leave the cluster, the consumers and the dashboard running until Ctrl-C")
+  static let transactions = Option.flag(
+    "transactions",
+    help: "Move amounts between accounts in transactions instead, at most --rate a second, and kill their coordinator")
   static let partitions = Option.integer(
     "partitions", in: 1...1000, default: Int(SocialTopic.userActions.partitionCount),
     help: "Number of partitions of the topic user-actions")
@@ -45,7 +48,8 @@ enum Demo {
       """,
     options: SharedOptions.cluster + [
       SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, kill.spec, fault.spec,
-      hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, SharedOptions.output.spec,
+      hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec,
+      SharedOptions.output.spec,
     ] + DashboardHost.local,
     examples: [
       Example("streamsocial demo", "10,000 events a second for a minute; the leader dies at 20 s"),
@@ -53,11 +57,13 @@ enum Demo {
         "streamsocial demo --engine kafka --data-dir kafka --duration 15 --kill controller",
         "the same on Apache Kafka from KAFKA_HOME, shorter"),
       Example("streamsocial demo --fault pause --kill controller", "the controller goes silent instead of dying"),
+      Example("streamsocial demo --transactions", "checks that every transfer between accounts is whole or absent"),
       Example("streamsocial demo --keep", "leaves the dashboard open after the run"),
       Example("streamsocial demo --output json", "one JSON object with all results"),
     ]
   ) { arguments in
     let options = try options(arguments)
+    if arguments[transactions] { return try await TransferDemo.run(options, arguments) }
     do { return try await run(options, arguments) } catch {
       if arguments[SharedOptions.output] == "json" {
         Terminal.print(DemoResult.json(options, failedWith: error).text())
@@ -86,8 +92,7 @@ enum Demo {
         let ends = Signals.terminations()
         line.withLock { $0.clear() }
         show(result, options, arguments)
-        Terminal.printError("\nEverything keeps running. Ctrl-C ends it.")
-        for await _ in ends { break }
+        await keepRunning(until: ends)
       }
     ) { progress in
       line.withLock { $0.show(text(progress, options)) }
@@ -112,12 +117,21 @@ enum Demo {
   }
 
   private static func show(_ result: DemoResult, _ options: DemoOptions, _ arguments: Arguments) {
-    Terminal.printStyled(
-      arguments[SharedOptions.output] == "json"
-        ? result.json.text() : result.summary(coloured: Terminal.outputHasColour))
+    show(
+      json: result.json, summary: result.summary(coloured: Terminal.outputHasColour), markdown: result.markdown, options,
+      arguments)
+  }
+
+  static func keepRunning(until ends: AsyncStream<Void>) async {
+    Terminal.printError("\nEverything keeps running. Ctrl-C ends it.")
+    for await _ in ends { break }
+  }
+
+  static func show(json: JSON, summary: String, markdown: String, _ options: DemoOptions, _ arguments: Arguments) {
+    Terminal.printStyled(arguments[SharedOptions.output] == "json" ? json.text() : summary)
     if options.cluster.engine != .external {
       let path = "\(options.cluster.dataDirectory)/demo-report.md"
-      do { try LocalFiles.write(result.markdown, to: path) } catch { return Terminal.printError("no report: \(error)") }
+      do { try LocalFiles.write(markdown, to: path) } catch { return Terminal.printError("no report: \(error)") }
       if arguments[SharedOptions.output] != "json" { Terminal.print("\nReport: \(path)") }
     }
   }

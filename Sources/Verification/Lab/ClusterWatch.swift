@@ -9,6 +9,7 @@ struct ClusterWatch: Sendable {
   /// The brokers to ask, in order of preference.
   var servers: [ServerAddress]
   var limit: Duration
+  var names = SocialTopic.allCases.map(\.name)
 
   /// When the metadata no longer listed the victim, and when each partition had a living leader.
   struct Failover: Sendable {
@@ -52,7 +53,6 @@ struct ClusterWatch: Sendable {
   /// not answer, it asks another one.
   private func watch(_ judge: (ClusterState) -> Bool) async {
     let deadline = ContinuousClock.now + limit
-    let names = SocialTopic.allCases.map(\.name)
     var turn = 0
     var connection: BrokerConnection?
     while ContinuousClock.now < deadline, !Task.isCancelled, !servers.isEmpty {

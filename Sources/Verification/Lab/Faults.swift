@@ -107,54 +107,9 @@ struct Faults {
     ServerAddress(host: "127.0.0.1", port: UInt16(clamping: run.options.cluster.clientPort(of: broker)))
   }
 
-  /// The broker that has the role now.
   private func victim() async throws -> Int32 {
-    let servers = cluster.bootstrapServers
-    let ids = cluster.brokerIDs
-    let chosen: Int32
-    switch run.options.kill {
-    case .broker(let id): chosen = id
-    case .leader: chosen = try await userActions(servers).leader
-    case .controller: chosen = try await controller(servers)
-    case .coordinator:
-      chosen = try await coordinator(servers)
-    case .follower:
-      let partition = try await userActions(servers)
-      let controller = try await controller(servers)
-      let followers = partition.replicas.filter { $0 != partition.leader }
-      chosen = followers.first { $0 != controller } ?? followers.first ?? -1
-    case .none: chosen = -1
+    try await run.options.kill.broker(of: cluster, topic: SocialTopic.userActions.name) { admin throws(BrokerError) in
+      try await admin.coordinator(of: Sink.analytics.rawValue).id
     }
-    guard ids.contains(chosen) else {
-      throw LabError("no broker has the role \(run.options.kill.text) (got \(chosen))")
-    }
-    return chosen
-  }
-
-  /// The active controller, or −1.
-  private func controller(_ servers: String) async throws -> Int32 {
-    try await Admin.connect(to: servers).broker.activeController() ?? -1
-  }
-
-  /// The first request for a coordinator makes the cluster create its topic, and must be repeated.
-  private func coordinator(_ servers: String) async throws -> Int32 {
-    let admin = try await Admin.connect(to: servers)
-    let deadline = ContinuousClock.now + DemoRun.limit
-    while true {
-      do throws(BrokerError) {
-        return try await admin.coordinator(of: Sink.analytics.rawValue).id
-      } catch {
-        guard case .refused(code: .coordinatorNotAvailable, _) = error, ContinuousClock.now < deadline else {
-          throw error
-        }
-        try await Task.sleep(for: .milliseconds(50))
-      }
-    }
-  }
-
-  private func userActions(_ servers: String) async throws -> TopicDescription.Partition {
-    let topics = try await Admin.connect(to: servers).topics(named: [SocialTopic.userActions.name])
-    guard let partition = topics.first?.partitions.first else { throw LabError("user-actions has no partitions") }
-    return partition
   }
 }

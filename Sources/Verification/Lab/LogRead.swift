@@ -11,8 +11,14 @@ enum LogRead {
   static func each(
     _ partitions: [PartitionName], bootstrapServers: String, _ body: (ConsumedRecord) -> Bool
   ) throws(ClientError) {
-    let consumer = try Consumer(
-      bootstrapServers: bootstrapServers, partitions: partitions.map { ($0.topic.name, $0.partition) })
+    try each(named: partitions.map { ($0.topic.name, $0.partition) }, bootstrapServers: bootstrapServers, body)
+  }
+
+  /// The same for any topics.
+  static func each(
+    named partitions: [(topic: String, partition: Int32)], bootstrapServers: String, _ body: (ConsumedRecord) -> Bool
+  ) throws(ClientError) {
+    let consumer = try Consumer(bootstrapServers: bootstrapServers, partitions: partitions)
     defer { consumer.close() }
     var open = partitions.count
     var lastNews = MonotonicClock.nanoseconds

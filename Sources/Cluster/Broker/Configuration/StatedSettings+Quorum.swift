@@ -78,6 +78,7 @@ extension StatedSettings {
     let effects: [(Setting, String)] = [
       (.defaultReplicationFactor, "producers cannot create topics"),
       (.offsetsTopicReplicationFactor, "consumer groups do not work"),
+      (.transactionStateLogReplicationFactor, "transactions do not work"),
     ]
     for (setting, effect) in effects where integer(setting) > count {
       if values[setting.name] == nil {

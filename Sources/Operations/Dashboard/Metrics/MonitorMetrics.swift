@@ -30,6 +30,7 @@ struct MonitorMetrics {
     writeAlerts(&page)
     leftOut.topicPartitions = writeTopics(&page)
     writeGroups(&page, &leftOut)
+    writeTransactions(&page)
     writeConsumers(&page)
     writePlatform(&page)
     page.metric("streamsocial_metrics_left_out", .gauge, "Number of items that were left out because the page would be too long, by kind.")

@@ -4,7 +4,7 @@
 /// |---|---|---|
 /// | `after` | how long the problem must last before the alert fires: `500ms`, `5s`, `2min` | all |
 /// | `clears` | how long the problem must be gone before it clears | all |
-/// | `limit` | the limit: a duration (`CanarySlow`, `GroupLagGrowing`), a size (`DiskSpace`: `64MiB`, `2GiB`), a number (`ErrorRate`: a second; `ControllerFlapping`: changes) | those five |
+/// | `limit` | the limit: a duration (`CanarySlow`, `GroupLagGrowing`, `LongTransaction`), a size (`DiskSpace`: `64MiB`, `2GiB`), a number (`ErrorRate`: a second; `ControllerFlapping`: changes) | those six |
 /// | `within` | how far back changes are counted | `ControllerFlapping` |
 extension AlertSettings {
   /// An error in a setting.
@@ -32,6 +32,7 @@ extension AlertSettings {
     case ("clears", _): clearsAfter[rule] = try Self.duration(value, of: text)
     case ("limit", "CanarySlow"): canaryMilliseconds = Double(try Self.duration(value, of: text))
     case ("limit", "GroupLagGrowing"): lagMilliseconds = Double(try Self.duration(value, of: text))
+    case ("limit", "LongTransaction"): transactionMilliseconds = try Self.duration(value, of: text)
     case ("limit", "DiskSpace"): diskFreeBytes = try Self.size(value, of: text)
     case ("limit", "ErrorRate"):
       guard let rate = Double(value), rate.isFinite, rate >= 0 else {

@@ -6,6 +6,8 @@ public struct AlertSettings: Sendable, Equatable {
   public var errorsPerSecond = 1.0
   /// `GroupLagGrowing` fires if a group's oldest unread event is older than this and the lag grows. Milliseconds.
   public var lagMilliseconds = 60_000.0
+  /// `LongTransaction` fires if a transaction that holds readers back is older than this. Milliseconds.
+  public var transactionMilliseconds: Int64 = 30_000
   /// `DiskSpace` fires if a broker has less free disk space than this. Bytes.
   public var diskFreeBytes: Int64 = 1 << 30
   /// `ControllerFlapping` fires if the controller changed this often within `controllerWindow`.

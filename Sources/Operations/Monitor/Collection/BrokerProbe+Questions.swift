@@ -7,6 +7,7 @@ extension BrokerProbe {
     /// Partitions that it leads. The monitor asks for their end offsets, and sometimes for their start offsets.
     var led: [(topic: String, partitions: [Int32])] = []
     var wantsStarts = false
+    var wantsStableOffsets = false
     var wantsGroups = false
     /// Whether to ask for the quorum. A few brokers get this question and forward it to the controller.
     var wantsQuorum = false
@@ -91,16 +92,18 @@ extension BrokerProbe {
     }
     let ends = try await offsets(question.led, at: .latest, by: deadline)
     let starts = question.wantsStarts ? try await offsets(question.led, at: .earliest, by: deadline) : [:]
+    let stable = question.wantsStableOffsets ? try await offsets(question.led, at: .latest, .readCommitted, by: deadline) : [:]
     return ends.sorted { ($0.key.topic, $0.key.partition) < ($1.key.topic, $1.key.partition) }.map {
-      .init(topic: $0.key.topic, partition: $0.key.partition, start: starts[$0.key], end: $0.value)
+      .init(topic: $0.key.topic, partition: $0.key.partition, start: starts[$0.key], end: $0.value, stable: stable[$0.key])
     }
   }
 
   private func offsets(
-    _ led: [(topic: String, partitions: [Int32])], at spec: OffsetSpec, by deadline: ContinuousClock.Instant
+    _ led: [(topic: String, partitions: [Int32])], at spec: OffsetSpec, _ isolation: IsolationLevel = .readUncommitted,
+    by deadline: ContinuousClock.Instant
   ) async throws(BrokerError) -> [ClusterHealth.TopicPartition: Int64] {
     let rows = try await ask(within: Self.left(until: deadline)) { connection, left async throws(BrokerError) in
-      try await connection.offsets(of: led, at: spec, timeout: left)
+      try await connection.offsets(of: led, at: spec, isolation: isolation, timeout: left)
     }
     var found: [ClusterHealth.TopicPartition: Int64] = [:]
     for row in rows where row.error == nil { found[.init(topic: row.topic, partition: row.partition)] = row.offset }
@@ -126,6 +129,7 @@ extension BrokerProbe {
     resource.resourceName = "\(id)"
     resource.configurationKeys = [
       "default.replication.factor", "offsets.topic.replication.factor", "auto.create.topics.enable",
+      "transaction.state.log.replication.factor",
     ]
     var request = DescribeConfigsRequest()
     request.resources = [resource]

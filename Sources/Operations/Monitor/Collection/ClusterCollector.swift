@@ -12,6 +12,8 @@ actor ClusterCollector {
   static let roundsBetweenSizes = 5
   /// How often to ask for start offsets, which seldom change. Rounds.
   static let roundsBetweenStarts = 10
+  /// How often to look for transactions that hold readers back. Rounds.
+  static let roundsBetweenTransactions = 5
   /// How many brokers to ask for the quorum if the first one did not return it.
   static let witnessesMax = 3
   /// Extra time for a round whose metadata was outdated. Milliseconds.
@@ -48,6 +50,7 @@ actor ClusterCollector {
   private var reading: Set<Int32> = []
   private let farewells: FarewellWatch
   private let platform: PlatformCollector
+  private let transactions = TransactionWatch()
   private var replicationFactors: [String: Int] = [:]
 
   /// `onFarewell` is called when a broker hands over a partition, so that the change is shown at once.
@@ -74,7 +77,7 @@ actor ClusterCollector {
     let users = Task { [platform] in await platform.observe(by: deadline) }
     wantsAnother = false
     if let metadata = await metadata(&observation, by: deadline) { await take(metadata, &observation) }
-    let better = await askAll(&observation, since: began, by: deadline)
+    let better = await askAll(&observation, since: began, isOnlyLook: confirms, by: deadline)
     if let better {
       wantsAnother = true
       await replaceMetadata(&observation, by: better)
@@ -82,6 +85,7 @@ actor ClusterCollector {
       await replaceMetadata(&observation, by: teller)
       wantsAnother = wantsAnother || observation.metadata != told
     }
+    observation = await transactions.complete(observation, probes: probes, isOnlyLook: confirms, by: deadline)
     observation.wasStarved = starvation.end()
     (observation.metrics, observation.metricsFailures) = await pages.value
     observation.platform = await users.value
@@ -218,10 +222,11 @@ actor ClusterCollector {
   /// Returns a broker with newer metadata than the observation has, if there is one. The first broker's metadata may be
   /// outdated if it does not reach the controller, or if the controller has not heard from it for long.
   private func askAll(
-    _ observation: inout ClusterObservation, since began: ContinuousClock.Instant, by deadline: ContinuousClock.Instant
+    _ observation: inout ClusterObservation, since began: ContinuousClock.Instant, isOnlyLook: Bool,
+    by deadline: ContinuousClock.Instant
   ) async -> BrokerProbe? {
     let witnesses = isDoubtful || source == nil ? witnesses() : [source ?? -1]
-    let questions = questions(through: observation.metadata == nil ? [] : witnesses)
+    let questions = questions(through: observation.metadata == nil ? [] : witnesses, isOnlyLook: isOnlyLook)
     var replies: [BrokerProbe.Reply] = []
     await withTaskGroup(of: BrokerProbe.Reply.self) { group in
       for (id, question) in questions {
@@ -291,7 +296,7 @@ actor ClusterCollector {
     return Set(ordered.prefix(Self.witnessesMax))
   }
 
-  private func questions(through witnesses: Set<Int32>) -> [Int32: BrokerProbe.Question] {
+  private func questions(through witnesses: Set<Int32>, isOnlyLook: Bool) -> [Int32: BrokerProbe.Question] {
     var led: [Int32: [(topic: String, partitions: [Int32])]] = [:]
     for topic in lastTopics {
       var byLeader: [Int32: [Int32]] = [:]
@@ -304,6 +309,7 @@ actor ClusterCollector {
       uniqueKeysWithValues: probes.keys.map { id in
         var question = BrokerProbe.Question()
         question.wantsStarts = wantsStarts
+        question.wantsStableOffsets = isOnlyLook || round % Self.roundsBetweenTransactions == 2
         question.wantsGroups = true
         if reluctance.asks(id, round: round) {
           question.logDirectories = round % Self.roundsBetweenSizes == 1 ? .stateAndSizes : .state

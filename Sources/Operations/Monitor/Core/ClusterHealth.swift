@@ -19,6 +19,7 @@ public struct ClusterHealth: Sendable {
   var brokers: [Int32: BrokerMemory] = [:]
   var partitionHealth = PartitionHealth()
   var groupProgress = GroupProgress()
+  private var heldReaders = HeldReaders()
   var traffic: Traffic
   private var metadata: ClusterState?
   private var map = PartitionMap(version: 0, at: 0, topics: [])
@@ -90,6 +91,7 @@ public struct ClusterHealth: Sendable {
     model.traffic = traffic.view(observation, model.topics)
     model.groups = groupProgress.observe(
       observation.groups ?? [], isComplete: observation.groupsAreComplete, extents: observation.extents, at: at)
+    model.transactions = heldReaders.observe(observation.transactions, at: at)
     model.platform = observation.platform.view
     model.consumers = observation.platform.consumers?.map { one in one.adding(model.groups.first { $0.name == one.name }) }
     model.traffic.eventsOutPerSecond = groupProgress.consumedPerSecond
@@ -180,7 +182,7 @@ public struct ClusterHealth: Sendable {
     let facts = Judgement.Facts(
       at: observation.at, observation: observation, brokers: memories, totals: model.partitions,
       refusing: partitionHealth.refusing, awaitingLeader: partitionHealth.awaitingLeader, tolerance: model.tolerance,
-      canary: model.canary, groups: model.groups, isLost: isLost(observation),
+      canary: model.canary, groups: model.groups, transactions: model.transactions ?? [], isLost: isLost(observation),
       isDown: isDown(observation),
       isStarting: metadata == nil && observation.processes?.isEmpty == false && sequence <= startRounds,
       quorumSilentFor: quorumSilentSince.map { observation.at - $0 }, quorumPatience: quorumPatience,

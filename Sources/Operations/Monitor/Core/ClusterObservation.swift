@@ -23,6 +23,8 @@ public struct ClusterObservation: Sendable, Equatable {
     public var partition: Int32
     public var start: Int64?
     public var end: Int64
+    /// Where readers of committed records stop. Nil if not requested in this round.
+    public var stable: Int64?
   }
 
   public struct Group: Sendable, Equatable {
@@ -32,6 +34,8 @@ public struct ClusterObservation: Sendable, Equatable {
       public var committed: Int64
       public var member: String?
       public var client: String?
+      /// The number of offsets from `committed` on that have only markers and aborted records.
+      public var hidden: Int64 = 0
     }
 
     public var name: String
@@ -126,6 +130,8 @@ public struct ClusterObservation: Sendable, Equatable {
   public var groups: [Group]?
   /// All possible coordinators have answered, so a group that is missing here no longer exists.
   public var groupsAreComplete = false
+  /// The transactions in partitions whose readers have not moved for some rounds. Nil if unknown.
+  public var transactions: [OpenTransaction]?
   public var metrics: [BrokerMetrics] = []
   public var logDirectories: [LogDirectories] = []
   public var processes: [Process]?

@@ -131,9 +131,10 @@ public struct GroupProgress: Sendable {
       }
       if let history = ends[key], let end = history.latest(at: at) {
         partition.end = end
-        let behind = max(0, end - position.committed)
+        let next = position.committed + position.hidden
+        let behind = max(0, end - next)
         partition.lag = behind
-        partition.lagMilliseconds = history.age(of: position.committed, at: at)
+        partition.lagMilliseconds = history.age(of: next, at: at)
         track.note(Sample(at: at, committed: position.committed, lag: behind))
         partition.progress = track.progress(hasMembers: group.hasMembers, at: at)
         lag = lag.map { $0 + behind }

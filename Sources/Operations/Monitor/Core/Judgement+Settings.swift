@@ -1,3 +1,5 @@
+import KafkaClient
+
 /// Findings about settings that keep clients from using brokers that run well.
 extension Judgement {
   static func settings(_ facts: Facts) -> [Finding] { advertised(facts) + replicationFactors(facts) }
@@ -25,6 +27,9 @@ extension Judgement {
     var needs = [("default.replication.factor", "topics cannot be created automatically")]
     if !metadata.topics.contains(where: { $0.name == "__consumer_offsets" }) {
       needs.append(("offsets.topic.replication.factor", "consumer groups cannot work"))
+    }
+    if !metadata.topics.contains(where: { $0.name == Admin.transactionsTopic }) {
+      needs.append(("transaction.state.log.replication.factor", "transactions cannot work"))
     }
     return needs.compactMap { setting, consequence in
       guard let factor = facts.observation.replicationFactors[setting], factor > brokers else { return nil }

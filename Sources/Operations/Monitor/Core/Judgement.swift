@@ -13,6 +13,7 @@ struct Judgement {
     var tolerance: FailureTolerance
     var canary: CanaryView
     var groups: [GroupView]
+    var transactions: [TransactionView]
     /// No broker answered, and the monitor's own machine is not the cause.
     var isLost: Bool
     /// It is certain that no broker serves.
@@ -58,6 +59,12 @@ struct Judgement {
         Finding(
           code: "group-stalled", subject: group.name, severity: .info,
           text: "group \(group.name) is \(group.progress.rawValue)\(lag)", word: .healthy))
+    }
+    for transaction in facts.transactions where transaction.isTooLong(at: facts.at, facts.limits) {
+      found.append(
+        Finding(
+          code: "long-transaction", subject: transaction.subject, severity: .warning,
+          text: transaction.summary(at: facts.at), word: .healthy))
     }
     return bySeverity(found)
   }
@@ -288,6 +295,7 @@ struct Judgement {
     }
     if word != .unknown { parts.append(writes(facts)) }
     parts += findings.filter { $0.code == "replication-factor" }.map(\.text)
+    parts += findings.filter { $0.code == "long-transaction" }.prefix(1).map(\.text)
     switch facts.tolerance.failures {
     case nil: break
     case 0?:

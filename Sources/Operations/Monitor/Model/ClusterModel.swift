@@ -23,6 +23,8 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var topics: [TopicView] = []
   /// By name.
   public var groups: [GroupView] = []
+  /// Transactions that have held readers back for some seconds, the oldest first, at most 50.
+  public var transactions: [TransactionView]?
   /// Absent if no gateway is watched.
   public var platform: PlatformView?
   /// The consumers of the social platform. Absent if none runs here and no gateway reports any.

@@ -29,7 +29,7 @@ public struct Verdict: Codable, Sendable, Equatable {
     /// Stable, for scripts: `broker-down`, `broker-starting`, `no-controller`, `offline-partitions`,
     /// `under-min-isr`, `at-min-isr`, `under-replicated`, `canary-failing`, `canary-slow`, `unreachable`,
     /// `stale-metrics`, `disk-space`, `log-directory-offline`, `group-stalled`, `broker-address`,
-    /// `replication-factor`, and those of `PlatformProblem.Kind`.
+    /// `replication-factor`, `long-transaction`, and those of `PlatformProblem.Kind`.
     public var code: String
     public var severity: Severity
     public var text: String

@@ -43,6 +43,7 @@ enum Models {
     group.members = 2
     group.committedPartitions = 3
     model.groups = [group]
+    model.transactions = []
     return model
   }
 
@@ -177,6 +178,15 @@ enum Models {
       $0.groups[0].lagTrendPerSecond = 250
     } unknown: {
       $0.groups[0].lagMilliseconds = nil
+    },
+    Trouble("LongTransaction", "transaction billing", says: "holds back the readers of posts-2 at offset 40") {
+      $0.transactions = [
+        TransactionView(
+          id: "billing", producerID: 7, state: "Ongoing", since: start - 30_000, timesOutAt: start + 900_000,
+          topic: "posts", partition: 2, firstOffset: 40)
+      ]
+    } unknown: {
+      $0.transactions = nil
     },
     Trouble("DiskSpace", "broker 3", says: "512 MiB of disk left") {
       $0.brokers[2].diskFreeBytes = 512 << 20
