@@ -155,7 +155,7 @@ def here(cluster, text):
 
 
 def test_the_python_example_works(cluster):
-    (program,) = blocks("docs/start/connect.md", "python")
+    program = "\n".join(blocks("docs/start/connect.md", "python"))
     run(cluster.program, "topics", "create", "posts", "-b", cluster.bootstrap, "--if-not-exists")
     program = here(cluster, program).replace('"readers"', '"python"')
     ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)

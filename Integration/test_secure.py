@@ -85,6 +85,26 @@ def test_a_user_may_do_what_was_allowed(secure, command, posts):
     assert "ada" in command("users", "list") and "User:ada" in command("acls", "list")
 
 
+def test_whoever_cannot_see_a_transaction_does_not_take_it_for_hanging(secure, command):
+    command("topics", "create", "ledger", "--partitions", "1")
+    bank, eve = (re.search(r"password (\S+)", command("users", "create", name))[1] for name in ("bank", "eve"))
+    command("acls", "allow", "bank", "write", "--topic", "ledger", "--transactional-id", "bank-1")
+    command("acls", "allow", "eve", "all", "--topic", "*", "--cluster")
+    producer = confluent_kafka.Producer({**settings(secure, "bank", bank), "transactional.id": "bank-1"})
+    producer.init_transactions(60)
+    producer.begin_transaction()
+    producer.produce("ledger", b"whole")
+    assert producer.flush(30) == 0
+    assert "bank-1" in command("transactions", "list", "--open")
+    file = secure.directory / "eve.properties"
+    admin = (secure.directory / "client.properties").read_text()
+    file.write_text(re.sub(r'username="[^"]*" password="[^"]*"', f'username="eve" password="{eve}"', admin))
+    with pytest.raises(CommandFailed, match="right to describe all transactional ids"):
+        secure.command("transactions", "abort", "--topic", "ledger", "--partition", 0, "--command-config", file)
+    producer.commit_transaction(30)
+    until(lambda: command("consume", "ledger", "-e", "--values") == "whole\n", 30, "the transaction is read")
+
+
 @pytest.mark.kafka_tools
 def test_apache_kafkas_tools_log_in(secure, kafka_tools, posts):
     """The tools run unchanged, with the file that `up` wrote."""

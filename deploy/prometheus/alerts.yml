@@ -389,6 +389,28 @@ groups:
             STOPPED means that the group has no members: start its consumers. STALLED means that it has members, but
             they make no progress: read their logs. streamsocial groups describe shows which partition and which member.
 
+      - alert: LongTransaction
+        expr: streamsocial_transaction_open_seconds{job="streamsocial"} > 30
+        for: 10s
+        labels: {severity: warn}
+        annotations:
+          summary: >-
+            Transaction {{ or $labels.transactional_id "without an id" }} holds back the readers of
+            {{ $labels.topic }}-{{ $labels.partition }}
+          description: >-
+            It has been open for {{ $value | humanizeDuration }}. Readers of committed records get nothing that was written
+            after its start. If its producer hangs or is gone: {{ $labels.command }}
+
+      - alert: HangingTransaction
+        expr: sum(kafka_server_replicamanager_partitionswithlatetransactionscount{job="kafka"}) > 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: '{{ $value }} partition(s) have a transaction that is older than any timeout'
+          description: >-
+            It will not end by itself, and readers of committed records wait behind it. streamsocial transactions list
+            --open shows it, and the command that aborts it.
+
       - alert: MonitorBlind
         expr: >-
           time() - max(streamsocial_monitor_last_round_timestamp_seconds{job="streamsocial"}) > 30

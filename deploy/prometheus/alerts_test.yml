@@ -724,6 +724,38 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="WritesFailing",alertstate="firing"})'
         exp_samples: []
 
+  # It begins at 0 s and ends after 60 s.
+  - name: A transaction holds readers back
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_transaction_open_seconds{job="streamsocial",transactional_id="billing",topic="posts",partition="2"}', values: '0+5x12 stale'}
+    promql_expr_test:
+      - eval_time: 30s
+        expr: 'count by (transactional_id, severity) (ALERTS{alertname="LongTransaction",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 55s
+        expr: 'count by (transactional_id, severity) (ALERTS{alertname="LongTransaction",alertstate="firing"})'
+        exp_samples: [{labels: '{transactional_id="billing",severity="warn"}', value: 1}]
+      - eval_time: 75s
+        expr: 'count by (transactional_id, severity) (ALERTS{alertname="LongTransaction",alertstate="firing"})'
+        exp_samples: []
+
+  # An operator aborts it after a minute.
+  - name: A transaction hangs
+    interval: 5s
+    input_series:
+      - {series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{job="kafka",instance="127.0.0.1:9404",node="1"}', values: '1x12 0x5'}
+    promql_expr_test:
+      - eval_time: 20s
+        expr: 'count by (severity) (ALERTS{alertname="HangingTransaction",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (severity) (ALERTS{alertname="HangingTransaction",alertstate="firing"})'
+        exp_samples: [{labels: '{severity="page"}', value: 1}]
+      - eval_time: 75s
+        expr: 'count by (severity) (ALERTS{alertname="HangingTransaction",alertstate="firing"})'
+        exp_samples: []
+
   # One consumer stands still from 30 to 60 s.
   - name: The results of a consumer are stale
     interval: 5s
