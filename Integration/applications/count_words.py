@@ -18,6 +18,8 @@ application = Application(
     processing_guarantee="exactly-once",
     commit_interval=0.2,
     consumer_extra_config={"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000},
+    # Each start takes a new transactional id, so the transaction of a killed process only ends by its timeout.
+    producer_extra_config={"transaction.timeout.ms": 15000},
 )
 words = application.dataframe(application.topic("words", key_deserializer="str", value_deserializer="str"))
 counts = words.group_by(lambda word: word, name="word").apply(count, stateful=True)

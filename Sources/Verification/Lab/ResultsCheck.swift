@@ -149,7 +149,9 @@ public struct ResultsCheck: Sendable {
           of: sink.rawValue, contents.tables, clock: contents.clock)
       }
     }
+    var lastRecord: Int64 = -1
     try LogRead.each([partition], bootstrapServers: bootstrapServers) { record in
+      lastRecord = record.offset
       compare(upTo: record.offset)
       if waiting.isEmpty || limit?.hasPassed ?? false { return false }
       let fields = record.value.flatMap { RecordFields.of($0) }
@@ -162,6 +164,10 @@ public struct ResultsCheck: Sendable {
     }
     try limit?.check()
     compare(upTo: .max)
+    // Only markers and records of open or aborted transactions follow.
+    for index in findings.indices where findings[index].isChecked && findings[index].next > lastRecord {
+      findings[index].missing = 0
+    }
     return findings
   }
 }
