@@ -120,7 +120,8 @@ extension Admin {
       try? await Task.sleep(for: .milliseconds(50))
       now = try await transaction(id, timeout: timeout)
     }
-    return true
+    // The producer may have been quicker.
+    return now.state != "CompleteCommit"
   }
 
   /// The broker that coordinates a transactional id.

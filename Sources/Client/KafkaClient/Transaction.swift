@@ -6,8 +6,8 @@ import Synchronization
 /// After an error it cannot be committed, even if you catch the error.
 public final class Transaction: Sendable {
   private let owner: TransactionalProducer
-  /// Whoever queues a record holds the lock, so that no record slips into the next transaction.
-  private let isOpen = Mutex(true)
+  /// `close` waits for the calls that run, so that nothing slips into the next transaction.
+  private let use = Mutex((isOpen: true, calls: 0))
   private let firstFailure = Mutex<TransactionError?>(nil)
 
   init(_ owner: TransactionalProducer) { self.owner = owner }
@@ -42,7 +42,12 @@ public final class Transaction: Sendable {
 
   var failure: TransactionError? { firstFailure.withLock { $0 } }
 
-  func close() { isOpen.withLock { $0 = false } }
+  func close() async {
+    use.withLock { $0.isOpen = false }
+    while use.withLock({ $0.calls > 0 }) {
+      await WorkerThread.run { MonotonicClock.sleep(until: MonotonicClock.nanoseconds + 2_000_000) }
+    }
+  }
 
   /// False if the queue is full.
   private func queue(_ record: ProducerRecord) throws(TransactionError) -> Bool {
@@ -51,22 +56,29 @@ public final class Transaction: Sendable {
         return try owner.producer.send(record) { [self] delivery in
           guard delivery.error != 0 else { return }
           let error = ClientError(rd_kafka_resp_err_t(delivery.error), doing: "produce to \(record.topic)")
-          _ = fail(TransactionError(aborting: error))
+          // A record is dropped from the queue only because of another error.
+          if error.cause != .closed { _ = fail(TransactionError(aborting: error)) }
         }
       } catch {
-        throw owner.producer.finalError.map(TransactionError.init(permanent:)) ?? TransactionError(aborting: error)
+        guard [RD_KAFKA_RESP_ERR__STATE, RD_KAFKA_RESP_ERR__FATAL].contains(rd_kafka_resp_err_t(error.code)) else {
+          throw error == .hasEnded ? TransactionError(.final, error) : TransactionError(aborting: error)
+        }
+        // The transaction has failed before. Beginning another one fails, too, and tells why.
+        try owner.call { client, _ in rd_kafka_begin_transaction(client) }
+        throw TransactionError(aborting: error)
       }
     }
   }
 
-  private func whileOpen<Value: Sendable>(_ work: () throws(TransactionError) -> Value) throws(TransactionError)
-    -> Value
-  {
-    try isOpen.withLock { isOpen throws(TransactionError) -> Value in
-      guard isOpen else { throw .misuse("the transaction has ended; use it only inside its closure") }
-      do throws(TransactionError) { return try work() } catch {
-        throw fail(error.kind == .undecided ? TransactionError(.aborted, error.error) : error)
-      }
+  private func whileOpen<Value>(_ work: () throws(TransactionError) -> Value) throws(TransactionError) -> Value {
+    let isOpen = use.withLock { use in
+      use.calls += 1
+      return use.isOpen
+    }
+    defer { use.withLock { $0.calls -= 1 } }
+    guard isOpen else { throw .misuse("the transaction has ended; use it only inside its closure") }
+    do throws(TransactionError) { return try work() } catch {
+      throw fail(error.kind == .undecided ? TransactionError(.aborted, error.error) : error)
     }
   }
 

@@ -58,11 +58,11 @@ public final class TransactionalProducer: Sendable {
     do {
       value = try await body(transaction)
     } catch {
-      transaction.close()
+      await transaction.close()
       let failure = await abort()
       throw error is TransactionError ? failure ?? error : error
     }
-    transaction.close()
+    await transaction.close()
     if let failure = transaction.failure ?? (Task.isCancelled ? TransactionError(.aborted, .cancelled) : nil) {
       throw await abort() ?? failure
     }

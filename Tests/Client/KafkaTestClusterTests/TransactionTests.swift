@@ -204,3 +204,29 @@ import Testing
   await producer.finish()
   await cluster.stop()
 }
+
+/// If it were only `aborted`, programs would try again for ever.
+@Test(.timeLimit(.minutes(1)), arguments: [false, true]) func aMissingRightRejectsTheTransaction(sendsOn: Bool)
+  async throws
+{
+  let cluster = try await KafkaTestCluster.start(
+    brokers: 1,
+    settings: [
+      "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+      "allow.everyone.if.no.acl.found": "true",
+    ])
+  let admin = try await Admin.connect(to: cluster.bootstrapServers)
+  try await admin.createTopic("letters", partitions: 1, replicationFactor: 1)
+  try await admin.addAcls([
+    AccessControlEntry(ResourcePattern(.topic, "letters"), principal: "User:*", operation: .read, permission: .allow)
+  ])
+  let producer = try await TransactionalProducer(bootstrapServers: cluster.bootstrapServers, id: "writer")
+  let error = await #expect(throws: TransactionError.self) {
+    try await producer.transaction { transaction in
+      repeat { try await transaction.send(ProducerRecord(topic: "letters", value: "hello")) } while sendsOn
+    }
+  }
+  #expect(error?.kind == .rejected && error?.error.cause == .refused(.topicAuthorizationFailed))
+  await producer.finish()
+  await cluster.stop()
+}

@@ -14,9 +14,10 @@ extension AlertRule {
   static func groupStalled(_ context: Context) -> [Finding]? {
     groups(context) { group in
       guard group.progress == .stalled else { return group.progress == .unknown ? .unknown() : .well() }
+      let waiting = context.model.transactions?.isEmpty == false ? "it may wait behind an open transaction, or " : ""
       return .bad(
         nil, "\(title(group)) has members and commits nothing new\(behind(group))",
-        "a consumer may hang, or cannot handle an event; look at the partition that does not move: "
+        waiting + "a consumer may hang, or cannot handle an event; look at the partition that does not move: "
           + describe(group, context))
     }
   }
