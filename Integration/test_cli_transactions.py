@@ -26,12 +26,16 @@ def cli(cluster):
 
 @pytest.fixture(scope="module")
 def dashboard(cluster, port, scratch):
-    with Dashboard(cluster, port + 902, scratch / "dashboard.log", "--alert-setting", "LongTransaction.limit=1s") as running:
+    with Dashboard(
+        cluster, port + 902, scratch / "dashboard.log", "--alert-setting", "LongTransaction.limit=1s"
+    ) as running:
         yield running
 
 
 def producer(cluster, name):
-    made = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": name, "transaction.timeout.ms": 600_000})
+    made = confluent_kafka.Producer(
+        {"bootstrap.servers": cluster.bootstrap, "transactional.id": name, "transaction.timeout.ms": 600_000}
+    )
     made.init_transactions(60)
     return made
 
@@ -50,7 +54,11 @@ def values(cli, topic, *words):
 
 def alert(dashboard, topic):
     def firing():
-        return [one for one in dashboard.get("api/v1/alerts")["firing"] if topic in one["summary"] and one["state"] == "firing"]
+        return [
+            one
+            for one in dashboard.get("api/v1/alerts")["firing"]
+            if topic in one["summary"] and one["state"] == "firing"
+        ]
 
     return until(firing, 30, "the alert fires")[0]
 
@@ -68,7 +76,12 @@ def test_readers_and_lag_pass_over_markers_and_aborted_records(cluster, cli, das
     until(lambda: json.loads(cli("transactions", "describe", "passer", "-o", "json").text)["state"] == "CompleteAbort")
     assert values(cli, topic) == values(cli, topic, "-g", "passers") == ["one"] * 4
     assert values(cli, topic, "-g", "passers") == []
-    assert [message["offset"] for message in dashboard.get(f"api/v1/topics/{topic}/messages")["messages"]] == [7, 6, 1, 0]
+    assert [message["offset"] for message in dashboard.get(f"api/v1/topics/{topic}/messages")["messages"]] == [
+        7,
+        6,
+        1,
+        0,
+    ]
     offsets = json.loads(cli("groups", "describe", "passers", "-o", "json").text)["offsets"]
     assert [(entry["committed"], entry["end"], entry["lag"]) for entry in offsets] == [(8, 12, 0)]
 
@@ -141,7 +154,18 @@ def test_a_transaction_that_its_coordinator_has_lost_is_found_and_aborted(cluste
 
 
 def test_the_demo_finds_every_sum_right(engine, port, scratch):
-    words = ["--engine", engine, "--port", port + 40, "--data-dir", scratch / "demo", "--dashboard-port", 0, "-o", "json"]
+    words = [
+        "--engine",
+        engine,
+        "--port",
+        port + 40,
+        "--data-dir",
+        scratch / "demo",
+        "--dashboard-port",
+        0,
+        "-o",
+        "json",
+    ]
     seconds = 6 if engine == "embedded" else 45
     result = json.loads(ok(PROGRAM, "demo", "--transactions", "--duration", seconds, *words, limit=240).text)
     assert (result["verdict"], result["kill"], result["wrong_balances"]) == ("pass", "coordinator", 0)

@@ -61,7 +61,9 @@ class Application:
 def words_into(cluster: Cluster, topic: str) -> Iterator[Callable[[int], None]]:
     """Yields a function that writes a number as the key, and its word as the value."""
     cluster.create_topic(topic, PARTITIONS)
-    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "log_level": 2})
+    producer = confluent_kafka.Producer(
+        {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "log_level": 2}
+    )
     yield lambda number: producer.produce(topic, key=str(number), value=word(number))
     assert producer.flush(PATIENCE) == 0
 

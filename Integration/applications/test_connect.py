@@ -29,7 +29,9 @@ def started(folder, script, settings, **environment):
 
 
 def accepts(url, settings):
-    request = urllib.request.Request(url, json.dumps(settings).encode(), {"Content-Type": "application/json"}, method="PUT")
+    request = urllib.request.Request(
+        url, json.dumps(settings).encode(), {"Content-Type": "application/json"}, method="PUT"
+    )
     try:
         with urllib.request.urlopen(request, timeout=PATIENCE):
             return True
@@ -52,9 +54,19 @@ def test_each_line_of_a_file_is_written_once(whole, kafka_tools, port, scratch):
     whole.create_topic("lines", PARTITIONS)
     script = kafka_tools.home / "bin" / "connect-distributed.sh"
     jar = next((kafka_tools.home / "libs").glob("connect-file-*.jar"))
-    with (scratch / "lines").open("w") as file, started(scratch / "connect", script, settings, CLASSPATH=str(jar)) as worker:
-        until(lambda: accepts(f"{url}/connectors/lines/config", connector), PATIENCE, "the connector is created", every=0.5)
-        written, results = results_under_faults(whole, worker, lambda number: print(number, file=file, flush=True), "lines")
+    with (
+        (scratch / "lines").open("w") as file,
+        started(scratch / "connect", script, settings, CLASSPATH=str(jar)) as worker,
+    ):
+        until(
+            lambda: accepts(f"{url}/connectors/lines/config", connector),
+            PATIENCE,
+            "the connector is created",
+            every=0.5,
+        )
+        written, results = results_under_faults(
+            whole, worker, lambda number: print(number, file=file, flush=True), "lines"
+        )
     assert sorted(int(value) for _, value in results) == list(range(written))
 
 
