@@ -74,6 +74,7 @@ def test_each_record_is_mirrored_once(whole, kafka_tools, port, scratch):
     """One cluster serves under both names."""
     settings = {f"west.{name}": value for name, value in WORKER.items()} | {
         "clusters": "east,west",
+        "plugin.discovery": "service_load",
         "east.bootstrap.servers": whole.bootstrap,
         "west.bootstrap.servers": whole.bootstrap,
         "east->west.enabled": "true",

@@ -59,12 +59,12 @@ public final class TransactionalProducer: Sendable {
       value = try await body(transaction)
     } catch {
       await transaction.close()
-      let failure = await abort()
-      throw error is TransactionError ? failure ?? error : error
+      let failure = await abort(after: error as? TransactionError ?? TransactionError(.aborted, .cancelled))
+      throw error is TransactionError ? failure : error
     }
     await transaction.close()
     if let failure = transaction.failure ?? (Task.isCancelled ? TransactionError(.aborted, .cancelled) : nil) {
-      throw await abort() ?? failure
+      throw await abort(after: failure)
     }
     do throws(TransactionError) { try await commit() } catch {
       // librdkafka only counts the records that failed.
@@ -110,24 +110,31 @@ public final class TransactionalProducer: Sendable {
 
   private func commit() async throws(TransactionError) {
     do throws(TransactionError) {
-      try await wait(for: rd_kafka_commit_transaction)
+      try await wait { client, timeout in
+        // The commit flushes, too. But if the producer's own thread takes the last report, it notices only after 10 ms.
+        _ = (0..<20).contains { _ in rd_kafka_flush(client, 1) == RD_KAFKA_RESP_ERR_NO_ERROR }
+        return rd_kafka_commit_transaction(client, timeout)
+      }
       phase.withLock { $0 = .idle }
     } catch {
-      guard error.kind == .undecided else { throw await abort() ?? error }
+      guard error.kind == .undecided else { throw await abort(after: error) }
       phase.withLock { $0 = .committing }
       throw error
     }
   }
 
-  /// Returns an error only if it is permanent. If the brokers do not answer, the next transaction waits for them.
-  private func abort() async -> TransactionError? {
+  /// Returns `failure`, unless the producer is useless now. If the brokers do not answer, the next transaction waits for
+  /// them.
+  private func abort(after failure: TransactionError) async -> TransactionError {
     do throws(TransactionError) {
       try await wait(for: rd_kafka_abort_transaction)
       phase.withLock { $0 = .idle }
-      return nil
+      return failure
     } catch {
       phase.withLock { $0 = .aborting }
-      return error.isPermanent ? error : nil
+      // librdkafka cannot abort a transaction whose first partition was refused. The refusal is what users must know.
+      return error.isPermanent
+        ? TransactionError(error.kind, failure.kind == .rejected ? failure.error : error.error) : failure
     }
   }
 
