@@ -50,6 +50,7 @@ let systemLibraries: [Target] = [
   system("CUV", pkgConfig: "libuv", apt: "libuv1-dev", brew: "libuv"),
   system("CRDKafka", pkgConfig: "rdkafka", apt: "librdkafka-dev", brew: "librdkafka"),
   system("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev", brew: "sqlite"),
+  system("CICU", pkgConfig: "icu-i18n", apt: "libicu-dev", brew: "icu4c"),
   system("CMicroHTTPD", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev", brew: "libmicrohttpd"),
   system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev", brew: "zlib"),
   system("CLZ4", pkgConfig: "liblz4", apt: "liblz4-dev", brew: "lz4"),
@@ -137,13 +138,15 @@ let platform: [Target] = part(
   "Sources/Platform",
   [
     library("Social", ["Primitives", "JSON"]),
-    library("Sinks", ["Database", "PosixFiles", "Social", "Primitives"]),
+    library("Language", ["ICU"]),
+    library("Sinks", ["Database", "PosixFiles", "Social", "Language", "Primitives"]),
+    library("Importer", ["Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library("Consumers", ["Sinks", "Social", "KafkaClient", "Primitives"]),
     library(
       "Gateway",
       [
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
-        "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb",
+        "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb", "Language", "Records",
       ],
       exclude: ["Web", "openapi.json"], settings: testable),
     .target(name: "CGatewayWeb"),
@@ -180,7 +183,7 @@ let verification: [Target] = part(
   "Sources/Verification",
   [
     library("Checker", ["Primitives"]),
-    library("CheckerInput", ["Checker", "JSON"]),
+    library("CheckerInput", ["Checker", "JSON", "Language"]),
     library(
       "Lab",
       [
@@ -209,6 +212,7 @@ let host: [Target] = part(
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),
+    library("ICU", ["CICU"]),
     library("ProcessResources", ["BrokerMetrics", "Primitives"]),
     .target(name: "CCRC32C"),
     .target(name: "CLinuxFiles"),
@@ -223,13 +227,14 @@ let programs: [Target] = part(
       dependencies: [
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
+        "Importer",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
       name: "streamsocial-platform",
       dependencies: [
         "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
-        "Primitives",
+        "Primitives", "Social",
       ],
       swiftSettings: strict),
     .executableTarget(
@@ -340,7 +345,9 @@ let testParts: [[Target]] = [
   part(
     "Tests/Platform",
     [
-      tests("SocialTests", ["Social", "Primitives"]),
+      tests("SocialTests", ["Social", "JSON", "Primitives"]),
+      tests("LanguageTests", ["Language"]),
+      tests("ImporterTests", ["Importer", "Social"]),
       tests("SinksTests", ["Sinks", "Database", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
       tests("ConsumersTests", ["Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
       tests(

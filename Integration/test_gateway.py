@@ -113,7 +113,7 @@ def test_harmful_input_gets_a_clear_answer(gateway):
     refused(b'{"type":"post","user_id":7,"text":"\xff"}', 400, "invalid")
     refused(b'{"type":"post","user_id":7,"text":"\\ud800"}', 400, "invalid")
     refused(b'{"type":"post","user_id":7e0,"text":"a"}', 400, "invalid", "user_id")
-    refused(b'{"type":"post","user_id":9223372036854775807,"text":"a"}', 400, "invalid", "user_id")
+    refused(b'{"type":"post","user_id":-9223372036854775807,"text":"a"}', 400, "invalid", "user_id")
     refused(b'{"type":"post","user_id":7,"user_id":8,"text":"a"}', 400, "invalid", "user_id")
     refused(b'{"type":["post"],"user_id":7,"text":"a"}', 400, "invalid", "type")
     refused(json.dumps(post(7, "a" * 65_536)), 413, "too_large")
@@ -127,7 +127,7 @@ def test_harmful_input_gets_a_clear_answer(gateway):
     for query in ["%22", "'", "a%20OR%201=1", "text:a", "NEAR(a%20b)", "%22)%20;DROP%20TABLE%20doc;--", "*", "a%00b", "%ff", "^a"]:
         status, _, answer = gateway.ask("GET", f"/v1/search?q={query}")
         assert status == 200 or (status, answer["error"]["code"]) == (400, "malformed"), (query, answer)
-    for target in ["/v1/users/0/timeline", "/v1/users/x/notifications", "/v1/search?limit=1e3", "/v1/search?after=here", "/v1/trends?minutes=7"]:
+    for target in ["/v1/users/0/timeline", "/v1/users/%0A/notifications", "/v1/search?limit=1e3", "/v1/search?after=here", "/v1/trends?minutes=7"]:
         assert gateway.get(target, status=400)["error"]["field"]
     # These requests must not have affected other users.
     assert gateway.get(f"/v1/search?q=before&after={before}")["posts"]

@@ -83,12 +83,12 @@ def test_invalid_records_harm_nobody(platform):
     user = json.dumps({"id": new_id(), "type": "post", "user_id": 9, "text": "x"}).encode()
     values = [
         None, b"", b"null", b"7", b"\xff\xfe", b"{" * 500_000, b"[" * 500_000, b'{"a":' * 100_000, user[:-1], user + b" 1",
-        user.replace(b"9", b"9.0"), user.replace(b" 9", b" -9"), user.replace(b" 9", b" 99999999999999999999"),
+        user.replace(b"9", b"9.0"), user.replace(b" 9", b" -9"), user.replace(b" 9", b' ""'),
         user.replace(b'"x"', b'"\xc3"'), user.replace(b'"x"', b'"\\ud800"'), user.replace(b'"x"', b'"\\u0000"'),
         user.replace(b'"x"', b'["x"]'), user.replace(b'"x"', b'"' + b"x" * 900_000 + b'"'), user.replace(b'"id"', b'"ID"'),
         user.replace(b'"post"', b'"post", "type": "like"'), user.replace(b'"post"', b'"' + b"p" * 100 + b'"'),
         # These events have a wrong time, or are in a wrong partition or topic.
-        json.dumps(post(9, "late", id=new_id(time.time() - 3600))).encode(),
+        json.dumps(post(9, "late", id=new_id(time.time() - 8 * 86400))).encode(),
         json.dumps(post(9, "early", id=new_id(time.time() + 3600))).encode(), json.dumps(post(10, "astray", id=new_id())).encode(),
         json.dumps({"id": new_id(), "type": "job_failed", "host": "a", "detail": "b"}).encode(),
     ]

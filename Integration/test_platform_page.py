@@ -19,7 +19,7 @@ from test_gateway import PROGRAM, Gateway, post
 from test_platform import Consumer
 
 WEB = pathlib.Path(__file__).resolve().parent.parent / "Sources" / "Platform" / "Gateway" / "Web"
-MOST_BYTES = 50_000
+MOST_BYTES = 65_000
 
 
 @pytest.fixture(scope="module")
@@ -111,7 +111,7 @@ def test_likes_from_elsewhere_are_shown(browser, gateway, address):
         expect(like).to_have_attribute("aria-pressed", "false")
         act_as(page, 713)
         expect(like).to_have_attribute("aria-pressed", "true")
-        expect(page.locator("#view .rows button")).to_have_text("Following")
+        expect(page.locator("#view .profile button").first).to_have_text("Following")
         like.click()
         expect(like).to_have_text("")
     until(lambda: gateway.get(f"/v1/posts/{made['post_id']}")["post"]["likes"] == 0, 10, "the like is taken back")
@@ -149,8 +149,8 @@ def test_posts_from_an_outage_are_sent_once(browser, gateway, address):
 
 
 def test_after_an_hour_nothing_is_lost_or_duplicated(cluster, browser, gateway, address):
-    """The gateway rejects such old ids. One of the three posts is in the log, but its answer was lost. Another one was
-    sent to a paused broker, which writes it as soon as it continues. A search before that would not find it."""
+    """One of the three posts is in the log, but its answer was lost. Another one was sent to a paused broker, which
+    writes it as soon as it continues."""
     hour_ago = time.time() - 3600
     texts = ["has arrived", "arrives late", "has not arrived"]
     events = [{"id": new_id(hour_ago + number), **post(731, text)} for number, text in enumerate(texts)]
@@ -266,7 +266,7 @@ def test_rejected_text_returns_to_its_author(browser, gateway, address):
         expect(page.locator(".waiting")).to_contain_text("Rejected")
         write(page, "the next one goes through")
         expect(words(page).first).to_have_text("the next one goes through")
-        page.get_by_role("button", name="Edit").click()
+        page.locator(".waiting").get_by_role("button", name="Edit").click()
         assert len(page.input_value("#text")) == 70_000
 
 
@@ -277,6 +277,91 @@ def test_hostile_text_stays_text(browser, gateway, address):
     with browser.page(f"{address}#/user/751") as page:
         expect(words(page)).to_have_text(text)
         assert page.locator("#view img, #view script").count() == 0
+
+
+def test_names_addresses_and_directions(browser, gateway, address):
+    name, text = "<b>Layla</b>", "مرحبا @Omar_k، جربوا #قهوة https://example.org/a?b=1!"
+    drawing = "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 1 1'/>"
+    images = [{"type": "image", "url": url} for url in (drawing, "javascript:alert(1)")]
+    for event in [
+        {"type": "profile", "user_id": "omar", "handle": "omar_k", "picture": "javascript:alert(1)", "bio": "<i>bio</i>"},
+        {"type": "profile", "user_id": "did:x/1", "name": name, "picture": drawing}, post("did:x/1", text, attachments=images),
+    ]:
+        gateway.get(f"/v1/search?after={gateway.post(event)['at']}")
+    with browser.page(f"{address}#/user/did%3Ax%2F1") as page:
+        expect(words(page)).to_have_text(text)
+        expect(words(page)).to_have_css("direction", "rtl")
+        expect(page.locator("#view .by a").first).to_have_text(name)
+        expect(page.locator("#view article img")).to_have_count(2)
+        links = [link.get_attribute("href") for link in words(page).locator("a").all()]
+        assert links == ["#/user/omar", "#/search?q=%23%D9%82%D9%87%D9%88%D8%A9", "https://example.org/a?b=1"]
+        words(page).locator("a").first.click()
+        expect(page.locator(".bio")).to_have_text("<i>bio</i>")
+        expect(page.locator("#view img, #view i")).to_have_count(0)
+
+
+def test_a_user_edits_and_undoes(browser, gateway, address):
+    with browser.page(address) as page:
+        act_as(page, "editor")
+        write(page, "a tpyo")
+        page.get_by_role("button", name="Edit").click()
+        page.fill(".editor textarea", "a typo")
+        page.get_by_role("button", name="Save").click()
+        expect(words(page)).to_have_text("a typo")
+        expect(page.locator("#view .by")).to_contain_text("edited")
+        for shares in (1, 0):
+            page.get_by_role("button", name="Share").click()
+            until(lambda n=shares: gateway.get("/v1/users/editor/posts")["posts"][0]["shares"] == n, 10, "it is counted")
+        page.click("#mine")
+        page.click("summary")
+        page.get_by_label("Name", exact=True).fill("Edith")
+        page.get_by_role("button", name="Save").click()
+        expect(page.locator(".profile h2")).to_have_text("Edith")
+        expect(page.locator("#view .by a").first).to_have_text("Edith")
+
+
+@pytest.mark.parametrize("verb", ["Mute", "Block"])
+def test_muting_and_blocking_can_be_undone(browser, gateway, address, verb):
+    for event in [post(f"loud{verb}", "noise"), {"type": "follow", "user_id": f"calm{verb}", "target_id": f"loud{verb}"}]:
+        gateway.get(f"/v1/search?after={gateway.post(event)['at']}")
+    with browser.page(address) as page:
+        page.evaluate("window.confirm = () => true")
+        act_as(page, f"calm{verb}")
+        expect(words(page)).to_have_text("noise")
+        page.get_by_role("button", name=f"{verb} the author").click()
+        expect(page.locator("#view .empty")).to_be_visible()
+        page.click("nav a[href='#/people']")
+        page.get_by_role("button", name=f"Un{verb.lower()} loud{verb}").click()
+        expect(page.get_by_role("button", name=f"loud{verb}").filter(has_text=verb)).to_have_count(0)
+        page.click("nav a[href='#/']")
+        expect(words(page)).to_have_text("noise")
+
+
+def test_every_list_has_pages_and_stays_up_to_date(browser, gateway, address):
+    posts = gateway.post(*[post(771, f"number {number}") for number in range(60)])
+    first = posts[0]["post_id"]
+    reactions = [{"type": "like", "user_id": 774, "post_id": one["post_id"]} for one in posts]
+    reactions += [{"type": "comment", "user_id": 774, "post_id": first, "text": f"{number}"} for number in range(60)]
+    reactions += [{"type": "follow", "user_id": 7740 + 3 * number, "target_id": 771} for number in range(60)]
+    gateway.get(f"/v1/users/771/notifications?after={gateway.post(*reactions)[-1]['at']}")
+    with browser.page(address) as page:
+        act_as(page, 771)
+        expect(page.locator("#unread")).to_have_text("9+")
+        for place, items, total in [("inbox", "li", 62), (f"post/{first}", ".comments article", 60), ("user/771/followers", "li", 60), ("", "article", 60)]:
+            page.goto(f"{address}#/{place}")
+            expect(page.locator(f"#view {items}")).to_have_count(50)
+            page.locator("#view button.wide:visible").click()
+            expect(page.locator(f"#view {items}")).to_have_count(total)
+            expect(page.locator("#view button.wide:visible")).to_have_count(0)
+        expect(page.locator("#unread")).to_be_hidden()
+        gateway.post({"type": "delete", "user_id": 771, "post_id": posts[2]["post_id"]})
+        expect(words(page)).to_have_count(59)
+        # Others' new posts wait, so that the list does not move under the reader.
+        gateway.post({"type": "follow", "user_id": 771, "target_id": 774}, post(774, "news for @771"))
+        expect(page.locator("#unread")).to_have_text("1")
+        page.get_by_role("button", name="Show 1 new post").click()
+        expect(words(page).first).to_have_text("news for @771")
+        expect(words(page)).to_have_count(60)
 
 
 @pytest.mark.parametrize("size", ["narrow", "wide", "wall"])

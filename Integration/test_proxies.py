@@ -1,9 +1,9 @@
 """The gateway and the dashboard as a proxy sees them. `up --detach` starts both, so its options are tested, too."""
 
-import gzip
 import json
 import shlex
 import socket
+import zlib
 
 import pytest
 
@@ -85,8 +85,7 @@ def test_health_checks_need_no_host(gateway, method):
 def test_a_body_is_stored_or_the_cause_is_named(gateway):
     assert gateway.post("/v1/events", b"\xef\xbb\xbf" + body(7, "déjà vu") + b"\r\n").status == 200
     for data, headers, cause in [
-        (gzip.compress(body(7)), {"Content-Encoding": "gzip"}, "Content-Encoding"),
-        (gzip.compress(body(7)), {}, "gzip"),
+        (zlib.compress(body(7)), {"Content-Encoding": "deflate"}, "Content-Encoding"),
         *((body(7).decode().encode(name), {}, "UTF-16") for name in ("utf-16", "utf-16-le", "utf-16-be")),
     ]:
         answer = gateway.post("/v1/events", data, **headers)

@@ -129,7 +129,7 @@ def account(platform, kept):
     others = {name for name in comments if int(kept[name][0]["post_id"].split("-")[0]) != kept[name][0]["user_id"]}
     for what, found, expected in [
         ("timeline", ids("timeline", "SELECT hex(id) FROM post"), wanted(kept)),
-        ("search-index", ids("search-index", "SELECT hex(id) FROM doc"), wanted(posts)),
+        ("search-index", ids("search-index", "SELECT hex(id) FROM doc"), wanted(kept)),
         ("notifications", ids("notifications", "SELECT hex(id) FROM told"), wanted(others)),
     ]:
         lost, extra = expected - found, found - expected

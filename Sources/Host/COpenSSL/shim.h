@@ -2,3 +2,5 @@
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/hmac.h>
+#include <openssl/err.h>
+#include <openssl/x509.h>

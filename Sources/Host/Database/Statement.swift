@@ -88,6 +88,7 @@ public final class Statement {
 
   public func integer(_ column: Int32) -> Int64 { sqlite3_column_int64(handle, column) }
   public func double(_ column: Int32) -> Double { sqlite3_column_double(handle, column) }
+  public func isInteger(_ column: Int32) -> Bool { sqlite3_column_type(handle, column) == SQLITE_INTEGER }
   public func isNull(_ column: Int32) -> Bool { sqlite3_column_type(handle, column) == SQLITE_NULL }
 
   public func text(_ column: Int32) -> String {

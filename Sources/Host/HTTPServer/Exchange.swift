@@ -79,8 +79,8 @@ final class Exchange {
         answer = .response(refusal)
       } else if length > server.limits.bodyBytes {
         answer = .response(Self.tooLarge)
-      } else if head.hasBody, head.headers.contains(where: Self.namesEncoding) {
-        answer = .response(Self.encoded)
+      } else if head.hasBody, head.headers.contains(where: { Self.namesEncoding($0, server.limits) }) {
+        answer = .response(Self.encoded(server.limits))
       } else {
         route(head, user)
       }
@@ -96,16 +96,18 @@ final class Exchange {
 
   private static let tooLarge = HTTPResponse.problem(413, "too_large", "the body is too large")
 
-  private static func namesEncoding(_ header: (name: String, value: String)) -> Bool {
+  private static func namesEncoding(_ header: (name: String, value: String), _ limits: HTTPLimits) -> Bool {
     // Some clients put their character set here by mistake.
     header.name == "content-encoding" && !["", "identity", "utf-8", "utf8"].contains(header.value.lowercased())
+      && !(limits.acceptsGzip && ["gzip", "x-gzip"].contains(header.value.lowercased()))
   }
 
   /// RFC 9110, 15.5.16.
-  private static var encoded: HTTPResponse {
+  private static func encoded(_ limits: HTTPLimits) -> HTTPResponse {
     var response = HTTPResponse.problem(
-      415, "unsupported_encoding", "Content-Encoding is not supported; send the body uncompressed")
-    response.headers.append(("Accept-Encoding", "identity"))
+      415, "unsupported_encoding",
+      "this Content-Encoding is not supported; send the body uncompressed" + (limits.acceptsGzip ? " or with gzip" : ""))
+    response.headers.append(("Accept-Encoding", limits.acceptsGzip ? "gzip" : "identity"))
     return response
   }
 

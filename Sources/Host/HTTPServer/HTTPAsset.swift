@@ -7,6 +7,8 @@ public struct HTTPAsset: Sendable {
   public let body: [UInt8]
   /// Computed from the content, so browsers can keep a cached file that has not changed in a new version.
   public let entityTag: String
+  /// More headers of its response. They replace the server's usual ones.
+  public var headers: [(name: String, value: String)] = []
 
   public init(path: String, contentType: String, body: [UInt8]) {
     self.path = path
@@ -18,7 +20,7 @@ public struct HTTPAsset: Sendable {
   }
 
   func response(to request: HTTPRequest) -> HTTPResponse {
-    let headers = [("Content-Type", contentType), ("ETag", entityTag), ("Cache-Control", "no-cache")]
+    let headers = [("Content-Type", contentType), ("ETag", entityTag), ("Cache-Control", "no-cache")] + headers
     let isKnown = request.header("if-none-match").map { given in
       given.split(separator: ",").contains { candidate in
         var tag = candidate.drop { $0 == " " }

@@ -9,6 +9,8 @@ public struct HTTPLimits: Sendable {
   public var connectionBytes = 32 << 10
   /// The largest body. Larger ones are rejected (413).
   public var bodyBytes = 1 << 20
+  /// Whether a body may have `Content-Encoding: gzip`. The handler must unpack it, and limit the result.
+  public var acceptsGzip = false
   /// The most memory for all arriving bodies together. Further requests are rejected (429).
   public var allBodiesBytes = 64 << 20
   /// The most memory for all responses that clients have not received yet. Further requests are rejected (429).

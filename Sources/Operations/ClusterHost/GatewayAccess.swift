@@ -19,12 +19,43 @@ public enum GatewayAccess {
     "token-key", "FILE", default: "DIR/platform/token-key", kind: .path,
     help: "The key that signs tokens; created if missing. All gateways of a platform need the same key")
 
-  public static let options = [address.spec, hosts.spec, origins.spec, tokens.spec, keyFile.spec]
+  public static let jwtKeys = Option.repeated(
+    "jwt-key", "FILE", kind: .path,
+    help: "Accept your app's JWTs: its public keys for RS256 or ES256, as PEM or JWKS. Every request then needs a token"
+  )
+  public static let jwtSecrets = Option.repeated(
+    "jwt-secret", "FILE", kind: .path, help: "The same for HS256: a file with the shared secret")
+  public static let jwtIssuer = Option.text(
+    "jwt-issuer", "NAME", default: "", help: "The iss that your app's JWTs must have", showsDefault: false)
+  public static let jwtAudience = Option.text(
+    "jwt-audience", "NAME", default: "", help: "The aud that your app's JWTs must have", showsDefault: false)
+  public static let jwtUserClaim = Option.text(
+    "jwt-user-claim", "NAME", default: "sub", help: "The claim of your app's JWTs that has the user's id")
+
+  public static let options = [
+    address.spec, hosts.spec, origins.spec, tokens.spec, keyFile.spec, jwtKeys.spec, jwtSecrets.spec, jwtIssuer.spec,
+    jwtAudience.spec, jwtUserClaim.spec,
+  ]
+
+  /// Whether the app's JWTs are accepted. Throws if only some of the necessary options are given.
+  @discardableResult
+  public static func checkLogin(_ arguments: Arguments) throws(UsageError) -> Bool {
+    let given = [
+      !(arguments[jwtKeys] + arguments[jwtSecrets]).isEmpty, !arguments[jwtIssuer].isEmpty,
+      !arguments[jwtAudience].isEmpty,
+    ]
+    guard given.contains(false), given.contains(true) || arguments.has(jwtUserClaim) else { return given[0] }
+    throw UsageError(
+      "to accept JWTs, give --jwt-key or --jwt-secret together with --jwt-issuer and --jwt-audience",
+      path: arguments.path)
+  }
 
   /// The options that were given, as arguments for another process.
   public static func words(_ arguments: Arguments) -> [String] {
-    let single = [address, tokens, keyFile].filter(arguments.has).flatMap { ["--\($0.spec.name)", arguments[$0]] }
-    return single + [hosts, origins].flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
+    let single = [address, tokens, keyFile, jwtIssuer, jwtAudience, jwtUserClaim].filter(arguments.has)
+    let repeated = [hosts, origins, jwtKeys, jwtSecrets]
+    return single.flatMap { ["--\($0.spec.name)", arguments[$0]] }
+      + repeated.flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
   }
 
   /// `--host`, which the dashboard has, too.

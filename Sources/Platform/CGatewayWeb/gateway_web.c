@@ -19,11 +19,17 @@ static const unsigned char ids_js[] = {
 static const unsigned char index_html[] = {
 #embed "../Gateway/Web/index.html"
 };
+static const unsigned char lists_js[] = {
+#embed "../Gateway/Web/lists.js"
+};
 static const unsigned char main_js[] = {
 #embed "../Gateway/Web/main.js"
 };
 static const unsigned char me_js[] = {
 #embed "../Gateway/Web/me.js"
+};
+static const unsigned char names_js[] = {
+#embed "../Gateway/Web/names.js"
 };
 static const unsigned char outbox_js[] = {
 #embed "../Gateway/Web/outbox.js"
@@ -33,6 +39,9 @@ static const unsigned char page_css[] = {
 };
 static const unsigned char pages_js[] = {
 #embed "../Gateway/Web/pages.js"
+};
+static const unsigned char people_js[] = {
+#embed "../Gateway/Web/people.js"
 };
 static const unsigned char posts_js[] = {
 #embed "../Gateway/Web/posts.js"
@@ -44,11 +53,14 @@ static const struct gateway_web_file files[] = {
     {"/favicon.svg", "image/svg+xml", favicon_svg, sizeof favicon_svg},
     {"/ids.js", "text/javascript; charset=utf-8", ids_js, sizeof ids_js},
     {"/", "text/html; charset=utf-8", index_html, sizeof index_html},
+    {"/lists.js", "text/javascript; charset=utf-8", lists_js, sizeof lists_js},
     {"/main.js", "text/javascript; charset=utf-8", main_js, sizeof main_js},
     {"/me.js", "text/javascript; charset=utf-8", me_js, sizeof me_js},
+    {"/names.js", "text/javascript; charset=utf-8", names_js, sizeof names_js},
     {"/outbox.js", "text/javascript; charset=utf-8", outbox_js, sizeof outbox_js},
     {"/page.css", "text/css; charset=utf-8", page_css, sizeof page_css},
     {"/pages.js", "text/javascript; charset=utf-8", pages_js, sizeof pages_js},
+    {"/people.js", "text/javascript; charset=utf-8", people_js, sizeof people_js},
     {"/posts.js", "text/javascript; charset=utf-8", posts_js, sizeof posts_js},
 };
 

@@ -170,9 +170,8 @@ final class Answers {
   }
 
   private func response(_ answer: Answer, behind: Int64?) -> HTTPResponse {
-    guard !answer.isMissing else {
-      var refusal = Refusal(404, "not_found", "there is no such post, or it was deleted")
-      refusal.behindMilliseconds = behind
+    if var refusal = answer.refusal {
+      if refusal.status == 404 { refusal.behindMilliseconds = behind }
       return refusal.response
     }
     var json = JSONWriter(reserving: answer.members.count + 40)
@@ -209,9 +208,8 @@ final class Answers {
   }
 
   /// Asks each sink with waiting requests for its progress, once for all of them.
-  private func lookForEvents() {
-    timer?.stop()
-    for (sink, waiting) in patients where !waiting.isEmpty && !asking.contains(sink) {
+  private func lookForEvents(in sinks: [Sink] = Sink.allCases) {
+    for (sink, waiting) in patients where sinks.contains(sink) && !waiting.isEmpty && !asking.contains(sink) {
       asking.insert(sink)
       let (reader, partitions) = (reader, Set(waiting.map(\.place.partition)))
       loop.offload {
@@ -231,14 +229,23 @@ final class Answers {
   private func release(_ sink: Sink, _ progress: [PartitionName: SocialReader.Progress]) {
     let now = MonotonicClock.nanoseconds
     var rest: [Patient] = []
+    var passedOn: [Patient] = []
     for patient in patients[sink] ?? [] {
       // After the deadline, the answer says how old the results are.
-      if Self.has(patient.place, progress) || now >= patient.deadline {
+      if now >= patient.deadline {
+        ask(patient.waiting)
+      } else if !Self.has(patient.place, progress) {
+        rest.append(patient)
+      } else if sink == .timeline || sink == .analytics {
         ask(patient.waiting)
       } else {
-        rest.append(patient)
+        // The timeline's results say what is blocked, muted, edited or deleted, so they must have the event, too.
+        passedOn.append(patient)
       }
     }
     patients[sink] = rest
+    guard !passedOn.isEmpty else { return }
+    patients[.timeline, default: []] += passedOn
+    lookForEvents(in: [.timeline])
   }
 }

@@ -2,14 +2,15 @@ import Social
 
 /// Decides whether to accept an event, and where to write it.
 struct EventCheck {
-  /// Older ids are rejected, because consumers may have forgotten them, and a retry would count twice.
-  static let oldestID: Int64 = 5 * 60_000
-  static let newestID: Int64 = 60_000
+  /// How far a client's clock may be ahead. Milliseconds.
+  static let longestLead: Int64 = 5 * 60_000
 
   var counts: PartitionCounts
   /// Unix milliseconds. This is also the record's timestamp, which consumers compare with the id's time.
   var now: Int64
   var caller = Caller.anyone
+  /// Users who have deleted their accounts.
+  var gone: Set<UserID> = []
 
   struct Accepted: Equatable {
     var event: Event
@@ -26,8 +27,17 @@ struct EventCheck {
     guard caller.mayAct(as: event.user) else {
       return .failure(.forbidden("user_id", to: caller))
     }
+    if event.isImported, caller != .anyone {
+      return .failure(Refusal(403, "forbidden", "only a server's token may import events", field: "imported"))
+    }
+    if gone.contains(event.user), event.type != .accountDeleted {
+      return .failure(Refusal(403, "account_deleted", "this user has deleted the account", field: "user_id"))
+    }
     let time = event.id.milliseconds
-    guard time >= now - Self.oldestID, time <= now + Self.newestID else { return .failure(wrongTime(time)) }
+    // Consumers may have forgotten an older id, and then a retry would count twice.
+    guard time >= now - Event.longestDelay || event.isImported, time <= now + Self.longestLead else {
+      return .failure(wrongTime(time))
+    }
     var value: [UInt8]?
     if event.id == made {
       value = Event.value(Array(bytes), with: made)
@@ -44,8 +54,8 @@ struct EventCheck {
     let seconds = (now - time).magnitude / 1000
     var refusal = Refusal(
       409, "id_time",
-      "the id's time is \(seconds) s \(time < now ? "behind" : "ahead of") the gateway's clock. It may be at most 5 minutes behind and "
-        + "1 minute ahead. Give a new event a new id. To find out whether an older one was stored, use GET /v1/posts/ID",
+      "the id's time is \(seconds) s \(time < now ? "behind" : "ahead of") the gateway's clock. It may be at most 7 days behind and "
+        + "5 minutes ahead. Correct the clock, or load older events with `streamsocial import`",
       field: "id")
     refusal.time = now
     return refusal
@@ -56,12 +66,9 @@ struct EventCheck {
 enum Caller: Equatable, Sendable {
   /// Any user: for other servers, and if no tokens are needed.
   case anyone
-  case user(Int64)
+  case user(UserID)
 
-  func mayAct(as user: Int64) -> Bool {
-    switch self {
-    case .anyone: true
-    case .user(let own): own == user
-    }
-  }
+  var user: UserID? { if case .user(let own) = self { own } else { nil } }
+
+  func mayAct(as user: UserID) -> Bool { self.user.map { $0 == user } ?? true }
 }

@@ -14,6 +14,8 @@ public struct GatewayOptions: Sendable {
   public var origins: [String] = []
   /// The key that signs tokens. Without one, no token is valid.
   public var tokenKey: [UInt8]?
+  /// Checks the tokens of the app's own login. Nil if there is none.
+  public var login: AppLogin?
   /// Which requests need a token. Nil for the usual rule of the address.
   public var tokenRule: TokenRule?
   public var bootstrapServers: String

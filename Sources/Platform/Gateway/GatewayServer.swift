@@ -52,13 +52,18 @@ public final class GatewayServer: Sendable {
     // ones, the connection is closed.
     limits.bodyBytes = 4 << 20
     limits.streams = 1500
+    limits.acceptsGzip = true
     return limits
   }
 
   private static func access(_ options: GatewayOptions) -> AccessPolicy {
-    let key = options.tokenKey
+    let (key, login) = (options.tokenKey, options.login)
     return AccessPolicy(
-      .tokens { token in key.flatMap { AccessToken.owner(of: token, key: $0, now: WallClock.milliseconds / 1000) } },
+      .tokens { token in
+        let now = WallClock.milliseconds
+        let own = key.flatMap { AccessToken.caller(of: token, key: $0, now: now / 1000) }
+        return (own ?? login?.user(of: token, now: Double(now) / 1000).map(Caller.user))?.owner
+      },
       tokenRule: options.effectiveTokenRule,
       hosts: options.hosts, publicPaths: ["/health/live", "/health/ready"], ownPagesOnly: ["v1"],
       origins: options.origins)

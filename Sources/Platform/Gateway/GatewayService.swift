@@ -15,6 +15,7 @@ final class GatewayService: @unchecked Sendable {
   private let answers: Answers
   private let reader: SocialReader
   private let probe: Probe
+  private let facts: KnownFacts
   private let bootstrapServers: String
   private let directory: String
   private let failed: @Sendable (GatewayError) -> Void
@@ -40,6 +41,7 @@ final class GatewayService: @unchecked Sendable {
     self.failed = failed
     bootstrapServers = options.bootstrapServers
     directory = options.directory
+    facts = KnownFacts(loop, directory: directory)
     probe = Probe(loop, reader, answers, directory: directory, say: say) { failed(.kafka($0)) }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
     for route in Self.routes {
@@ -58,7 +60,7 @@ final class GatewayService: @unchecked Sendable {
       answers.counts = counts
       probe.cluster = (producer, counts)
       let failed = failed
-      intake = Intake(loop, producer, counts) { failed(.kafka($0)) }
+      intake = Intake(loop, producer, counts, facts) { failed(.kafka($0)) }
       streams = Streams(loop, reader, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
     case .delivered(let reports):
       intake?.take(reports)
@@ -74,6 +76,7 @@ final class GatewayService: @unchecked Sendable {
           answers.freshness.found(streams.partitions.names[partition], offset)
         case .read(let entry):
           answers.freshness.saw(streams.partitions.names[entry.partition], entry.next - 1, at: now)
+          if entry.type == .accountDeleted { facts.noteDeletion(of: entry.user) }
         }
       }
       streams.take(events)
@@ -110,7 +113,7 @@ final class GatewayService: @unchecked Sendable {
   static let routes: [Route] =
     [
       Route(method: .post, path: "/v1/events") { $0.write($1, $2) },
-      Route(method: .get, path: "/v1/stream", parameters: ["home", "user", "type"]) { $0.stream($1, $2) },
+      Route(method: .get, path: "/v1/stream", parameters: ["home", "user", "type", "as"]) { $0.stream($1, $2) },
       Route(method: .get, path: "/health/live") { _, _, responder in
         responder.respond(.json(Array(#"{"live":true}"#.utf8)))
       },

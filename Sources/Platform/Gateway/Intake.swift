@@ -39,7 +39,10 @@ final class Intake {
   private let counts: PartitionCounts
   private let limits: Limits
   private let failed: (ClientError) -> Void
-  private var random: RandomSource
+  private let facts: KnownFacts
+  private var ids: AscendingIDs
+  /// The users whose `account_deleted` is being written, by the number of its record.
+  private var leaving: [Int: UserID] = [:]
 
   /// Open requests. A record's number consists of its request's index here and its own index in the request.
   private var requests: [Request?] = []
@@ -63,15 +66,17 @@ final class Intake {
 
   /// `failed` is called when the producer has a permanent error.
   init(
-    _ loop: EventLoop, _ producer: Producer, _ counts: PartitionCounts, limits: Limits = Limits(),
+    _ loop: EventLoop, _ producer: Producer, _ counts: PartitionCounts, _ facts: KnownFacts,
+    limits: Limits = Limits(),
     failed: @escaping (ClientError) -> Void
   ) {
     self.producer = producer
     self.counts = counts
     self.limits = limits
+    self.facts = facts
     self.failed = failed
     var system = SystemRandomNumberGenerator()
-    random = RandomSource(seed: system.next())
+    ids = AscendingIDs(seed: system.next())
     timer = loop.timer { [weak self] in
       self?.queue.endPause()
       self?.send()
@@ -82,7 +87,9 @@ final class Intake {
 
   func take(_ body: [UInt8], from caller: Caller, _ responder: HTTPResponder) {
     do throws(Refusal) {
-      let text = try BodyText.utf8(body)
+      // Check this before parsing, because an overloaded gateway must reject requests cheaply.
+      guard eventsUnderWay < limits.events else { throw overload }
+      let text = try BodyText.utf8(body, limit: limits.bytesOfARequest)
       try text.withUnsafeBufferPointer { bytes throws(Refusal) in try take(bytes, of: text, from: caller, responder) }
     } catch {
       refused[error.code, default: 0] += 1
@@ -93,11 +100,7 @@ final class Intake {
   private func take(
     _ bytes: UnsafeBufferPointer<UInt8>, of body: [UInt8], from caller: Caller, _ responder: HTTPResponder
   ) throws(Refusal) {
-    guard bytes.count <= limits.bytesOfARequest else {
-      throw Refusal(413, "too_large", "the request has \(bytes.count) bytes; the limit is \(limits.bytesOfARequest)")
-    }
-    // Check this before parsing, because an overloaded gateway must reject requests cheaply.
-    guard eventsUnderWay < limits.events, bytesUnderWay + bytes.count <= limits.bytes else { throw overload }
+    guard bytesUnderWay + bytes.count <= limits.bytes else { throw overload }
     let list: EventList
     do throws(EventError) { list = try EventList(bytes, maximum: limits.eventsOfARequest) } catch {
       throw error == EventList.tooMany(limits.eventsOfARequest)
@@ -110,25 +113,42 @@ final class Intake {
       if wait > 0 { throw Self.tooFast(wait) }
     }
 
-    let check = EventCheck(counts: counts, now: EventLoop.wallClockMilliseconds, caller: caller)
-    let submission = Submission(isSingle: list.isSingle, count: list.ranges.count)
+    var batch = Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), ids: &ids)
+    eventsUnderWay += batch.entries.count
+    bytesUnderWay += body.count
+    guard !batch.references.isEmpty else { return accept(batch, began: began, responder) }
+    facts.findOriginals(Set(batch.references.values)) { [self] originals in
+      batch.resolve(originals, check(caller, at: batch.timestamp))
+      accept(batch, began: began, responder)
+    }
+  }
+
+  private func check(_ caller: Caller, at now: Int64) -> EventCheck {
+    EventCheck(counts: counts, now: now, caller: caller, gone: facts.gone)
+  }
+
+  private func accept(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
+    let submission = Submission(isSingle: batch.isSingle, count: batch.entries.count)
     var accepted: [(place: Int, range: Range<Int>, event: EventCheck.Accepted)] = []
-    accepted.reserveCapacity(list.ranges.count)
-    for (place, range) in list.ranges.enumerated() {
-      let newID = EventID(milliseconds: check.now, using: &random)
-      switch check.check(UnsafeBufferPointer(rebasing: bytes[range]), newID: newID) {
+    accepted.reserveCapacity(batch.entries.count)
+    for (place, entry) in batch.entries.enumerated() {
+      switch entry.result {
       case .success(let event):
-        accepted.append((place, range, event))
+        accepted.append((place, entry.range, event))
         submission.add(event.event, to: event.route.topic)
+        if case .share(let post) = event.event.action { facts.noteShare(event.event.postID, of: post) }
       case .failure(let refusal):
+        eventsUnderWay -= 1
         refused[refusal.code, default: 0] += 1
         submission.add(refusal)
       }
     }
     let slot = open(
-      Request(submission: submission, responder: responder, events: accepted.count, bytes: bytes.count, began: began))
+      Request(
+        submission: submission, responder: responder, events: accepted.count, bytes: batch.body.count, began: began))
     guard !accepted.isEmpty else { return answer(slot) }
-    queue.append(Unsent(slot: slot, body: body, events: accepted, timestamp: check.now), events: accepted.count)
+    queue.append(
+      Unsent(slot: slot, body: batch.body, events: accepted, timestamp: batch.timestamp), events: accepted.count)
     send()
   }
 
@@ -153,7 +173,10 @@ final class Intake {
         for (place, range, event) in request.events {
           let value = UnsafeRawBufferPointer(rebasing: bytes[range])
           let number = request.slot << Self.placeBits | place
-          guard let refusal = write(event, value, timestamp: request.timestamp, number: number) else { continue }
+          guard let refusal = write(event, value, timestamp: request.timestamp, number: number) else {
+            if event.event.type == .accountDeleted { leaving[number] = event.event.user }
+            continue
+          }
           refused[refusal.code, default: 0] += 1
           requests[request.slot]?.submission.ended(place, .refused(refusal))
         }
@@ -190,7 +213,9 @@ final class Intake {
       let slot = report.number >> Self.placeBits
       guard requests.indices.contains(slot), let submission = requests[slot]?.submission else { continue }
       let place = report.number & (1 << Self.placeBits - 1)
+      let leaver = leaving.isEmpty ? nil : leaving.removeValue(forKey: report.number)
       if report.error == 0 {
+        if let leaver { facts.noteDeletion(of: leaver) }
         kept += 1
         submission.ended(place, .kept(partition: report.partition, offset: report.offset))
       } else {
@@ -220,8 +245,6 @@ final class Intake {
   }
 
   private func open(_ request: Request) -> Int {
-    eventsUnderWay += request.events
-    bytesUnderWay += request.bytes
     guard let slot = free.popLast() else {
       requests.append(request)
       return requests.count - 1

@@ -4,13 +4,18 @@ import Social
 
 /// A query for the consumers' results, with checked parameters.
 enum Question: Hashable, Sendable {
-  /// `viewer` is the user whose likes and shares are marked.
-  case search(String, before: SearchPosition?, viewer: Int64?)
-  case timeline(Int64, before: EventID?)
-  case post(PostID, before: EventID?, viewer: Int64?)
-  case following(Int64)
-  case notifications(Int64, before: EventID?)
-  case recommendations(Int64)
+  /// `viewer` is the user whose blocks and mutes hold, and whose likes and shares are marked.
+  case search(String, before: SearchPosition?, viewer: UserID?)
+  case timeline(UserID, before: EventID?)
+  case post(PostReference, before: EventID?, viewer: UserID?)
+  case profile(UserID, viewer: UserID?)
+  case posts(UserID, before: EventID?, viewer: UserID?)
+  case followers(UserID, before: EventID?, viewer: UserID?)
+  case following(UserID)
+  case mutes(UserID)
+  case blocks(UserID)
+  case notifications(UserID, before: EventID?)
+  case recommendations(UserID)
   case trends(minutes: Int)
   case counts(minutes: Int)
 
@@ -18,7 +23,7 @@ enum Question: Hashable, Sendable {
   var sink: Sink {
     switch self {
     case .search: .searchIndex
-    case .timeline, .post, .following: .timeline
+    case .timeline, .post, .profile, .posts, .followers, .following, .mutes, .blocks: .timeline
     case .notifications: .notifications
     case .recommendations: .recommendations
     case .trends, .counts: .analytics
@@ -38,10 +43,14 @@ extension Question {
 
 extension Question {
   /// The only user who may see the answer. Nil if it is public.
-  var owner: Int64? {
+  var owner: UserID? {
     switch self {
-    case .timeline(let user, _), .following(let user), .notifications(let user, _), .recommendations(let user): user
-    case .search(_, _, let viewer), .post(_, _, let viewer): viewer
+    case .timeline(let user, _), .following(let user), .mutes(let user), .blocks(let user),
+      .notifications(let user, _), .recommendations(let user):
+      user
+    case .search(_, _, let viewer), .post(_, _, let viewer), .profile(_, let viewer), .posts(_, _, let viewer),
+      .followers(_, _, let viewer):
+      viewer
     case .trends, .counts: nil
     }
   }
@@ -74,27 +83,23 @@ struct Parameters {
 
   static let limits = 1...200
 
-  func user() throws(Refusal) -> Int64 { try Self.user(request.parameters["user"] ?? "", "user") }
+  func user() throws(Refusal) -> UserID { try Self.user(request.parameters["user"] ?? "", "user") }
 
-  /// The user whose likes and shares are marked. Nil if none is given.
-  func viewer() throws(Refusal) -> Int64? {
-    guard let text = request.query("as") else { return nil }
-    return try Self.user(text, "as")
+  /// The user in the query's parameter with this name. Nil if there is none.
+  func user(_ name: String) throws(Refusal) -> UserID? {
+    guard let text = request.query(name) else { return nil }
+    return try Self.user(text, name)
   }
 
-  private static func user(_ text: String, _ name: String) throws(Refusal) -> Int64 {
-    guard let user = UserID.number(Array(text.utf8)) else {
-      throw .invalid(name, "must be a whole number from 1 to \(UserID.range.upperBound)")
-    }
+  /// The user in `as`, or else the token's. So leaving out `as` does not get around a block.
+  func viewer() throws(Refusal) -> UserID? { try user("as") ?? Caller(request.user).user }
+
+  private static func user(_ text: String, _ name: String) throws(Refusal) -> UserID {
+    guard let user = UserID(text) else { throw .invalid(name, UserID.rule) }
     return user
   }
 
-  func post() throws(Refusal) -> PostID {
-    guard let post = PostID(request.parameters["post"] ?? "") else {
-      throw .invalid("post", "must be AUTHOR-ID, a user's number and a version 7 UUID")
-    }
-    return post
-  }
+  var post: PostReference { PostReference(request.parameters["post"] ?? "") }
 
   func limit() throws(Refusal) -> Int {
     guard let text = request.query("limit") else { return 50 }

@@ -17,7 +17,20 @@ struct Read: Sendable {
       .timeline(try request.user(), before: try request.before { EventID($0) })
     },
     Read(path: "/v1/posts/{post}", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
-      .post(try request.post(), before: try request.before { EventID($0) }, viewer: try request.viewer())
+      .post(request.post, before: try request.before { EventID($0) }, viewer: try request.viewer())
+    },
+    Read(path: "/v1/users/{user}", parameters: ["as", "after"]) { request throws(Refusal) in
+      .profile(try request.user(), viewer: try request.viewer())
+    },
+    Read(path: "/v1/users/{user}/posts", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
+      .posts(try request.user(), before: try request.before { EventID($0) }, viewer: try request.viewer())
+    },
+    Read(path: "/v1/users/{user}/followers", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
+      .followers(try request.user(), before: try request.before { EventID($0) }, viewer: try request.viewer())
+    },
+    Read(path: "/v1/users/{user}/mutes", parameters: ["after"]) { request throws(Refusal) in .mutes(try request.user()) },
+    Read(path: "/v1/users/{user}/blocks", parameters: ["after"]) { request throws(Refusal) in
+      .blocks(try request.user())
     },
     Read(path: "/v1/users/{user}/following", parameters: ["after"]) { request throws(Refusal) in
       .following(try request.user())

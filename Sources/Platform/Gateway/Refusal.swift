@@ -11,7 +11,7 @@ struct Refusal: Error, Equatable {
   /// The wrong field or parameter.
   var field: String?
   /// The token's user, if the request is for another one.
-  var user: Int64?
+  var user: UserID?
   /// The event's id. The client needs it to send the event again, and may not know it, because the gateway creates missing
   /// ids.
   var event: EventID?

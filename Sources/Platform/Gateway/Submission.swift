@@ -12,8 +12,8 @@ final class Submission {
 
   private struct Entry {
     var id: EventID?
-    /// The author, if the event is a post, comment or share. Otherwise 0.
-    var author: Int64 = 0
+    /// The author, if the event is a post, comment or share.
+    var author: UserID?
     var topic = SocialTopic.userActions
     var outcome = Outcome.underWay
   }
@@ -83,10 +83,12 @@ final class Submission {
     json.open("{")
     json.name("id")
     json.plain { id.write(to: &$0) }
-    if entry.author > 0 {
+    if let author = entry.author, !author.isNumber {
+      json.member("post_id", PostID(author: author, id: id).description)
+    } else if let author = entry.author {
       json.name("post_id")
       json.plain { text in
-        JSONWriter.write(entry.author, to: &text)
+        JSONWriter.write(author.number, to: &text)
         text.append(UInt8(ascii: "-"))
         id.write(to: &text)
       }

@@ -2,6 +2,7 @@ import Social
 
 /// Numbers for all partitions of the platform's topics, in order.
 public struct PartitionNumbers: Equatable, Sendable {
+  public let counts: PartitionCounts
   public let names: [PartitionName]
   private let first: [Int]
 
@@ -12,6 +13,7 @@ public struct PartitionNumbers: Equatable, Sendable {
       first.append(names.count)
       for number in 0..<counts[topic] { names.append(PartitionName(topic, number)) }
     }
+    self.counts = counts
     self.names = names
     self.first = first
   }

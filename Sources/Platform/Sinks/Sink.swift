@@ -21,8 +21,8 @@ public enum Sink: String, CaseIterable, Sendable {
     }
   }
 
-  /// Increase this when the schema or the meaning of a table changes. The files are then rebuilt from the log.
-  var version: Int64 { self == .searchIndex || self == .recommendations ? 1 : 2 }
+  /// Increase this when the schema or the meaning of a table changes, and extend `Migration`.
+  var version: Int64 { 3 }
 
   func tables(_ connection: Connection) throws(DatabaseError) -> any SinkTables {
     switch self {
@@ -35,17 +35,33 @@ public enum Sink: String, CaseIterable, Sendable {
   }
 
   /// Whether this event can change the sink's tables.
-  func uses(_ action: Event.Action) -> Bool {
-    switch action {
+  func uses(_ event: Event) -> Bool {
+    switch event.action {
     case .deleteAccount: true
-    case .post: self == .searchIndex || self == .timeline || self == .analytics
     case .delete: self != .recommendations
-    case .comment, .share, .like, .follow: self != .searchIndex
-    case .unlike, .unfollow: self != .searchIndex && self != .recommendations
-    case .mute, .unmute: self == .timeline || self == .analytics
+    case .post, .edit: self == .timeline || self == .searchIndex || reacts(to: event)
+    case .comment: self != .notifications && self != .analytics || reacts(to: event)
+    case .share, .like, .follow: self == .timeline || self == .recommendations || reacts(to: event)
+    case .unlike, .unfollow, .unshare: self == .timeline || self == .notifications || reacts(to: event)
+    case .mute, .unmute, .block, .unblock, .profile: self == .timeline || self == .analytics && !event.isImported
     case .view, .click, .save, .react, .system: self == .analytics
     }
   }
+
+  /// An app's past causes no notifications or trends.
+  private func reacts(to event: Event) -> Bool { (self == .notifications || self == .analytics) && !event.isImported }
+}
+
+/// An event on its way into a sink's tables.
+struct Change {
+  var event: Event
+  var offset: Int64
+  /// The record's timestamp: Unix milliseconds.
+  var arrival: Int64
+  /// For a post or comment, the stamp of an edit that arrived before it. `event` then has the edit's content.
+  var edited: Int64?
+
+  var stamp: Int64 { event.stamp(arrival: arrival) }
 }
 
 /// Applies events to a sink's tables. The tables must depend only on the partition's log, not on a clock or random
@@ -54,10 +70,13 @@ public enum Sink: String, CaseIterable, Sendable {
 /// Rows about a user's actions have a column `user`. When an account is deleted, common code deletes its rows from all
 /// these tables. Triggers update the counts and indexes that depend on them.
 ///
-/// With wrong clocks, an event can come again after its id was forgotten. An insert must not fail then, because the
-/// consumer would try it again forever.
+/// An event can come again, because the ids of imported ones are not remembered. It must change nothing then. An event
+/// that ends a like, share, follow, mute or block must remove only rows whose stamp is not newer than its own.
 protocol SinkTables {
-  func apply(_ event: Event, _ record: LogRecord) throws(DatabaseError)
+  /// Gets only events that no newer one has overruled (`Precedence`).
+  func apply(_ change: Change) throws(DatabaseError)
+  /// Gets every event once, also an overruled one.
+  func count(_ change: Change) throws(DatabaseError)
   /// Deletes old rows. Called after each minute of the log's time. `now`: Unix milliseconds.
   func expire(now: Int64) throws(DatabaseError)
   /// Writes what `apply` has held back, because writing many together is cheaper. Called before common code changes the
@@ -68,6 +87,7 @@ protocol SinkTables {
 }
 
 extension SinkTables {
+  func count(_ change: Change) {}
   func flush() {}
   func discard() {}
 }

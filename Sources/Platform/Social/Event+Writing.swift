@@ -8,26 +8,28 @@ extension Event {
     body.member(.id, id.description)
     body.member(.type, type.rawValue)
     if topic != .systemEvents { body.member(.userID, user) }
+    if let about {
+      body.member(.postID, about.description)
+    } else if let other {
+      body.member(.targetID, other)
+    }
     switch action {
-    case .post(let text): body.member(.text, text)
-    case .comment(let post, let text):
-      body.member(.postID, post.description)
-      body.member(.text, text)
-    case .share(let post), .like(let post), .unlike(let post), .delete(let post), .click(let post), .save(let post):
-      body.member(.postID, post.description)
-    case .follow(let target), .unfollow(let target), .mute(let target), .unmute(let target):
-      body.member(.targetID, target)
-    case .deleteAccount: break
-    case .view(let post, let milliseconds):
-      body.member(.postID, post.description)
-      body.member(.millis, milliseconds)
-    case .react(let post, let reaction):
-      body.member(.postID, post.description)
-      body.member(.reaction, reaction)
+    case .post(let text), .comment(_, let text), .edit(_, let text): body.member(.text, text)
+    case .profile(let parts):
+      for part in ProfileField.allCases { if let text = parts[part] { body.member(part.field, text) } }
+    case .view(_, let milliseconds): body.member(.millis, milliseconds)
+    case .react(_, let reaction): body.member(.reaction, reaction)
     case .system(_, let host, let detail):
       body.member(.host, host)
       body.member(.detail, detail)
+    default: break
     }
+    if let attachments {
+      body.name("attachments")
+      body.splice(attachments)
+    }
+    if isImported { body.member(.imported, true) }
+    if let appID { body.member(.appID, appID) }
     body.close("}")
     return body.bytes
   }

@@ -1,9 +1,15 @@
 /// An event whose fields have all been checked. `Event(json:)` creates one from a record's value.
 public struct Event: Sendable, Equatable {
   public var id: EventID
-  /// The acting user, or 0 in system events.
-  public var user: Int64
+  /// The acting user, or nobody in system events.
+  public var user: UserID
   public var action: Action
+  /// The app's own JSON value in a post, comment or edit, as it came.
+  public var attachments: [UInt8]?
+  /// Whether it is from an app's past. It may then have any age, and causes no notifications or trends.
+  public var isImported = false
+  /// The id that an imported post or comment has in its app.
+  public var appID: String?
 
   public enum Action: Sendable, Equatable {
     case post(text: String)
@@ -13,10 +19,18 @@ public struct Event: Sendable, Equatable {
     case unlike(PostID)
     /// Deletes the user's own post, comment or share.
     case delete(PostID)
-    case follow(Int64)
-    case unfollow(Int64)
-    case mute(Int64)
-    case unmute(Int64)
+    /// Replaces the text of the user's own post or comment, and its attachments if the event has some.
+    case edit(PostID, text: String)
+    /// Ends all of the user's shares of this post.
+    case unshare(PostID)
+    case follow(UserID)
+    case unfollow(UserID)
+    case mute(UserID)
+    case unmute(UserID)
+    case block(UserID)
+    case unblock(UserID)
+    /// An empty text removes a part.
+    case profile([ProfileField: String])
     case deleteAccount
     case view(PostID, milliseconds: Int64)
     case click(PostID)
@@ -27,8 +41,10 @@ public struct Event: Sendable, Equatable {
 
   /// The largest value in bytes.
   public static let maximumBytes = 65_536
+  /// How long after its own time an event may arrive, for example from a phone that was offline. Milliseconds.
+  public static let longestDelay: Int64 = 7 * 86_400_000
 
-  public init(id: EventID, user: Int64, _ action: Action) {
+  public init(id: EventID, user: UserID, _ action: Action) {
     self.id = id
     self.user = user
     self.action = action
@@ -36,6 +52,40 @@ public struct Event: Sendable, Equatable {
 
   /// The id of the post, comment or share that this event creates.
   public var postID: PostID { PostID(author: user, id: id) }
+
+  /// The post that it is about. Nil if it is about none.
+  public var about: PostID? {
+    switch action {
+    case .comment(let post, _), .share(let post), .like(let post), .unlike(let post), .delete(let post),
+      .edit(let post, _), .unshare(let post), .view(let post, _), .click(let post), .save(let post),
+      .react(let post, _):
+      post
+    default: nil
+    }
+  }
+
+  /// The user whom it concerns: the target, or the author of the post that it is about.
+  public var other: UserID? {
+    switch action {
+    case .follow(let user), .unfollow(let user), .mute(let user), .unmute(let user), .block(let user),
+      .unblock(let user):
+      user
+    default: about?.author
+    }
+  }
+
+  /// The post or comment that it creates or edits, with the text.
+  public var writing: (post: PostID, text: String)? {
+    switch action {
+    case .post(let text), .comment(_, let text): (postID, text)
+    case .edit(let post, let text): (post, text)
+    default: nil
+    }
+  }
+
+  /// Decides which of two actions of a user is the newer; if it is equal, the order of the log decides. It is the
+  /// event's own time, unless the client's clock was ahead. `arrival` is the record's timestamp.
+  public func stamp(arrival: Int64) -> Int64 { min(id.milliseconds, arrival) }
 
   public var type: EventType {
     switch action {
@@ -49,6 +99,11 @@ public struct Event: Sendable, Equatable {
     case .unfollow: .unfollow
     case .mute: .mute
     case .unmute: .unmute
+    case .edit: .edit
+    case .unshare: .unshare
+    case .block: .block
+    case .unblock: .unblock
+    case .profile: .profile
     case .deleteAccount: .accountDeleted
     case .view: .view
     case .click: .click

@@ -1,8 +1,7 @@
 /// Finds the events in a text with one event, an array of events, or JSON lines.
 ///
-/// If a text begins with a complete object and continues after a line break, it is JSON lines. Then each line is
-/// separate, and an invalid line does not affect the others. An array is one JSON text. If it is invalid, none of its
-/// events is accepted.
+/// An invalid event does not affect the others. Only an array whose brackets and quotes do not match is rejected as a
+/// whole, because nobody knows where its events end.
 public struct EventList: Equatable, Sendable {
   public var ranges: [Range<Int>] = []
   /// Whether the text is one event without an array.
@@ -13,9 +12,8 @@ public struct EventList: Equatable, Sendable {
     var scanner = JSONScanner(bytes)
     switch scanner.peek() {
     case UInt8(ascii: "["): try readArray(&scanner, maximum)
-    case UInt8(ascii: "{"): try readObjects(&scanner, maximum)
     case 0 where scanner.position == bytes.count: throw .invalid(field: "", problem: "there is no event")
-    default: throw .invalid(field: "", problem: "an event must be a JSON object")
+    default: try readObjects(&scanner, maximum)
     }
   }
 
@@ -30,27 +28,31 @@ public struct EventList: Equatable, Sendable {
       if ranges.count == maximum { throw Self.tooMany(maximum) }
       _ = scanner.peek()
       let start = scanner.position
-      try scanner.event()
+      try scanner.skipElement()
       ranges.append(start..<scanner.position)
     }
-    if scanner.peek() != 0 || scanner.position < scanner.bytes.count {
-      throw scanner.fail("nothing may follow the array")
-    }
+    try scanner.expectEnd(after: "the array")
   }
 
   private mutating func readObjects(_ scanner: inout JSONScanner, _ maximum: Int) throws(EventError) {
     let bytes = scanner.bytes
     let start = scanner.position
-    try scanner.event()
-    let end = scanner.position
-    ranges = [start..<end]
-    let next = scanner.peek()
-    if next == 0, scanner.position == bytes.count {
-      isSingle = true
-      return
+    var line = start
+    do throws(EventError) {
+      guard bytes[start] == UInt8(ascii: "{") else { throw .invalid(field: "", problem: "an event must be a JSON object") }
+      try scanner.members { _, _, _, _, _ in }
+      let end = scanner.position
+      isSingle = scanner.isAtEnd()
+      guard isSingle || bytes[end..<scanner.position].contains(0x0a) else {
+        throw scanner.fail("nothing may follow the object")
+      }
+      ranges = [start..<end]
+      line = scanner.position
+    } catch {
+      // The text is JSON lines if another line begins with an object.
+      guard (start + 1..<bytes.count).contains(where: { bytes[$0 - 1] == 0x0a && bytes[$0] == UInt8(ascii: "{") })
+      else { throw error }
     }
-    guard bytes[end..<scanner.position].contains(0x0a) else { throw scanner.fail("nothing may follow the object") }
-    var line = scanner.position
     while line < bytes.count {
       var lineEnd = line
       while lineEnd < bytes.count, bytes[lineEnd] != 0x0a { lineEnd += 1 }
@@ -69,23 +71,5 @@ public struct EventList: Equatable, Sendable {
     while start < end, isSpace(bytes[start]) { start += 1 }
     while start < end, isSpace(bytes[end - 1]) { end -= 1 }
     return start..<end
-  }
-}
-
-extension JSONScanner {
-  /// Skips a value. An object in an array may be nested as deep as a separate object.
-  fileprivate mutating func event() throws(EventError) {
-    guard peek() == UInt8(ascii: "{") else {
-      _ = try value()
-      return
-    }
-    try expect(UInt8(ascii: "{"), "an object")
-    var isFirst = true
-    while try hasNext(isFirst: isFirst, closing: UInt8(ascii: "}")) {
-      isFirst = false
-      _ = try string()
-      try expect(UInt8(ascii: ":"), "a colon")
-      _ = try value()
-    }
   }
 }

@@ -4,6 +4,7 @@
 /// type, for example `post.2`.
 public enum EventType: String, CaseIterable, Sendable {
   case post, comment, share, like, unlike, delete, follow, unfollow, mute, unmute
+  case edit, unshare, block, unblock, profile
   case accountDeleted = "account_deleted"
   case view, click, save, react
   case sessionStarted = "session_started"
@@ -13,7 +14,8 @@ public enum EventType: String, CaseIterable, Sendable {
 
   public var topic: SocialTopic {
     switch self {
-    case .post, .comment, .share, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .accountDeleted:
+    case .post, .comment, .share, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .accountDeleted, .edit,
+      .unshare, .block, .unblock, .profile:
       .userActions
     case .view, .click, .save, .react: .contentInteractions
     case .sessionStarted, .notificationSent, .cacheRefreshed, .jobFailed: .systemEvents
@@ -28,4 +30,6 @@ public enum EventField: String, CaseIterable, Sendable {
   case postID = "post_id"
   case targetID = "target_id"
   case text, millis, reaction, host, detail
+  case name, handle, picture, bio, attachments, visibility, imported
+  case appID = "app_id"
 }

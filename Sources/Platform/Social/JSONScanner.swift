@@ -16,6 +16,19 @@ struct JSONScanner {
 
   init(_ bytes: UnsafeBufferPointer<UInt8>) { self.bytes = bytes }
 
+  /// Skips an element of an array without checking its content.
+  mutating func skipElement() throws(EventError) {
+    var brackets = BracketCounter()
+    let start = position
+    while position < bytes.count {
+      let byte = bytes[position]
+      if brackets.isOutside(byte), byte <= 0x20 || byte == UInt8(ascii: ",") || byte == UInt8(ascii: "]") { break }
+      position += 1
+    }
+    if position == bytes.count { throw fail("the text ends too early") }
+    if position == start { throw fail("a value expected") }
+  }
+
   func fail(_ problem: String) -> EventError {
     .invalid(field: "", problem: "not JSON at byte \(position): \(problem)")
   }

@@ -5,7 +5,7 @@ import Primitives
 ///
 /// | topic | key | partition |
 /// |---|---|---|
-/// | `user-actions` | the user's number | number modulo partitions |
+/// | `user-actions` | the user's id | a number modulo partitions, or Kafka's own hash of a name |
 /// | `content-interactions` | the post's id | Kafka's own hash of the key |
 /// | `system-events` | none | Kafka's own hash of the event's id |
 public struct Route: Sendable, Equatable {
@@ -47,7 +47,7 @@ extension Event {
       switch action {
       case .view(let post, _), .click(let post), .save(let post), .react(let post, _): post.text
       case .system: []
-      default: Array(String(user).utf8)
+      default: Array(user.description.utf8)
       }
     return Route(topic: topic, key: key, partition: partition(counts))
   }
@@ -61,12 +61,7 @@ extension Event {
       var id: [UInt8] = []
       self.id.write(to: &id)
       return Murmur2.partition(of: id, count: count)
-    default: return Self.partition(ofUser: user, count: count)
+    default: return user.partition(of: count)
     }
-  }
-
-  /// The partition of `user-actions` with all actions of a user.
-  public static func partition(ofUser user: Int64, count: Int32) -> Int32 {
-    Int32(truncatingIfNeeded: user % Int64(max(1, count)))
   }
 }

@@ -18,7 +18,10 @@ public struct Traffic: Sendable {
   private let users: Zipf
   private let ages: Zipf
 
+  /// Users have the numbers from 1 to this, but never that of the page's user.
   public static let userCount = 50_000
+  /// The user as whom the page begins.
+  static let pageUser: Int64 = 7
   /// Every 40th event is a post, also the first one, so that other events can refer to an earlier post.
   static let postInterval = 40
   /// User n and post n belong to community n modulo 16. People mostly react to posts of their own community.
@@ -53,10 +56,10 @@ public struct Traffic: Sendable {
     let keyNumber: Int
     if sequence % Self.postInterval == 0 {
       let user = author(ofPost: sequence / Self.postInterval)
-      event = Event(id: id, user: user, .post(text: Words.text(mean: 28, &random)))
-      keyNumber = firstKey + Int(user)
+      event = Event(id: id, user: user, .post(text: Persona(user).language.post(&random)))
+      keyNumber = firstKey + Int(user.number)
     } else {
-      let user = Int64(users.draw(using: &random)) + 1
+      let user = Self.user(rank: users.draw(using: &random))
       let number = drawPost(before: sequence, for: user, &random)
       let post = PostID(author: author(ofPost: number), id: self.id(number * Self.postInterval))
       let point = random.next() % 100
@@ -65,9 +68,9 @@ public struct Traffic: Sendable {
         keyNumber = firstKey + Self.userCount + 1 + number
       } else if point < 92 {
         event = userAction(id, user, post, &random)
-        keyNumber = firstKey + Int(event.user)
+        keyNumber = firstKey + Int(event.user.number)
       } else {
-        event = Event(id: id, user: 0, systemAction(&random))
+        event = Event(id: id, user: .nobody, systemAction(&random))
         keyNumber = 0
       }
     }
@@ -87,17 +90,28 @@ public struct Traffic: Sendable {
     EventIdentity(run: run, sequence: sequence).id(milliseconds: startMilliseconds &+ due(sequence).milliseconds)
   }
 
-  private func author(ofPost number: Int) -> Int64 {
+  /// The event with a user's profile. It is older than the run, and the same all through the run.
+  public func introduction(of user: UserID) -> Event {
+    let id = EventID(milliseconds: startMilliseconds - 1, random: (run, UInt64(user.number)))
+    return Event(id: id, user: user, .profile(Persona(user).profile))
+  }
+
+  /// The page's user is replaced by another one of the same community.
+  private static func user(rank: Int) -> UserID {
+    UserID(number: Int64(rank + 1 == pageUser ? rank + 1 + communityCount : rank + 1))
+  }
+
+  private func author(ofPost number: Int) -> UserID {
     var random = source(-1 - number)
     let rank = users.draw(using: &random)
-    return Int64(rank - rank % Self.communityCount + number % Self.communityCount) + 1
+    return Self.user(rank: rank - rank % Self.communityCount + number % Self.communityCount)
   }
 
   /// The number of an earlier post. It is mostly a recent one, and mostly from the user's community.
-  private func drawPost(before sequence: Int, for user: Int64, _ random: inout RandomSource) -> Int {
+  private func drawPost(before sequence: Int, for user: UserID, _ random: inout RandomSource) -> Int {
     let number = (sequence - 1) / Self.postInterval - ages.draw(using: &random)
     guard random.next() % 5 > 0 else { return max(0, number) }
-    let distance = (number - Int(user - 1)) % Self.communityCount
+    let distance = (number - Int(user.number - 1)) % Self.communityCount
     return max(0, number - (distance < 0 ? distance + Self.communityCount : distance))
   }
 
@@ -111,15 +125,18 @@ public struct Traffic: Sendable {
     }
   }
 
-  private func userAction(_ id: EventID, _ user: Int64, _ post: PostID, _ random: inout RandomSource) -> Event {
-    let other = post.author == user ? user % Int64(Self.userCount) + 1 : post.author
+  private func userAction(_ id: EventID, _ user: UserID, _ post: PostID, _ random: inout RandomSource) -> Event {
+    let other = post.author == user ? Self.user(rank: Int(user.number) % Self.userCount) : post.author
     let kinds = [
       ("like", 480), ("comment", 200), ("follow", 150), ("share", 110), ("unlike", 20), ("unfollow", 14), ("mute", 10),
-      ("unmute", 5), ("delete", 10), ("account_deleted", 1),
+      ("unmute", 5), ("delete", 10), ("account_deleted", 1), ("edit", 8), ("unshare", 5), ("block", 2), ("unblock", 1),
+      ("profile", 4),
     ]
     switch Self.draw(kinds, &random) {
     case "like": return Event(id: id, user: user, .like(post))
-    case "comment": return Event(id: id, user: user, .comment(post, text: Words.text(mean: 12, &random)))
+    case "comment":
+      let author = Persona(post.author)
+      return Event(id: id, user: user, .comment(post, text: author.language.comment(to: author.handle, &random)))
     case "follow": return Event(id: id, user: user, .follow(other))
     case "share": return Event(id: id, user: user, .share(post))
     case "unlike": return Event(id: id, user: user, .unlike(post))
@@ -127,16 +144,22 @@ public struct Traffic: Sendable {
     case "mute": return Event(id: id, user: user, .mute(other))
     case "unmute": return Event(id: id, user: user, .unmute(other))
     case "delete": return Event(id: id, user: post.author, .delete(post))
+    case "edit": return Event(id: id, user: post.author, .edit(post, text: Persona(post.author).language.post(&random)))
+    case "unshare": return Event(id: id, user: user, .unshare(post))
+    case "block": return Event(id: id, user: user, .block(other))
+    case "unblock": return Event(id: id, user: user, .unblock(other))
+    case "profile": return Event(id: id, user: user, .profile(Persona(user).profile))
     default:
       // Select any user with the same probability, not mostly popular ones.
-      return Event(id: id, user: Int64(random.next() % UInt64(Self.userCount)) + 1, .deleteAccount)
+      return Event(id: id, user: Self.user(rank: Int(random.next() % UInt64(Self.userCount))), .deleteAccount)
     }
   }
 
   private func systemAction(_ random: inout RandomSource) -> Event.Action {
     let kinds = [("session_started", 500), ("notification_sent", 300), ("cache_refreshed", 150), ("job_failed", 50)]
     let type = EventType(rawValue: Self.draw(kinds, &random)) ?? .jobFailed
-    return .system(type, host: "app-\(random.next() % 24)", detail: Words.text(mean: 8, &random))
+    return .system(
+      type, host: "app-\(random.next() % 24)", detail: "request \(random.next() % 1_000_000) took \(random.next() % 900) ms")
   }
 
   private static func draw(_ choices: [(name: String, weight: Int)], _ random: inout RandomSource) -> String {

@@ -56,8 +56,16 @@ enum GatewayCommand {
     options.address = arguments[GatewayAccess.address]
     options.hosts = arguments[GatewayAccess.hosts]
     options.origins = arguments[GatewayAccess.origins]
-    options.tokenRule =
-      .init(rawValue: arguments[GatewayAccess.tokens]) ?? (arguments.has(GatewayAccess.keyFile) ? .always : nil)
+    if try GatewayAccess.checkLogin(arguments) {
+      let rules = WebTokenRules(
+        issuer: arguments[GatewayAccess.jwtIssuer], audience: arguments[GatewayAccess.jwtAudience],
+        userClaim: arguments[GatewayAccess.jwtUserClaim])
+      options.login = try AppLogin(
+        rules, keyFiles: arguments[GatewayAccess.jwtKeys], secretFiles: arguments[GatewayAccess.jwtSecrets]
+      ) { ServiceLog.say("gateway", $0) }
+    }
+    let hasKeys = arguments.has(GatewayAccess.keyFile) || options.login != nil
+    options.tokenRule = .init(rawValue: arguments[GatewayAccess.tokens]) ?? (hasKeys ? .always : nil)
     do { options.tokenKey = try TokenCommand.key(arguments) } catch {
       // A full disk or a damaged key must not lock out those who need no token.
       guard options.effectiveTokenRule != .always else { throw error }

@@ -2,11 +2,12 @@ import ClusterHost
 import CommandLineTool
 import Gateway
 import KafkaClient
+import Social
 
 /// `streamsocial-platform token`: creates a token for a gateway that other machines can reach.
 enum TokenCommand {
   private static let keyFile = GatewayAccess.keyFile
-  private static let user = Option.text("user", "NUMBER", help: "The user of the token; any: another server, for all its users").required()
+  private static let user = Option.text("user", "ID", help: "The user of the token; any: another server, for all its users").required()
   private static let days = Option.integer("days", in: 1...3650, default: 30, help: "How many days it is valid")
 
   static let command: Command = Command(
@@ -22,11 +23,9 @@ enum TokenCommand {
       Example("streamsocial-platform token --user any --days 365", "for a server that acts for all its users"),
     ]
   ) { arguments in
-    guard AccessToken.isUser(arguments[user]) else {
-      throw UsageError("--user must be a user's number or “any”", path: arguments.path)
-    }
+    guard let owner = UserID(arguments[user]) else { throw UsageError("--user \(UserID.rule)", path: arguments.path) }
     let expires = WallClock.milliseconds / 1000 + Int64(arguments[days]) * 86_400
-    Terminal.print(AccessToken.make(for: arguments[user], expires: expires, key: try key(arguments)))
+    Terminal.print(AccessToken.make(for: owner.name == "any" ? nil : owner, expires: expires, key: try key(arguments)))
     return .success
   }
 

@@ -14,6 +14,7 @@ enum Commands {
     subcommands: [
       Demo.command, Up.command, Operate.down, Status.command, DashboardCommand.command, Top.command,
       PlatformCommand.command, TrafficCommand.command, ConsumerRepair.rebuild, ConsumerRepair.skip, Verify.command,
+      ImportCommand.command, AsideCommand.command,
       Operate.kill, Operate.pause, Operate.resume, Operate.start,
       Topics.command,
       Produce.command, Consume.command,

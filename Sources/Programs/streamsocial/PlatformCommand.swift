@@ -31,6 +31,7 @@ enum PlatformCommand {
       Example("streamsocial platform --host social.example --tokens always", "behind a proxy on this machine"),
     ]
   ) { arguments in
+    try GatewayAccess.checkLogin(arguments)
     let servers = try SharedOptions.servers(arguments)
     let port = arguments[ownPort]
     let options = options(arguments, servers: servers, port: port)
@@ -81,6 +82,7 @@ enum PlatformCommand {
   /// The platform's port for `up`; 0: no platform. If something prevents the platform from starting, the cluster runs
   /// without it; this is an error only if the user gave an option for the gateway.
   static func port(beside arguments: Arguments) throws -> Int {
+    try GatewayAccess.checkLogin(arguments)
     let port = arguments[port]
     guard port > 0, let obstacle = LocalPlatform.obstacle(gatewayPort: port) else { return port }
     guard !arguments.has(Self.port), GatewayAccess.words(arguments).isEmpty else { throw obstacle }

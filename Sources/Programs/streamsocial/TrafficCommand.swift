@@ -19,7 +19,8 @@ enum TrafficCommand {
     "traffic", summary: "Simulate users who post, like, comment, share and follow",
     discussion: """
       Sends events through the gateway, like the page: a failed event is sent again with the same id. Users have the
-      numbers 1 to 50,000; those with low numbers are the most active.
+      numbers 1 to 50,000, but never 7, as whom the page begins; those with low numbers are the most active. They are
+      invented, get names when they first act, and write in six languages.
       """,
     options: [gateway.spec, SharedOptions.dataDirectory.spec, rate.spec, duration.spec, Demo.seed.spec],
     examples: [

@@ -5,12 +5,14 @@ extension Expected {
   public func difference(of sink: String, _ tables: [String: Set<String>], clock: Int64) -> String? {
     let seen = seen(by: sink)
     var wanted = seen.tables(of: sink)
-    wanted["gone"] = Set(seen.deletions.keys.map { "\($0)" })
     // The sink keeps only the newest ones.
     wanted["aside"] = Set(asides.suffix(10_000).map { "\($0)" })
     wanted["unknown"] = Set(unknown.map { "\($0.key)|\($0.value)" })
     var found = tables
     found["skip"] = nil
+    found["doc"] = found["doc"].map { rows in
+      Set(rows.map { row in "\((Int64(row.prefix { $0 != "|" }) ?? 0) >> 20)\(row.drop { $0 != "|" })" })
+    }
     found["aside"] = found["aside"].map { rows in Set(rows.map { Self.columns($0, 1...1) }) }
     found["unknown"] = found["unknown"].map { rows in
       Set(rows.map { "\(Self.columns($0, 0...0))|\(Self.columns($0, 2...2))" })
@@ -20,8 +22,10 @@ extension Expected {
       guard let expected = wanted[table] else { return "\(table): the checker does not know this table" }
       // Rows that are about to expire may already be missing.
       let oldest = Self.expiry(of: table, clock: clock)
-      let isKept = { (row: String) in
-        Int64(Self.columns(row, oldest.column...oldest.column)).map { $0 > oldest.time } ?? true
+      let isKept = { (row: String) -> Bool in
+        guard let oldest else { return true }
+        let columns = row.split(separator: "|")
+        return (oldest.isLast ? columns.last : columns.first).flatMap { Int64($0) }.map { $0 > oldest.time } ?? true
       }
       let missing = expected.subtracting(rows).filter(isKept)
       let foreign = rows.subtracting(expected).filter(isKept)
@@ -37,16 +41,16 @@ extension Expected {
     row.split(separator: "|", omittingEmptySubsequences: false)[numbers].joined(separator: "|")
   }
 
-  /// The column of a table that has a time, and the time before which rows may be missing.
-  private static func expiry(of table: String, clock: Int64) -> (column: Int, time: Int64) {
+  /// Whether a table has its time in the last or the first column, and the time before which rows may be missing.
+  private static func expiry(of table: String, clock: Int64) -> (isLast: Bool, time: Int64)? {
     let week: Int64 = 7 * 86_400_000
     return switch table {
-    case "tag_use": (0, (clock - 7_200_000) / 60_000)
-    case "amount": (0, (clock - week) / 60_000)
-    case "tag_hour", "views": (0, (clock - week) / 3_600_000)
-    case "active": (1, (clock - week) / 86_400_000)
-    case "crowd": (0, (clock - week) / 86_400_000)
-    default: (0, -1)
+    case "tag_use": (false, (clock - 7_200_000) / 60_000)
+    case "amount": (false, (clock - week) / 60_000)
+    case "tag_hour", "views": (false, (clock - week) / 3_600_000)
+    case "active": (true, (clock - week) / 86_400_000)
+    case "crowd": (false, (clock - week) / 86_400_000)
+    default: nil
     }
   }
 }

@@ -1,11 +1,4 @@
 extension Expected {
-  /// The key of a row: the user, the kind of action, and its target.
-  private struct Key: Hashable {
-    var user: Int64
-    var kind: Int
-    var target: String
-  }
-
   /// Compares bytes, as SQLite does. Swift also calls some texts equal whose bytes differ, for example with “é”.
   private static func counted(_ keys: [String]) -> Set<String> {
     var counts: [[UInt8]: Int] = [:]
@@ -13,127 +6,125 @@ extension Expected {
     return Set(counts.map { "\(String(decoding: $0.key, as: UTF8.self))|\($0.value)" })
   }
 
-  var docs: Set<String> {
-    var docs: [String: String] = [:]
-    for event in living {
-      if event.type == "post" {
-        let tags = Self.tags(event.text).joined(separator: " ")
-        docs[event.post] = "\(event.offset)|\(event.user)|\(event.id)|\(event.text)|\(tags)"
-      }
-      if event.type == "delete" { docs[event.about] = nil }
-    }
-    return Set(docs.values)
+  /// The events of these types whose posts still exist. Of copies, the first counts.
+  private func posts(_ types: Set<String>, _ outcomes: Outcomes) -> [CheckedEvent] {
+    var known: Set<String> = []
+    return living.filter { types.contains($0.type) && outcomes.lasts($0) && known.insert($0.post).inserted }
   }
 
-  var timeline: [String: Set<String>] {
-    var posts: [String: (row: String, tally: String?)] = [:]
-    var bonds: [Key: String] = [:]
-    for event in living {
-      switch event.type {
-      case "post": posts[event.post] = ("\(event.user)|\(event.id)|1|NULL|\(event.text)", nil)
-      case "comment":
-        posts[event.post] = ("\(event.user)|\(event.id)|2|\(event.about)|\(event.text)", "\(event.about)|4")
-      case "share": posts[event.post] = ("\(event.user)|\(event.id)|3|\(event.about)|", "\(event.about)|5")
-      case "delete": posts[event.about] = nil
-      case "like": bonds[Key(user: event.user, kind: 1, target: event.about)] = event.id
-      case "unlike": bonds[Key(user: event.user, kind: 1, target: event.about)] = nil
-      case "follow": bonds[Key(user: event.user, kind: 2, target: "\(event.other)")] = event.id
-      case "unfollow": bonds[Key(user: event.user, kind: 2, target: "\(event.other)")] = nil
-      case "mute": bonds[Key(user: event.user, kind: 3, target: "\(event.other)")] = event.id
-      case "unmute": bonds[Key(user: event.user, kind: 3, target: "\(event.other)")] = nil
-      default: break
-      }
+  /// The first column is the post's time, without the bits that count the posts of a millisecond.
+  func docs(_ outcomes: Outcomes) -> Set<String> {
+    Set(
+      posts(["post", "comment"], outcomes).map { event in
+        let text = outcomes.edited(event).text
+        let letters = event.user.bytes.flatMap { [97 + $0 / 16, 97 + $0 % 16] }
+        let author = event.user.number.map { "\($0)" } ?? String(decoding: letters, as: UTF8.self)
+        return "\(min(event.time, 1 << 42))|\(event.offset)|\(event.user)|\(event.id)|"
+          + "\(event.about.isEmpty ? "NULL" : event.about)|\(text)|\(grammar.terms(text)) @\(author)"
+      })
+  }
+
+  func timeline(_ outcomes: Outcomes) -> [String: Set<String>] {
+    let posts = posts(["post", "comment", "share"], outcomes)
+    var bonds: [Outcomes.Bond: CheckedEvent] = [:]
+    for event in living where outcomes.lasts(event) {
+      if let bond = Outcomes.bond(of: event), bonds[bond]?.stamp ?? .min <= event.stamp { bonds[bond] = event }
     }
+    let rows = posts.map { event in
+      let (text, edited, attachments) = outcomes.edited(event)
+      let kind = ["post": 1, "comment": 2][event.type] ?? 3
+      return "\(event.user)|\(event.id)|\(kind)|\(event.about.isEmpty ? "NULL" : event.about)|\(text)|\(event.stamp)|"
+        + "\(edited.map { "\($0)" } ?? "NULL")|\(attachments ?? "NULL")|\(event.appID ?? "NULL")"
+    }
+    let counted = bonds.keys.filter { [1, 2, 5].contains($0.kind) }.map { "\($0.target)|\($0.kind)" }
     return [
-      "post": Set(posts.values.map(\.row)),
-      "bond": Set(bonds.map { "\($0.key.user)|\($0.key.kind)|\($0.key.target)|\($0.value)" }),
-      "tally": Self.counted(posts.values.compactMap(\.tally) + bonds.keys.map { "\($0.target)|\($0.kind)" }),
+      "post": Set(rows), "profile": profiles,
+      "bond": Set(bonds.filter { $0.key.kind != 5 }.map { "\($0.user)|\($0.kind)|\($0.target)|\($1.id)|\($1.stamp)" }),
+      "tally": Self.counted(counted + posts.filter { $0.type == "comment" }.map { "\($0.about)|4" }),
     ]
   }
 
-  var notifications: [String: Set<String>] {
+  private var profiles: Set<String> {
+    var parts: [[UInt8]: (row: String, stamp: Int64, key: String?, since: Int64)] = [:]
+    for event in living {
+      for (part, value) in event.profile {
+        let name = Array("\(event.user)|\(part)".utf8)
+        guard parts[name]?.stamp ?? .min <= event.stamp else { continue }
+        let key = part == "handle" && !value.isEmpty ? grammar.key(value) : nil
+        let since = parts[name].flatMap { $0.key == key ? $0.since : nil } ?? event.arrival
+        let claim = key.map { "\($0)|\(since)" } ?? "NULL|NULL"
+        parts[name] = ("\(event.user)|\(part)|\(value)|\(event.stamp)|\(claim)", event.stamp, key, since)
+      }
+    }
+    return Set(parts.values.map(\.row))
+  }
+
+  func notifications(_ outcomes: Outcomes) -> [String: Set<String>] {
     let kinds = ["like": 1, "comment": 2, "share": 3, "follow": 4]
-    let undone = ["unlike": 1, "unfollow": 4]
-    var told: [String: (key: Key, recipient: Int64, slot: Int64)] = [:]
-    var saying: [Key: [String]] = [:]
-    for event in living {
-      let target = event.about.isEmpty ? "\(event.other)" : event.about
-      if let kind = kinds[event.type], event.other != event.user {
-        let key = Key(user: event.user, kind: kind, target: target)
-        told[event.id] = (key, event.other, event.time / 43_200_000)
-        saying[key, default: []].append(event.id)
-      } else if let kind = undone[event.type] {
-        for id in saying.removeValue(forKey: Key(user: event.user, kind: kind, target: target)) ?? [] { told[id] = nil }
-      } else if event.type == "delete" {
-        let id = String(event.about.dropFirst(16))
-        // Likes and follows are not posts.
-        if let key = told[id]?.key, key.user == event.user, [2, 3].contains(key.kind) { told[id] = nil }
-      }
-    }
-    var groups: [String: (people: Set<Int64>, newest: String)] = [:]
-    for (id, row) in told {
-      let group = "\(row.recipient)|\(row.slot)|\(row.key.kind)|\(row.key.target)"
+    var told: Set<String> = []
+    var groups: [String: (people: Set<CheckedUser>, newest: String)] = [:]
+    for event in living where event.other != event.user && outcomes.lasts(event) {
+      guard let kind = kinds[event.type] else { continue }
+      let slot = event.time / 43_200_000
+      told.insert("\(event.user)|\(kind)|\(event.target)|\(event.id)|\(event.other)|\(slot)|\(event.stamp)")
+      let group = "\(event.other)|\(slot)|\(kind)|\(event.target)"
       let (people, newest) = groups[group] ?? ([], "")
-      groups[group] = (people.union([row.key.user]), max(newest, id))
+      groups[group] = (people.union([event.user]), max(newest, event.id))
+    }
+    var mentions: Set<String> = []
+    for (post, versions) in versions(outcomes) {
+      // A name's row has the first version since which the post has always had it.
+      var since: [String: String] = [:]
+      for version in versions {
+        let keys = grammar.mentions(version.text).prefix(20)
+        since = Dictionary(uniqueKeysWithValues: keys.map { ($0, since[$0] ?? version.id) })
+      }
+      mentions.formUnion(since.map { "\(versions[0].user)|\(post.suffix(32))|\($0.key)|\($0.value)" })
     }
     return [
-      "told": Set(
-        told.map { id, row in
-          "\(row.key.user)|\(row.key.kind)|\(row.key.target)|\(id)|\(row.recipient)|\(row.slot)"
-        }),
-      "notice": Set(groups.map { "\($0.key)|\($0.value.people.count)|\($0.value.newest)" }),
-      "erased": Set(living.filter { $0.type == "delete" }.map { "\($0.user)|\($0.about.dropFirst(16))" }),
+      "told": told, "notice": Set(groups.map { "\($0.key)|\($0.value.people.count)|\($0.value.newest)" }),
+      "mention": mentions,
     ]
   }
 
-  var analytics: [String: Set<String>] {
-    var days: Set<String> = []
-    var uses: [String: [String]] = [:]
-    var everUsed: [String] = []
-    for event in events {
-      let isLiving = deletions[event.user] == nil
-      if topic == "user-actions", isLiving { days.insert("\(event.user)|\(event.time / 86_400_000)") }
-      if event.type == "delete" { uses[event.about] = nil }
-      for tag in Self.tags(event.text) {
-        everUsed.append("\(event.time / 3_600_000)|\(tag)")
-        if isLiving { uses[event.post, default: []].append("\(event.time / 60_000)|\(tag)|\(event.user)|\(event.id)") }
-      }
+  /// The events that gave a post its texts, by post. A post whose edit came first never had its own text.
+  private func versions(_ outcomes: Outcomes) -> [String: [CheckedEvent]] {
+    var versions = outcomes.amendments.filter { !$0.value.isDeleted }.mapValues(\.edits)
+    for event in posts(["post", "comment"], outcomes) where versions[event.post]?.first?.offset ?? .max > event.offset {
+      versions[event.post, default: []].insert(event, at: 0)
+    }
+    return versions
+  }
+
+  func analytics(_ outcomes: Outcomes) -> [String: Set<String>] {
+    let counted = events.filter { !$0.isImported }
+    let days = Set(counted.filter { !gone.contains($0.user) && topic == "user-actions" }.map { [$0.user: $0.time / 86_400_000] })
+    var uses: Set<String> = []
+    for (post, versions) in versions(outcomes) {
+      guard let last = versions.last else { continue }
+      let (id, minute) = (post.suffix(32), CheckedEvent.time(of: post.suffix(32)) / 60_000)
+      uses.formUnion(grammar.tags(last.text).prefix(10).map { "\(minute)|\($0.key)|\(last.user)|\(id)|\($0.shown)" })
+    }
+    // These counts stay when a post or an account is deleted.
+    let all = Outcomes(events)
+    let everUsed = events.filter { $0.type == "post" || $0.type == "comment" }.flatMap { event in
+      grammar.tags(all.firstText(of: event) ?? "").prefix(10).map { "\(event.time / 3_600_000)|\($0.key)" }
     }
     return [
-      "amount": Self.counted(events.map { "\($0.time / 60_000)|\($0.type)" }),
-      "active": days,
-      "crowd": Self.counted(days.map { String($0.split(separator: "|")[1]) }),
-      "tag_use": Set(uses.values.joined()),
+      "amount": Self.counted(counted.map { "\($0.time / 60_000)|\($0.type)" }),
+      "active": Set(days.joined().map { "\($0.key)|\($0.value)" }),
+      "crowd": Self.counted(days.joined().map { "\($0.value)" }),
+      "tag_use": uses,
       "tag_hour": Self.counted(everUsed),
-      "views": Self.counted(events.filter { $0.type == "view" }.map { "\($0.time / 3_600_000)|\($0.about)" }),
+      "views": Self.counted(counted.filter { $0.type == "view" }.map { "\($0.time / 3_600_000)|\($0.about)" }),
     ]
   }
 
   var tastes: Set<String> {
-    var last: [String: String] = [:]
-    for event in living where ["like", "comment", "share", "follow"].contains(event.type) && event.other != event.user {
-      last["\(event.user)|\(event.other)"] = event.id
+    var last: [[CheckedUser]: String] = [:]
+    for event in living where event.type != "account_deleted" && event.other != event.user {
+      last[[event.user, event.other]] = max(last[[event.user, event.other]] ?? "", event.id)
     }
-    return Set(last.map { "\($0.key)|\($0.value)" })
-  }
-
-  /// The words in a text that begin with `#`, found character by character.
-  static func tags(_ text: String) -> [String] {
-    var tags: [String] = []
-    var tag: String?
-    var follows = false
-    for character in text + " " {
-      let isPart = character.isLetter || character.isNumber || character == "_"
-      if isPart {
-        tag?.append(character)
-      } else {
-        if let found = tag?.lowercased(), !found.isEmpty, found.count <= 50, !tags.contains(found) {
-          tags.append(found)
-        }
-        tag = character == "#" && !follows ? "" : nil
-      }
-      follows = isPart
-    }
-    return Array(tags.prefix(10))
+    return Set(last.map { "\($0.key[0])|\($0.key[1])|\($0.value)" })
   }
 }

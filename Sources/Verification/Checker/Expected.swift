@@ -2,83 +2,68 @@ import Primitives
 
 /// Computes the expected content of the consumers' tables after one partition's log, in the simplest way: it keeps all
 /// events in a list, and builds every table as a dictionary at the end. It shares no code with the consumers, not even
-/// their JSON parser.
+/// their JSON parser. Only the words of a text come from the same `Grammar`, which has no state.
 ///
 /// A row is a text with its columns, joined by `|`. Ids are hexadecimal digits, as in SQLite.
 public struct Expected {
   /// The value of a field in the JSON object.
   public enum Value: Equatable, Sendable {
     case text(String)
-    case number(Int64)
-    case other
+    /// Anything but a string, as it is written. The same for all attachments.
+    case json(String)
   }
 
-  struct Event {
-    var offset: Int64
-    var type: String
-    /// Its 32 hexadecimal digits.
-    var id: String
-    /// Unix milliseconds, from the id.
-    var time: Int64
-    var user: Int64 = 0
-    /// The post or user that the event is about. A post is given as hexadecimal digits, with its author.
-    var about = ""
-    var other: Int64 = 0
-    var text = ""
+  /// Finds the words of a text.
+  public struct Grammar: Sendable {
+    public var terms: @Sendable (String) -> String
+    public var tags: @Sendable (String) -> [(key: String, shown: String)]
+    /// The keys of the mentions.
+    public var mentions: @Sendable (String) -> [String]
+    public var key: @Sendable (String) -> String
 
-    /// The post, comment or share that it creates, as `about` names it.
-    var post: String { Expected.post(user, id) }
+    public init(
+      terms: @escaping @Sendable (String) -> String, tags: @escaping @Sendable (String) -> [(key: String, shown: String)],
+      mentions: @escaping @Sendable (String) -> [String], key: @escaping @Sendable (String) -> String
+    ) {
+      (self.terms, self.tags, self.mentions, self.key) = (terms, tags, mentions, key)
+    }
   }
 
   let topic: String
   let partition: Int32
   let partitions: Int32
-  private(set) var events: [Event] = []
-  /// The index in `events` where each user deleted the account. Empty before `seen(by:)`.
-  private(set) var deletions: [Int64: Int] = [:]
+  let grammar: Grammar
+  private(set) var events: [CheckedEvent] = []
+  /// The users who deleted their accounts. Empty before `seen(by:)`.
+  private(set) var gone: Set<CheckedUser> = []
   /// Offsets of records that are not valid events of this partition.
   public private(set) var asides: [Int64] = []
   /// Types that are not in the catalogue, with their number of events.
   public private(set) var unknown: [String: Int] = [:]
 
-  public init(topic: String, partition: Int32, partitions: Int32) {
+  public init(topic: String, partition: Int32, partitions: Int32, grammar: Grammar) {
     self.topic = topic
     self.partition = partition
     self.partitions = partitions
+    self.grammar = grammar
   }
-
-  private static let needs: [String: (topic: String, fields: [String])] = [
-    "post": ("user-actions", ["user_id", "text"]), "comment": ("user-actions", ["user_id", "post_id", "text"]),
-    "share": ("user-actions", ["user_id", "post_id"]), "like": ("user-actions", ["user_id", "post_id"]),
-    "unlike": ("user-actions", ["user_id", "post_id"]), "delete": ("user-actions", ["user_id", "post_id"]),
-    "follow": ("user-actions", ["user_id", "target_id"]), "unfollow": ("user-actions", ["user_id", "target_id"]),
-    "mute": ("user-actions", ["user_id", "target_id"]), "unmute": ("user-actions", ["user_id", "target_id"]),
-    "account_deleted": ("user-actions", ["user_id"]),
-    "view": ("content-interactions", ["user_id", "post_id", "millis"]),
-    "click": ("content-interactions", ["user_id", "post_id"]),
-    "save": ("content-interactions", ["user_id", "post_id"]),
-    "react": ("content-interactions", ["user_id", "post_id", "reaction"]),
-    "session_started": ("system-events", ["host", "detail"]),
-    "notification_sent": ("system-events", ["host", "detail"]),
-    "cache_refreshed": ("system-events", ["host", "detail"]), "job_failed": ("system-events", ["host", "detail"]),
-  ]
-  private static let numbers: Set<String> = ["user_id", "target_id", "millis"]
 
   /// Adds the next record of the log. `fields` is nil if its value is not a JSON object of at most 64 KiB.
   public mutating func read(offset: Int64, timestamp: Int64, fields: [String: Value]?) {
-    guard let fields, case .text(let name) = fields["id"], let id = Self.digits(name),
+    guard let fields, case .text(let name) = fields["id"], let id = CheckedEvent.digits(name),
       case .text(let type) = fields["type"], Self.isTypeName(type)
     else {
       asides.append(offset)
       return
     }
-    guard let need = Self.needs[type] else {
+    guard let need = CheckedEvent.needs[type] else {
       unknown[type, default: 0] += 1
       return
     }
-    let time = Int64(id.prefix(12), radix: 16) ?? 0
-    guard let event = Self.event(Event(offset: offset, type: type, id: id, time: time), need.fields, fields),
-      need.topic == topic, place(of: event, fields) == partition, abs(time - timestamp) <= 600_000
+    let arrival = min(max(0, timestamp), 1 << 48 - 1)
+    guard let event = CheckedEvent(offset: offset, arrival: arrival, type: type, id: id, fields), need.topic == topic,
+      place(of: event, fields) == partition, event.time - arrival <= 600_000,
+      event.isImported || arrival - event.time <= 7 * 86_400_000 + 600_000
     else {
       asides.append(offset)
       return
@@ -86,106 +71,69 @@ public struct Expected {
     events.append(event)
   }
 
-  /// The types that a sink does not use. It does not remember their ids either.
-  private static let unused: [String: Set<String>] = [
-    "search-index": ["comment", "share", "like", "unlike", "follow", "unfollow", "mute", "unmute"],
-    "notifications": ["post", "mute", "unmute"],
-    "recommendations": ["post", "unlike", "delete", "unfollow", "mute", "unmute"],
+  /// The types that a sink uses besides `account_deleted`, if not all. It does not remember the ids of others.
+  private static let used: [String: Set<String>] = [
+    "search-index": ["post", "comment", "edit", "delete"],
+    "notifications": ["post", "comment", "edit", "delete", "like", "unlike", "share", "unshare", "follow", "unfollow"],
+    "recommendations": ["comment", "share", "like", "follow"],
+  ]
+  /// The same for imported events, where this differs.
+  private static let usedOfThePast: [String: Set<String>] = [
+    "notifications": ["delete", "unlike", "unshare", "unfollow"], "analytics": ["delete"],
   ]
 
   /// The same log without the events that a sink ignores: types that it does not use, second events with the same id,
-  /// and events of deleted users.
+  /// and events after the deletion of their user.
   func seen(by sink: String) -> Expected {
     var seen = self
     seen.events = []
     var ids: Set<String> = []
-    for event in events where Self.unused[sink]?.contains(event.type) != true {
-      guard ids.insert(event.id).inserted, seen.deletions[event.user] == nil else { continue }
-      if event.type == "account_deleted" { seen.deletions[event.user] = seen.events.count }
+    for event in events where !seen.gone.contains(event.user) {
+      let used = (event.isImported ? Self.usedOfThePast[sink] : nil) ?? Self.used[sink]
+      guard event.type == "account_deleted" || used?.contains(event.type) ?? true else { continue }
+      guard event.isImported || ids.insert(event.id).inserted else { continue }
+      if event.type == "account_deleted" { seen.gone.insert(event.user) }
       seen.events.append(event)
     }
     return seen
   }
 
-  /// The event with its fields. Nil if a field is missing or does not match the catalogue.
-  private static func event(_ start: Event, _ needs: [String], _ fields: [String: Value]) -> Event? {
-    var event = start
-    for field in needs {
-      switch fields[field] {
-      case .text(let text) where !numbers.contains(field) && !text.isEmpty && !text.utf8.contains(0):
-        if field == "text" { event.text = text }
-        guard field == "post_id" else { continue }
-        guard let (digits, author) = post(text) else { return nil }
-        event.about = digits
-        event.other = author
-        if event.type == "delete", author != event.user { return nil }
-      case .number(let number) where field == "millis" && (0...86_400_000).contains(number): break
-      case .number(let number) where field == "user_id" && users.contains(number): event.user = number
-      case .number(let number) where field == "target_id" && users.contains(number) && number != event.user:
-        event.other = number
-      default: return nil
-      }
-    }
-    return event
-  }
-
-  private func place(of event: Event, _ fields: [String: Value]) -> Int32 {
+  private func place(of event: CheckedEvent, _ fields: [String: Value]) -> Int32 {
     func hash(_ field: String) -> Int32 {
       guard case .text(let text) = fields[field] else { return -1 }
       // Clients may write ids in upper case. Their partition is that of the usual form.
-      return Murmur2.partition(of: Array(text.lowercased().utf8), count: partitions)
+      let bytes = Array(text.utf8)
+      return Murmur2.partition(of: bytes.dropLast(36) + bytes.suffix(36).map { $0 | 0x20 }, count: partitions)
     }
     return switch topic {
-    case "user-actions": Int32(event.user % Int64(partitions))
+    case "user-actions":
+      event.user.number.map { Int32($0 % Int64(partitions)) } ?? Murmur2.partition(of: event.user.bytes, count: partitions)
     case "content-interactions": hash("post_id")
     default: hash("id")
     }
   }
-
-  private static let users: ClosedRange<Int64> = 1...(1 << 53 - 1)
 
   private static func isTypeName(_ name: String) -> Bool {
     (1...64).contains(name.utf8.count)
       && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "." || $0 == "_") }
   }
 
-  /// The 32 digits of a version 7 UUID. Nil for anything else.
-  private static func digits(_ id: some StringProtocol) -> String? {
-    let parts = id.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
-    guard parts.map(\.count) == [8, 4, 4, 4, 12], parts[2].first == UInt8(ascii: "7"),
-      let variant = parts[3].first, "89abAB".utf8.contains(variant)
-    else { return nil }
-    let digits = parts.joined()
-    guard digits.allSatisfy({ Character(Unicode.Scalar($0)).isHexDigit }) else { return nil }
-    return String(decoding: digits, as: UTF8.self).uppercased()
-  }
-
-  /// Converts `7-0190…` to 16 digits for 7 and 32 for the id. Nil for anything else.
-  private static func post(_ name: String) -> (digits: String, author: Int64)? {
-    guard let dash = name.firstIndex(of: "-"), name.first != "0",
-      name[..<dash].utf8.allSatisfy({ (48...57).contains($0) }),
-      let author = Int64(name[..<dash]), users.contains(author), let id = digits(name[name.index(after: dash)...])
-    else { return nil }
-    return (post(author, id), author)
-  }
-
-  private static func post(_ author: Int64, _ id: String) -> String {
-    let number = String(author, radix: 16, uppercase: true)
-    return String(repeating: "0", count: 16 - number.count) + number + id
-  }
-
   /// The rows of a sink's tables, by table. Call it on the result of `seen(by:)`.
   func tables(of sink: String) -> [String: Set<String>] {
-    switch sink {
-    case "search-index": ["doc": docs]
-    case "timeline": timeline
-    case "notifications": notifications
-    case "analytics": analytics
-    case "recommendations": ["taste": tastes]
-    default: [:]
-    }
+    let history = Outcomes(living)
+    let own: [String: Set<String>] =
+      switch sink {
+      case "search-index": ["doc": docs(history)]
+      case "timeline": timeline(history)
+      case "notifications": notifications(history)
+      case "analytics": analytics(history)
+      case "recommendations": ["taste": tastes]
+      default: [:]
+      }
+    let ended = ["timeline", "notifications"].contains(sink) ? history.endedRows : []
+    return own.merging(["amend": history.amendedRows, "ended": ended, "gone": Set(gone.map { "\($0)" })]) { $1 }
   }
 
   /// Events of users who have not deleted their accounts.
-  var living: [Event] { events.filter { deletions[$0.user] == nil } }
+  var living: [CheckedEvent] { events.filter { !gone.contains($0.user) } }
 }

@@ -1,28 +1,24 @@
 import Checker
 import JSON
+import Language
 
 /// Parses a record's value for the checker. It does not use the consumers' JSON parser.
 package enum RecordFields {
   private static let deepest = 64
   private static let longest = 65_536
   private static let names: Set<String> = [
-    "id", "type", "user_id", "post_id", "target_id", "text", "millis", "reaction", "host", "detail",
+    "id", "type", "user_id", "post_id", "target_id", "text", "millis", "reaction", "host", "detail", "name", "handle",
+    "picture", "bio", "attachments", "visibility", "imported", "app_id",
   ]
 
   /// Nil if the value is not a JSON object, is too long or too deeply nested, or has a known field twice.
   package static func of(_ value: [UInt8]) -> [String: Expected.Value]? {
-    guard value.count <= longest, let text = String(validating: value, as: UTF8.self),
-      case .object(let members)? = try? JSON(parsing: text)
-    else { return nil }
+    guard value.count <= longest, let members = try? JSON.members(of: value) else { return nil }
     var fields: [String: Expected.Value] = [:]
-    for (name, value) in members {
+    for (name, value, text) in members {
       if depth(of: value) > deepest { return nil }
-      let field: Expected.Value =
-        switch value {
-        case .string(let text): .text(text)
-        case .integer(let number): .number(Int64(number))
-        default: .other
-        }
+      var field = Expected.Value.json(String(decoding: text, as: UTF8.self))
+      if case .string(let text) = value, name != "attachments" { field = .text(text) }
       if names.contains(name), fields.updateValue(field, forKey: name) != nil { return nil }
     }
     return fields
@@ -35,4 +31,11 @@ package enum RecordFields {
     default: 0
     }
   }
+}
+
+extension Expected.Grammar {
+  /// The one grammar of the platform.
+  package static let platform = Expected.Grammar(
+    terms: Terms.ofPost, tags: { Entity.tags(in: $0).map { ($0.key, $0.shown) } },
+    mentions: { Entity.mentions(in: $0).map(\.key) }, key: Entity.key)
 }

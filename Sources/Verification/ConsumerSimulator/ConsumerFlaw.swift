@@ -13,5 +13,7 @@ extension ConsumerSimulation: FlawedSimulation {
     ConsumerFlaw("lost records are taken for gaps", noticedBy: ["C3"]) { $0.sink = .analytics },
     ConsumerFlaw("a deleted account stays in one table", noticedBy: ["C3"]) { $0.sink = .timeline },
     ConsumerFlaw("events are counted when they arrive", noticedBy: ["C3"]) { $0.sink = .analytics },
+    ConsumerFlaw("a late event undoes a newer one", noticedBy: ["C3"]) { $0.sink = .timeline },
+    ConsumerFlaw("a deletion that comes first is forgotten", noticedBy: ["C3"]) { $0.sink = .searchIndex },
   ]
 }

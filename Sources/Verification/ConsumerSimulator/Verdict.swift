@@ -16,7 +16,8 @@ package enum Verdict {
     _ sink: Sink, _ partition: PartitionName, _ log: MemoryLog, in directory: String
   ) throws -> String? {
     var expected = Expected(
-      topic: partition.topic.name, partition: partition.partition, partitions: MemoryLog.counts[partition.topic])
+      topic: partition.topic.name, partition: partition.partition, partitions: MemoryLog.counts[partition.topic],
+      grammar: .platform)
     for record in log.records[partition] ?? [] {
       expected.read(offset: record.offset, timestamp: record.timestamp, fields: RecordFields.of(record.value))
     }

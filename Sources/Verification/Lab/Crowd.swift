@@ -16,7 +16,7 @@ public struct Crowd: Sendable {
 
   /// The gateway's limit for one request.
   static let eventsOfARequest = 1000
-  /// Events that were due longer ago are skipped, because the gateway rejects ids older than 5 minutes.
+  /// Events that were due longer ago are skipped, so that a long outage is not followed by a flood.
   static let memory: Int64 = 240_000
   /// The thread wakes up for many events at once, because waking for each would cost more than the events.
   private static let tickNanoseconds: Int64 = 50_000_000
@@ -45,6 +45,7 @@ public struct Crowd: Sendable {
   public func run(until isStopped: () -> Bool, _ report: (Count) -> Void) -> Count {
     var total = Count()
     var next = 0
+    var introduced: Set<UserID> = [.nobody]
     while next < count, !isStopped() {
       let elapsed = WallClock.milliseconds - traffic.startMilliseconds
       next = max(next, first(dueAfter: elapsed - Self.memory))
@@ -53,7 +54,13 @@ public struct Crowd: Sendable {
         MonotonicClock.sleep(until: MonotonicClock.nanoseconds + Self.tickNanoseconds)
         continue
       }
-      if send(next..<end, &total) {
+      let events = (next..<end).map(traffic.event)
+      // People get their names before they first act, or are followed.
+      let strangers = Set(events.flatMap { [$0.event.user, $0.event.other ?? .nobody] }).subtracting(introduced)
+      let newcomers = strangers.sorted().prefix(Self.eventsOfARequest)
+      let isIntroduced = newcomers.isEmpty || send(newcomers.map { traffic.introduction(of: $0).json }, &total)
+      if isIntroduced { introduced.formUnion(newcomers) }
+      if isIntroduced, send(events.map(\.body), &total) {
         next = end
       } else {
         MonotonicClock.sleep(until: MonotonicClock.nanoseconds + Self.pauseNanoseconds)
@@ -69,20 +76,22 @@ public struct Crowd: Sendable {
   }
 
   /// False if the gateway accepted nothing and the request should be repeated.
-  private func send(_ numbers: Range<Int>, _ total: inout Count) -> Bool {
-    let body = Array(numbers.map { traffic.event($0).body }.joined(separator: [10]))
-    switch post(body) {
+  private func send(_ events: [[UInt8]], _ total: inout Count) -> Bool {
+    switch post(Array(events.joined(separator: [10]))) {
     case .nothing(let reason):
       total.trouble = reason
       return false
     case .answer(let status, let body):
-      return Self.add(status, try? JSON(parsing: String(decoding: body, as: UTF8.self)), of: numbers.count, to: &total)
+      return Self.add(status, try? JSON(parsing: String(decoding: body, as: UTF8.self)), of: events.count, to: &total)
     }
   }
 
   /// Counts the results of a request's events. False if they should be sent again.
   package static func add(_ status: Int, _ json: JSON?, of events: Int, to total: inout Count) -> Bool {
-    let errors = (json?.array ?? json.map { [$0] } ?? []).compactMap { $0["error"] }
+    let all = (json?.array ?? json.map { [$0] } ?? []).compactMap { $0["error"] }
+    // The simulated people do not remember that they have deleted their accounts.
+    let errors = all.filter { $0["code"] != "account_deleted" }
+    let events = events - (all.count - errors.count)
     total.trouble = errors.last.map { $0["message"]?.string ?? $0["code"]?.string ?? "no reason" }
     if status == 429 || status >= 500 || errors.contains(where: { passing.contains($0["code"]?.string ?? "") }) {
       total.trouble = total.trouble ?? "status \(status)"

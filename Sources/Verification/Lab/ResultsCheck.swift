@@ -137,7 +137,8 @@ public struct ResultsCheck: Sendable {
     var folds: [Set<String>: Expected] = [:]
     for (_, contents) in waiting {
       folds[contents.skipped] = Expected(
-        topic: partition.topic.name, partition: partition.partition, partitions: counts[partition.topic])
+        topic: partition.topic.name, partition: partition.partition, partitions: counts[partition.topic],
+        grammar: .platform)
     }
     // A loop over the dictionary's own keys would make each change copy all events.
     let skips = Array(folds.keys)

@@ -32,7 +32,7 @@ private func write(_ actions: [(user: Int64, action: Event.Action)], to servers:
   defer { producer.close() }
   for (number, (user, action)) in actions.enumerated() {
     let id = EventID(milliseconds: WallClock.milliseconds, random: (UInt64(number), UInt64(user)))
-    let event = Event(id: id, user: user, action)
+    let event = Event(id: id, user: UserID(number: user), action)
     let route = event.route(.standard)
     let record = OutgoingRecord(topic: 0, partition: route.partition, key: route.key, value: event.json)
     #expect(try producer.send(record, number: number))
@@ -62,11 +62,11 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
     try write(users.map { ($0, .post(text: "post \($0)")) }, to: brokers.bootstrapServers)
     let isTimeUp = patience(seconds: 60)
     let isDone = { @Sendable () -> Bool in
-      let found = (try? SocialReader(directory: folder).search("", limit: 200).hits.count) ?? 0
+      let found = (try? SocialReader(directory: folder).search("", limit: 200).items.count) ?? 0
       return found >= users.upperBound || isTimeUp()
     }
     try await process.run(say: { print($0) }, until: isDone)
-    let texts = try SocialReader(directory: folder).search("", limit: 200).hits.map(\.text)
+    let texts = try SocialReader(directory: folder).search("", limit: 200).items.map(\.text)
     #expect(texts.sorted() == (1...users.upperBound).map { "post \($0)" }.sorted())
   }
 }
@@ -77,8 +77,8 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
   defer { try? FileManager.default.removeItem(atPath: folder) }
   // Everybody who follows one of these authors follows all four. Only user 40 does not follow the last one yet.
   var follows: [(user: Int64, action: Event.Action)] = []
-  for user: Int64 in 10...30 { for author: Int64 in 1...4 { follows.append((user, .follow(author))) } }
-  for author: Int64 in 1...3 { follows.append((40, .follow(author))) }
+  for user: Int64 in 10...30 { for author: Int64 in 1...4 { follows.append((user, .follow(UserID(number: author)))) } }
+  for author: Int64 in 1...3 { follows.append((40, .follow(UserID(number: author)))) }
   try write(follows, to: brokers.bootstrapServers)
   let said = Mutex<[String]>([])
   let isTimeUp = patience(seconds: 80)

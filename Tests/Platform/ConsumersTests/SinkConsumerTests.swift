@@ -28,7 +28,7 @@ private final class Bench {
 
   /// The texts that search finds, oldest first.
   func found() throws -> [String] {
-    try SocialReader(directory: folder).search("", limit: 200).hits.map(\.text).reversed()
+    try SocialReader(directory: folder).search("", limit: 200).items.map(\.text).reversed()
   }
 }
 

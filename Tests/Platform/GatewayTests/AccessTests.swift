@@ -1,4 +1,5 @@
 import Foundation
+import Social
 import Testing
 
 @testable import Gateway
@@ -7,24 +8,29 @@ private let key = Array("0123456789abcdef0123456789abcdef".utf8)
 
 @Suite struct AccessTests {
   @Test func aTokenIdentifiesItsUserUntilItExpires() {
-    let token = AccessToken.make(for: "7", expires: 1000, key: key)
-    #expect(AccessToken.owner(of: token, key: key, now: 999) == "7")
-    #expect(AccessToken.owner(of: token, key: key, now: 1000) == nil)
-    #expect(AccessToken.owner(of: token, key: key + [0x61], now: 999) == nil)
+    let token = AccessToken.make(for: 7, expires: 1000, key: key)
+    #expect(AccessToken.caller(of: token, key: key, now: 999) == .user(7))
+    #expect(AccessToken.caller(of: token, key: key, now: 1000) == nil)
+    #expect(AccessToken.caller(of: token, key: key + [0x61], now: 999) == nil)
     for forged in [
       token.replacing("7.1000", with: "8.1000"), token.replacing("7.1000", with: "7.9000"), String(token.dropLast()),
       token + "0", token.uppercased(), "", "..", "7.1000.", "7.1000",
     ] where forged != token {
-      #expect(AccessToken.owner(of: forged, key: key, now: 999) == nil, "\(forged)")
+      #expect(AccessToken.caller(of: forged, key: key, now: 999) == nil, "\(forged)")
     }
     // The signature is valid, but 0 is not a user.
-    #expect(AccessToken.owner(of: AccessToken.make(for: "0", expires: 1000, key: key), key: key, now: 1) == nil)
+    #expect(AccessToken.caller(of: AccessToken.make(for: 0, expires: 1000, key: key), key: key, now: 1) == nil)
   }
 
   @Test func aServersTokenIsForAllUsers() {
-    #expect(Caller("any") == .anyone && Caller(nil) == .anyone && Caller("7") == .user(7))
-    #expect(
-      AccessToken.isUser("any") && AccessToken.isUser("7") && !AccessToken.isUser("ada") && !AccessToken.isUser("07"))
+    #expect(AccessToken.caller(of: AccessToken.make(for: nil, expires: 9, key: key), key: key, now: 1) == .anyone)
+    #expect(Caller(nil) == .anyone && Caller("7") == .user(7))
+  }
+
+  @Test(arguments: ["any", "did:web:a.example", "é; x"]) func aNameIsOneUser(_ name: String) throws {
+    let user = try #require(UserID(name))
+    let token = AccessToken.make(for: user, expires: 9, key: key)
+    #expect(AccessToken.caller(of: token, key: key, now: 1) == .user(user) && Caller(Caller.user(user).owner) == .user(user))
   }
 
   @Test func theKeyIsCreatedOnceAndPrivate() throws {

@@ -34,7 +34,7 @@ private func id(_ offset: Int64) -> String { EventID(milliseconds: now + offset,
   }
 
   @Test func refusalsNameTheField() {
-    #expect(refusal(#"{"type":"post","user_id":"7","text":"hi"}"#)?.field == "user_id")
+    #expect(refusal(#"{"type":"post","user_id":true,"text":"hi"}"#)?.field == "user_id")
     #expect(refusal(#"{"type":"like","user_id":7}"#)?.field == "post_id")
     #expect(refusal(#"{"type":"dance","user_id":7}"#)?.field == "type")
     #expect(refusal(#"{"id":7,"type":"post","user_id":7,"text":"hi"}"#)?.field == "id")
@@ -46,13 +46,18 @@ private func id(_ offset: Int64) -> String { EventID(milliseconds: now + offset,
     #expect(refusal(full)?.status == 413)
   }
 
-  /// Consumers remember ids for 15 minutes by the records' timestamps. An older one could count twice.
+  /// Consumers remember ids for 7 days by the records' timestamps. An older one could count twice.
   @Test(
-    arguments: [(-300_000, true), (-300_001, false), (60_000, true), (60_001, false), (-now, false)] as [(Int64, Bool)])
+    arguments: [(-604_800_000, true), (-604_800_001, false), (300_000, true), (300_001, false), (-now, false)] as [(Int64, Bool)])
   func idsMustBeRecent(_ offset: Int64, isAccepted: Bool) {
     let refusal = refusal(#"{"id":"\#(id(offset))","type":"post","user_id":7,"text":"hi"}"#)
     #expect((refusal == nil) == isAccepted)
     if let refusal { #expect(refusal.status == 409 && refusal.code == "id_time" && refusal.time == now) }
+  }
+
+  @Test func onlyServersImport() {
+    let old = #"{"id":"\#(id(-now / 2))","type":"post","user_id":7,"text":"hi","imported":true}"#
+    #expect(refusal(old) == nil && refusal(old, caller: .user(7))?.field == "imported")
   }
 
   @Test func aTokenActsForItsUser() {

@@ -21,13 +21,14 @@ private func read(_ path: String) throws -> Read { try #require(Read.all.first {
     }
     let timeline = try read("/v1/users/{user}/timeline")
     #expect(try timeline.question(request([], ["user": "7"])) == .timeline(7, before: nil))
-    for user in ["0", "07", "-7", "9007199254740992", "7 OR 1=1", ""] {
+    for user in ["0", "7\n", String(repeating: "7", count: 129), ""] {
       #expect(throws: Refusal.self) { try timeline.question(request([], ["user": user])) }
     }
     #expect(throws: Refusal.self) { try timeline.question(request([("before", "yesterday")], ["user": "7"])) }
     #expect(try read("/v1/trends").question(request([("minutes", "60")])) == .trends(minutes: 60))
     #expect(throws: Refusal.self) { try read("/v1/trends").question(request([("minutes", "61")])) }
-    #expect(throws: Refusal.self) { try read("/v1/posts/{post}").question(request([], ["post": "7-"])) }
+    let byToken = HTTPRequest(method: .get, path: "/", parameters: ["post": "17"], user: "7")
+    #expect(try read("/v1/posts/{post}").question(Parameters(request: byToken)) == .post(.app("17"), before: nil, viewer: 7))
   }
 
   @Test func positionsInTheLogAreParsed() {

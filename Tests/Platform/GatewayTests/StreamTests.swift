@@ -7,7 +7,7 @@ import Testing
 
 private let partitions = PartitionNumbers(PartitionCounts(userActions: 2, contentInteractions: 1, systemEvents: 1))
 
-private func entry(_ partition: Int, _ offset: Int64, user: Int64 = 1, _ type: EventType = .post, other: Int64 = 0)
+private func entry(_ partition: Int, _ offset: Int64, user: UserID = 1, _ type: EventType = .post, other: UserID = 0)
   -> StreamEntry
 {
   var entry = StreamEntry(partition: partition, next: offset + 1)
@@ -97,7 +97,7 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
   }
 
   @Test func deletedPostsAndAccountsAreNotSentAgain() throws {
-    func event(_ partition: Int32, _ offset: Int64, _ user: Int64, _ action: Event.Action, escaped: Bool = false)
+    func event(_ partition: Int32, _ offset: Int64, _ user: UserID, _ action: Event.Action, escaped: Bool = false)
       -> StreamEntry
     {
       var value = Event(id: EventID(milliseconds: offset, random: (0, UInt64(offset))), user: user, action).json
@@ -107,7 +107,7 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
       }
       let name = PartitionName(.userActions, partition)
       let record = ConsumedRecord(topic: name.topic.name, partition: partition, offset: offset, value: value)
-      return StreamEntry(record, name, Int(partition))
+      return StreamEntry(record, name, Int(partition), of: 2)
     }
     let post = PostID(author: 2, id: EventID(milliseconds: 10, random: (0, 10)))
     var ring = ring([
@@ -137,9 +137,9 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
 
   @Test func homeHasFollowedUsersAndWhatConcernsTheUser() {
     var filter = StreamFilter()
-    filter.home = 7
-    filter.followed = [8]
-    func takes(_ user: Int64, _ type: EventType, _ other: Int64 = 0) -> Bool {
+    (filter.home, filter.viewer) = (7, 7)
+    filter.relations.bonds[Bond(7, .follow, .user(8))] = .init(stamp: 0, holds: true)
+    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 0) -> Bool {
       filter.takes(entry(0, 1, user: user, type, other: other))
     }
     #expect(takes(8, .post) && takes(8, .share, 9) && takes(9, .like, 7) && takes(9, .follow, 7) && takes(7, .like, 9))
@@ -151,17 +151,34 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
 
   @Test func tokensDoNotShowWhatOthersReadAndSave() {
     var filter = StreamFilter()
-    filter.caller = .user(7)
-    func takes(_ user: Int64, _ type: EventType, _ other: Int64 = 0) -> Bool {
+    (filter.caller, filter.viewer) = (.user(7), 7)
+    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 0) -> Bool {
       filter.takes(entry(0, 1, user: user, type, other: other))
     }
     #expect(takes(9, .post) && takes(7, .view, 9))
     #expect(!takes(9, .view, 8) && !takes(9, .mute, 8))
     // Users are notified of likes, but not of these actions.
     #expect(takes(9, .like, 7) && !takes(9, .like, 8))
-    for type in [EventType.view, .click, .save, .react, .unlike, .unfollow, .mute, .unmute] {
+    for type in [EventType.view, .click, .save, .react, .unlike, .unfollow, .mute, .unmute, .block, .unblock] {
       #expect(!takes(9, type, 7), "\(type)")
     }
+  }
+
+  @Test(arguments: [true, false]) func blocksHoldInBothDirections(isHome: Bool) {
+    var filter = StreamFilter()
+    (filter.home, filter.viewer) = (isHome ? 7 : nil, 7)
+    filter.relations.mentionKeys = ["ada"]
+    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 0, at stamp: Int64 = 0) -> Bool {
+      var entry = entry(0, 1, user: user, type, other: other)
+      (entry.stamp, entry.mentions) = (stamp, ["ada"])
+      return filter.takes(entry)
+    }
+    #expect(takes(7, .follow, 2) && takes(8, .post) && takes(9, .like, 7) && takes(2, .share, 8))
+    #expect(takes(7, .block, 8, at: 5) && !takes(9, .block, 7, at: 5))
+    // These were written before the blocks, and arrive late.
+    _ = (takes(7, .unblock, 8, at: 4), takes(9, .unblock, 7, at: 4))
+    #expect(!takes(8, .post) && !takes(9, .like, 7) && !takes(2, .share, 8) && !takes(2, .comment, 9))
+    #expect(!takes(9, .unblock, 7, at: 6) && takes(9, .like, 7))
   }
 
   /// Line breaks in a record cannot end the event's line.
@@ -171,7 +188,7 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
       "{\"id\":\"0199a3a2-7c3e-7abc-8def-0123456789ab\",\r\n\"type\":\"post\",\n\"user_id\":7,\"text\":\"a\\nb\"}".utf8)
     let record = ConsumedRecord(topic: name.topic.name, partition: 1, offset: 5, value: value)
     func decoded(_ record: ConsumedRecord) -> StreamEntry {
-      var entry = StreamEntry(record, name, 1)
+      var entry = StreamEntry(record, name, 1, of: 2)
       entry.decode()
       return entry
     }

@@ -40,7 +40,7 @@ import Testing
   for user: Int64 in 101...140 {
     for author: Int64 in 1...4 {
       let id = EventID(milliseconds: 1_750_000_000_000 + Int64(records.count), random: (0, UInt64(user)))
-      let event = Event(id: id, user: user, .follow(author))
+      let event = Event(id: id, user: UserID(number: user), .follow(UserID(number: author)))
       records.append(LogRecord(offset: Int64(records.count), timestamp: id.milliseconds, value: event.json))
     }
   }
@@ -69,7 +69,7 @@ import Testing
   let folder = TemporaryFolder()
   let records = (0..<120).map { index in
     let id = EventID(milliseconds: 1_750_000_000_000 + Int64(index), random: (0, UInt64(index)))
-    let event = Event(id: id, user: 101 + Int64(index / 3), .follow(1 + Int64(index % 3)))
+    let event = Event(id: id, user: UserID(number: 101 + Int64(index / 3)), .follow(UserID(number: 1 + Int64(index % 3))))
     return LogRecord(offset: Int64(index), timestamp: id.milliseconds, value: event.json)
   }
   let counts = PartitionCounts(userActions: 1, contentInteractions: 1, systemEvents: 1)

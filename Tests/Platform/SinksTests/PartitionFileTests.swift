@@ -27,7 +27,7 @@ private func claim(_ folder: TemporaryFolder, log: Range<Int64>, rebuild: Bool =
 }
 
 private func found(_ folder: TemporaryFolder) throws -> Int {
-  try SocialReader(directory: folder.path).search("", limit: 200).hits.count
+  try SocialReader(directory: folder.path).search("", limit: 200).items.count
 }
 
 @Test func aFormerOwnerCannotWrite() throws {
@@ -57,16 +57,16 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   let records = (0..<5).map { post($0) }
   #expect(try claim(folder, log: 0..<5).apply(records) == .applied)
   let reader = SocialReader(directory: folder.path)
-  #expect(try reader.search("rain", limit: 9).hits.count == 5)
+  #expect(try reader.search("rain", limit: 9).items.count == 5)
   let rebuilt = try claim(folder, log: 0..<5, rebuild: true)
   #expect(rebuilt.position == 0)
   #expect(try rebuilt.apply(Array(records[..<4])) == .applied)
-  #expect(try reader.search("rain", limit: 9).hits.count == 5)
+  #expect(try reader.search("rain", limit: 9).items.count == 5)
   // After a restart, the rebuild continues and does not start again.
   let restarted = try claim(folder, log: 0..<5)
   #expect(restarted.next == 4)
   #expect(try restarted.apply([records[3], post(4, "sun")]) == .applied)
-  #expect(try reader.search("sun", limit: 9).hits.count == 1)
+  #expect(try reader.search("sun", limit: 9).items.count == 1)
   #expect(
     try FileManager.default.contentsOfDirectory(atPath: folder.path + "/search-index").sorted().first
       == "user-actions-0.2.db")
@@ -205,8 +205,8 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   func with(_ old: String, _ new: String) -> [UInt8] { Array(good.replacingOccurrences(of: old, with: new).utf8) }
   var values: [[UInt8]] = [
     [], Array("null".utf8), Array("7".utf8), Array("[]".utf8), Array(good.utf8.dropLast()), Array((good + " 1").utf8),
-    with("8,", "8.0,"), with("8,", "8e0,"), with("8,", "-8,"), with("8,", "08,"), with("8,", "99999999999999999999,"),
-    with("8,", "9007199254740992,"), with("8,", "\"8\","), with("8,", "0,"), with("8,", "9,"),
+    with("8,", "8.0,"), with("8,", "8e0,"), with("8,", "-8,"), with("8,", "08,"), with("8,", "\"\(String(repeating: "u", count: 129))\","),
+    with("8,", "\"\","), with("8,", "\"a\\nb\","), with("8,", "8,\"visibility\":\"friends\","), with("8,", "0,"), with("8,", "9,"),
     with("\"x\"", "\"\""), with("\"x\"", "[\"x\"]"), with("\"x\"", "null"), with("\"x\"", "\"\\ud800\""),
     with("\"x\"", "\"\\u0000\""), with("\"x\"", "\"\t\""),
     with("\"x\"", "\"\(String(repeating: "x", count: 65_536))\""),
@@ -291,7 +291,7 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   #expect(try found(folder) == 3)
 }
 
-/// Ids are forgotten after 15 minutes. A later copy must not stop the partition.
+/// A record may have an old timestamp, too.
 @Test(arguments: Sink.allCases) func aLateCopyStopsNothing(_ sink: Sink) throws {
   let folder = TemporaryFolder()
   let time: Int64 = 1_750_000_000_000
@@ -316,12 +316,12 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   let folder = TemporaryFolder()
   #expect(try claim(folder, log: 0..<1).apply([post(0, "old")]) == .applied)
   let reader = SocialReader(directory: folder.path)
-  #expect(try reader.search("old", limit: 9).hits.count == 1)
+  #expect(try reader.search("old", limit: 9).items.count == 1)
   for suffix in ["", "-wal", "-shm"] {
     try? FileManager.default.removeItem(atPath: "\(folder.path)/search-index/user-actions-0.1.db\(suffix)")
   }
   #expect(try claim(folder, log: 0..<1).apply([post(0, "new")]) == .applied)
-  #expect(try reader.search("new", limit: 9).hits.count == 1)
+  #expect(try reader.search("new", limit: 9).items.count == 1)
 }
 
 /// Damaged files are rebuilt, because the log still has all data.

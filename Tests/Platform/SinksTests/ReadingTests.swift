@@ -1,63 +1,31 @@
-import ConsumerSimulator
 import Foundation
 import Sinks
 import Social
 import Testing
-
-/// A small platform: every event goes through all sinks, over two partitions, and the reader then answers queries.
-private final class World {
-  let folder = TemporaryFolder()
-  let start: Int64 = 1_750_000_000_000
-  lazy var reader = SocialReader(directory: folder.path)
-  private var log = MemoryLog()
-  private var count: Int64 = 0
-  private var files: [Sink: [PartitionName: PartitionFile]] = [:]
-
-  var now: Int64 { start + count * 1000 }
-
-  /// Adds an event, one second after the last one.
-  @discardableResult
-  func add(_ user: Int64, _ action: Event.Action) throws -> PostID {
-    count += 1
-    let event = Event(id: EventID(milliseconds: now, random: (0, UInt64(count))), user: user, action)
-    let route = event.route(MemoryLog.counts)
-    let name = PartitionName(route.topic, route.partition)
-    log.append(event.json, timestamp: now, to: name)
-    for sink in Sink.allCases where sink.topics.contains(route.topic) {
-      let file =
-        try files[sink]?[name]
-        ?? PartitionFile.claim(sink, of: name, counts: MemoryLog.counts, log: 0..<0, in: folder.path)
-      files[sink, default: [:]][name] = file
-      let outcome = try file.apply(log.read(name, from: file.position, limit: 1))
-      #expect(outcome == .applied)
-    }
-    return event.postID
-  }
-}
 
 @Test func aTimelineHasPostsAndSharesOfFollowedUsers() throws {
   let world = World()
   let old = try world.add(2, .post(text: "old"))
   let stranger = try world.add(9, .post(text: "stranger"))
   let mine = try world.add(1, .post(text: "mine"))
-  for friend: Int64 in [2, 3, 4] { try world.add(1, .follow(friend)) }
+  for friend: UserID in [2, 3, 4] { try world.add(1, .follow(friend)) }
   try world.add(1, .mute(4))
   try world.add(2, .share(try world.add(4, .post(text: "muted"))))
   let deleted = try world.add(3, .post(text: "deleted"))
   try world.add(2, .share(stranger))
   try world.add(3, .share(stranger))
   try world.add(3, .delete(deleted))
-  for fan: Int64 in [5, 6, 7] { try world.add(fan, .like(old)) }
+  for fan: UserID in [5, 6, 7] { try world.add(fan, .like(old)) }
   try world.add(6, .unlike(old))
   let comment = try world.add(8, .comment(old, text: "yes"))
-  let posts = try world.reader.timeline(of: 1, limit: 50).posts
+  let posts = try world.reader.timeline(of: 1, limit: 50).items
   #expect(posts.map(\.post) == [stranger, mine, old])
   #expect(posts.first?.sharedBy == 3 && posts.first?.shares == 2)
   #expect(posts.last?.likes == 2 && posts.last?.comments == 1)
-  #expect(try world.reader.comments(on: old, limit: 5).posts.map(\.post) == [comment])
+  #expect(try world.reader.thread(.id(old), limit: 5)?.comments.items.map(\.post) == [comment])
   try world.add(9, .deleteAccount)
-  #expect(try world.reader.timeline(of: 1, limit: 50).posts.map(\.post) == [mine, old])
-  #expect(try world.reader.search("stranger", limit: 5).hits.isEmpty)
+  #expect(try world.reader.timeline(of: 1, limit: 50).items.map(\.post) == [mine, old])
+  #expect(try world.reader.search("stranger", limit: 5).items.isEmpty)
 }
 
 /// Posts that have not arrived yet are not deleted.
@@ -75,38 +43,38 @@ private final class World {
 
 @Test func aDeletedAccountIsNeitherFollowedNorNotified() throws {
   let world = World()
-  for friend: Int64 in [2, 3, 4, 5] { try world.add(1, .follow(friend)) }
+  for friend: UserID in [2, 3, 4, 5] { try world.add(1, .follow(friend)) }
   try world.add(1, .mute(4))
-  #expect(try world.reader.notifications(of: 3, limit: 5).notices.count == 1)
+  #expect(try world.reader.notifications(of: 3, limit: 5).items.count == 1)
   try world.add(3, .deleteAccount)
   #expect(try Set(world.reader.followed(by: 1)) == [2, 5])
-  #expect(try world.reader.notifications(of: 3, limit: 5).notices.isEmpty)
+  #expect(try world.reader.notifications(of: 3, limit: 5).items.isEmpty)
 }
 
 @Test func usersSeeTheirOwnLikesAndShares() throws {
   let world = World()
-  let posts = try (2...5).map { try world.add($0, .post(text: "by \($0)")) }
+  let posts = try users(2...5).map { try world.add($0, .post(text: "by \($0)")) }
   try world.add(1, .like(posts[0]))
   try world.add(1, .like(posts[1]))
   try world.add(1, .unlike(posts[1]))
   try world.add(1, .share(posts[2]))
   try world.add(1, .comment(posts[3], text: "by 1"))
   try world.add(6, .like(posts[3]))
-  let marks = try world.reader.marks(of: 1, on: posts)
-  #expect(marks.liked == [posts[0]] && marks.shared == [posts[2]])
-  #expect(try world.reader.marks(of: 1, on: []) == OwnMarks())
+  let marks = try posts.compactMap { try world.post($0, as: 1)?.marks }
+  #expect(marks.map(\.isLiked) == [true, false, false, false] && marks.map(\.isShared) == [false, false, true, false])
+  #expect(try world.post(posts[0])?.marks == nil)
 }
 
 @Test func pagesOfATimelineShowEverythingOnce() throws {
   let world = World()
   var posts: [PostID] = []
-  for friend: Int64 in 2...6 { try world.add(1, .follow(friend)) }
-  for number: Int64 in 0..<40 { posts.append(try world.add(2 + number * number % 5, .post(text: "\(number)"))) }
+  for friend in users(2...6) { try world.add(1, .follow(friend)) }
+  for number: Int64 in 0..<40 { posts.append(try world.add(UserID(number: 2 + number * number % 5), .post(text: "\(number)"))) }
   var shown: [PostID] = []
   var before: EventID?
   repeat {
     let page = try world.reader.timeline(of: 1, limit: 7, before: before)
-    shown += page.posts.map(\.post)
+    shown += page.items.map(\.post)
     before = page.next
   } while before != nil
   #expect(shown == posts.reversed())
@@ -117,7 +85,7 @@ private final class World {
   let rain = try world.add(7, .post(text: "Rain in the city #Weather"))
   let sun = try world.add(8, .post(text: "\"sun\" AND rain* NOT 7 #weather"))
   let umlaut = try world.add(8, .post(text: "Größe OR nothing"))
-  func found(_ text: String) throws -> [PostID] { try world.reader.search(text, limit: 10).hits.map(\.post) }
+  func found(_ text: String) throws -> [PostID] { try world.reader.search(text, limit: 10).items.map(\.post) }
   #expect(try found("") == [umlaut, sun, rain])
   #expect(try found("rai") == [sun, rain])
   #expect(try found("rai city") == [])
@@ -125,7 +93,7 @@ private final class World {
   #expect(try found("#weather from:8") == [sun])
   #expect(try found("from:7") == [rain])
   #expect(try found("7") == [sun])
-  #expect(try found("grosse") == [])
+  #expect(try found("grosse") == [umlaut])
   #expect(try found("größe") == [umlaut])
   // FTS5 and SQL syntax in a query is only text.
   for text in [
@@ -140,12 +108,12 @@ private final class World {
 @Test func pagesOfASearchShowEverythingOnce() throws {
   let world = World()
   var posts: [PostID] = []
-  for number: Int64 in 1...30 { posts.append(try world.add(number * number % 7 + 1, .post(text: "rain \(number)"))) }
+  for number: Int64 in 1...30 { posts.append(try world.add(UserID(number: number * number % 7 + 1), .post(text: "rain \(number)"))) }
   var shown: [PostID] = []
   var before: SearchPosition?
   repeat {
     let page = try world.reader.search("rain", limit: 4, before: before)
-    shown += page.hits.map(\.post)
+    shown += page.items.map(\.post)
     // Clients send the position as text.
     before = try page.next.map { try #require(SearchPosition($0.description)) }
   } while before != nil
@@ -157,14 +125,14 @@ private final class World {
   let world = World()
   let post = try world.add(1, .post(text: "mine"))
   let gone = try world.add(1, .post(text: "gone"))
-  for fan: Int64 in [2, 3, 4, 5, 6] { try world.add(fan, .like(post)) }
+  for fan: UserID in [2, 3, 4, 5, 6] { try world.add(fan, .like(post)) }
   for _ in 0..<3 { try world.add(2, .comment(post, text: "again")) }
   try world.add(1, .like(post))
   try world.add(3, .unlike(post))
   try world.add(4, .follow(1))
   try world.add(5, .like(gone))
   try world.add(1, .delete(gone))
-  let notices = try world.reader.notifications(of: 1, limit: 10).notices
+  let notices = try world.reader.notifications(of: 1, limit: 10).items
   #expect(notices.map(\.kind) == [.follow, .comment, .like])
   #expect(notices.map(\.people) == [1, 1, 4])
   #expect(notices.map(\.names) == [[4], [2], [6, 5, 4]])
@@ -184,14 +152,14 @@ private final class World {
   try world.add(2, .follow(3))
   try world.add(3, .deleteAccount)
   try FileManager.default.removeItem(atPath: world.folder.path + "/timeline")
-  #expect(try world.reader.notifications(of: 1, limit: 10).notices.map(\.post) == [post])
-  #expect(try world.reader.notifications(of: 3, limit: 10).notices.isEmpty)
+  #expect(try world.reader.notifications(of: 1, limit: 10).items.map(\.post) == [post])
+  #expect(try world.reader.notifications(of: 3, limit: 10).items.isEmpty)
 }
 
 @Test func trendsAreTagsAboveTheirUsualRate() throws {
   let world = World()
-  for user: Int64 in 1...6 { try world.add(user, .post(text: "#rain and #sun")) }
-  for user: Int64 in 7...9 { try world.add(user, .post(text: "#rain #rare")) }
+  for user in users(1...6) { try world.add(user, .post(text: "#rain and #sun")) }
+  for user in users(7...9) { try world.add(user, .post(text: "#rain #rare")) }
   // A tag that only one person uses is not a trend.
   for _ in 0..<9 { try world.add(1, .post(text: "#me")) }
   let trends = try world.reader.trends(minutes: 5, now: world.now)
@@ -199,20 +167,20 @@ private final class World {
   #expect(trends.map(\.people) == [9, 6] && trends.map(\.usual) == [1, 1])
   #expect(try world.reader.counts(minutes: 5, now: world.now) == ["post": 18])
   // When a post is deleted, its tags no longer count.
-  for user: Int64 in 21...25 { try world.add(user, .delete(try world.add(user, .post(text: "#oops")))) }
+  for user in users(21...25) { try world.add(user, .delete(try world.add(user, .post(text: "#oops")))) }
   #expect(try world.reader.trends(minutes: 5, now: world.now).map(\.tag) == ["rain", "sun"])
 }
 
 @Test func recommendationsComeFromPeopleWithTheSameTaste() throws {
   let world = World()
-  // Two groups: people 100… follow authors 1 to 5, and people 200… follow authors 11 to 15.
+  // Two groups: people 100… follow authors 1 to 5, and others follow five other authors.
   for person: Int64 in 0..<12 {
     for author: Int64 in 1...5 where (person + author) % 4 > 0 {
-      try world.add(100 + person, .follow(author))
-      try world.add(200 + person, .follow(10 + author))
+      try world.add(UserID(number: 100 + person), .follow(UserID(number: author)))
+      try world.add(user("fan \(person)"), .follow(user("author \(author)")))
     }
   }
-  for author: Int64 in 1...3 { try world.add(300, .follow(author)) }
+  for author in users(1...3) { try world.add(300, .follow(author)) }
   try world.reader.buildModel()
   let found = try world.reader.recommendations(for: 300, limit: 2)
   #expect(Set(found.map(\.user)) == [4, 5])
@@ -221,7 +189,7 @@ private final class World {
       Issue.record("\(recommendation)")
       continue
     }
-    #expect((1...3).contains(author))
+    #expect(users(1...3).contains(author))
   }
   // This user has too few favourite authors, so recommendations come from followed users.
   try world.add(301, .follow(100))

@@ -32,9 +32,17 @@ private func list(_ text: String, maximum: Int = 10) throws -> (events: [String]
     #expect(found.events == ["{\"a\":1}", "{\"b\":", "{\"c\":3}"] && !found.isSingle)
   }
 
+  @Test(arguments: [#"{"a":"\ud83d"}"#, "{\"a\":\"\u{1}\"}", #"{"a":NaN}"#, #"{"a":1,}"#, #"{"a":"\x]"}"#, "oops"])
+  func anInvalidEventDoesNotAffectOthers(_ bad: String) throws {
+    for events in [[bad, "{}", "{}"], ["{}", bad, "{}"], ["{}", "{}", bad]] {
+      #expect(try list("[" + events.joined(separator: ",") + "]").events == events)
+      #expect(try list(events.joined(separator: "\n")).events == events)
+    }
+  }
+
   @Test(arguments: [
     "", "  ", "5", "\"{}\"", "null", "{", "{} {}", "{},{}", "[{}", "[{},]", "[{} {}]", "[{}] {}", "[{}]\n[{}]",
-    "[{\"a\":\"\u{1}\"}]", "{\"a\"}", "\u{feff}{}",
+    "[{\"a\":\"]", "{\"a\"}", "\u{feff}{}",
   ])
   func invalidListsAreRejected(_ text: String) { #expect(throws: EventError.self) { try list(text) } }
 

@@ -34,23 +34,23 @@ private func problem(_ json: [UInt8]) -> String {
     (#"{"id":"ID","type":"like","user_id":7}"#, "post_id: is missing"),
     (
       #"{"id":"ID","type":"like","user_id":7,"post_id":"7"}"#,
-      "post_id: must be AUTHOR-ID, a user's number and a version 7 UUID"
+      "post_id: must be AUTHOR-ID, a user's id and a version 7 UUID"
     ),
     (#"{"type":"account_deleted","user_id":7}"#, "id: is missing"),
     (#"{"id":7,"type":"account_deleted","user_id":7}"#, "id: must be a string"),
     (#"{"id":"0190b5a2-7c3e-4abc-8def-0123456789ab","type":"post"}"#, "id: must be a version 7 UUID"),
     (#"{"id":"ID","id":"ID","type":"post"}"#, "id: appears twice"),
     (
-      #"{"id":"ID","type":"post","user_id":"7","text":"a"}"#,
-      "user_id: must be a whole number from 1 to 9007199254740991"
+      #"{"id":"ID","type":"post","user_id":"","text":"a"}"#,
+      "user_id: \(UserID.rule)"
     ),
     (
       #"{"id":"ID","type":"post","user_id":7.0,"text":"a"}"#,
-      "user_id: must be a whole number from 1 to 9007199254740991"
+      "user_id: \(UserID.rule)"
     ),
     (
-      #"{"id":"ID","type":"post","user_id":99999999999999999999,"text":"a"}"#,
-      "user_id: must be a whole number from 1 to 9007199254740991"
+      #"{"id":"ID","type":"post","user_id":-7,"text":"a"}"#,
+      "user_id: \(UserID.rule)"
     ),
     (#"{"id":"ID","type":"post","user_id":7,"text":""}"#, "text: must not be empty"),
     (#"{"id":"ID","type":"post","user_id":7,"text":"a\u0000b"}"#, "text: has a NUL character"),
@@ -126,7 +126,7 @@ func errorsNameTheField(_ row: (json: String, problem: String)) {
     last = id
   }
   #expect(EventID(milliseconds: .min, random: (0, 0)).milliseconds == 0)
-  #expect(PostID("07-\(id)") == nil && PostID("-\(id)") == nil && PostID("0-\(id)") == nil)
+  #expect(PostID("07-\(id)")?.author.name == "07" && PostID("-\(id)") == nil && PostID("0-\(id)") == nil)
 }
 
 @Test func routesFollowThePartitionCounts() throws {
@@ -141,9 +141,4 @@ func errorsNameTheField(_ row: (json: String, problem: String)) {
     let system = Event(id: id, user: 0, .system(.jobFailed, host: "a", detail: "b")).route(counts)
     #expect(system.key.isEmpty && (0..<count).contains(system.partition))
   }
-}
-
-@Test func tagsAreWordsAfterANumberSign() {
-  #expect(Tags.of("#Rain and #rain, a#b ##two #straße_7! # #") == ["rain", "two", "straße_7"])
-  #expect(Tags.of((0..<99).map { "#t\($0)" }.joined(separator: " ")).count == Tags.maximumCount)
 }

@@ -1,3 +1,5 @@
+import Social
+
 /// Limits how many events a token's user may write per second on average. The same number may come at once.
 struct RateLimit {
   static let eventsPerSecond: Int64 = 20
@@ -5,11 +7,11 @@ struct RateLimit {
   private static let maximumUsers = 100_000
 
   /// The time until which each user has used the allowed rate.
-  private var usedUp: [Int64: Int64] = [:]
+  private var usedUp: [UserID: Int64] = [:]
 
   /// Counts events. Returns the number of seconds until the user may write again, or 0 if the user may write now. A
   /// batch is always accepted as a whole, and then delays the next one.
-  mutating func wait(_ user: Int64, events: Int, now: Int64) -> Int {
+  mutating func wait(_ user: UserID, events: Int, now: Int64) -> Int {
     let until = max(usedUp[user] ?? 0, now)
     // A user may be one second ahead of the rate.
     guard until - now < 1_000_000_000 else { return Int((until - now) / 1_000_000_000) }

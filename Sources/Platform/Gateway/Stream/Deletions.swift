@@ -4,7 +4,7 @@ import Social
 struct Deletions: Sendable {
   /// Posts, comments and shares.
   var posts: Set<PostID> = []
-  var users: Set<Int64> = []
+  var users: Set<UserID> = []
 
   mutating func add(_ entry: StreamEntry) {
     if entry.type == .delete, let post = entry.post { posts.insert(post) }

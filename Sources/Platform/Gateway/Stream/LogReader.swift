@@ -17,7 +17,7 @@ final class LogReader {
   }
 
   private let client: GroupMember
-  private let partitions: PartitionNumbers
+  let partitions: PartitionNumbers
   private var positions: [GroupMember.Partition: Int64] = [:]
   /// Partitions that have no position, or whose position may not be in the log. They are not read.
   private var waiting: [GroupMember.Partition]

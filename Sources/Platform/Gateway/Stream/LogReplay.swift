@@ -50,7 +50,7 @@ final class LogReplay: @unchecked Sendable {
     var entries = log.begin().compactMap(\.gap)
     var bytes = 0
     log.read { record, name, number in
-      var entry = StreamEntry(record, name, number)
+      var entry = StreamEntry(record, name, number, of: log.partitions.counts[.userActions])
       entry.decode()
       entries.append(entry)
       bytes += record.value?.count ?? 0

@@ -73,7 +73,7 @@ final class LogTail: Sendable {
         if record.offset < ends[number] ?? 0 {
           events.append(.found(partition: number, offset: record.offset))
         } else {
-          events.append(.read(StreamEntry(record, name, number)))
+          events.append(.read(StreamEntry(record, name, number, of: log.partitions.counts[.userActions])))
         }
         return events.count < LogTail.batch
       }

@@ -1,5 +1,6 @@
 import JSON
 import KafkaClient
+import Language
 import Sinks
 import Social
 
@@ -13,17 +14,22 @@ struct StreamEntry: Sendable {
   var next: Int64
   var type = EventType.post
   /// The acting user.
-  var user: Int64 = 0
+  var user = UserID.nobody
   /// The user whom it concerns: a post's author, or the target.
-  var other: Int64 = 0
-  /// The post, comment or share that it creates or deletes.
+  var other = UserID.nobody
+  /// See `Event.stamp`.
+  var stamp: Int64 = 0
+  /// The keys of the mentions in its text, or of the handle in a profile.
+  var mentions: [String] = []
+  /// The post, comment or share that it creates, edits or deletes.
   var post: PostID?
   /// True if this entry stands for records that can no longer be read.
   var isGap = false
-  /// The lines of a server-sent event without its id, and an empty line. Empty if the record is not a valid event.
+  /// The lines of a server-sent event without its id, and an empty line. Empty if the record is not a valid event, or is
+  /// from an app's past.
   var lines: [UInt8] = []
   /// The record until it is decoded.
-  private var record: (value: [UInt8], partition: PartitionName)?
+  private var record: (value: [UInt8], partition: PartitionName, partitions: Int32)?
 
   var isDecoded: Bool { record == nil }
   /// Its additional memory in bytes.
@@ -34,10 +40,12 @@ struct StreamEntry: Sendable {
     self.next = next
   }
 
-  init(_ record: ConsumedRecord, _ name: PartitionName, _ number: Int) {
+  /// `partitions` is the number of partitions of `user-actions`.
+  init(_ record: ConsumedRecord, _ name: PartitionName, _ number: Int, of partitions: Int32) {
     self.init(partition: number, next: record.offset + 1)
     let value = record.value ?? []
-    self.record = (value, name)
+    self.record = (value, name, partitions)
+    stamp = record.timestamp
     if Self.mayDelete(value) { decode() }
   }
 
@@ -55,13 +63,19 @@ struct StreamEntry: Sendable {
   private static let signs = ["delete", "\\u006", "\\u007"].map { Array($0.utf8) }
 
   mutating func decode() {
-    guard let (value, name) = record else { return }
+    guard let (value, name, partitions) = record else { return }
     record = nil
-    guard let event = try? Event(json: value) else { return }
+    guard let event = try? Event(json: value), event.topic == name.topic else { return }
+    // Consumers set an action aside that is not in its user's partition.
+    guard name.topic != .userActions || event.user.partition(of: partitions) == name.partition else { return }
     type = event.type
     user = event.user
-    other = Self.other(event.action)
+    other = event.other ?? .nobody
     post = Self.post(event)
+    stamp = event.stamp(arrival: stamp)
+    if event.isImported { return }
+    if let text = event.writing?.text { mentions = Entity.mentions(in: text).map(\.key) }
+    if case .profile(let parts) = event.action, let handle = parts[.handle] { mentions = [Entity.key(of: handle)] }
     lines.reserveCapacity(value.count + 64)
     lines.append(contentsOf: "data: {\"at\":\"".utf8)
     lines.append(contentsOf: name.topic.name.utf8)
@@ -91,18 +105,8 @@ struct StreamEntry: Sendable {
   private static func post(_ event: Event) -> PostID? {
     switch event.action {
     case .post, .comment, .share: event.postID
-    case .delete(let post): post
+    case .delete(let post), .edit(let post, _): post
     default: nil
-    }
-  }
-
-  private static func other(_ action: Event.Action) -> Int64 {
-    switch action {
-    case .comment(let post, _), .share(let post), .like(let post), .unlike(let post), .delete(let post),
-      .view(let post, _), .click(let post), .save(let post), .react(let post, _):
-      post.author
-    case .follow(let user), .unfollow(let user), .mute(let user), .unmute(let user): user
-    case .post, .deleteAccount, .system: 0
     }
   }
 }

@@ -1,81 +1,88 @@
 import HTTPServer
+import Sinks
 import Social
 
 /// Selects the events of a stream.
 struct StreamFilter: Equatable {
   /// Selects actions of users whom this user follows, and actions that concern this user.
-  var home: Int64?
-  var user: Int64?
+  var home: UserID?
+  var user: UserID?
   var type: EventType?
   var caller = Caller.anyone
-  /// The followed users. The user's own events update this set.
-  var followed: Set<Int64> = []
+  /// The user whose blocks and mutes hold.
+  var viewer: UserID?
+  /// Those of the viewer. The events of the stream keep them up to date.
+  var relations = Relations()
 
   init() {}
 
   init(_ request: HTTPRequest, _ caller: Caller) throws(Refusal) {
+    let parameters = Parameters(request: request)
     self.caller = caller
-    home = try Self.user(request, "home")
-    user = try Self.user(request, "user")
+    home = try parameters.user("home")
+    user = try parameters.user("user")
+    viewer = home == nil ? try parameters.viewer() : home
     if let name = request.query("type") {
       guard let type = EventType(rawValue: name) else { throw .invalid("type", "is not in the event catalogue") }
       self.type = type
     }
-    if let home, !caller.mayAct(as: home) { throw .forbidden("home", to: caller) }
-  }
-
-  private static func user(_ request: HTTPRequest, _ name: String) throws(Refusal) -> Int64? {
-    guard let text = request.query(name) else { return nil }
-    guard let user = UserID.number(Array(text.utf8)) else {
-      throw .invalid(name, "must be a whole number from 1 to \(UserID.range.upperBound)")
-    }
-    return user
+    if let viewer, !caller.mayAct(as: viewer) { throw .forbidden(home == nil ? "as" : "home", to: caller) }
   }
 
   /// Whether to send an entry. Call it once for every entry, in order.
   mutating func takes(_ entry: StreamEntry) -> Bool {
     if entry.isGap { return true }
-    guard !entry.lines.isEmpty else { return false }
-    if let type, entry.type != type { return false }
-    if let user, entry.user != user { return false }
-    if let home { return isForHome(entry, of: home) }
-    switch caller {
-    case .anyone: return true
-    case .user(let own): return entry.user == own || Self.isPublic(entry.type) || Self.notifies(own, entry)
-    }
+    learn(from: entry)
+    guard !entry.lines.isEmpty, type ?? entry.type == entry.type, user ?? entry.user == entry.user else { return false }
+    guard let viewer, entry.user != viewer else { return true }
+    if hides(entry.user, from: viewer) || hides(entry.other, from: viewer) { return false }
+    // Nobody learns who mutes or blocks them.
+    if entry.other == viewer, [.mute, .unmute, .block, .unblock].contains(entry.type) { return false }
+    if home != nil { return concerns(viewer, entry) || isFollowed(entry, by: viewer) }
+    return caller == .anyone || Self.isPublic(entry.type) || concerns(viewer, entry)
   }
 
-  private mutating func isForHome(_ entry: StreamEntry, of home: Int64) -> Bool {
-    if entry.user == home {
-      follow(entry)
-      return true
-    }
+  /// Notes the viewer's follows, mutes and blocks, and others' blocks of the viewer. A late one changes nothing.
+  mutating func learn(from entry: StreamEntry) {
+    guard let viewer, entry.user == viewer || entry.other == viewer else { return }
+    if entry.user == viewer { relations.mentionKeys.formUnion(entry.type == .profile ? entry.mentions : []) }
+    let kind: Bond.Kind
     switch entry.type {
-    case .post, .delete, .accountDeleted: return followed.contains(entry.user)
-    case .share: return entry.other == home || followed.contains(entry.user)
-    case .comment, .like, .follow: return entry.other == home
-    default: return false
+    case .follow, .unfollow: kind = .follow
+    case .mute, .unmute: kind = .mute
+    case .block, .unblock: kind = .block
+    default: return
     }
+    let bond = Bond(entry.user, kind, .user(entry.other))
+    guard entry.user == viewer || kind == .block, entry.stamp >= relations.bonds[bond]?.stamp ?? .min else { return }
+    relations.bonds[bond] = .init(stamp: entry.stamp, holds: [.follow, .mute, .block].contains(entry.type))
   }
 
-  /// Updates the set of followed users after the user's own events.
-  mutating func follow(_ entry: StreamEntry) {
+  private func holds(_ user: UserID, _ kind: Bond.Kind, _ target: UserID) -> Bool {
+    relations.bonds[Bond(user, kind, .user(target))]?.holds ?? false
+  }
+
+  private func hides(_ user: UserID, from viewer: UserID) -> Bool {
+    !relations.bonds.isEmpty && (holds(viewer, .mute, user) || holds(viewer, .block, user) || holds(user, .block, viewer))
+  }
+
+  private func isFollowed(_ entry: StreamEntry, by viewer: UserID) -> Bool {
+    Self.isPublic(entry.type) && entry.type != .comment && holds(viewer, .follow, entry.user)
+  }
+
+  /// Whether the user gets a notification about it. Nobody learns who reads or saves.
+  private func concerns(_ user: UserID, _ entry: StreamEntry) -> Bool {
     switch entry.type {
-    case .follow: followed.insert(entry.other)
-    case .unfollow, .mute: followed.remove(entry.other)
-    default: break
+    case .like, .follow, .share: entry.other == user
+    case .post, .comment, .edit: entry.other == user || !relations.mentionKeys.isDisjoint(with: entry.mentions)
+    default: false
     }
-  }
-
-  /// Whether the user gets a notification about this like or follow. Nobody learns who reads, saves or mutes.
-  private static func notifies(_ user: Int64, _ entry: StreamEntry) -> Bool {
-    entry.other == user && (entry.type == .like || entry.type == .follow)
   }
 
   /// Whether everybody can see these events on the user's page.
   private static func isPublic(_ type: EventType) -> Bool {
     switch type {
-    case .post, .comment, .share, .delete, .accountDeleted: true
+    case .post, .comment, .share, .unshare, .edit, .delete, .profile, .accountDeleted: true
     default: false
     }
   }

@@ -60,20 +60,20 @@ final class Streams: @unchecked Sendable {
     do throws(Refusal) {
       let filter = try StreamFilter(request, caller)
       let position = try position(request)
-      guard let home = filter.home else { return begin(filter, position, responder) }
+      guard let viewer = filter.viewer else { return begin(filter, position, responder) }
       let reader = reader
       loop.offload {
         Result { () throws(DatabaseError) in
           let progress = try reader.progress(of: .timeline)
-          return (try reader.followed(by: home), progress)
+          return (try reader.relations(of: viewer), progress)
         }
       } then: { [self] result in
-        var filter = filter
-        if case .success(let (followed, progress)) = result {
-          filter.followed = Set(followed)
-          catchUp(&filter, home, progress)
+        guard case .success(let (relations, progress)) = result else {
+          return responder.respond(Refusal.notReady("the user's blocks cannot be read now").response)
         }
-        // Without results, the stream still has events that concern the user.
+        var filter = filter
+        filter.relations = relations
+        catchUp(&filter, progress)
         begin(filter, position, responder)
       }
     } catch { responder.respond(error.response) }
@@ -89,14 +89,12 @@ final class Streams: @unchecked Sendable {
     return position
   }
 
-  /// Adds follows that are newer than the results.
-  private func catchUp(_ filter: inout StreamFilter, _ home: Int64, _ progress: [PartitionName: SocialReader.Progress])
-  {
+  /// Adds the follows, mutes and blocks that are newer than the results.
+  private func catchUp(_ filter: inout StreamFilter, _ progress: [PartitionName: SocialReader.Progress]) {
     let known = StreamPosition(
       next: partitions.names.map { progress[$0]?.next ?? ($0.topic == .userActions ? 0 : .max) })
     for number in (ring.number(after: known) ?? ring.first)..<ring.end where ring.isNew(number, to: known) {
-      let entry = ring[number]
-      if entry.user == home { filter.follow(entry) }
+      filter.learn(from: ring[number])
     }
   }
 

@@ -1,3 +1,5 @@
+import { remember } from "./names.js";
+
 /** An error from the gateway. `status` is 0 if the gateway did not answer. */
 export class Problem extends Error {
   constructor(status, error = {}, wait = 0) {
@@ -23,6 +25,7 @@ export async function ask(path, body) {
   if (!response.ok) throw new Problem(response.status, answer?.error, Number(response.headers.get("Retry-After")));
   // This is not the gateway's answer (for example a hotel's login page), or the answer is incomplete.
   if (!answer) throw new Problem(0);
+  remember(answer.profiles);
   return answer;
 }
 

@@ -22,5 +22,4 @@ export function eventID() {
 export const timeOf = (id) => parseInt(id.slice(0, 8) + id.slice(9, 13), 16);
 
 /** A post's id consists of its author and the id of the event that created it. */
-export const authorOf = (post) => Number(post.split("-", 1)[0]);
-export const postTime = (post) => timeOf(post.slice(post.indexOf("-") + 1));
+export const authorOf = (post) => post.slice(0, -37);

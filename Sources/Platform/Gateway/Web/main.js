@@ -1,8 +1,10 @@
 import { Problem } from "./api.js";
 import { make, say, tellTimes } from "./dom.js";
 import { become, me } from "./me.js";
+import { pathOf } from "./names.js";
 import { drain, forget, outbox, send, waiting } from "./outbox.js";
 import * as pages from "./pages.js";
+import { people, suggested, user } from "./people.js";
 
 const element = (id) => document.getElementById(id);
 const [view, beside, composer, text, trouble, room] = ["view", "beside", "composer", "text", "trouble", "room"].map(element);
@@ -21,17 +23,18 @@ function open() {
   document.title = `${page.title} · StreamSocial`;
   composer.hidden = !page.composer;
   view.replaceChildren(...page.elements);
+  element("mine").href = `#/user/${pathOf(me())}`;
   for (const link of document.querySelectorAll("nav a")) {
-    if (link.getAttribute("href") === `#/${name}`) link.setAttribute("aria-current", "page");
+    if (link.getAttribute("href") === `#/${path}`) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
   }
-  others = [pages.trends(), pages.people()].filter((other) => other.title !== page.title);
+  others = [pages.trends(), suggested()].filter((other) => other.title !== page.title);
   beside.replaceChildren(...others.flatMap((other) => other.elements));
   scrollTo(0, 0);
   refresh();
 }
 
-const routes = { search: pages.search, trends: pages.trends, inbox: pages.inbox, people: pages.people, post: pages.post, user: pages.user };
+const routes = { search: pages.search, trends: pages.trends, inbox: pages.inbox, people, post: pages.post, user };
 
 /** A part of the address, which can be any text. */
 function decoded(text) {
@@ -72,6 +75,7 @@ async function refresh(after = "") {
     wanted = null;
     try {
       await mine.refresh(place);
+      showUnread(await pages.unread(place));
       for (const other of beyond) if (reading === mine && beside.offsetParent) await other.refresh();
     } catch (problem) {
       if (reading !== mine) return;
@@ -88,6 +92,12 @@ async function refresh(after = "") {
     duration = performance.now() - begun;
   }
   if (reading === mine) reading = null;
+}
+
+function showUnread(number) {
+  element("unread").hidden = number === 0;
+  element("unread").textContent = number > 9 ? "9+" : number;
+  element("unread").parentElement.setAttribute("aria-label", number ? `Inbox, ${element("unread").textContent} unread` : "Inbox");
 }
 
 // MARK: errors
@@ -145,7 +155,7 @@ function showWaiting() {
       make(
         "div",
         { class: "waiting" },
-        make("p", {}, event.text),
+        make("p", { dir: "auto" }, event.text),
         make(
           "small",
           {},
@@ -189,7 +199,7 @@ function listen() {
   stream?.close();
   // A browser opens only six connections to a server for all its tabs, so hidden ones must not keep theirs.
   if (document.hidden) return;
-  stream = new EventSource(`v1/stream?home=${me()}`);
+  stream = new EventSource(`v1/stream?home=${pathOf(me())}`);
   // An event is only a signal to reload the data. The stream may be ahead of the results, so the load waits for it.
   stream.onmessage = ({ data }) => {
     newest = JSON.parse(data).at;
@@ -210,7 +220,7 @@ function listen() {
 element("me").value = me();
 element("who").addEventListener("submit", (event) => event.preventDefault());
 element("me").addEventListener("change", ({ target }) => {
-  if (target.reportValidity()) actAs(Number(target.value));
+  if (target.reportValidity()) actAs(target.value.trim());
 });
 
 // Otherwise, the link would change the address and open another page.

@@ -3,7 +3,7 @@
 
 import { outbox, send, waiting } from "./outbox.js";
 
-const undoes = { unlike: "like", unfollow: "follow" };
+const undoes = { unlike: "like", unshare: "share", unfollow: "follow", unmute: "mute", unblock: "block" };
 
 /** Recent actions: `like:POST` is true, or false if the like was removed. */
 const recent = new Map();
@@ -11,12 +11,13 @@ const recent = new Map();
 const nameOf = ({ type, post_id: post, target_id: user }) => `${undoes[type] ?? type}:${post ?? user}`;
 const note = (event) => recent.set(nameOf(event), !undoes[event.type]);
 
-export const me = () => Number(localStorage.getItem("me")) || 7;
+/** Always a string. To the gateway, "7" and 7 are the same user. */
+export const me = () => localStorage.getItem("me") || "7";
 
 export function become(user) {
   localStorage.setItem("me", user);
   recent.clear();
-  waiting().filter((event) => event.user_id === me()).forEach(note);
+  waiting().filter((event) => String(event.user_id) === me()).forEach(note);
 }
 
 /** Sends an action on a post (`post_id`) or a user (`target_id`). */
@@ -30,6 +31,9 @@ export function isDone(kind, what, told = false) {
   if (recent.get(name) === told && !waiting().some((event) => nameOf(event) === name)) recent.delete(name);
   return recent.get(name) ?? told;
 }
+
+/** Whether a mute or block of this user still waits to be sent. */
+export const isHidden = (user) => waiting().some(({ type, target_id: target }) => (type === "mute" || type === "block") && target === String(user));
 
 outbox.addEventListener("refused", ({ detail }) => recent.delete(nameOf(detail.event)));
 become(me());

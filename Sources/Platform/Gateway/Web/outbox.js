@@ -1,13 +1,13 @@
 // The browser keeps every action until the gateway confirms that it is in the log, also during outages and when the page is
 // closed. An event is sent again with the same id, so it counts once.
 
-import { ask, Problem, query } from "./api.js";
+import { ask, Problem } from "./api.js";
 import { adjustClock, eventID, now, timeOf } from "./ids.js";
 
 const PREFIX = "outbox:";
 const MAKES_POST = new Set(["post", "comment", "share"]);
-/** The gateway accepts ids that are up to five minutes old. A little earlier, we give an event a new one. */
-const OLDEST = 4 * 60_000;
+/** The gateway accepts ids that are up to seven days old. A little earlier, we give an event a new one. */
+const OLDEST = 7 * 86_400_000 - 3_600_000;
 
 export const outbox = new EventTarget();
 
@@ -110,19 +110,10 @@ function refuse(event, problem) {
   tell("refused", { event, problem });
 }
 
-/**
- * Whether an old event has created its post, and only the answer was lost. A paused broker may still write old events when it
- * continues. So we first send two events that change nothing. The first answer shows that the broker works, and the second
- * event comes after all old ones.
- */
+/** Whether an old event has created its post, and only the answer was lost. */
 async function isThere({ user_id: user, id }) {
-  const post = `${user}-${id}`;
-  let after;
-  for (let count = 0; count < 2; count++) {
-    after = (await ask("events", { id: eventID(), type: "unlike", user_id: user, post_id: post })).at;
-  }
   try {
-    await ask(query(`posts/${post}`, { after }));
+    await ask(`posts/${encodeURIComponent(`${user}-${id}`)}`);
     return true;
   } catch (problem) {
     if (problem.status !== 404) throw problem;

@@ -3,68 +3,29 @@
 
 import { ask, query } from "./api.js";
 import { count, make, say, show, when } from "./dom.js";
-import { authorOf } from "./ids.js";
-import { act, isDone, me } from "./me.js";
+import { paged } from "./lists.js";
+import { me } from "./me.js";
+import { face, pathOf, person } from "./names.js";
 import { send } from "./outbox.js";
-import { face, person, showPosts } from "./posts.js";
+import { searchFor, showPosts } from "./posts.js";
 
-/** A line that says how old the results are. Hidden while they are up to date. Screen readers read it once, not every second. */
-function old() {
-  const note = make("p", { class: "behind", hidden: true });
-  note.tell = (behind) => {
-    const seconds = Math.round(behind / 1000);
-    const isFresh = behind !== null && seconds < 3;
-    note.textContent = behind === null ? "Results are not ready yet." : `These results are ${count(seconds, "second")} old. They will update by themselves.`;
-    if (note.hidden && !isFresh) say(note.textContent);
-    note.hidden = isFresh;
-  };
-  return note;
-}
+const postID = (post) => post.post_id;
 
-/** A list of posts, the newest first, with a button for older ones. */
-function posts(path, parameters, empty) {
-  const list = make("div", { class: "posts" });
-  const nothing = make("p", { class: "empty", hidden: true }, empty);
-  const behind = old();
-  const more = make("button", { type: "button", hidden: true, onclick: older }, "Older posts");
-  let shown = [];
-  let next;
-
-  function draw() {
-    showPosts(list, shown);
-    nothing.hidden = shown.length > 0;
-    more.hidden = !next;
-  }
-  async function older() {
-    const page = await ask(query(path, { ...parameters, before: next }));
-    const known = new Set(shown.map((post) => post.post_id));
-    shown = [...shown, ...page.posts.filter((post) => !known.has(post.post_id))];
-    next = page.next;
-    draw();
-  }
-  async function refresh(after) {
-    const page = await ask(query(path, { ...parameters, after }));
-    behind.tell(page.behind_ms);
-    // Keep older posts that were loaded before.
-    const last = page.posts.at(-1)?.post_id;
-    const place = page.next ? shown.findIndex((post) => post.post_id === last) : -1;
-    if (place < 0 || shown.length <= page.posts.length) next = page.next;
-    const first = new Set(page.posts.map((post) => post.post_id));
-    shown = [...page.posts, ...(place < 0 ? [] : shown.slice(place + 1).filter((post) => !first.has(post.post_id)))];
-    draw();
-  }
-  return { elements: [behind, list, nothing, more], refresh, count: () => shown.length };
+/** A list of posts. New ones by others wait behind a button. */
+export function posts(path, parameters, empty) {
+  const waits = (post) => String(post.shared_by ?? post.user_id) !== me();
+  return paged({ path, parameters, items: (answer) => answer.posts, key: postID, list: make("div", { class: "posts" }), draw: showPosts, empty, older: "Older posts", waits });
 }
 
 export function home() {
   const hint = ["Nothing here yet. ", make("a", { href: "#/people" }, "Follow somebody"), ", or read ", make("a", { href: "#/search" }, "all posts"), "."];
-  return { title: "Home", composer: true, ...posts(`users/${me()}/timeline`, {}, hint) };
+  return { title: "Home", composer: true, ...posts(`users/${pathOf(me())}/timeline`, {}, hint) };
 }
 
 export function search(_, parameters) {
-  const field = make("input", { id: "query", type: "search", autocomplete: "off", placeholder: "Words, #tag or from:7" });
+  const field = make("input", { id: "query", type: "search", autocomplete: "off", dir: "auto", placeholder: "Words, #tag or from:@handle" });
   field.value = parameters.get("q") ?? "";
-  const found = make("div");
+  const found = make("div", { class: "posts" });
   const form = make("form", { id: "find", role: "search", onsubmit: (event) => event.preventDefault() }, make("label", { for: "query" }, "Search all posts"), field);
   const page = { title: "Search", elements: [form, found] };
   let results;
@@ -93,8 +54,17 @@ export function search(_, parameters) {
 
 export function post([id]) {
   const thread = make("div", { class: "posts" });
-  const comments = make("div", { class: "posts comments" });
-  const field = make("textarea", { id: "answer", rows: 2, maxlength: 2000, required: true });
+  const comments = paged({
+    path: `posts/${pathOf(id)}`, parameters: { as: me() }, key: postID, list: make("div", { class: "posts comments" }), draw: showPosts, empty: "No comments yet.", older: "Older comments",
+    items(answer) {
+      // The address may have a share, or an imported post's own id.
+      id = answer.post.post_id;
+      showPosts(thread, [answer.post]);
+      return answer.comments;
+    },
+  });
+  const below = make("div", { class: "posts" });
+  const field = make("textarea", { id: "answer", dir: "auto", rows: 2, maxlength: 2000, required: true });
   const write = make(
     "form",
     {
@@ -112,96 +82,54 @@ export function post([id]) {
   );
   async function refresh(after) {
     try {
-      const answer = await ask(query(`posts/${encodeURIComponent(id)}`, { as: me(), after }));
-      showPosts(thread, [answer.post]);
-      showPosts(comments, answer.comments);
+      await comments.refresh(after);
+      below.hidden = false;
     } catch (problem) {
       // 400 means that the address has no post's id.
       if (problem.status !== 404 && problem.status !== 400) throw problem;
-      thread.replaceChildren(make("p", { class: "empty" }, "This post was deleted or never existed."));
-      write.hidden = true;
+      thread.replaceChildren(make("p", { class: "empty" }, "This post was deleted, or you cannot see it."));
+      below.hidden = true;
     }
   }
-  return { title: "Post", elements: [thread, write, comments], refresh };
-}
-
-/** A button to follow or unfollow a user. `update` takes the gateway's answer whether the user is followed. */
-function follow(user) {
-  let told;
-  const button = make("button", {
-    type: "button",
-    onclick: () => {
-      act(isDone("follow", user, told) ? "unfollow" : "follow", { target_id: user });
-      button.update(told);
-    },
-  });
-  button.update = (isTold) => {
-    told = isTold;
-    const follows = isDone("follow", user, told);
-    button.textContent = follows ? "Following" : "Follow";
-    button.setAttribute("aria-label", follows ? `Stop following user ${user}` : `Follow user ${user}`);
-  };
-  // Recommended users are not followed yet.
-  button.update(false);
-  return button;
-}
-
-export function user([text]) {
-  const number = Number(text);
-  if (!Number.isSafeInteger(number) || number < 1) return { title: "User", elements: [make("p", { class: "empty" }, "There is no such user.")], refresh() {} };
-  const button = number !== me() && follow(number);
-  const head = make("ul", { class: "card rows" }, make("li", {}, face(number), make("div", {}, make("h2", {}, `User ${number}`)), button));
-  const written = posts("search", { q: `from:${number}`, as: me() }, "No posts yet.");
-  async function refresh(after) {
-    await written.refresh(after);
-    if (button) button.update((await ask(query(`users/${me()}/following`, { after }))).following.includes(number));
-  }
-  return { title: `User ${number}`, elements: [head, ...written.elements], refresh };
+  below.append(write, ...comments.elements);
+  return { title: "Post", elements: [thread, below], refresh };
 }
 
 /** A list of lines. A line that changes is created again. */
-function lines(path, name, empty, line) {
-  const list = make("ul", { class: "rows" });
-  const nothing = make("p", { class: "empty", hidden: true }, empty);
-  const behind = old();
-  async function refresh(after) {
-    const answer = await ask(query(path(), { after }));
-    behind.tell(answer.behind_ms);
-    show(list, answer[name], JSON.stringify, (item) => make("li", {}, line(item)));
-    nothing.hidden = answer[name].length > 0;
-  }
-  return { elements: [behind, list, nothing], refresh };
+function lines(path, name, key, empty, line) {
+  return paged({ path, items: (answer) => answer[name], key, list: make("ul", { class: "rows" }), draw: (list, items) => show(list, items, JSON.stringify, line), empty });
 }
 
-const did = { like: "liked", comment: "commented on", share: "shared", follow: "followed you" };
+const did = { like: "liked", comment: "commented on", share: "shared", mention: "mentioned you in", follow: "followed you" };
+const inboxPath = () => `users/${pathOf(me())}/notifications`;
+/** The time of the newest notification that the user has seen in this browser. */
+const seen = () => Number(localStorage.getItem(`seen:${me()}`));
+
+/** The number of unread notifications, up to 10. */
+export async function unread(after) {
+  return (await ask(query(inboxPath(), { after, limit: 10 }))).notifications.filter(({ time }) => time > seen()).length;
+}
 
 export function inbox() {
-  const notices = lines(() => `users/${me()}/notifications`, "notifications", "Nobody has reacted yet.", ({ kind, post_id: id, people, names, time }) => {
-    const others = people - 1;
-    const who = [person(names[0]), others > 0 && ` and ${count(others, "other")}`];
-    const what = id ? [` ${did[kind]} `, make("a", { href: `#/post/${id}` }, authorOf(id) === me() ? "your post" : "a post")] : ` ${did[kind]}`;
-    return [face(names[0]), make("div", {}, who, what, make("small", {}, when(time)))];
+  const [user, before] = [me(), seen()];
+  const key = ({ kind, post_id: id, time }) => `${kind} ${id} ${time}`;
+  const notices = lines(inboxPath(), "notifications", key, "Nobody has reacted yet.", ({ kind, post_id: id, people, names, time }) => {
+    if (user === me() && time > seen()) localStorage.setItem(`seen:${user}`, time);
+    const who = [person(names[0]), people > 1 && ` and ${count(people - 1, "other")}`];
+    const what = id ? [` ${did[kind]} `, make("a", { href: `#/post/${pathOf(id)}` }, kind === "mention" ? "a post" : "your post")] : ` ${did[kind]}`;
+    return make("li", {}, face(names[0]), make("div", {}, who, what, make("small", {}, when(time))), time > before && make("span", { class: "badge" }, "new"));
   });
   return card("Inbox", notices);
 }
 
 export function trends() {
-  const rows = lines(() => "trends?minutes=5", "trends", "No trends now. A trend needs five people in five minutes.", ({ tag, people, usual }) => {
+  const rows = lines("trends", "trends", ({ tag }) => tag, "No trends now. A trend needs five people in five minutes.", ({ tag, people, usual }) => {
     const times = usual < 1 ? "less than 1" : Math.round(usual);
-    return make("div", {}, make("a", { href: `#/search?q=${encodeURIComponent(`#${tag}`)}` }, `#${tag}`), make("small", {}, `${count(people, "person", "people")} in 5 minutes, usually ${times}`));
+    return make("li", {}, make("div", {}, make("a", { href: searchFor(`#${tag}`), dir: "auto" }, `#${tag}`), make("small", {}, `${count(people, "person", "people")} in 5 minutes, usually ${times}`)));
   });
   return card("Trends", rows);
 }
 
-export function people() {
-  const rows = lines(() => `users/${me()}/recommendations`, "recommendations", "Like or follow somebody to get recommendations here.", ({ user_id: id, because, followed_by: friend }) => [
-    face(id),
-    make("div", {}, person(id), make("small", {}, because ? ["because of your interest in ", person(because)] : ["followed by ", person(friend)])),
-    follow(id),
-  ]);
-  return card("Who to follow", rows);
-}
-
-function card(title, { elements, refresh }) {
+export function card(title, { elements, refresh }) {
   return { title, elements: [make("section", { class: "card" }, make("h2", {}, title), ...elements)], refresh };
 }

@@ -1,75 +1,105 @@
 import { count, icon, make, show, when } from "./dom.js";
-import { authorOf, postTime } from "./ids.js";
-import { act, isDone, me } from "./me.js";
+import { authorOf } from "./ids.js";
+import { act, isDone, isHidden, me } from "./me.js";
+import { face, handle, lookOf, nameOf, pathOf, person, picture } from "./names.js";
+import { send } from "./outbox.js";
 
-export const person = (user) => make("a", { href: `#/user/${user}` }, `user ${user}`);
+export const searchFor = (words) => `#/search?q=${encodeURIComponent(words)}`;
 
-export function face(user) {
-  const link = make("a", { class: "face", href: `#/user/${user}`, "aria-hidden": "true", tabindex: -1 }, String(user).slice(-4));
-  link.style.setProperty("--hue", (user * 137.5) % 360);
-  return link;
+/** A post's text with links. The gateway has found their places, which count code points. */
+function words({ text, entities }) {
+  const signs = [...text];
+  let end = 0;
+  const parts = entities.flatMap((entity) => {
+    const [before, written] = [signs.slice(end, entity.start).join(""), signs.slice(entity.start, entity.end).join("")];
+    end = entity.end;
+    if (entity.type === "tag") return [before, make("a", { href: searchFor(`#${entity.text}`) }, written)];
+    if (entity.type === "link") return [before, make("a", { href: entity.url, dir: "ltr", target: "_blank", rel: "noopener nofollow ugc" }, written)];
+    return [before, entity.user_id ? make("a", { href: `#/user/${pathOf(entity.user_id)}`, dir: "auto" }, written) : written];
+  });
+  return [...parts, signs.slice(end).join("")];
 }
 
-/** A post's text with its tags as links to a search. */
-function words(text) {
-  return text.split(/(#[\p{L}\p{M}\p{N}_]+)/u).map((part, index) =>
-    index % 2 ? make("a", { href: `#/search?q=${encodeURIComponent(part)}` }, part) : part
-  );
+/** Attachments are the app's own. This page shows those of the form `[{"type": "image", "url", "alt"}]`. */
+function pictures({ attachments }) {
+  const images = Array.isArray(attachments) ? attachments.filter((one) => one?.type === "image") : [];
+  return images.slice(0, 4).flatMap(({ url, alt }) => picture(url, String(alt ?? "")) ?? []);
 }
 
-function action(name, label, given) {
-  return make("button", { type: "button", "aria-label": label, title: label, ...given }, icon(name), make("span"));
+function action(name, label, onclick) {
+  return make("button", { type: "button", "aria-label": label, title: label, onclick }, icon(name), make("span"));
+}
+
+/** A form that takes the place of a post's text. */
+function editor(post, close) {
+  const field = make("textarea", { rows: 3, dir: "auto", required: true, "aria-label": "The post's text" });
+  field.value = post.text;
+  function onsubmit(event) {
+    event.preventDefault();
+    const text = field.value.trim();
+    if (text && text !== post.text) send({ type: "edit", user_id: me(), post_id: post.post_id, text });
+    close();
+  }
+  return make("form", { class: "editor", onsubmit }, field, make("div", {}, make("button", { type: "button", onclick: close }, "Cancel"), make("button", { class: "primary" }, "Save")));
 }
 
 /** One post. `update` takes its newest data. */
 export function card(first) {
   const { post_id: id } = first;
-  const author = authorOf(id);
-  const like = action("like", "Like", {
-    onclick: () => {
-      act(isDone("like", id, shown.liked) ? "unlike" : "like", { post_id: id });
-      element.update(shown);
-    },
-  });
-  const comment = make("a", { href: `#/post/${id}`, title: "Comments" }, icon("comment"), make("span"));
-  const share = action("share", "Share with your followers", {
-    onclick: () => {
-      // To undo a share, the user must delete it.
-      if (isDone("share", id, shown.shared)) return;
-      act("share", { post_id: id });
-      element.update(shown);
-    },
-  });
-  const remove = action("delete", "Delete", {
-    hidden: author !== me(),
-    onclick: () => {
-      if (!confirm("Delete this post? It disappears for everybody.")) return;
-      act("delete", { post_id: id });
-      element.remove();
-      document.getElementById("main").focus({ preventScroll: true });
-    },
-  });
-  const above = make("p", { class: "above" });
-  const element = make(
-    "article",
-    { "aria-label": `Post by user ${author}` },
-    above,
-    face(author),
-    make(
-      "div",
-      {},
-      make("p", { class: "by" }, person(author), make("a", { class: "time", href: `#/post/${id}` }, when(postTime(id)))),
-      make("p", { class: "words" }, words(first.text)),
-      make("div", { class: "does" }, comment, share, like, remove)
-    )
-  );
+  const author = String(first.user_id);
+  const address = `#/post/${pathOf(id)}`;
   let shown;
+  let look;
+  const toggle = (kind, told) => () => {
+    act(isDone(kind, id, shown[told]) ? `un${kind}` : kind, { post_id: id });
+    element.update(shown);
+  };
+  function leave(type, object) {
+    act(type, object);
+    element.remove();
+    document.getElementById("main").focus({ preventScroll: true });
+  }
+  function edit() {
+    if (text.hidden) return;
+    const form = editor(shown, () => {
+      form.remove();
+      text.hidden = false;
+    });
+    text.hidden = true;
+    text.after(form);
+    form.elements[0].focus();
+  }
+  const like = action("like", "Like", toggle("like", "liked"));
+  const share = action("share", "Share with your followers", toggle("share", "shared"));
+  const comment = make("a", { href: address, title: "Comments" }, icon("comment"), make("span"));
+  const rest =
+    author === me()
+      ? [action("edit", "Edit", edit), action("delete", "Delete", () => confirm("Delete this post? It disappears for everybody.") && leave("delete", { post_id: id }))]
+      : [
+          action("mute", "Mute the author", () => leave("mute", { target_id: author })),
+          action("block", "Block the author", () => confirm(`Block ${nameOf(author)}? You will no longer see each other.`) && leave("block", { target_id: author })),
+        ];
+  const [above, by, text, images] = [make("p", { class: "above" }), make("p", { class: "by" }), make("p", { class: "words", dir: "auto" }), make("div", { class: "images" })];
+  const element = make("article", {}, above, make("span"), make("div", {}, by, text, images, make("div", { class: "does" }, comment, share, like, make("span", { class: "gap" }), rest)));
+
+  /** Elements are replaced only after a change, so that a selection and the focus stay. */
+  function draw(post) {
+    const sharer = post.shared_by && String(post.shared_by) !== author && post.shared_by;
+    const now = JSON.stringify([post.text, post.entities, post.edited, post.attachments, sharer, lookOf(author)]);
+    if (now === look) return;
+    look = now;
+    element.setAttribute("aria-label", `Post by ${nameOf(author)}`);
+    element.children[1].replaceWith(face(author));
+    const answered = post.about && [make("a", { href: `#/post/${pathOf(post.about)}` }, "a comment on a post"), " by ", person(authorOf(post.about))];
+    above.replaceChildren(...(sharer ? [person(sharer), " shared this"] : (answered ?? [])));
+    above.hidden = !above.firstChild;
+    by.replaceChildren(person(author), handle(author) ?? "", make("a", { class: "time", href: address }, when(post.time)), post.edited ? "edited" : "");
+    text.replaceChildren(...words(post));
+    images.replaceChildren(...pictures(post));
+  }
   element.update = (post) => {
     shown = post;
-    above.replaceChildren(
-      ...(post.shared_by && post.shared_by !== author ? [person(post.shared_by), " shared this"] : post.about ? ["a comment on a post by ", person(authorOf(post.about))] : [])
-    );
-    above.hidden = !above.firstChild;
+    draw(post);
     comment.querySelector("span").textContent = post.comments || "";
     comment.setAttribute("aria-label", count(post.comments, "comment"));
     for (const [button, number, kind, told] of [[like, post.likes, "like", post.liked], [share, post.shares, "share", post.shared]]) {
@@ -84,8 +114,8 @@ export function card(first) {
   return element;
 }
 
-/** Posts that the user has just deleted are left out, also while the deletion waits to be sent. */
+/** What the user has just deleted, muted or blocked is left out, also while that action waits to be sent. */
 export function showPosts(list, posts) {
-  const rest = posts.filter((post) => !isDone("delete", post.post_id));
+  const rest = posts.filter((post) => !isDone("delete", post.post_id) && !isHidden(post.user_id));
   show(list, rest, (post) => post.post_id, card);
 }

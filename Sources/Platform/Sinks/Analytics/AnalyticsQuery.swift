@@ -3,6 +3,7 @@ import Social
 
 /// A tag that more people use than usual.
 public struct Trend: Sendable, Equatable {
+  /// One of its spellings, in lower case.
   public var tag: String
   /// How many people used it in the window.
   public var people: Int64
@@ -24,22 +25,29 @@ extension SocialReader {
     return try read(.analytics) { files throws(DatabaseError) in
       var people: [String: Int64] = [:]
       var before: [String: Int64] = [:]
+      var shown: [String: String] = [:]
       let first = now / AnalyticsTables.minute - minutes + 1
       let hour = now / AnalyticsTables.hour
       for file in files where file.partition.topic == .userActions {
         // All events of a user are in one file, so we can add the numbers of people.
         let uses = try file.statement(
-          "SELECT tag, count(DISTINCT user) FROM tag_use WHERE minute >= ? AND minute < ? GROUP BY tag")
+          "SELECT tag, count(DISTINCT user), min(shown) FROM tag_use WHERE minute >= ? AND minute < ? GROUP BY tag")
         uses.bind(1, first)
         uses.bind(2, first + minutes)
-        try uses.eachRow { () throws(DatabaseError) in people[uses.text(0), default: 0] += uses.integer(1) }
+        try uses.eachRow {
+          let key = uses.text(0)
+          people[key, default: 0] += uses.integer(1)
+          shown[key] = min(shown[key] ?? uses.text(2), uses.text(2))
+        }
         let hours = try file.statement("SELECT tag, sum(n) FROM tag_hour WHERE hour >= ? AND hour < ? GROUP BY tag")
         hours.bind(1, hour - 24)
         hours.bind(2, hour)
         try hours.eachRow { () throws(DatabaseError) in before[hours.text(0), default: 0] += hours.integer(1) }
       }
-      return Self.trends(people, before, minutes: minutes, limit: limit)
-    } ?? []
+      return Self.trends(people, before, minutes: minutes, limit: limit).map {
+        Trend(tag: shown[$0.tag] ?? $0.tag, people: $0.people, usual: $0.usual)
+      }
+    }
   }
 
   static func trends(_ people: [String: Int64], _ before: [String: Int64], minutes: Int64, limit: Int) -> [Trend] {
@@ -61,6 +69,6 @@ extension SocialReader {
         try rows.eachRow { () throws(DatabaseError) in counts[rows.text(0), default: 0] += rows.integer(1) }
       }
       return counts
-    } ?? [:]
+    }
   }
 }

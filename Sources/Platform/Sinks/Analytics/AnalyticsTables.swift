@@ -1,4 +1,5 @@
 import Database
+import Language
 import Primitives
 import Social
 
@@ -10,15 +11,17 @@ final class AnalyticsTables: SinkTables {
   /// How long single uses of tags are kept. Everything else is kept for 7 days.
   static let tagMemory = 2 * hour
   static let memory = 7 * day
+  /// The most tags of a post that count, so that a single post cannot flood the trends.
+  static let maximumTags = 10
 
-  /// `post` is the id of the post with the tag, which is needed when the post is deleted. `tag_hour` counts all rows that were
-  /// ever added to `tag_use`, also expired ones. `crowd` counts the rows of `active`.
+  /// `tag` is the key that all spellings of a tag have. `post` is the id of the post with the tag, which is needed when
+  /// the post is edited or deleted. `tag_hour` counts the tags of new posts. `crowd` counts the rows of `active`.
   static let schema = """
     CREATE TABLE amount(minute INTEGER, type TEXT, n INTEGER NOT NULL, PRIMARY KEY (minute, type)) WITHOUT ROWID;
-    CREATE TABLE active(user INTEGER, day INTEGER, PRIMARY KEY (user, day)) WITHOUT ROWID;
+    CREATE TABLE active(user, day INTEGER, PRIMARY KEY (user, day)) WITHOUT ROWID;
     CREATE TABLE crowd(day INTEGER PRIMARY KEY, n INTEGER NOT NULL);
     CREATE TABLE tag_use(
-      minute INTEGER, tag TEXT, user INTEGER, post BLOB, PRIMARY KEY (minute, tag, user, post)
+      minute INTEGER, tag TEXT, user, post BLOB, shown TEXT NOT NULL, PRIMARY KEY (minute, tag, user, post)
     ) WITHOUT ROWID;
     CREATE INDEX tag_use_user ON tag_use(user, post);
     CREATE TABLE tag_hour(hour INTEGER, tag TEXT, n INTEGER NOT NULL, PRIMARY KEY (hour, tag)) WITHOUT ROWID;
@@ -30,10 +33,9 @@ final class AnalyticsTables: SinkTables {
       UPDATE crowd SET n = n - 1 WHERE day = old.day;
       DELETE FROM crowd WHERE day = old.day AND n = 0;
     END;
-    CREATE TRIGGER tag_use_insert AFTER INSERT ON tag_use BEGIN
-      INSERT INTO tag_hour VALUES (new.minute / 60, new.tag, 1) ON CONFLICT DO UPDATE SET n = n + 1;
-    END;
     """
+
+  private static let addToHour = "INSERT INTO tag_hour VALUES (?, ?, ?3) ON CONFLICT DO UPDATE SET n = n + ?3"
 
   private struct Amount: Hashable {
     var minute: Int64
@@ -44,6 +46,7 @@ final class AnalyticsTables: SinkTables {
   private let see: Statement
   private let view: Statement
   private let useTag: Statement
+  private let countTag: Statement
   private let deleteTags: Statement
   private let expireTags: Statement
   private let expireHourly: [Statement]
@@ -58,7 +61,8 @@ final class AnalyticsTables: SinkTables {
     count = try connection.prepare("INSERT INTO amount VALUES (?, ?, ?3) ON CONFLICT DO UPDATE SET n = n + ?3")
     see = try connection.prepare("INSERT OR IGNORE INTO active VALUES (?, ?)")
     view = try connection.prepare("INSERT INTO views VALUES (?, ?, 1) ON CONFLICT DO UPDATE SET n = n + 1")
-    useTag = try connection.prepare("INSERT INTO tag_use VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING")
+    useTag = try connection.prepare("INSERT INTO tag_use VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING")
+    countTag = try connection.prepare(Self.addToHour)
     deleteTags = try connection.prepare("DELETE FROM tag_use WHERE user = ? AND post = ?")
     expireTags = try connection.prepare("DELETE FROM tag_use WHERE minute < ?")
     expireMinutes = try connection.prepare("DELETE FROM amount WHERE minute < ?")
@@ -69,8 +73,10 @@ final class AnalyticsTables: SinkTables {
     expireDays = try connection.prepare("DELETE FROM active WHERE day < ?")
   }
 
-  func apply(_ event: Event, _ record: LogRecord) throws(DatabaseError) {
-    let time = flaw("events are counted when they arrive") ? record.timestamp : event.id.milliseconds
+  func count(_ change: Change) throws(DatabaseError) {
+    let event = change.event
+    if event.isImported { return }
+    let time = flaw("events are counted when they arrive") ? change.arrival : event.id.milliseconds
     amounts[Amount(minute: time / Self.minute, type: event.type), default: 0] += 1
     switch event.action {
     case .view(let post, _):
@@ -84,20 +90,52 @@ final class AnalyticsTables: SinkTables {
       see.bind(2, time / Self.day)
       try see.run()
     }
-    switch event.action {
-    case .post(let text), .comment(_, let text):
-      for tag in Tags.of(text) {
-        useTag.bind(1, time / Self.minute)
-        useTag.bind(2, tag)
-        useTag.bind(3, event.user)
-        useTag.bind(4, event.id)
-        try useTag.run()
-      }
-    case .delete(let post):
-      deleteTags.bind(1, post.author)
-      deleteTags.bind(2, post.id)
+  }
+
+  func apply(_ change: Change) throws(DatabaseError) {
+    let type = change.event.type
+    if type == .delete || type == .edit, let post = change.event.about {
+      deleteTags.bind(keyOf: post)
       try deleteTags.run()
-    default: break
+    }
+    guard let (post, text) = change.event.writing else { return }
+    for tag in Entity.tags(in: text).prefix(Self.maximumTags) {
+      let key = tag.key
+      useTag.bind(1, post.id.milliseconds / Self.minute)
+      useTag.bind(2, key)
+      useTag.bind(3, post.author)
+      useTag.bind(4, post.id)
+      useTag.bind(5, tag.shown)
+      try useTag.run()
+      guard type != .edit else { continue }
+      countTag.bind(1, post.id.milliseconds / Self.hour)
+      countTag.bind(2, key)
+      countTag.bind(3, Int64(1))
+      try countTag.run()
+    }
+  }
+
+  /// For `Migration`. The old tables had tags in lower case, and not their keys.
+  static func copyOldRows(_ connection: Connection) throws(DatabaseError) {
+    for table in ["amount", "active", "views"] { try connection.execute("INSERT INTO \(table) SELECT * FROM old_\(table)") }
+    let uses = try connection.prepare("SELECT minute, tag, user, post FROM old_tag_use")
+    let use = try connection.prepare("INSERT OR IGNORE INTO tag_use VALUES (?, ?, ?, ?, ?)")
+    try uses.eachRow { () throws(DatabaseError) in
+      guard let tag = Entity.tags(in: "#" + uses.text(1)).first, let post = uses.eventID(3) else { return }
+      use.bind(1, uses.integer(0))
+      use.bind(2, tag.key)
+      use.bind(3, uses.user(2))
+      use.bind(4, post)
+      use.bind(5, tag.shown)
+      try use.run()
+    }
+    let hours = try connection.prepare("SELECT hour, tag, n FROM old_tag_hour")
+    let add = try connection.prepare(addToHour)
+    try hours.eachRow { () throws(DatabaseError) in
+      add.bind(1, hours.integer(0))
+      add.bind(2, Entity.key(of: hours.text(1)))
+      add.bind(3, hours.integer(2))
+      try add.run()
     }
   }
 

@@ -59,6 +59,7 @@ struct Generation {
     let numbers = try folder.generations(of: partition)
     let number = numbers.first ?? 1
     let connection = try open(folder.file(partition, generation: number), partitions: counts[partition.topic])
+    try Migration.run(on: connection, sink, partition, folder)
     let cursor = try connection.transaction { () throws(DatabaseError) in
       try take(connection, sink, counts[partition.topic], log)
     }
@@ -97,13 +98,16 @@ struct Generation {
       cursor = Cursor(
         next: log.lowerBound, isReady: log.isEmpty, target: log.upperBound, partitions: Int64(partitions))
     }
+    if sink == .searchIndex { try SearchTables.renewTerms(connection) }
     try cursor.write(connection)
     return cursor
   }
 
-  /// Whether the file matches this log and can be continued.
+  /// Whether the file matches this log and can be continued. A migrated one is continued only if a rebuild would lose
+  /// results.
   func fits(_ sink: Sink, _ log: Range<Int64>) throws(DatabaseError) -> Bool {
-    try connection.integer("PRAGMA user_version") == sink.version && cursor.next <= log.upperBound
+    let version = try connection.integer("PRAGMA user_version")
+    return (version == sink.version || version == -sink.version && log.lowerBound > 0) && cursor.next <= log.upperBound
   }
 
   /// Starts the next generation. Nil if another process has claimed this one. The transaction prevents others from

@@ -5,10 +5,10 @@ import Social
 /// The tables of one file: the common ones of all sinks, and the sink's own. Applies one record after another. The
 /// caller must have an open transaction.
 final class PartitionTables {
-  /// The largest allowed difference between an event's own time and its record's timestamp.
+  /// How much the clocks of those who write records may differ.
   static let clockTolerance: Int64 = 10 * 60_000
-  /// How long the ids of applied events are kept, by the log's clock.
-  static let memory: Int64 = 15 * 60_000
+  /// How long the ids of applied events are kept, by the log's clock: as long as a copy can arrive.
+  static let memory = Event.longestDelay + 2 * clockTolerance
   /// The number of records to keep in `aside`, and the size of each.
   static let asideCount: Int64 = 10_000
   static let asideBytes = 4096
@@ -16,17 +16,19 @@ final class PartitionTables {
 
   static let schema = """
     CREATE TABLE seen(id BLOB PRIMARY KEY) WITHOUT ROWID;
-    CREATE TABLE gone(user INTEGER PRIMARY KEY);
     CREATE TABLE aside(slot INTEGER PRIMARY KEY, offset INTEGER NOT NULL, reason TEXT NOT NULL, value BLOB NOT NULL);
     CREATE TABLE unknown(type TEXT PRIMARY KEY, first INTEGER NOT NULL, n INTEGER NOT NULL) WITHOUT ROWID;
     CREATE TABLE skip(offset INTEGER PRIMARY KEY);
-    """
+    """ + usersSchema
+  /// The common tables that have rows about users.
+  static let usersSchema = "CREATE TABLE gone(user PRIMARY KEY) WITHOUT ROWID;" + Precedence.schema
 
   private let connection: Connection
   private let sink: Sink
   private let partition: PartitionName
   private let counts: PartitionCounts
   private let tables: any SinkTables
+  private let precedence: Precedence
 
   private let insertSeen: Statement
   private let pruneSeen: Statement
@@ -36,7 +38,7 @@ final class PartitionTables {
   private(set) var asides: Int64
   private var lastMinute: Int64
   /// Deleted accounts, as in the table `gone`.
-  private var gone: Set<Int64> = []
+  private var gone: Set<UserID> = []
   private var skipped: Set<Int64> = []
 
   init(
@@ -47,6 +49,7 @@ final class PartitionTables {
     self.partition = partition
     self.counts = counts
     tables = try sink.tables(connection)
+    precedence = try Precedence(connection, sink)
     insertSeen = try connection.prepare("INSERT OR IGNORE INTO seen VALUES (?)")
     pruneSeen = try connection.prepare("DELETE FROM seen WHERE id < ?")
     insertAside = try connection.prepare("INSERT OR REPLACE INTO aside VALUES (?, ?, ?, ?)")
@@ -63,15 +66,8 @@ final class PartitionTables {
     asides = cursor.asides
     lastMinute = cursor.clock / 60_000
     tables.discard()
-    gone = try numbers("SELECT user FROM gone")
-    skipped = try numbers("SELECT offset FROM skip")
-  }
-
-  private func numbers(_ sql: String) throws(DatabaseError) -> Set<Int64> {
-    let rows = try connection.prepare(sql)
-    var numbers: Set<Int64> = []
-    while try rows.step() { numbers.insert(rows.integer(0)) }
-    return numbers
+    gone = Set(try connection.prepare("SELECT user FROM gone").all { $0.user(0) })
+    skipped = Set(try connection.prepare("SELECT offset FROM skip").all { $0.integer(0) })
   }
 
   func apply(_ record: LogRecord) throws(DatabaseError) {
@@ -86,13 +82,20 @@ final class PartitionTables {
       if case .unknownType(let type) = error { return try note(type, record) }
       return try setAside(record, error.description)
     }
-    if abs(event.id.milliseconds - timestamp) > Self.clockTolerance {
-      return try setAside(record, "id: its time differs from the record's by more than 10 minutes")
+    let delay = timestamp - event.id.milliseconds
+    if delay < -Self.clockTolerance {
+      return try setAside(record, "id: its time is more than 10 minutes after the record's")
+    }
+    if delay > Event.longestDelay + Self.clockTolerance, !event.isImported {
+      return try setAside(record, "id: its time is more than 7 days before the record's")
     }
     let place = PartitionName(event.topic, event.partition(counts))
     if place != partition { return try setAside(record, "belongs to \(place)") }
-    guard sink.uses(event.action), try isFirst(event.id), !gone.contains(event.user) else { return }
-    try tables.apply(event, record)
+    guard sink.uses(event), !gone.contains(event.user) else { return }
+    if !event.isImported, try !isFirst(event.id) { return }
+    var change = Change(event: event, offset: record.offset, arrival: timestamp)
+    try tables.count(change)
+    if try precedence.admit(&change) { try tables.apply(change) }
     if case .deleteAccount = event.action { try deleteAccount(event.user) }
   }
 
@@ -116,7 +119,7 @@ final class PartitionTables {
   }
 
   /// Deletes all rows of this user from every table with a column `user`.
-  private func deleteAccount(_ user: Int64) throws(DatabaseError) {
+  private func deleteAccount(_ user: UserID) throws(DatabaseError) {
     try flush()
     let names = try connection.prepare(
       """

@@ -32,9 +32,13 @@ public struct PartitionName: Hashable, Comparable, Sendable, CustomStringConvert
 ///
 /// Files are never renamed, because SQLite's log beside them would then belong to another database.
 public struct SinkDirectory: Sendable {
-  let path: String
+  private let directory: String
+  let sink: Sink
+  var path: String { "\(directory)/\(sink.rawValue)" }
 
-  init(_ directory: String, _ sink: Sink) { path = "\(directory)/\(sink.rawValue)" }
+  init(_ directory: String, _ sink: Sink) { (self.directory, self.sink) = (directory, sink) }
+
+  func sibling(_ sink: Sink) -> SinkDirectory { SinkDirectory(directory, sink) }
 
   func file(_ partition: PartitionName, generation: Int) -> String { "\(path)/\(partition).\(generation).db" }
 

@@ -12,8 +12,8 @@ public struct PartitionContents: Sendable {
   /// The rows of each table, columns joined by `|`, ids as hexadecimal digits.
   public let tables: [String: Set<String>]
 
-  /// Tables that are not results: recent ids, and the offset.
-  private static let uncompared: Set<String> = ["cursor", "seen"]
+  /// Tables that are not results: recent ids, the offset, and the version of the search terms.
+  private static let uncompared: Set<String> = ["cursor", "seen", "spelling"]
 
   /// The results that readers see now. Nil if there are none yet. SQLite also compares the search index with its table.
   /// During this check, the partition's consumer must wait.

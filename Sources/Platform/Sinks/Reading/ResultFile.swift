@@ -21,6 +21,10 @@ final class ResultFile {
     inode = folder.inode(partition, generation: generation)
     connection = try Connection(path: folder.file(partition, generation: generation), .read)
     guard let cursor = try Cursor.read(connection), cursor.isReady else { return nil }
+    if try Migration.isNeeded(connection) {
+      // The consumer may be dead, or wait for its cluster.
+      try Migration.run(on: Connection(path: connection.path, .write), folder.sink, partition, folder)
+    }
     partitions = Int32(clamping: cursor.partitions)
     try connection.execute("PRAGMA cache_size = -\(Self.cacheKilobytes(partitions))")
   }
@@ -80,10 +84,10 @@ final class ResultFiles: @unchecked Sendable {
 
 extension [ResultFile] {
   /// The file with all actions of a user. Nil if it does not exist.
-  func file(ofUser user: Int64) -> ResultFile? {
+  func file(ofUser user: UserID) -> ResultFile? {
     first {
       $0.partition.topic == .userActions
-        && $0.partition.partition == Event.partition(ofUser: user, count: $0.partitions)
+        && $0.partition.partition == user.partition(of: $0.partitions)
     }
   }
 }

@@ -40,8 +40,8 @@ public final class SocialReader: Sendable {
 
   func read<Result: Sendable>(
     _ sink: Sink, only partitions: Set<PartitionName>? = nil, _ body: ([ResultFile]) throws(DatabaseError) -> Result
-  ) throws(DatabaseError) -> Result? {
-    guard let locked = sinks[sink] else { return nil }
+  ) throws(DatabaseError) -> Result {
+    guard let locked = sinks[sink] else { return try body([]) }
     return try locked.files.withLock { files throws(DatabaseError) in try files.read(only: partitions, body) }
   }
 
@@ -57,6 +57,6 @@ public final class SocialReader: Sendable {
           next: cursor.next, time: cursor.time, asides: cursor.asides, partitions: cursor.partitions)
       }
       return progress
-    } ?? [:]
+    }
   }
 }

@@ -14,17 +14,18 @@ enum RecommendationModel {
   static func path(_ directory: String) -> String { "\(directory)/\(Sink.recommendations.rawValue)/model.db" }
 
   static let schema = """
-    CREATE TABLE IF NOT EXISTS author(user INTEGER PRIMARY KEY, place INTEGER NOT NULL, weights BLOB NOT NULL);
+    DROP TABLE IF EXISTS author;
+    CREATE TABLE author(user PRIMARY KEY, place INTEGER NOT NULL, weights BLOB NOT NULL);
     """
 
   /// The users' choices as indexes into `authors`, and the number of users who chose at least two.
   static func choices(_ files: [ResultFile]) throws(DatabaseError) -> (
-    authors: [Int64], choices: SharedChoices, people: Int
+    authors: [UserID], choices: SharedChoices, people: Int
   ) {
-    var popularity: [Int64: Int64] = [:]
+    var popularity: [UserID: Int64] = [:]
     for file in files {
       let rows = try file.statement("SELECT author, count(*) FROM taste GROUP BY author")
-      try rows.eachRow { () throws(DatabaseError) in popularity[rows.integer(0), default: 0] += rows.integer(1) }
+      try rows.eachRow { () throws(DatabaseError) in popularity[rows.user(0), default: 0] += rows.integer(1) }
     }
     let order = popularity.sorted { ($0.value, $1.key) > ($1.value, $0.key) }
     let authors = order.prefix(authorCount).map(\.key)
@@ -33,7 +34,7 @@ enum RecommendationModel {
     var people = 0
     for file in files {
       let rows = try file.statement("SELECT user, author, id FROM taste ORDER BY user")
-      var current: Int64 = 0
+      var current = UserID.nobody
       var chosen: [(id: EventID, place: Int)] = []
       func finish() {
         if chosen.count > 1 {
@@ -44,9 +45,10 @@ enum RecommendationModel {
         chosen.removeAll(keepingCapacity: true)
       }
       try rows.eachRow { () throws(DatabaseError) in
-        if rows.integer(0) != current { finish() }
-        current = rows.integer(0)
-        if let place = places[rows.integer(1)], let id = rows.eventID(2) { chosen.append((id, place)) }
+        let user = rows.user(0)
+        if user != current { finish() }
+        current = user
+        if let place = places[rows.user(1)], let id = rows.eventID(2) { chosen.append((id, place)) }
       }
       finish()
     }
@@ -54,7 +56,7 @@ enum RecommendationModel {
   }
 
   /// Replaces the model. A damaged file is deleted first, because it has nothing else.
-  static func write(_ model: ItemModel, _ authors: [Int64], to path: String) throws(DatabaseError) {
+  static func write(_ model: ItemModel, _ authors: [UserID], to path: String) throws(DatabaseError) {
     do throws(DatabaseError) { try store(model, authors, in: path) } catch {
       guard error.isCorrupt else { throw error }
       SinkDirectory.removeDatabase(path)
@@ -62,13 +64,13 @@ enum RecommendationModel {
     }
   }
 
-  private static func store(_ model: ItemModel, _ authors: [Int64], in path: String) throws(DatabaseError) {
+  private static func store(_ model: ItemModel, _ authors: [UserID], in path: String) throws(DatabaseError) {
     let connection = try Connection(path: path, .write)
     // The file is never synced, because it may have 16 MB, and other processes' writes may have to wait for a sync. If
     // a power loss damages it, the first training after the start replaces it.
     try connection.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL")
     try connection.transaction { () throws(DatabaseError) in
-      try connection.execute(schema + "DELETE FROM author;")
+      try connection.execute(schema)
       let insert = try connection.prepare("INSERT INTO author VALUES (?, ?, ?)")
       for (place, author) in authors.enumerated() {
         insert.bind(1, author)
@@ -94,7 +96,8 @@ extension SocialReader {
   @discardableResult
   public func buildModel() throws(DatabaseError) -> ModelReport? {
     let learnt = try read(.recommendations) { files throws(DatabaseError) in try RecommendationModel.choices(files) }
-    guard let (authors, choices, people) = learnt, people > 0 else { return nil }
+    let (authors, choices, people) = learnt
+    guard people > 0 else { return nil }
     let model = ItemModel(choices, lambda: RecommendationModel.lambda)
     try RecommendationModel.write(model, authors, to: RecommendationModel.path(directory))
     return ModelReport(authors: authors.count, people: people)

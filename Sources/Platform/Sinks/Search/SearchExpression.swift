@@ -1,43 +1,46 @@
-/// Converts the text of a search field into an expression for SQLite's FTS5. Every word is quoted, so users cannot
+import Language
+import Social
+
+/// Converts the text of a search field into an expression for SQLite's FTS5. It has only quoted terms, so users cannot
 /// write FTS5 syntax. `from:7` finds an author and `#rain` a tag. The last word can be the beginning of a word.
-public enum SearchExpression: Equatable, Sendable {
-  case everything
-  case nothing
-  case match(String)
+struct SearchExpression {
+  private static let maximumWords = 16
+  /// In code points.
+  private static let longestWord = 200
 
-  static let maximumWords = 16
-  static let maximumCharacters = 64
+  /// Phrases that a post must all have.
+  private(set) var phrases: [String] = []
+  /// What follows each `from:`: a user's id, or `@` and a handle.
+  private(set) var authors: [String] = []
+  /// Whether the text has words, but none that can be searched, such as `*`.
+  private(set) var findsNothing = false
 
-  public init(_ text: String) {
-    let words = text.split { $0.isWhitespace || $0.unicodeScalars.contains { $0.value < 0x20 } }
-    if words.isEmpty {
-      self = .everything
-      return
-    }
-    var parts: [String] = []
-    for (index, word) in words.prefix(Self.maximumWords).enumerated() {
-      let word = String(word.prefix(Self.maximumCharacters))
-      // A word without a letter or digit cannot be searched.
-      guard word.contains(where: { $0.isLetter || $0.isNumber }) else { continue }
-      if let author = Self.rest(of: word, after: "from:") {
-        parts.append("user : \(author)")
-      } else if let tag = Self.rest(of: word, after: "#") {
-        parts.append("tags : \(tag)")
+  init(_ text: String) {
+    let words = text.unicodeScalars.split { $0.properties.isWhitespace || $0.value < 0x20 }.prefix(Self.maximumWords)
+    for (index, scalars) in words.enumerated() {
+      let word = String(String.UnicodeScalarView(scalars.prefix(Self.longestWord)))
+      if word.utf8.starts(with: "from:".utf8), word.utf8.count > 5 {
+        authors.append(String(decoding: word.utf8.dropFirst(5), as: UTF8.self))
       } else {
-        // A single letter would match the beginning of too many words.
-        let isBeginning = index == words.count - 1 && word.count > 1
-        parts.append("{text tags} : \(Self.quoted(word))" + (isBeginning ? " *" : ""))
+        add(word, isLast: index == words.count - 1)
       }
     }
-    self = parts.isEmpty ? .nothing : .match(parts.joined(separator: " "))
+    findsNothing = phrases.isEmpty && authors.count < words.count
   }
 
-  private static func rest(of word: String, after prefix: String) -> String? {
-    let rest = word.dropFirst(prefix.count)
-    return word.hasPrefix(prefix) && !rest.isEmpty ? quoted(String(rest)) : nil
+  private mutating func add(_ word: String, isLast: Bool) {
+    let scalars = Array(word.unicodeScalars)
+    var start = 0
+    for tag in Entity.all(in: word) where tag.kind == .tag {
+      add(scalars[start..<tag.place.lowerBound], isLast: false)
+      phrases.append("\"\(Terms.term(of: tag))\"")
+      start = tag.place.upperBound
+    }
+    add(scalars[start...], isLast: isLast)
   }
 
-  private static func quoted(_ word: String) -> String {
-    "\"" + String(word.flatMap { $0 == "\"" ? "\"\"" : String($0) }) + "\""
+  private mutating func add(_ scalars: ArraySlice<Unicode.Scalar>, isLast: Bool) {
+    let terms = Terms(words: String(String.UnicodeScalarView(scalars)))
+    if !terms.text.isEmpty { phrases.append("\"\(terms.text)\"" + (isLast && terms.lastMayBeBeginning ? " *" : "")) }
   }
 }

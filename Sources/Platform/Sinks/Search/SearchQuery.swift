@@ -1,98 +1,96 @@
 import Database
+import Language
 import Social
 
-/// Matching posts, the newest first.
-public struct SearchPage: Sendable, Equatable {
-  public struct Hit: Sendable, Equatable {
-    public var post: PostID
-    public var text: String
-    public var partition: Int32
-    public var offset: Int64
+/// A position in the search results. As text it is a partition and a place in its index, such as `2-1204`.
+public struct SearchPosition: Sendable, Hashable, Comparable, CustomStringConvertible {
+  var place: Int64
+  var partition: Int32
+
+  init(place: Int64, partition: Int32) { (self.place, self.partition) = (place, partition) }
+
+  /// Nil if the text does not have the format of `description`. The first release joined several with dots.
+  public init?(_ text: String) {
+    let parts = text.split(separator: ".", omittingEmptySubsequences: false).map { part -> (Int64, Int32)? in
+      let numbers = part.split(separator: "-", omittingEmptySubsequences: false)
+      guard numbers.count == 2, let partition = Int32(numbers[0]), let place = Int64(numbers[1]) else { return nil }
+      return (place, partition)
+    }
+    guard parts.allSatisfy({ $0 != nil }), let first = parts[0] else { return nil }
+    (place, partition) = first
   }
 
-  public var hits: [Hit]
-  /// The start of the next page. Nil if there is none.
-  public var next: SearchPosition?
+  public var description: String { "\(partition)-\(place)" }
+
+  public static func < (a: SearchPosition, b: SearchPosition) -> Bool { (a.place, a.partition) < (b.place, b.partition) }
 }
 
-/// A position in the search results. For each partition it has an offset; all posts from there on were already shown.
-/// As text it is, for example, `0-118.2-1204`.
-public struct SearchPosition: Sendable, Hashable, CustomStringConvertible {
-  var offsets: [Int32: Int64] = [:]
+private struct Hit: Comparable {
+  var position: SearchPosition
+  var offset: Int64
+  var post: ShownPost
 
-  init(offsets: [Int32: Int64]) { self.offsets = offsets }
-
-  /// Nil if the text does not have the format of `description`.
-  public init?(_ text: String) {
-    for part in text.split(separator: ".", omittingEmptySubsequences: false) {
-      let numbers = part.split(separator: "-", omittingEmptySubsequences: false)
-      guard numbers.count == 2, let partition = Int32(numbers[0]), let offset = Int64(numbers[1]) else { return nil }
-      offsets[partition] = offset
-    }
-  }
-
-  public var description: String {
-    offsets.sorted { $0.key < $1.key }.map { "\($0.key)-\($0.value)" }.joined(separator: ".")
-  }
+  static func < (a: Hit, b: Hit) -> Bool { a.position < b.position }
 }
 
 extension SocialReader {
-  /// An empty text finds all posts. `limit` is at most 200.
-  public func search(_ text: String, limit: Int, before: SearchPosition? = nil) throws(DatabaseError) -> SearchPage {
+  /// Posts and comments with all words of a text. Without words it finds all posts, and no comments. `limit` is at
+  /// most 200.
+  public func search(_ text: String, as viewer: UserID? = nil, limit: Int, before: SearchPosition? = nil)
+    throws(DatabaseError) -> Page<ShownPost, SearchPosition>
+  {
     let expression = SearchExpression(text)
-    if expression == .nothing { return SearchPage(hits: []) }
-    let limit = min(max(1, limit), 200)
+    if expression.findsNothing { return Page() }
+    var phrases = expression.phrases
+    for author in expression.authors {
+      let owner = author.hasPrefix("@") ? try user(withHandle: String(author.dropFirst())) : nil
+      guard let user = owner ?? UserID(author) else { return Page() }
+      phrases.append("\"\(SearchTables.term(ofAuthor: user))\"")
+    }
+    let match = phrases.joined(separator: " ")
     return try read(.searchIndex) { files throws(DatabaseError) in
-      var found: [[SearchPage.Hit]] = []
-      for file in files { found.append(try Self.search(file, expression, limit + 1, before)) }
-      return Self.merge(found, limit, before)
-    } ?? SearchPage(hits: [])
-  }
-
-  private static func search(
-    _ file: ResultFile, _ expression: SearchExpression, _ limit: Int, _ before: SearchPosition?
-  ) throws(DatabaseError) -> [SearchPage.Hit] {
-    let rows: Statement
-    if case .match(let words) = expression {
-      rows = try file.statement(
-        """
-        SELECT offset, doc.user, id, doc.text FROM search JOIN doc ON offset = search.rowid
-        WHERE search MATCH ?3 AND search.rowid < ?1 ORDER BY search.rowid DESC LIMIT ?2
-        """)
-      rows.bind(3, words)
-    } else {
-      rows = try file.statement(
-        "SELECT offset, user, id, text FROM doc WHERE offset < ?1 ORDER BY offset DESC LIMIT ?2")
-    }
-    rows.bind(1, before?.offsets[file.partition.partition] ?? .max)
-    rows.bind(2, Int64(limit))
-    var hits: [SearchPage.Hit] = []
-    try rows.eachRow { () throws(DatabaseError) in
-      guard let id = rows.eventID(2) else { return }
-      hits.append(
-        .init(
-          post: PostID(author: rows.integer(1), id: id), text: rows.text(3), partition: file.partition.partition,
-          offset: rows.integer(0)))
-    }
-    return hits
-  }
-
-  /// Merges the hits of all partitions by taking the newest next hit each time. Each partition keeps its own order. So
-  /// a page ends at one offset in each partition, and the next page misses nothing, even if clocks were wrong.
-  static func merge(_ found: [[SearchPage.Hit]], _ limit: Int, _ before: SearchPosition?) -> SearchPage {
-    var places = [Int](repeating: 0, count: found.count)
-    var hits: [SearchPage.Hit] = []
-    var offsets = before?.offsets ?? [:]
-    while true {
-      let candidates = found.indices.filter { places[$0] < found[$0].count }
-      guard let best = candidates.max(by: { found[$0][places[$0]].post < found[$1][places[$1]].post }) else {
-        return SearchPage(hits: hits)
+      var hits = try Merge<Hit>(lists: files.count) { list, last throws(DatabaseError) in
+        try Self.hits(
+          in: files[list], match, findsComments: !expression.phrases.isEmpty, before: last?.position ?? before,
+          count: last == nil ? limit + 1 : 500)
       }
-      if hits.count == limit { return SearchPage(hits: hits, next: SearchPosition(offsets: offsets)) }
-      let hit = found[best][places[best]]
-      places[best] += 1
-      offsets[hit.partition] = hit.offset
-      hits.append(hit)
+      return try view(as: viewer) { view throws(DatabaseError) in
+        try .filled(to: limit) { () throws(DatabaseError) in
+          guard let hit = try hits.next() else { return nil }
+          return (hit.position, try Self.shown(hit, view))
+        }
+      }
+    }
+  }
+
+  /// If the timeline has passed a post and does not have it, the post was deleted. If it has not reached the post yet,
+  /// the index has the text.
+  private static func shown(_ hit: Hit, _ view: TimelineView) throws(DatabaseError) -> ShownPost? {
+    if view.hides(hit.post) { return nil }
+    if let post = try view.stored(hit.post.post) { return try view.counted(post) }
+    return try view.hasPassed(hit.offset, of: hit.post.post.author) ? nil : view.counted(hit.post)
+  }
+
+  private static func hits(
+    in file: ResultFile, _ match: String, findsComments: Bool, before: SearchPosition?, count: Int
+  ) throws(DatabaseError) -> [Hit] {
+    let rows = try file.statement(
+      match.isEmpty
+        ? "SELECT place, offset, user, id, about, text FROM doc WHERE place <= ?1 AND (?3 OR about IS NULL) ORDER BY place DESC LIMIT ?2"
+        : """
+        SELECT place, offset, user, id, about, text FROM search CROSS JOIN doc ON place = search.rowid
+        WHERE search MATCH ?4 AND search.rowid <= ?1 AND (?3 OR about IS NULL) ORDER BY search.rowid DESC LIMIT ?2
+        """)
+    let partition = file.partition.partition
+    rows.bind(1, before.map { partition < $0.partition ? $0.place : $0.place - 1 } ?? Int64.max)
+    rows.bind(2, Int64(count))
+    rows.bind(3, Int64(findsComments ? 1 : 0))
+    if !match.isEmpty { rows.bind(4, match) }
+    return try rows.all { row in
+      guard let id = row.eventID(3) else { return nil }
+      return Hit(
+        position: SearchPosition(place: row.integer(0), partition: partition), offset: row.integer(1),
+        post: ShownPost(post: PostID(author: row.user(2), id: id), text: row.text(5), about: row.postID(4)))
     }
   }
 }

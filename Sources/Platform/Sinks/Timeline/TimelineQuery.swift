@@ -1,225 +1,145 @@
 import Database
 import Social
 
-/// A post, comment or share with its counts, for pages.
-public struct ShownPost: Sendable, Equatable {
-  public var post: PostID
-  public var text: String
-  /// The post that it comments on or shares.
-  public var about: PostID?
-  public var likes: Int64 = 0
-  public var comments: Int64 = 0
-  public var shares: Int64 = 0
-  /// The followed user who shared it. Nil if its author is followed.
-  public var sharedBy: Int64?
+public typealias TimelinePage = Page<ShownPost, EventID>
 
-  public init(post: PostID, text: String, about: PostID? = nil) {
-    self.post = post
-    self.text = text
-    self.about = about
-  }
-}
+/// A post as a client names it.
+public enum PostReference: Hashable, Sendable {
+  case id(PostID)
+  /// The id that it has in the app from which it was imported.
+  case app(String)
 
-public struct TimelinePage: Sendable, Equatable {
-  public var posts: [ShownPost]
-  /// The value of `before` for the next page. Nil if there is none.
-  public var next: EventID?
+  public init(_ text: String) { self = PostID(text).map(Self.id) ?? .app(text) }
 }
 
 extension SocialReader {
-  /// The posts and shares of a user and of followed users, the newest first. `limit` is at most 200.
-  public func timeline(of user: Int64, limit: Int, before: EventID? = nil) throws(DatabaseError) -> TimelinePage {
-    let limit = min(max(1, limit), 200)
-    return try read(.timeline) { files throws(DatabaseError) in
-      try TimelineQuery(files: files).timeline(of: user, limit: limit, before: before)
-    } ?? TimelinePage(posts: [])
+  /// The posts and shares of a user and of followed users. `limit` is at most 200.
+  public func timeline(of user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError) -> TimelinePage {
+    try view(as: user) { view throws(DatabaseError) in
+      try view.page(of: [user] + view.followed(by: user), limit: limit, before: before)
+    }
   }
 
-  /// Followed users who are not muted and have not deleted their accounts, at most as many as a timeline considers.
-  public func followed(by user: Int64) throws(DatabaseError) -> [Int64] {
-    let followed: [Int64] =
-      try read(.timeline) { files throws(DatabaseError) in try TimelineQuery(files: files).followed(by: user) } ?? []
-    let lost = try gone(followed)
-    return followed.filter { !lost.contains($0) }
+  /// The posts and shares of one user.
+  public func posts(of user: UserID, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
+    throws(DatabaseError) -> TimelinePage
+  {
+    try view(as: viewer) { view throws(DatabaseError) in
+      try view.page(of: view.hidden.contains(user) ? [] : [user], limit: limit, before: before)
+    }
   }
 
-  /// These posts with their counts, in the same order. Posts that were deleted or have not arrived yet are missing.
-  public func posts(_ ids: [PostID]) throws(DatabaseError) -> [ShownPost] {
-    try read(.timeline) { files throws(DatabaseError) in
-      var posts: [ShownPost] = []
-      let query = TimelineQuery(files: files)
-      for id in ids { if let post = try query.counted(query.post(id)) { posts.append(post) } }
-      return posts
-    } ?? []
+  /// A post with a page of its comments. Nil if it is missing or hidden.
+  public func thread(_ reference: PostReference, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
+    throws(DatabaseError) -> (post: ShownPost, comments: TimelinePage)?
+  {
+    try view(as: viewer) { view throws(DatabaseError) in
+      guard let id = try view.find(reference), let post = try view.shown(id) else { return nil }
+      return (post, try view.comments(on: post.post, limit: limit, before: before))
+    }
+  }
+
+  /// The posts that these references stand for; for a share it is the shared post. Unknown ones are missing.
+  public func originals(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
+    try view { view throws(DatabaseError) in
+      var originals: [PostReference: PostID] = [:]
+      for reference in references {
+        if let id = try view.find(reference) { originals[reference] = try view.original(id)?.post }
+      }
+      return originals
+    }
   }
 
   /// Which of these posts, comments and shares were deleted. Each is given with its offset in the log, because those
   /// that have not arrived yet are missing, too.
   public func deleted(_ posts: [PostID: Int64]) throws(DatabaseError) -> Set<PostID> {
-    try read(.timeline) { files throws(DatabaseError) in
+    try view { view throws(DatabaseError) in
       var deleted: Set<PostID> = []
-      var next: [PartitionName: Int64] = [:]
-      for file in files { next[file.partition] = try file.cursor()?.next }
       for (post, offset) in posts {
-        guard let file = files.file(ofUser: post.author), offset < next[file.partition] ?? 0 else { continue }
-        if try TimelineQuery(files: files).post(post) == nil { deleted.insert(post) }
+        if try view.stored(post) == nil, try view.hasPassed(offset, of: post.author) { deleted.insert(post) }
       }
       return deleted
-    } ?? []
-  }
-
-  /// Comments on a post, the newest first.
-  public func comments(on post: PostID, limit: Int, before: EventID? = nil) throws(DatabaseError) -> TimelinePage {
-    let limit = min(max(1, limit), 200)
-    return try read(.timeline) { files throws(DatabaseError) in
-      try TimelineQuery(files: files).comments(on: post, limit: limit, before: before)
-    } ?? TimelinePage(posts: [])
+    }
   }
 }
 
-/// Queries on one consistent state of the timeline's files.
-struct TimelineQuery {
-  let files: [ResultFile]
-
+extension TimelineView {
   /// The largest number of followed users to consider. This limits the cost of a request.
   static let maximumFollowed = 5000
 
-  private static let afterAll = EventID(milliseconds: .max, random: (.max, .max))
-
-  /// The users that a user follows or has muted, at most `limit`.
-  func targets(of user: Int64, _ kind: TimelineTables.BondKind, limit: Int64 = 20_000) throws(DatabaseError)
-    -> [Int64]
-  {
-    guard let file = files.file(ofUser: user) else { return [] }
-    let rows = try file.statement("SELECT target FROM bond WHERE user = ? AND kind = ? LIMIT ?")
-    rows.bind(1, user)
-    rows.bind(2, kind.rawValue)
-    rows.bind(3, limit)
-    var targets: [Int64] = []
-    try rows.eachRow { () throws(DatabaseError) in targets.append(rows.integer(0)) }
-    return targets
+  func followed(by user: UserID) throws(DatabaseError) -> [UserID] {
+    let all = try targets(of: user, .follow, limit: Self.maximumFollowed + hidden.count)
+    return Array(all.filter { !hidden.contains($0) }.prefix(Self.maximumFollowed))
   }
 
-  func timeline(of user: Int64, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
-    var page = try page([user] + followed(by: user), limit: limit, before: before)
-    let muted = Set(try targets(of: user, .mute))
-    // Others may share what a muted user wrote.
-    page.posts.removeAll { muted.contains($0.post.author) }
-    return page
+  /// Whether the timeline has applied this offset of a user's partition.
+  func hasPassed(_ offset: Int64, of user: UserID) throws(DatabaseError) -> Bool {
+    try offset < files.file(ofUser: user)?.cursor()?.next ?? 0
   }
 
-  func followed(by user: Int64) throws(DatabaseError) -> [Int64] {
-    let muted = Set(try targets(of: user, .mute))
-    return Array(try targets(of: user, .follow).filter { !muted.contains($0) }.prefix(Self.maximumFollowed))
-  }
-
-  /// Posts and shares of these people. The newest post of each person shows who can have posts among the first `limit`.
-  func page(_ people: [Int64], limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
-    var newest: [(id: EventID, file: ResultFile, user: Int64)] = []
-    for user in people {
-      guard let file = files.file(ofUser: user) else { continue }
-      let row = try Self.shown("id", file)
-      row.bind(1, user)
-      row.bind(2, before ?? Self.afterAll)
-      row.bind(3, Int64(1))
-      try row.eachRow { () throws(DatabaseError) in if let id = row.eventID(0) { newest.append((id, file, user)) } }
+  fileprivate func find(_ reference: PostReference) throws(DatabaseError) -> PostID? {
+    switch reference {
+    case .id(let id): id
+    case .app(let text): try post(withAppID: text)
     }
-    newest.sort { $0.id > $1.id }
-    var found: [ShownPost] = []
-    for person in newest.prefix(limit) {
-      // When there are enough posts, older ones are not needed.
-      if found.count >= limit, let last = found.last, last.post.id > person.id { break }
-      found += try posts(of: person.user, person.file, limit: limit, before: before)
-      found.sort { $0.post > $1.post }
-      found = Array(found.prefix(limit))
+  }
+
+  /// Posts and shares of these people. Each post stands once on all pages, at its newest position.
+  fileprivate func page(of people: [UserID], limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
+    // Most people have nothing on a page, so only their newest entry is read at first.
+    var entries = try Merge<PostID>(lists: people.count) { list, last throws(DatabaseError) in
+      let rows = try files.file(ofUser: people[list])?.statement(
+        "SELECT id FROM post INDEXED BY post_shown WHERE user = ? AND id < ? AND kind <> 2 ORDER BY id DESC LIMIT ?")
+      rows?.bind(1, people[list])
+      rows?.bind(2, last?.id ?? before ?? .afterAll)
+      rows?.bind(3, Int64(last == nil ? 1 : 4))
+      return try rows?.all { $0.eventID(0).map { PostID(author: people[list], id: $0) } } ?? []
     }
-    return TimelinePage(posts: try resolved(found), next: found.count == limit ? found.last?.post.id : nil)
-  }
-
-  /// Selects a user's posts and shares before an id, the newest first.
-  private static func shown(_ columns: String, _ file: ResultFile) throws(DatabaseError) -> Statement {
-    let condition = "WHERE user = ? AND id < ? AND kind <> 2 ORDER BY id DESC LIMIT ?"
-    // SQLite does not choose this index by itself. Files of an older version lack it until they are rebuilt.
-    if let rows = try? file.statement("SELECT \(columns) FROM post INDEXED BY post_shown \(condition)") { return rows }
-    return try file.statement("SELECT \(columns) FROM post \(condition)")
-  }
-
-  private func posts(of user: Int64, _ file: ResultFile, limit: Int, before: EventID?) throws(DatabaseError)
-    -> [ShownPost]
-  {
-    let rows = try Self.shown("id, text, about", file)
-    rows.bind(1, user)
-    rows.bind(2, before ?? Self.afterAll)
-    rows.bind(3, Int64(limit))
-    return try Self.posts(rows) { _ in user }
-  }
-
-  private static func posts(_ rows: Statement, author: (Statement) -> Int64) throws(DatabaseError) -> [ShownPost] {
-    var posts: [ShownPost] = []
-    try rows.eachRow { () throws(DatabaseError) in
-      guard let id = rows.eventID(0) else { return }
-      posts.append(ShownPost(post: PostID(author: author(rows), id: id), text: rows.text(1), about: rows.postID(2)))
-    }
-    return posts
-  }
-
-  /// Replaces each share by the shared post. Each post appears once, at its newest position. Deleted posts are removed.
-  private func resolved(_ found: [ShownPost]) throws(DatabaseError) -> [ShownPost] {
-    var shown: Set<PostID> = []
-    var posts: [ShownPost] = []
-    for entry in found {
-      guard shown.insert(entry.about ?? entry.post).inserted else { continue }
-      var post: ShownPost? = entry
-      if let about = entry.about {
-        post = try self.post(about)
-        post?.sharedBy = entry.post.author
+    let members = before == nil ? [] : Set(people)
+    var seen: Set<PostID> = []
+    return try .filled(to: limit) { () throws(DatabaseError) in
+      guard let entry = try entries.next() else { return nil }
+      guard let found = try original(entry), !hides(found), seen.insert(found.post).inserted else {
+        return (entry.id, nil)
       }
-      if let post = try counted(post) { posts.append(post) }
+      let post = try counted(found)
+      if let before, try wasShown(post, by: members, from: before) { return (entry.id, nil) }
+      return (entry.id, post)
     }
-    return posts
   }
 
-  /// Nil if the post was deleted or has not arrived yet.
-  func post(_ id: PostID) throws(DatabaseError) -> ShownPost? {
-    guard let file = files.file(ofUser: id.author) else { return nil }
-    let rows = try file.statement("SELECT id, text, about FROM post WHERE user = ? AND id = ?")
-    rows.bind(1, id.author)
-    rows.bind(2, id.id)
-    return try Self.posts(rows) { _ in id.author }.first
-  }
-
-  func comments(on post: PostID, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
-    var found: [ShownPost] = []
-    for file in files {
-      let rows = try file.statement(
-        "SELECT id, text, about, user FROM post WHERE about = ? AND id < ? AND kind = 2 ORDER BY id DESC LIMIT ?")
-      rows.bind(1, post)
-      rows.bind(2, before ?? Self.afterAll)
-      rows.bind(3, Int64(limit))
-      found += try Self.posts(rows) { $0.integer(3) }
-    }
-    found = Array(found.sorted { $0.post > $1.post }.prefix(limit))
-    var posts: [ShownPost] = []
-    for comment in found { if let comment = try counted(comment) { posts.append(comment) } }
-    return TimelinePage(posts: posts, next: found.count == limit ? found.last?.post.id : nil)
-  }
-
-  /// Adds the counts from all files, because likes, comments and shares are in the partitions of the users who made
-  /// them.
-  func counted(_ post: ShownPost?) throws(DatabaseError) -> ShownPost? {
-    guard var post else { return nil }
-    for file in files {
-      let rows = try file.statement("SELECT kind, n FROM tally WHERE target = ?")
-      rows.bind(1, post.post)
-      try rows.eachRow { () throws(DatabaseError) in
-        switch TimelineTables.TallyKind(rawValue: rows.integer(0)) {
-        case .likes: post.likes += rows.integer(1)
-        case .comments: post.comments += rows.integer(1)
-        case .shares: post.shares += rows.integer(1)
-        default: break
-        }
+  /// Whether one of these people has written or shared the post at or after an id, so that an earlier page had it.
+  private func wasShown(_ post: ShownPost, by people: Set<UserID>, from start: EventID) throws(DatabaseError) -> Bool {
+    if post.post.id >= start, post.about == nil, people.contains(post.post.author) { return true }
+    let shares = "SELECT user FROM post INDEXED BY post_share WHERE kind = 3 AND about = ?1 AND id >= ?2"
+    // Go through the shorter list: the shares or the people.
+    if post.shares > people.count {
+      for person in people {
+        guard let row = try files.file(ofUser: person)?.statement(shares + " AND user = ?3") else { continue }
+        row.bind(1, post.post)
+        row.bind(2, start)
+        row.bind(3, person)
+        if try row.hasRow() { return true }
+      }
+    } else if post.shares > 0 {
+      for file in files {
+        let rows = try file.statement(shares)
+        rows.bind(1, post.post)
+        rows.bind(2, start)
+        if try !people.isDisjoint(with: rows.all { $0.user(0) }) { return true }
       }
     }
-    return post
+    return false
+  }
+
+  fileprivate func comments(on post: PostID, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
+    var entries = try Merge.rows(
+      "SELECT user, id FROM post WHERE about = ?3 AND id < ?1 AND kind = 2 ORDER BY id DESC LIMIT ?2", in: files,
+      before: before, count: limit + 1
+    ) { $0.bind(3, post) }
+    return try .filled(to: limit) { () throws(DatabaseError) in
+      guard let entry = try entries.next() else { return nil }
+      return (entry.id, try shown(entry))
+    }
   }
 }

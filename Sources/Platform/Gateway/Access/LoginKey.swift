@@ -1,0 +1,94 @@
+import JSON
+import Primitives
+import Signatures
+
+/// A key with which the app's login signs its JWTs. Each key has one algorithm, so a token cannot make the gateway take
+/// a public key for a shared secret.
+struct LoginKey: Sendable {
+  enum Material: Sendable {
+    case secret([UInt8])
+    case key(PublicKey)
+  }
+
+  /// What is wrong with a file of keys.
+  struct Mistake: Error {
+    var reason: String
+  }
+
+  var material: Material
+  /// The `kid` of a JSON Web Key.
+  var id: String?
+
+  private static let shortestSecret = 16
+
+  var algorithm: String {
+    guard case .key(let key) = material else { return "HS256" }
+    return key.kind == .rsa ? "RS256" : "ES256"
+  }
+
+  func isValid(_ signature: [UInt8], of message: [UInt8]) -> Bool {
+    switch material {
+    case .secret(let secret): areEqualSecrets(signature, HashFunction.sha256.hmac(message, key: secret))
+    case .key(let key): key.isValid(signature, of: message)
+    }
+  }
+
+  /// The content of a file with a shared secret, without what an editor adds: a byte order mark and the line's end.
+  static func secret(in saved: [UInt8]) throws(Mistake) -> LoginKey {
+    let hasMark = [[0xef, 0xbb, 0xbf], [0xff, 0xfe], [0xfe, 0xff]].contains { saved.starts(with: $0) }
+    var secret = hasMark ? Array(String(savedText: saved).utf8) : saved
+    while secret.last == 0x0a || secret.last == 0x0d { secret.removeLast() }
+    let text = String(decoding: secret, as: UTF8.self)
+    if text.contains("-----BEGIN ") || text.contains("\"kty\"") {
+      throw Mistake(reason: "it has a key and no shared secret. Use --jwt-key for it")
+    }
+    guard secret.count >= shortestSecret else {
+      throw Mistake(
+        reason: "a secret of less than \(shortestSecret) bytes can be guessed. Give your login a longer one")
+    }
+    return LoginKey(material: .secret(secret))
+  }
+
+  /// The keys in a file with PEM blocks, a JSON Web Key, or a set of them (JWKS, RFC 7517).
+  static func keys(in saved: [UInt8]) throws(Mistake) -> [LoginKey] {
+    let text = String(savedText: saved)
+    if text.contains("PRIVATE KEY-----") {
+      throw Mistake(reason: "it has a private key. The gateway needs the public one: openssl pkey -in FILE -pubout")
+    }
+    var keys = pemKeys(text)
+    if text.trimmedAsInJava.hasPrefix("{") {
+      let json: JSON
+      do throws(JSONError) { json = try JSON(parsing: text) } catch { throw Mistake(reason: "\(error)") }
+      keys = (json["keys"]?.array ?? [json]).compactMap(webKey)
+    }
+    guard keys.isEmpty else { return keys }
+    throw Mistake(
+      reason: "it has no key for RS256 (at least 2,048 bits) or ES256 as PEM or JWKS. For HS256, use --jwt-secret")
+  }
+
+  private static func pemKeys(_ text: String) -> [LoginKey] {
+    // Keys from environment variables often have `\n` for their line breaks.
+    let parts = text.replacing("\\n", with: "").split(separator: "-----")
+    return zip(parts, parts.dropFirst()).compactMap { label, content in
+      guard label.hasPrefix("BEGIN "), let format = PublicKey.Format(rawValue: String(label.dropFirst(6))),
+        let der = Base64.bytes(String(content.filter { !$0.isWhitespace }))
+      else { return nil }
+      return PublicKey(der: der, format).map { LoginKey(material: .key($0)) }
+    }
+  }
+
+  /// Nil for keys with another purpose or algorithm, which a set may also have.
+  private static func webKey(_ json: JSON) -> LoginKey? {
+    func bytes(_ name: String) -> [UInt8] { json[name]?.string.flatMap { Base64.urlBytes($0) } ?? [] }
+    let material: Material? =
+      switch (json["kty"]?.string, json["crv"]?.string) {
+      case ("RSA", _): PublicKey(modulus: bytes("n"), exponent: bytes("e")).map(Material.key)
+      case ("EC", "P-256"): PublicKey(x: bytes("x"), y: bytes("y")).map(Material.key)
+      case ("oct", _) where bytes("k").count >= shortestSecret: .secret(bytes("k"))
+      default: nil
+      }
+    guard let material, json["use"]?.string ?? "sig" == "sig" else { return nil }
+    let key = LoginKey(material: material, id: json["kid"]?.string)
+    return json["alg"]?.string ?? key.algorithm == key.algorithm ? key : nil
+  }
+}

@@ -1,0 +1,59 @@
+import JSON
+import Sinks
+import Social
+
+/// The events of one request, each accepted or refused.
+struct Batch {
+  struct Entry {
+    /// Its place in the body.
+    var range: Range<Int>
+    /// The id that it gets if it has none.
+    var newID: EventID
+    var result: Result<EventCheck.Accepted, Refusal>
+  }
+
+  let body: [UInt8]
+  let isSingle: Bool
+  /// The time of its arrival in Unix milliseconds.
+  let timestamp: Int64
+  private(set) var entries: [Entry] = []
+  /// The posts that must be looked up, by the number of their entry: what a share names may be a share itself, and a
+  /// `post_id` that has not our form may be that of an imported post.
+  private(set) var references: [Int: PostReference] = [:]
+
+  init(_ body: [UInt8], _ list: EventList, _ check: EventCheck, ids: inout AscendingIDs) {
+    self.body = body
+    isSingle = list.isSingle
+    timestamp = check.now
+    entries.reserveCapacity(list.ranges.count)
+    body.withUnsafeBufferPointer { body in
+      for range in list.ranges {
+        let (bytes, newID) = (UnsafeBufferPointer(rebasing: body[range]), ids.next(at: check.now))
+        let result = check.check(bytes, newID: newID)
+        switch result {
+        case .success(let accepted) where accepted.event.type == .share || accepted.event.type == .unshare:
+          references[entries.count] = accepted.event.about.map(PostReference.id)
+        case .failure(let refusal) where refusal.field == "post_id":
+          let reference = Event.postReference(in: bytes).map { PostReference($0.text) }
+          if case .app = reference { references[entries.count] = reference }
+        default: break
+        }
+        entries.append(Entry(range: range, newID: newID, result: result))
+      }
+    }
+  }
+
+  /// Makes the events name these posts instead, and checks them again.
+  mutating func resolve(_ originals: [PostReference: PostID], _ check: EventCheck) {
+    for (number, reference) in references {
+      guard let original = originals[reference], reference != .id(original) else { continue }
+      var value = Array(body[entries[number].range])
+      guard let place = value.withUnsafeBufferPointer({ Event.postReference(in: $0)?.place }) else { continue }
+      value.replaceSubrange(place, with: original.description.json.text().utf8)
+      let newID = entries[number].newID
+      entries[number].result = value.withUnsafeBufferPointer { check.check($0, newID: newID) }.map { accepted in
+        EventCheck.Accepted(event: accepted.event, route: accepted.route, value: accepted.value ?? value)
+      }
+    }
+  }
+}

@@ -1,0 +1,99 @@
+// Lists that the gateway sends in pages.
+
+import { ask, query } from "./api.js";
+import { count, make, say } from "./dom.js";
+
+const PAGE = 50;
+
+/** A line that says how old the results are. Hidden while they are up to date. Screen readers read it once. */
+function old() {
+  const note = make("p", { class: "behind", hidden: true });
+  note.tell = (/** @type {number | null} */ behind) => {
+    const seconds = Math.round((behind ?? 0) / 1000);
+    const isFresh = behind !== null && seconds < 3;
+    note.textContent = behind === null ? "Results are not ready yet." : `These results are ${count(seconds, "second")} old. They will update by themselves.`;
+    if (note.hidden && !isFresh) say(note.textContent);
+    note.hidden = isFresh;
+  };
+  return note;
+}
+
+/**
+ * A list, the newest first, with a button for older items. `refresh` updates everything that is shown.
+ *
+ * @template Item
+ * @param {object} given
+ * @param {string} given.path
+ * @param {Record<string, unknown>} [given.parameters]
+ * @param {(answer: any) => Item[] | Promise<Item[]>} given.items finds the items in an answer
+ * @param {(item: Item) => unknown} given.key
+ * @param {HTMLElement} given.list
+ * @param {(list: HTMLElement, items: Item[]) => void} given.draw
+ * @param {unknown} given.empty what to show without items
+ * @param {string} [given.older] the words on the button
+ * @param {(item: Item) => boolean} [given.waits] whether a new item waits behind a button, so that the list stays still
+ */
+export function paged({ path, parameters = {}, items, key, list, draw, empty, older = "Show more", waits }) {
+  const nothing = make("p", { class: "empty", hidden: true }, empty);
+  const behind = old();
+  const more = make("button", { type: "button", class: "wide", hidden: true, onclick: loadOlder }, older);
+  const news = make("button", { type: "button", class: "wide primary", hidden: true, onclick: () => load(undefined, true) });
+  /** @type {Item[]} */
+  let shown = [];
+  /** @type {string | null | undefined} */
+  let next;
+
+  function redraw() {
+    draw(list, shown);
+    nothing.hidden = shown.length > 0 || Boolean(next);
+    more.hidden = !next;
+  }
+
+  async function loadOlder() {
+    const page = await ask(query(path, { ...parameters, before: next }));
+    const known = new Set(shown.map(key));
+    shown = [...shown, ...(await items(page)).filter((item) => !known.has(key(item)))];
+    next = page.next;
+    redraw();
+  }
+
+  /** Reads from the start until the last item that is shown, unless too many new ones stand before it. */
+  async function read(/** @type {string | undefined} */ after) {
+    /** @type {Item[]} */
+    const fresh = [];
+    const limit = shown.length ? Math.min(200, shown.length + PAGE) : undefined;
+    for (let before; ; ) {
+      const page = await ask(query(path, { after, ...parameters, limit, before }));
+      behind.tell(page.behind_ms);
+      fresh.push(...(await items(page)));
+      before = page.next;
+      const isEnough = !limit || fresh.length >= shown.length + PAGE || fresh.some((item) => key(item) === key(shown[shown.length - 1]));
+      if (!before || isEnough) return { fresh, before };
+    }
+  }
+
+  async function load(/** @type {string | undefined} */ after, showsAll = false) {
+    const { fresh, before } = await read(after);
+    const places = new Map(shown.map((item, place) => [key(item), place]));
+    const known = fresh.flatMap((item, place) => (places.has(key(item)) ? [place] : []));
+    const added = fresh.slice(0, known[0]);
+    const isHeld = !showsAll && waits !== undefined && added.length > 0 && added.every(waits) && (known.length > 0 || Boolean(before && shown.length));
+    news.hidden = !isHeld;
+    news.textContent = known.length ? `Show ${count(added.length, "new post")}` : "Show new posts";
+    if (known.length && next) {
+      // Items beyond those that were read again stay as they are, and so does the position of the next page.
+      const last = known[known.length - 1];
+      const again = fresh.slice(isHeld ? known[0] : 0, last + 1);
+      const keys = new Set(again.map(key));
+      const wasDeleted = last < fresh.length - 1 || !before;
+      const rest = wasDeleted ? [] : shown.slice((places.get(key(fresh[last])) ?? 0) + 1);
+      shown = [...again, ...rest.filter((item) => !keys.has(key(item)))];
+    } else if (known.length || !isHeld) {
+      shown = fresh.slice(isHeld ? known[0] : 0);
+      next = before;
+    }
+    redraw();
+  }
+
+  return { elements: [behind, news, list, nothing, more], refresh: (/** @type {string} */ after) => load(after), count: () => shown.length };
+}

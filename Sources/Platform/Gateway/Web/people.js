@@ -1,0 +1,143 @@
+// The pages about people: a profile, its followers, and whom to follow.
+
+import { ask, query } from "./api.js";
+import { count, make, show } from "./dom.js";
+import { paged } from "./lists.js";
+import { act, isDone, me } from "./me.js";
+import { face, handle, lookOf, nameOf, pathOf, person, remember } from "./names.js";
+import { send } from "./outbox.js";
+import { card, posts } from "./pages.js";
+
+/** @typedef {import("./names.js").User} User */
+
+/** The words on each button, before and after the user has done it, and the verb that undoes it. */
+const VERBS = { follow: ["Follow", "Following", "Stop following"], mute: ["Mute", "Unmute", "Unmute"], block: ["Block", "Unblock", "Unblock"] };
+
+/**
+ * A button that follows, mutes or blocks a user, or ends this. `update` takes what the gateway says about it.
+ * @param {keyof VERBS} kind @param {User} user @param {boolean} [told]
+ */
+function bond(kind, user, told = false) {
+  const button = make("button", { type: "button" });
+  button.onclick = () => {
+    act(isDone(kind, user, told) ? `un${kind}` : kind, { target_id: String(user) });
+    button.update(told);
+  };
+  button.update = (/** @type {boolean} */ isTold) => {
+    const holds = isDone(kind, user, (told = isTold));
+    button.textContent = VERBS[kind][holds ? 1 : 0];
+    button.setAttribute("aria-label", `${VERBS[kind][holds ? 2 : 0]} ${nameOf(user)}`);
+  };
+  button.update(told);
+  return button;
+}
+
+/** @param {User} user @param {unknown} below @param {unknown} [button] */
+const row = (user, below, button) => make("li", {}, face(user), make("div", {}, person(user), make("small", {}, below)), button);
+
+/** A form for the user's own profile. @param {Record<string, string | null>} profile */
+function profileForm(profile) {
+  const parts = { name: "Name", handle: "Handle", picture: "Address of your picture", bio: "About you" };
+  const fields = Object.keys(parts).map((name) => make("input", { name, dir: "auto", value: profile[name], maxlength: name === "name" || name === "handle" ? 40 : 1000 }));
+  const form = make("form", {}, Object.values(parts).map((label, index) => make("label", {}, label, fields[index])), make("button", { class: "primary" }, "Save"));
+  const details = make("details", {}, make("summary", {}, "Change your profile"), form);
+  form.onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    send({ type: "profile", user_id: me(), ...Object.fromEntries(fields.map((field) => [field.name, field.value.trim()])) });
+    details.open = false;
+  };
+  return details;
+}
+
+/** @param {string[]} parts the user's id, and perhaps `followers` */
+export function user([id = "", part]) {
+  const path = `users/${pathOf(id)}`;
+  const isMe = id === me();
+  const buttons = isMe ? [] : [bond("follow", id), bond("mute", id), bond("block", id)];
+  const about = make("div");
+  const does = make("div", { class: "buttons" }, buttons);
+  const head = make("section", { class: "card profile" }, about, does);
+  const below = part === "followers" ? followers(path) : posts(`${path}/posts`, { as: me() }, "No posts to show.");
+  const lists = make("div", { class: "posts" }, below.elements);
+  let look = "";
+
+  /** @param {string} after */
+  async function refresh(after) {
+    const answer = await ask(query(path, { as: me(), after })).catch((/** @type {{ status: number }} */ problem) => {
+      if (problem.status !== 404 && problem.status !== 400) throw problem;
+    });
+    does.hidden = lists.hidden = !answer;
+    if (!answer) {
+      look = "";
+      return about.replaceChildren(make("p", { class: "empty" }, "There is no such user."));
+    }
+    const profile = answer.user;
+    remember([{ user_id: id, name: profile.name, handle: profile.handle, picture: profile.picture }]);
+    [profile.followed, profile.muted, profile.blocked].forEach((told, index) => buttons[index]?.update(told));
+    if (isMe && !does.firstChild) does.append(profileForm(profile));
+    if (look !== (look = JSON.stringify(profile))) {
+      document.title = `${nameOf(id)} · StreamSocial`;
+      const counts = make("p", { class: "counts" }, make("a", { href: `#/user/${pathOf(id)}` }, count(profile.posts, "post")), make("a", { href: `#/user/${pathOf(id)}/followers` }, count(profile.followers, "follower")), `${profile.following.toLocaleString("en")} following`);
+      about.replaceChildren(face(id), make("h2", {}, make("bdi", {}, nameOf(id))), handle(id) ?? "", make("p", { class: "bio", dir: "auto" }, profile.bio), counts);
+    }
+    await below.refresh(after);
+  }
+  return { title: "Profile", elements: [head, lists], refresh };
+}
+
+/** @param {string} path */
+function followers(path) {
+  return card("Followers", paged({
+    path: `${path}/followers`, parameters: { as: me() }, items: (answer) => /** @type {User[]} */ (answer.followers), key: String,
+    list: make("ul", { class: "rows" }), empty: "No followers yet.",
+    draw: (list, users) => show(list, users, (/** @type {User} */ id) => id + lookOf(id), (/** @type {User} */ id) => row(id, handle(id))),
+  }));
+}
+
+/** @typedef {{ user_id: User, because?: User, followed_by?: User }} Suggestion */
+
+/** Recommendations need a like or a follow. Until then, recent authors are suggested. */
+async function suggestions(/** @type {{ recommendations: Suggestion[] }} */ { recommendations }) {
+  if (recommendations.length) return recommendations;
+  const [recent, { following }] = await Promise.all([ask(query("search", { as: me() })), ask(`users/${pathOf(me())}/following`)]);
+  const known = new Set([me(), ...following.map(String)]);
+  const authors = /** @type {Suggestion[]} */ (recent.posts).filter(({ user_id: id }) => !known.has(String(id)) && known.add(String(id)));
+  return authors.map(({ user_id }) => /** @type {Suggestion} */ ({ user_id })).slice(0, 10);
+}
+
+export function suggested() {
+  const list = make("ul", { class: "rows" });
+  const nothing = make("p", { class: "empty", hidden: true }, "Nobody else has posted yet.");
+  /** @type {Suggestion[]} */
+  let shown = [];
+  /** @param {string} after */
+  async function refresh(after) {
+    const found = await suggestions(await ask(query(`users/${pathOf(me())}/recommendations`, { after })));
+    // Recent authors change all the time, and a button must not move away under the pointer.
+    if (!shown.length || found.some((one) => one.because ?? one.followed_by)) shown = found;
+    show(list, shown, JSON.stringify, (/** @type {Suggestion} */ { user_id: id, because, followed_by: friend }) =>
+      row(id, because ? ["because of your interest in ", person(because)] : friend ? ["followed by ", person(friend)] : "posted recently", bond("follow", id))
+    );
+    nothing.hidden = shown.length > 0;
+  }
+  return card("Who to follow", { elements: [list, nothing], refresh });
+}
+
+/** Those whom the user has muted or blocked. @param {"mute" | "block"} kind @param {string} title */
+function hidden(kind, title) {
+  const list = make("ul", { class: "rows" });
+  const section = make("section", { class: "card", hidden: true }, make("h2", {}, title), list);
+  /** @param {string} after */
+  async function refresh(after) {
+    const users = (await ask(query(`users/${pathOf(me())}/${kind}s`, { after })))[`${kind}s`];
+    show(list, users, String, (/** @type {User} */ id) => row(id, handle(id), bond(kind, id, true)));
+    section.hidden = users.length === 0;
+  }
+  return { elements: [section], refresh };
+}
+
+export function people() {
+  const parts = [hidden("mute", "Muted"), hidden("block", "Blocked"), suggested()];
+  const refresh = (/** @type {string} */ after) => Promise.all(parts.map((part) => part.refresh(after)));
+  return { title: "Who to follow", elements: parts.flatMap((part) => part.elements), refresh };
+}

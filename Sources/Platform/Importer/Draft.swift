@@ -1,0 +1,151 @@
+import Primitives
+import Social
+
+/// What a row says, before its time is read and its post is found.
+struct Draft {
+  let type: EventType
+  let user: UserID
+  /// The app's id of the post or comment that the row creates, and its table.
+  private(set) var own: (id: String, kind: Ledger.Kind)?
+  /// The app's id of the post or comment that the row is about, and the table in which to look first.
+  private(set) var about: (id: String, kind: Ledger.Kind)?
+  private let row: Row
+
+  /// The names that apps have for our types. A plural means the same.
+  private static let types: [String: EventType] = {
+    var types: [String: EventType] = [
+      "user": .profile, "account": .profile, "reply": .comment, "replies": .comment, "status": .post,
+      "statuses": .post, "tweet": .post, "repost": .share, "follower": .follow, "favorite": .like, "favourite": .like,
+    ]
+    for type in EventType.allCases where type.topic == .userActions { types[type.rawValue] = type }
+    return types.merging(types.map { ($0.key + "s", $0.value) }) { first, _ in first }
+  }()
+
+  static func type(named name: String) -> EventType? { types[name] ?? types[name.lowercased()] }
+
+  /// `usual` is the type of the file's rows, if it is known.
+  init(_ row: Row, usual: EventType?) throws(Mistake) {
+    self.row = row
+    // In a file of one type, a column `type` may be the app's own.
+    guard let named = row[.type].flatMap(Self.type) ?? usual else {
+      throw Mistake(
+        row[.type].map {
+          "type: \(Mistake.quoted($0)) is none of user, post, comment, follow, like and the other events"
+        }
+          ?? "its type is unknown. Add a field “type”, or use --type")
+    }
+    if let visibility = row[.visibility], visibility.lowercased() != "public" {
+      throw Mistake("visibility: \(Mistake.quoted(visibility)) is not possible, because everybody can read all posts")
+    }
+    if row[.withdrawn] != nil { throw Mistake("it is marked as deleted or private") }
+    type = named == .post && row[.parent] != nil ? .comment : named
+    user = try Self.user(row[.user] ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
+    if named == .post, let id = row[.id] ?? row[.post] { own = (try Self.id(id, "id"), .post) }
+    if named == .comment, let id = row[.id] ?? row[.comment] { own = (try Self.id(id, "id"), .comment) }
+    switch named {
+    case .post: if let parent = row[.parent] { about = (try Self.id(parent, "parent_id"), .post) }
+    case .comment: about = try Self.reference(post: row[.post], comment: row[.parent])
+    case .like, .unlike, .share, .unshare, .edit, .delete:
+      // A like of a comment may also name the comment's post.
+      about = try Self.reference(post: row[.comment] == nil ? row[.post] : nil, comment: row[.comment])
+    default: break
+    }
+  }
+
+  private static func reference(post: String?, comment: String?) throws(Mistake) -> (String, Ledger.Kind) {
+    guard let text = post ?? comment else { throw Mistake("post_id: is missing") }
+    return (try id(text, "post_id"), post == nil ? .comment : .post)
+  }
+
+  /// Spreadsheets take ids for numbers, and change them.
+  private static func id(_ text: String, _ field: String) throws(Mistake) -> String {
+    let digits = text.utf8.prefix { (48...57).contains($0) }
+    guard !digits.isEmpty, digits.count < text.utf8.count else { return text }
+    let rest = text.utf8.dropFirst(digits.count)
+    if rest.count <= 3, ".,".utf8.contains(rest.first ?? 0), rest.count > 1, rest.dropFirst().allSatisfy({ $0 == 48 }) {
+      return String(decoding: digits, as: UTF8.self)
+    }
+    guard rest.allSatisfy({ (48...57).contains($0) || ".,' eE+".utf8.contains($0) || $0 >= 0x80 }),
+      text.wholeMatch(of: /\d([.,]\d+)?[eE]\+\d+|\d{1,3}([.,'\s’]\d{3})+([.,]00?)?/) != nil
+    else { return text }
+    throw Mistake(
+      "\(field): \(Mistake.quoted(text)) is a number that a spreadsheet has formatted. Export this column as text")
+  }
+
+  private static func user(_ text: String?, _ field: String) throws(Mistake) -> UserID {
+    guard let text else { throw Mistake("\(field): is missing") }
+    guard let user = UserID(try id(text, field)) else { throw Mistake("\(field): \(UserID.rule)") }
+    return user
+  }
+
+  /// The row's time as it is written.
+  var time: String? {
+    guard let date = row[.date] else { return row[.time] }
+    guard let time = row[.time] else { return date }
+    return time.utf8.count <= 14 && time.contains(":") ? "\(date) \(time)" : time
+  }
+
+  /// Without a time, a bond or a profile counts as older than everything else.
+  var needsTime: Bool { [.post, .comment, .share, .edit].contains(type) }
+
+  /// The same row always gets the same id, so a second import changes nothing. `milliseconds` is nil without a time.
+  func id(at milliseconds: Int64?) -> EventID {
+    if let id = row[.id].flatMap({ EventID($0) }), id.milliseconds == milliseconds ?? id.milliseconds { return id }
+    var (first, second) = (ContentHash(), ContentHash())
+    second.add(1)
+    for part in [type.rawValue, user.description, own?.id, about?.id, row[.target], own == nil ? row[.text] : nil] {
+      first.add((part ?? "").utf8)
+      first.add(0xff)
+      second.add(first.value >> 32)
+    }
+    // Posts with one time are in the order of their numbers.
+    guard let own, let number = UInt64(own.id) else {
+      return EventID(milliseconds: milliseconds ?? 0, random: (second.value >> 40, first.value))
+    }
+    let padding = UInt64(min(own.id.utf8.prefix { $0 == 48 }.count, 255))
+    return EventID(
+      milliseconds: milliseconds ?? 0, random: (padding << 3 | UInt64(own.kind.rawValue) << 2 | number >> 62, number))
+  }
+
+  /// Whether the row has one of our own ids, which has a time.
+  var hasEventID: Bool { row[.id].flatMap { EventID($0) } != nil }
+
+  /// `post` is what `about` stands for.
+  func event(_ id: EventID, about post: PostID?) throws(Mistake) -> Event {
+    var event = Event(id: id, user: user, try action(about: post))
+    event.isImported = true
+    event.appID = own?.id
+    if event.writing != nil { event.attachments = row[.attachments].map { Array($0.utf8) } }
+    return event
+  }
+
+  private func action(about post: PostID?) throws(Mistake) -> Event.Action {
+    let text = row[.text] ?? ""
+    switch (type, post) {
+    case (.post, _): return .post(text: text)
+    case (.comment, let post?): return .comment(post, text: text)
+    case (.edit, let post?): return .edit(post, text: text)
+    case (.like, let post?): return .like(post)
+    case (.unlike, let post?): return .unlike(post)
+    case (.share, let post?): return .share(post)
+    case (.unshare, let post?): return .unshare(post)
+    case (.delete, let post?): return .delete(post)
+    case (.accountDeleted, _): return .deleteAccount
+    case (.profile, _):
+      let parts: [ProfileField: String?] = [
+        .name: row[.name] ?? "", .handle: row[.handle], .picture: row[.picture], .bio: row[.bio],
+      ]
+      return .profile(parts.compactMapValues { $0 })
+    default: break
+    }
+    let target = try Self.user(row[.target], "target_id")
+    return switch type {
+    case .follow: .follow(target)
+    case .unfollow: .unfollow(target)
+    case .mute: .mute(target)
+    case .unmute: .unmute(target)
+    case .block: .block(target)
+    default: .unblock(target)
+    }
+  }
+}

@@ -1,0 +1,193 @@
+import Database
+import Social
+
+/// Turns files with an app's past into events. The caller reads the files and writes the events.
+///
+/// A row waits if the post that it names has not come yet, or if its date could be read in two ways. So the rows and
+/// files may have any order.
+public final class HistoryImport {
+  public struct Options: Sendable {
+    /// The type of rows that name none. Nil: as the file's name says.
+    public var type: EventType?
+    public var dateOrder: DateOrder?
+    /// The zone of times that name none.
+    public var zone = "UTC"
+    /// Unix milliseconds. Later times are rejected.
+    public var now: Int64
+
+    public init(now: Int64) { self.now = now }
+  }
+
+  /// A line that was not imported.
+  public struct Rejection: Equatable, Sendable {
+    public var file: String
+    public var line: Int
+    public var reason: String
+  }
+
+  public struct Output: Sendable {
+    /// Each event with its value for the log.
+    public var events: [(event: Event, value: [UInt8])] = []
+    public var rejections: [Rejection] = []
+    /// What people should know about how a file was read.
+    public var notes: [String] = []
+  }
+
+  /// A reason why the import cannot go on.
+  public struct Failure: Error, CustomStringConvertible {
+    public var description: String
+  }
+
+  private struct File {
+    var name: String
+    var type: EventType?
+    var times: TimeReader
+    var content = SavedFile()
+  }
+
+  /// In the second round all dates can be read, and in the third all posts are known.
+  private enum Round { case first, second, third }
+
+  private let options: Options
+  private let ledger: Ledger
+  private var files: [File] = []
+  private var round = Round.first
+  /// The numbers of the waiting rows that this round still has to try.
+  private var turn: (after: Int64, last: Int64) = (0, 0)
+
+  /// `ledger` is the file that remembers the app's ids.
+  public init(ledger path: String, _ options: Options) throws(Failure) {
+    self.options = options
+    do throws(DatabaseError) { ledger = try Ledger(path: path) } catch { throw Self.failure(error) }
+  }
+
+  /// Our type for a name such as `users` or `reply`. Nil if there is none.
+  public static func type(named name: String) -> EventType? { Draft.type(named: name) }
+
+  /// Begins the next file.
+  public func open(_ name: String) throws(Failure) {
+    guard let times = TimeReader(zone: options.zone, order: options.dateOrder) else {
+      throw Failure(
+        description: "there is no time zone \(Mistake.quoted(options.zone)). Use a name such as Europe/Berlin")
+    }
+    // The last word counts: `post_likes.csv` has likes.
+    let words = (name.split(separator: "/").last ?? "").split { !$0.isLetter }
+    files.append(
+      File(name: name, type: options.type ?? words.compactMap { Self.type(named: String($0)) }.last, times: times))
+  }
+
+  /// Takes the next bytes of the file. An empty piece means its end.
+  public func read(_ piece: [UInt8]) throws(Failure) -> Output {
+    let file = files.count - 1
+    var rows: [(line: Int, row: Result<Row, Mistake>)] = []
+    do throws(Mistake) { try files[file].content.read(piece) { rows.append(($0, $1)) } } catch {
+      throw Failure(description: "\(files[file].name): \(error.reason)")
+    }
+    var output = try convert(rows.map { (file, $0.line, $0.row) })
+    if piece.isEmpty {
+      files[file].times.settleOrder()
+      output.notes = files[file].content.notes.map { "\(files[file].name): \($0)" }
+    }
+    return output
+  }
+
+  /// Call it after the last file until it returns nil. It converts some of the rows that have waited.
+  public func finish() throws(Failure) -> Output? {
+    while turn.after == turn.last {
+      guard round != .third else { return nil }
+      round = round == .first ? .second : .third
+      turn.last = ledger.heldCount
+    }
+    let rows: [Ledger.Waiting]
+    do throws(DatabaseError) { rows = try ledger.held(after: turn.after, upTo: turn.last) } catch {
+      throw Self.failure(error)
+    }
+    turn.after += Int64(rows.count)
+    return try convert(rows.map { ($0.file, $0.line, .success($0.row)) })
+  }
+
+  private static func failure(_ error: DatabaseError) -> Failure {
+    Failure(description: "the ids of the imported posts cannot be stored: \(error)")
+  }
+
+  // MARK: - Rows
+
+  private enum Obstacle: Error {
+    case mistake(Mistake)
+    case mustWait
+    case database(DatabaseError)
+  }
+
+  private func convert(_ rows: [(file: Int, line: Int, row: Result<Row, Mistake>)]) throws(Failure) -> Output {
+    var output = Output()
+    do throws(DatabaseError) {
+      try ledger.transaction { () throws(DatabaseError) in
+        for (file, line, row) in rows {
+          do throws(Obstacle) {
+            output.events.append(try event(row.mapError(Obstacle.mistake).get(), in: file))
+          } catch {
+            switch error {
+            case .mistake(let mistake):
+              output.rejections.append(Rejection(file: files[file].name, line: line, reason: mistake.reason))
+            case .mustWait: if case .success(let row) = row { try ledger.hold(.init(file: file, line: line, row: row)) }
+            case .database(let error): throw error
+            }
+          }
+        }
+      }
+    } catch { throw Self.failure(error) }
+    return output
+  }
+
+  private func event(_ row: Row, in file: Int) throws(Obstacle) -> (Event, [UInt8]) {
+    let draft: Draft
+    do throws(Mistake) { draft = try Draft(row, usual: files[file].type) } catch { throw .mistake(error) }
+    let id = draft.id(at: try time(of: draft, in: file))
+    guard id.milliseconds <= options.now + 5 * 60_000 else {
+      throw .mistake(Mistake("created_at: is in the future. Is --time-zone right?"))
+    }
+    let about = try post(for: draft.about)
+    let own = PostID(author: draft.user, id: id)
+    let event: Event
+    // A row that must wait is checked with a stand-in, because its own id must be known to its replies.
+    do throws(Mistake) { event = try draft.event(id, about: about ?? own) } catch { throw .mistake(error) }
+    let value = event.json
+    do throws(EventError) { _ = try Event(json: value) } catch { throw .mistake(Mistake(error.description)) }
+    try remember(draft, as: own)
+    guard let missing = draft.about?.id, about == nil else { return (event, value) }
+    guard round == .third else { throw .mustWait }
+    throw .mistake(
+      Mistake("post_id: no post \(Mistake.quoted(missing)) was imported, now or earlier with this --data-dir"))
+  }
+
+  private func time(of draft: Draft, in file: Int) throws(Obstacle) -> Int64? {
+    guard let text = draft.time else {
+      if draft.needsTime, !draft.hasEventID { throw .mistake(Mistake("created_at: is missing")) }
+      return nil
+    }
+    do throws(TimeReader.Fault) { return max(0, try files[file].times.milliseconds(text)) } catch {
+      if error == .ambiguous, round == .first { throw .mustWait }
+      let problem =
+        error == .ambiguous
+        ? "could have the day or the month first. Say which with --dates dmy or --dates mdy"
+        : "is no time that can be read. Write it like 2021-03-05 15:04:05 or 2021-03-05T15:04:05+01:00"
+      throw .mistake(Mistake("created_at: \(Mistake.quoted(text)) \(problem)"))
+    }
+  }
+
+  /// Only at the end is it certain that an id is not in the table that the row means, and may be in the other.
+  private func post(for reference: (id: String, kind: Ledger.Kind)?) throws(Obstacle) -> PostID? {
+    guard let (id, kind) = reference else { return nil }
+    do throws(DatabaseError) {
+      if let post = try ledger.post(id, kind) { return post }
+      if let post = PostID(id) { return post }
+      return round == .third ? try ledger.post(id, kind == .post ? .comment : .post) : nil
+    } catch { throw .database(error) }
+  }
+
+  private func remember(_ draft: Draft, as post: PostID) throws(Obstacle) {
+    guard let (id, kind) = draft.own else { return }
+    do throws(DatabaseError) { if try ledger.add(id, kind, as: post) { return } } catch { throw .database(error) }
+    throw .mistake(Mistake("id: \(Mistake.quoted(id)) was imported before, with another user or time"))
+  }
+}

@@ -1,0 +1,78 @@
+import JSON
+import Social
+
+/// Reads JSON lines, or objects that are spread over lines, also in one array.
+struct JSONRows: RowSplitter {
+  /// With one object in each line, a mistake in one cannot affect the next.
+  private let isByLine: Bool
+  private var line = 1
+  /// Whether the rest of a line is skipped, because it is too long.
+  private var isSkipping = false
+  /// Names repeat in every row.
+  private var columns: [String: (column: Column, rank: Int)?] = [:]
+
+  var notes: [String] { Self.note(ignoring: columns.filter { $0.value == nil }.keys.sorted().prefix(20)) }
+
+  /// Nil if the text does not begin like JSON.
+  init?(ifItFits start: [UInt8]) {
+    let lines = start.prefix(4096).split(separator: 0x0a).map { $0.filter { $0 > 0x20 } }.filter { !$0.isEmpty }
+    guard let first = lines.first else { return nil }
+    let isArray = first == Array("[".utf8) || first.starts(with: "[{".utf8) || first == Array("[]".utf8)
+    isByLine = !isArray && first != Array("{".utf8)
+    guard !isByLine || lines.prefix(5).contains(where: { $0.first == UInt8(ascii: "{") }) else { return nil }
+  }
+
+  mutating func split(
+    _ text: UnsafeBufferPointer<UInt8>, isEnd: Bool, _ take: (Int, Result<Row, Mistake>) -> Void
+  ) throws(Mistake) -> Int {
+    var start = 0
+    while start < text.count {
+      if isSkipping && text[start] != 0x0a || text[start] <= 0x20 || !isByLine && "[],".utf8.contains(text[start]) {
+        if text[start] == 0x0a { (line, isSkipping) = (line + 1, false) }
+        start += 1
+        continue
+      }
+      guard let end = end(ofRowAt: start, in: text) ?? (isEnd ? text.count : nil) else {
+        guard text.count - start > Self.longestRow else { break }
+        guard isByLine else { throw Mistake("the object in line \(line) does not end; a bracket or quote is missing") }
+        take(line, .failure(Mistake("it has more than 1 MiB")))
+        isSkipping = true
+        continue
+      }
+      let bytes = UnsafeBufferPointer(rebasing: text[start..<end])
+      take(line, row(bytes))
+      if !isByLine { line += bytes.count { $0 == 0x0a } }
+      start = end
+    }
+    return start
+  }
+
+  private func end(ofRowAt start: Int, in text: UnsafeBufferPointer<UInt8>) -> Int? {
+    guard !isByLine, text[start] == UInt8(ascii: "{") else { return text[start...].firstIndex(of: 0x0a) }
+    var brackets = BracketCounter()
+    return text[start...].firstIndex { !brackets.isOutside($0) && brackets.depth == 0 }.map { $0 + 1 }
+  }
+
+  private mutating func row(_ bytes: UnsafeBufferPointer<UInt8>) -> Result<Row, Mistake> {
+    var row = Row()
+    var mistake: Mistake?
+    do throws(EventError) {
+      try JSONMembers.each(in: bytes) { name, value, isString in
+        guard let place = column(name), isString || value != "null" else { return }
+        if place.column == .attachments { return row.set(place, to: isString ? value.json.text() : value) }
+        if !isString, value.hasPrefix("{") || value.hasPrefix("[") {
+          mistake = Mistake("\(Mistake.quoted(name)) must be a string or a number")
+        }
+        row.set(place, to: value)
+      }
+    } catch { return .failure(Mistake(error.description)) }
+    return mistake.map { .failure($0) } ?? .success(row)
+  }
+
+  private mutating func column(_ name: String) -> (column: Column, rank: Int)? {
+    if let known = columns[name] { return known }
+    let column = Column.named(name)
+    if columns.count < 1000 { columns[name] = .some(column) }
+    return column
+  }
+}

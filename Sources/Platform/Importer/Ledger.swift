@@ -1,0 +1,79 @@
+import Database
+import Social
+
+/// Remembers which post each of the app's ids stands for, from one import to the next. It also holds the rows that must
+/// wait for the end of the files. Both are on disk, so the memory does not grow with the import.
+final class Ledger {
+  /// Posts and comments often come from two tables, whose ids overlap.
+  enum Kind: Int64 { case post, comment }
+
+  struct Waiting {
+    var file: Int
+    var line: Int
+    var row: Row
+  }
+
+  private let connection: Connection
+  private let find: Statement
+  private let insert: Statement
+  private let hold: Statement
+  private let release: Statement
+
+  init(path: String) throws(DatabaseError) {
+    connection = try Connection(path: path, .write, patienceMilliseconds: 60_000)
+    try connection.useLog()
+    try connection.execute(
+      """
+      PRAGMA synchronous = NORMAL; PRAGMA cache_size = -16384; PRAGMA temp_store = FILE;
+      CREATE TABLE IF NOT EXISTS post(app_id TEXT, kind INTEGER, id TEXT NOT NULL, PRIMARY KEY (app_id, kind)) WITHOUT ROWID;
+      CREATE TEMP TABLE waiting(number INTEGER PRIMARY KEY, file INTEGER, line INTEGER, fields BLOB)
+      """)
+    find = try connection.prepare("SELECT id FROM post WHERE app_id = ? AND kind = ?")
+    insert = try connection.prepare("INSERT OR IGNORE INTO post VALUES (?, ?, ?)")
+    hold = try connection.prepare("INSERT INTO waiting VALUES (NULL, ?, ?, ?)")
+    release = try connection.prepare(
+      "SELECT number, file, line, fields FROM waiting WHERE number > ? AND number <= ? ORDER BY number LIMIT 5000")
+  }
+
+  func transaction(_ body: () throws(DatabaseError) -> Void) throws(DatabaseError) { try connection.transaction(body) }
+
+  func post(_ appID: String, _ kind: Kind) throws(DatabaseError) -> PostID? {
+    find.bind(1, appID)
+    find.bind(2, kind.rawValue)
+    defer { find.reset() }
+    return try find.step() ? find.withBytes(0) { PostID($0) } : nil
+  }
+
+  /// False if the id already stands for another post.
+  func add(_ appID: String, _ kind: Kind, as post: PostID) throws(DatabaseError) -> Bool {
+    insert.bind(1, appID)
+    insert.bind(2, kind.rawValue)
+    insert.bind(3, post.description)
+    try insert.run()
+    if connection.changes > 0 { return true }
+    return try self.post(appID, kind) == post
+  }
+
+  /// The rows that were held so far. They have the numbers from 1 to this.
+  private(set) var heldCount: Int64 = 0
+
+  func hold(_ waiting: Waiting) throws(DatabaseError) {
+    hold.bind(1, Int64(waiting.file))
+    hold.bind(2, Int64(waiting.line))
+    waiting.row.bytes.withUnsafeBytes { hold.bind(3, $0) }
+    try hold.run()
+    heldCount += 1
+  }
+
+  /// The first of the held rows after one number, up to another.
+  func held(after first: Int64, upTo last: Int64) throws(DatabaseError) -> [Waiting] {
+    release.bind(1, first)
+    release.bind(2, last)
+    var rows: [Waiting] = []
+    try release.eachRow {
+      rows.append(
+        Waiting(file: Int(release.integer(1)), line: Int(release.integer(2)), row: release.withBytes(3, Row.init)))
+    }
+    return rows
+  }
+}

@@ -1,0 +1,101 @@
+/// What a column of a CSV file, or a member of a JSON object, means.
+enum Column: Int, CaseIterable {
+  case type, id, user, post, comment, parent, target, text, time, date
+  case name, handle, picture, bio, attachments, visibility, withdrawn
+
+  /// Its usual names. If a row has several, the first of this list counts.
+  var names: [String] {
+    switch self {
+    case .type: ["type", "event_type", "kind", "action"]
+    case .id: ["id", "app_id", "uuid"]
+    case .user: ["user_id", "author_id", "follower_id", "account_id", "actor_id", "user", "author", "follower"]
+    case .post: ["post_id", "status_id", "tweet_id"]
+    case .comment: ["comment_id"]
+    case .parent: ["parent_id", "in_reply_to_id", "reply_to_id", "in_reply_to", "reply_to"]
+    case .target:
+      [
+        "target_id", "followee_id", "followed_id", "following_id", "target_account_id", "target", "followee",
+        "followed",
+      ]
+    case .text: ["text", "content", "body", "message", "caption"]
+    case .time: ["created_at", "timestamp", "created", "posted_at", "published_at", "datetime", "time"]
+    case .date: ["date"]
+    case .name: ["name", "display_name", "full_name"]
+    case .handle: ["handle", "username", "screen_name"]
+    case .picture: ["picture", "picture_url", "avatar_url", "avatar"]
+    case .bio: ["bio"]
+    case .attachments: ["attachments"]
+    case .visibility: ["visibility"]
+    case .withdrawn: ["deleted_at", "is_deleted", "deleted", "is_private", "private"]
+    }
+  }
+
+  private static let byName = Dictionary(
+    uniqueKeysWithValues: allCases.flatMap { column in
+      column.names.enumerated().map { (plain($1), (column: column, rank: $0)) }
+    })
+
+  /// `Created At`, `createdAt` and `created_at` are the same name.
+  static func named(_ name: String) -> (column: Column, rank: Int)? { byName[plain(name)] }
+
+  private static func plain(_ name: String) -> String { name.lowercased().filter { $0.isLetter || $0.isNumber } }
+}
+
+/// The reason why a line cannot be imported.
+struct Mistake: Error, Equatable {
+  var reason: String
+
+  init(_ reason: String) { self.reason = reason }
+
+  /// A value for a message.
+  static func quoted(_ text: String) -> String { "“\(text.prefix(60))\(text.count > 60 ? "…" : "")”" }
+}
+
+/// One line of a file, by the meaning of its fields. Empty fields are missing.
+struct Row: Equatable {
+  private var fields = [String?](repeating: nil, count: Column.allCases.count)
+  private var ranks = SIMD32<UInt8>(repeating: .max)
+
+  init() {}
+
+  subscript(column: Column) -> String? { fields[column.rawValue] }
+
+  mutating func set(_ place: (column: Column, rank: Int), to value: String) {
+    let text = place.column == .text ? value : value.trimmedAsInJava
+    // One of these columns is enough to keep a row out.
+    if place.column == .withdrawn, ["false", "f", "0", "no"].contains(text.lowercased()) { return }
+    guard !text.isEmpty, place.rank < ranks[place.column.rawValue] else { return }
+    fields[place.column.rawValue] = text
+    ranks[place.column.rawValue] = UInt8(clamping: place.rank)
+  }
+
+  /// For a row that must wait on disk. No UTF-8 has the byte 0xff.
+  var bytes: [UInt8] { Array(fields.map { Array(($0 ?? "").utf8) }.joined(separator: [0xff])) }
+
+  init(bytes: UnsafeRawBufferPointer) {
+    for (index, field) in bytes.split(separator: 0xff, omittingEmptySubsequences: false).enumerated()
+    where !field.isEmpty && index < fields.count {
+      fields[index] = String(decoding: field, as: UTF8.self)
+    }
+  }
+}
+
+/// Finds the rows in a file's text, which arrives in pieces.
+protocol RowSplitter {
+  /// Calls `take` with each complete row at the start of `text`, and the number of its first line. Returns how many
+  /// bytes it has used. Throws if the whole file is wrong.
+  mutating func split(
+    _ text: UnsafeBufferPointer<UInt8>, isEnd: Bool, _ take: (Int, Result<Row, Mistake>) -> Void
+  ) throws(Mistake) -> Int
+  /// What people should know about how the file was read.
+  var notes: [String] { get }
+}
+
+extension RowSplitter {
+  /// Longer rows are rejected without being held in memory.
+  static var longestRow: Int { 1 << 20 }
+
+  static func note(ignoring names: some Collection<String>) -> [String] {
+    names.isEmpty ? [] : ["these fields are not imported: \(names.map(Mistake.quoted).joined(separator: ", "))"]
+  }
+}

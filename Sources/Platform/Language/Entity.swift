@@ -1,0 +1,49 @@
+/// A tag, mention or link in a text.
+public struct Entity: Equatable, Sendable {
+  public enum Kind: String, Sendable { case tag, mention, link }
+
+  public var kind: Kind
+  /// Its place in the text, with the `#` or `@`, counted in Unicode code points.
+  public var place: Range<Int>
+  /// As it was written, without the `#` or `@`.
+  public var text: String
+
+  /// All entities of a text, in their order. They do not overlap.
+  public static func all(in text: String) -> [Entity] {
+    guard
+      text.utf8.contains(where: { $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "/") }) || mayHave("#", text)
+        || mayHave("@", text)
+    else { return [] }
+    return EntityScanner(text).entities()
+  }
+
+  /// The tags of a text, each once.
+  public static func tags(in text: String) -> [Entity] { mayHave("#", text) ? distinct(.tag, in: text) : [] }
+
+  /// The mentions of a text, each once.
+  public static func mentions(in text: String) -> [Entity] { mayHave("@", text) ? distinct(.mention, in: text) : [] }
+
+  /// The same for all spellings of a tag or a handle.
+  public var key: String { Self.key(of: text) }
+
+  /// A tag's spelling for trends: in lower case, with its accents.
+  public var shown: String { Spelling.shown(text) }
+
+  public static func key(of name: String) -> String { Spelling.folded(name) }
+
+  /// A link's address. Text such as `www.example.org` has no scheme.
+  public var address: String {
+    let start = text.prefix(8).lowercased()
+    return start.hasPrefix("http://") || start == "https://" ? text : "https://" + text
+  }
+
+  /// The full-width signs begin with the byte 0xef.
+  private static func mayHave(_ sign: Unicode.Scalar, _ text: String) -> Bool {
+    text.utf8.contains { $0 == UInt8(ascii: sign) || $0 == 0xef }
+  }
+
+  private static func distinct(_ kind: Kind, in text: String) -> [Entity] {
+    var keys: Set<String> = []
+    return EntityScanner(text).entities().filter { $0.kind == kind && keys.insert($0.key).inserted }
+  }
+}

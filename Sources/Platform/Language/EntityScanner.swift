@@ -1,0 +1,155 @@
+import ICU
+
+/// The grammar of tags, mentions and links.
+struct EntityScanner {
+  /// In code points. Longer ones are plain text, so their keys fit into any index.
+  private static let longestTag = 100
+  private static let longestHandle = 128
+
+  private let text: [Unicode.Scalar]
+
+  init(_ text: String) { self.text = Array(text.unicodeScalars) }
+
+  /// A space beyond both ends.
+  private subscript(place: Int) -> Unicode.Scalar { text.indices.contains(place) ? text[place] : " " }
+
+  func entities() -> [Entity] {
+    var found: [Entity] = []
+    var place = 0
+    while place < text.count {
+      guard let (kind, end) = entity(at: place) else {
+        place += 1
+        continue
+      }
+      let written = text[(kind == .link ? place : place + 1)..<end]
+      found.append(Entity(kind: kind, place: place..<end, text: String(String.UnicodeScalarView(written))))
+      place = end
+    }
+    return found
+  }
+
+  private func entity(at start: Int) -> (Entity.Kind, end: Int)? {
+    switch text[start] {
+    case "#", "＃": endOfTag(at: start).map { (.tag, $0) }
+    case "@", "＠": endOfMention(at: start).map { (.mention, $0) }
+    case let first where first.isASCIIAlphanumeric: endOfLink(at: start).map { (.link, $0) }
+    default: nil
+    }
+  }
+
+  private func end(from start: Int, while belongs: (Unicode.Scalar) -> Bool) -> Int {
+    text[start...].firstIndex { !belongs($0) } ?? text.count
+  }
+
+  /// `word` is in lower case.
+  private func has(_ word: String, at start: Int) -> Bool {
+    word.utf8.enumerated().allSatisfy { offset, byte in
+      let value = self[start + offset].value
+      return value == byte || (65...90).contains(value) && value + 32 == byte
+    }
+  }
+
+  /// The character before a place, without the invisible ones and the frame that emoji have.
+  private func visible(before place: Int) -> Unicode.Scalar {
+    text[..<place].last { $0.isASCII || !$0.isInvisible } ?? " "
+  }
+
+  // MARK: - Tags
+
+  private func endOfTag(at start: Int) -> Int? {
+    let before = visible(before: start)
+    guard !Self.isInTag(before) || before == Self.keycap, before != "&", !self[start + 1].isMark else { return nil }
+    var end = end(from: start + 1) { Self.isInTag($0) || Self.joinsTag($0) }
+    while Self.joinsTag(text[end - 1]) { end -= 1 }
+    let hasLetter = text[start..<end].contains(where: \.isLetter)
+    return hasLetter && end - start - 1 <= Self.longestTag && !has("://", at: end) ? end : nil
+  }
+
+  private static let keycap: Unicode.Scalar = "\u{20e3}"
+
+  private static func isInTag(_ scalar: Unicode.Scalar) -> Bool {
+    if scalar.isASCII { return scalar.isASCIIAlphanumeric || scalar == "_" }
+    switch scalar {
+    // Hebrew, Tibetan and Japanese write some signs as parts of words.
+    case "＿", "\u{5be}", "\u{5f3}", "\u{5f4}", "\u{f0b}", "\u{f0c}", "〃", "゛", "゜": return true
+    default: return scalar.isLetter && !scalar.isPictograph || scalar.isMark || scalar.digit != nil
+    }
+  }
+
+  /// Characters that belong to a tag only if more of it follows.
+  private static func joinsTag(_ scalar: Unicode.Scalar) -> Bool {
+    switch scalar {
+    case "\u{200c}", "\u{200d}", "\u{ad}", "·", "・", "･", "゠", "～", "〜": true
+    default: false
+    }
+  }
+
+  // MARK: - Mentions
+
+  /// A handle has the letters of one script. So it ends where a sentence without spaces goes on.
+  private func endOfMention(at start: Int) -> Int? {
+    guard mayPrecedeMention(start) else { return nil }
+    var script: Script?
+    var end = end(from: start + 1) { scalar in
+      guard scalar.isLetter, scalar.script != .common else {
+        return scalar.isLetter || scalar.isMark || scalar.digit != nil || "_.-".unicodeScalars.contains(scalar)
+      }
+      if script == nil, !scalar.isUnspaced || self[start + 1] == scalar { script = scalar.script }
+      return scalar.script == script
+    }
+    if let dots = (start..<end).first(where: { text[$0] == "." && self[$0 + 1] == "." }) { end = dots }
+    while text[end - 1] == "." || text[end - 1] == "-" { end -= 1 }
+    let isWhole = !"@＠".unicodeScalars.contains(self[end]) && !has("://", at: end)
+    let beginsWell = self[start + 1] != "." && self[start + 1] != "-" && !self[start + 1].isMark
+    return isWhole && beginsWell && (1...Self.longestHandle).contains(end - start - 1) ? end : nil
+  }
+
+  /// False inside an e-mail address or a masked curse.
+  private func mayPrecedeMention(_ start: Int) -> Bool {
+    if has("rt", at: start - 2), !self[start - 3].isASCIIAlphanumeric { return true }
+    let before = visible(before: start)
+    if before.isASCII { return !before.isASCIIAlphanumeric && !"_!@#$%&*".unicodeScalars.contains(before) }
+    return before.isUnspaced || before == Self.keycap || !(before.isLetter || before.isMark || before == "＠")
+  }
+
+  // MARK: - Links
+
+  /// A link begins with `http://`, `https://` or `www.`, or is a domain with a path.
+  private func endOfLink(at start: Int) -> Int? {
+    guard !self[start - 1].isASCIIAlphanumeric else { return nil }
+    let scheme = has("https://", at: start) ? 8 : has("http://", at: start) ? 7 : 0
+    guard scheme > 0 || !"@._-/".unicodeScalars.contains(self[start - 1]) else { return nil }
+    var hostEnd = end(from: start + scheme) { scalar in
+      if scalar.isASCII { return scalar.isASCIIAlphanumeric || scalar == "." || scalar == "-" || scalar == "_" }
+      return scheme > 0 && (scalar.isLetter || scalar.isMark) && !scalar.isUnspaced
+    }
+    while hostEnd > start + scheme, text[hostEnd - 1] == "." { hostEnd -= 1 }
+    guard hostEnd > start + scheme, scheme > 0 || isDomain(start..<hostEnd) else { return nil }
+    var end = hostEnd
+    if self[end] == ":", self[end + 1].digit != nil { end = self.end(from: end + 1) { $0.digit != nil } }
+    return "/?#".unicodeScalars.contains(self[end]) ? endOfPath(from: end) : end
+  }
+
+  private func isDomain(_ host: Range<Int>) -> Bool {
+    guard let dot = text[host].lastIndex(of: "."), host.upperBound - dot > 2 else { return false }
+    if has("www.", at: host.lowerBound), dot > host.lowerBound + 3 { return true }
+    return self[host.upperBound] == "/" && text[dot + 1..<host.upperBound].allSatisfy(\.isLetter)
+  }
+
+  /// The punctuation of the sentence around a link is not part of it.
+  private func endOfPath(from start: Int) -> Int {
+    var depth = 0
+    var end = end(from: start) { scalar in
+      guard scalar.isASCII else { return scalar.isLetter || scalar.isMark || scalar.isNumeral }
+      if scalar == "(" || scalar == "[" { depth += 1 }
+      if scalar == ")" || scalar == "]" { depth -= 1 }
+      return depth >= 0 && scalar > " " && !"<>\"\\\u{7f}".unicodeScalars.contains(scalar)
+    }
+    while end > start, ".,:;!?'*#([".unicodeScalars.contains(text[end - 1]) { end -= 1 }
+    return end
+  }
+}
+
+extension Unicode.Scalar {
+  var isASCIIAlphanumeric: Bool { (48...57).contains(value) || (97...122).contains(value | 0x20) }
+}

@@ -1,0 +1,103 @@
+import Database
+import Social
+
+/// Converts a file of the first release in its place, so that it needs no log.
+///
+/// The old rows become events again, and pass through the present code. They lack what only the log knows, such as
+/// old mentions. So if the log still has its beginning, the consumer also rebuilds the results from it.
+struct Migration {
+  private let connection: Connection
+  private let sink: Sink
+  private let partition: PartitionName
+  private let folder: SinkDirectory
+
+  /// Whether the file has tables of an older version. Its `user_version` does not show this after `rebuild`.
+  static func isNeeded(_ connection: Connection) throws(DatabaseError) -> Bool {
+    try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN ('cursor', 'amend')") == 1
+  }
+
+  /// Does nothing if the file is up to date. Afterwards the file's version is negative, unless a rebuild was ordered.
+  static func run(
+    on connection: Connection, _ sink: Sink, _ partition: PartitionName, _ folder: SinkDirectory
+  ) throws(DatabaseError) {
+    guard try isNeeded(connection) else { return }
+    try connection.transaction { () throws(DatabaseError) in
+      guard try isNeeded(connection) else { return }
+      try Migration(connection: connection, sink: sink, partition: partition, folder: folder).convert()
+      let version = try connection.integer("PRAGMA user_version") == 0 ? 0 : -sink.version
+      // A consumer of the old version may still own the file.
+      try connection.execute("PRAGMA user_version = \(version); UPDATE cursor SET epoch = epoch + 1")
+    }
+  }
+
+  private func convert() throws(DatabaseError) {
+    let parts = try connection.prepare(
+      """
+      SELECT type, name FROM sqlite_schema WHERE type IN ('trigger', 'index') AND sql NOT NULL OR name = 'search'
+      """
+    ).all { "DROP \($0.text(0)) \($0.text(1))" }
+    for part in parts { try connection.execute(part) }
+    let old = try connection.prepare(
+      "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT IN ('cursor', 'seen', 'aside', 'unknown', 'skip')"
+    ).all { $0.text(0) }
+    for table in old { try connection.execute("ALTER TABLE \(table) RENAME TO old_\(table)") }
+    try connection.execute(PartitionTables.usersSchema + sink.schema + "INSERT INTO gone SELECT user FROM old_gone")
+    try copy()
+    for table in old { try connection.execute("DROP TABLE old_\(table)") }
+  }
+
+  private func copy() throws(DatabaseError) {
+    switch sink {
+    case .timeline:
+      try replay("SELECT user, id, kind, about, text FROM old_post", from: connection, Self.writing)
+      try replay("SELECT user, id, kind, target FROM old_bond", from: connection) { row in
+        [1: row.postID(3).map { .like($0) }, 2: .follow(row.user(3)), 3: .mute(row.user(3))][row.integer(2)] ?? nil
+      }
+    case .notifications:
+      try connection.execute("INSERT INTO amend SELECT user, id, 0, NULL, NULL FROM old_erased")
+      try replay("SELECT user, id, kind, about FROM old_told", from: connection) { row in
+        guard let post = row.postID(3) else { return .follow(row.user(3)) }
+        return [1: .like(post), 2: .comment(post, text: ""), 3: .share(post)][row.integer(2)]
+      }
+    case .searchIndex:
+      try replay("SELECT user, id, 1, NULL, text FROM old_doc ORDER BY offset", from: connection, Self.writing)
+      // The old index had no comments, but the timeline has them.
+      guard let timeline = try timelineFile() else { return }
+      try replay("SELECT user, id, kind, about, text FROM post WHERE kind = 2", from: timeline, Self.writing)
+      try connection.execute("DELETE FROM doc WHERE user IN (SELECT user FROM gone)")
+    case .analytics: try AnalyticsTables.copyOldRows(connection)
+    case .recommendations: try connection.execute("INSERT INTO taste SELECT * FROM old_taste")
+    }
+  }
+
+  private static func writing(_ row: Statement) -> Event.Action? {
+    guard let about = row.postID(3) else { return .post(text: row.text(4)) }
+    return row.integer(2) == TimelineTables.PostKind.share.rawValue ? .share(about) : .comment(about, text: row.text(4))
+  }
+
+  /// The rows of `sql` begin with a user and an id.
+  private func replay(_ sql: String, from source: Connection, _ action: (Statement) -> Event.Action?)
+    throws(DatabaseError)
+  {
+    let tables = try sink.tables(connection)
+    let rows = try source.prepare(sql)
+    var count = 0
+    try rows.eachRow { () throws(DatabaseError) in
+      guard let id = rows.eventID(1), let action = action(rows) else { return }
+      try tables.apply(Change(event: Event(id: id, user: rows.user(0), action), offset: 0, arrival: id.milliseconds))
+      count += 1
+      if count % 10_000 == 0 { try tables.flush() }
+    }
+    try tables.flush()
+  }
+
+  /// The file that the timeline's readers use for this partition, in any version.
+  private func timelineFile() throws(DatabaseError) -> Connection? {
+    let timeline = folder.sibling(.timeline)
+    for generation in try timeline.generations(of: partition) {
+      guard let file = try? Connection(path: timeline.file(partition, generation: generation), .read) else { continue }
+      if (try? Cursor.read(file))?.isReady == true { return file }
+    }
+    return nil
+  }
+}

@@ -1,0 +1,26 @@
+import Primitives
+
+/// Creates ids of which each is larger than the one before, also within a millisecond (RFC 9562, 6.2, method 2). So
+/// events without an id keep their order.
+public struct AscendingIDs {
+  /// If the clock is set back by more than this, ids follow it.
+  private static let patienceMilliseconds: Int64 = 1000
+
+  private var random: RandomSource
+  private var last = EventID(atLeast: 0)
+
+  public init(seed: UInt64) { random = RandomSource(seed: seed) }
+
+  /// `now`: Unix milliseconds.
+  public mutating func next(at now: Int64) -> EventID {
+    if (0...Self.patienceMilliseconds).contains(last.milliseconds - now) {
+      // The step is random, so that nobody can send another's next id first.
+      let low = last.bits.low &+ 1 &+ random.next() >> 24
+      last = EventID(milliseconds: last.milliseconds, random: (last.bits.high, low))
+    } else {
+      // The highest of the 62 bits stays clear, which leaves room for two million steps.
+      last = EventID(milliseconds: now, random: (random.next(), random.next() >> 3))
+    }
+    return last
+  }
+}

@@ -1,0 +1,67 @@
+import ClusterHost
+import CommandLineTool
+import JSON
+import Primitives
+import Sinks
+
+/// `streamsocial aside`: the records that consumers have set aside.
+enum AsideCommand {
+  private static let limit = Option.integer(
+    "limit", short: "n", in: 1...10_000, default: 20, help: "How many of the newest to show of each partition")
+
+  static let command: Command = Command(
+    "aside", summary: "Show the events that consumers have set aside, with the reasons",
+    discussion: """
+      A record is set aside if it is no valid event, or is in the wrong partition. Users never see it. Correct its
+      producer, and send it again. Consumers keep the first 4 KiB of the newest 10,000 records of each partition.
+      """,
+    options: [SharedOptions.dataDirectory.spec, limit.spec, SharedOptions.output.spec],
+    examples: [
+      Example("streamsocial aside", "the platform in ./.streamsocial"),
+      Example("streamsocial aside -n 10000 -o json", "all of them, for programs"),
+    ]
+  ) { arguments in
+    let directory = SupervisorDirectory.ofPlatform(in: arguments[SharedOptions.dataDirectory]).path
+    let reader = SocialReader(directory: directory)
+    guard try Sink.allCases.contains(where: { try !reader.progress(of: $0).isEmpty }) else {
+      throw ClusterError(
+        .notPossible, "there are no results in \(directory). Name the platform's folder with --data-dir")
+    }
+    let rows = try rows(reader, limit: arguments[limit])
+    let text = arguments[SharedOptions.output] == "json" ? JSON.array(rows.map(json)).text() : table(rows)
+    Terminal.print(ControlCharacters.escaped(text))
+    return .success
+  }
+
+  private typealias Row = (aside: SocialReader.Aside, consumers: [Sink])
+
+  /// Each record once, although most are set aside by every consumer.
+  private static func rows(_ reader: SocialReader, limit: Int) throws -> [Row] {
+    var rows: [String: Row] = [:]
+    for sink in Sink.allCases {
+      for aside in try reader.asides(of: sink, limit: limit) {
+        rows["\(place(aside)) \(aside.reason)", default: (aside, [])].consumers.append(sink)
+      }
+    }
+    return rows.values.sorted { ($0.aside.partition, $0.aside.offset) < ($1.aside.partition, $1.aside.offset) }
+  }
+
+  private static func place(_ aside: SocialReader.Aside) -> String { "\(aside.partition)@\(aside.offset)" }
+
+  private static func table(_ rows: [Row]) -> String {
+    guard !rows.isEmpty else { return "No event was set aside." }
+    var table = Table(["AT", "REASON", "VALUE"])
+    for (aside, _) in rows {
+      let value = ControlCharacters.escaped(aside.value, keepsLayout: false)
+      table.add([place(aside), aside.reason, value.count > 100 ? value.prefix(99) + "…" : value])
+    }
+    return table.rendered()
+  }
+
+  private static func json(_ row: Row) -> JSON {
+    [
+      "at": .string(place(row.aside)), "reason": .string(row.aside.reason), "value": .string(row.aside.value),
+      "consumers": row.consumers.map(\.rawValue).json,
+    ]
+  }
+}

@@ -1,0 +1,89 @@
+import ClusterHost
+import CommandLineTool
+import Consumers
+import Importer
+import JSON
+import KafkaClient
+import Primitives
+import Sinks
+import Social
+
+/// `streamsocial import`: loads an app's past into the platform.
+enum ImportCommand {
+  private static let type = Option.text(
+    "type", "TYPE", default: "",
+    help: "The type of rows that have none (default: from the file's name, as in likes.csv)",
+    showsDefault: false)
+  private static let dates = Option.choice(
+    "dates", ["auto"] + DateOrder.allCases.map(\.rawValue), default: "auto",
+    help: "Whether 03/04/2021 has the day or the month first; auto: as the file's other dates show")
+  private static let zone = Option.text("time-zone", "ZONE", default: "UTC", help: "The zone of times that name none")
+  private static let noWait = Option.flag("no-wait", help: "End when the events are stored, before they are searchable")
+
+  static let command: Command = Command(
+    "import", summary: "Load an app's users, posts, comments, follows and likes from JSON lines or CSV",
+    discussion: """
+      Each row has a type, and these fields or columns. Usual other names work, too, such as author_id or content.
+
+        user      id, name, handle, picture, bio
+        post      id, user_id, text, created_at, attachments
+        comment   id, user_id, post_id, text, created_at
+        like      user_id, post_id or comment_id, created_at
+        follow    user_id, target_id, created_at
+
+      Shares, mutes and blocks work like likes and follows. The ids are the app's own, and rows may have any order.
+      DIR/platform/import.db remembers the ids for later imports. You can repeat an import, also after an interruption:
+      nothing counts twice. It causes no notifications or trends. Exit code 1: lines were rejected; the others are stored.
+      """,
+    positionals: [Positional("FILE", help: "JSON lines or CSV; - for standard input", kind: .path, repeats: true)],
+    options: [
+      type.spec, dates.spec, zone.spec, noWait.spec, SharedOptions.bootstrapServers.spec,
+      SharedOptions.dataDirectory.spec, SharedOptions.output.spec,
+    ],
+    examples: [
+      Example("streamsocial import history.jsonl", "one file with rows of all types"),
+      Example("streamsocial import users.csv posts.csv likes.csv", "a file for each table"),
+      Example("streamsocial import export.csv --type post --dates dmy --time-zone Europe/Berlin", "from a spreadsheet"),
+    ]
+  ) { arguments in
+    let options = try options(arguments)
+    let inputs = try arguments.positionals.map {
+      (name: $0 == "-" ? "standard input" : $0, source: try InputSource($0))
+    }
+    let servers = try SharedOptions.servers(arguments)
+    let counts = try await PlatformTopics.counts(on: servers, creating: true)
+    let directory = SupervisorDirectory.ofPlatform(in: arguments[SharedOptions.dataDirectory]).path
+    SinkDirectory.create(directory)
+    let history = try HistoryImport(ledger: directory + "/import.db", options)
+    var run = ImportRun(
+      writer: try await TopicWriter(
+        SocialTopic.userActions.name, servers: servers, clientID: "streamsocial-import", codec: .lz4),
+      counts: counts)
+    defer { run.clearProgress() }
+    for (name, source) in inputs {
+      try history.open(name)
+      while true {
+        let piece = try await source.chunk()
+        try await run.take(history.read(piece))
+        if piece.isEmpty { break }
+      }
+    }
+    while let output = try history.finish() { try await run.take(output) }
+    try await run.flush()
+    let isShown = arguments[noWait] ? false : try await run.waitForResults(in: directory)
+    run.clearProgress()
+    Terminal.print(arguments[SharedOptions.output] == "json" ? run.json(isShown).text() : run.summary(isShown))
+    return run.rejected == 0 ? .success : .failure
+  }
+
+  private static func options(_ arguments: Arguments) throws -> HistoryImport.Options {
+    var options = HistoryImport.Options(now: WallClock.milliseconds)
+    options.type = HistoryImport.type(named: arguments[type])
+    options.dateOrder = DateOrder(rawValue: arguments[dates])
+    options.zone = arguments[zone]
+    guard options.type != nil || arguments[type].isEmpty else {
+      throw UsageError("--type must be user, post, comment, like, follow, share, mute or block", path: arguments.path)
+    }
+    return options
+  }
+}

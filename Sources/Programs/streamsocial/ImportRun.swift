@@ -1,0 +1,116 @@
+import CommandLineTool
+import Importer
+import JSON
+import KafkaClient
+import Primitives
+import Sinks
+import Social
+
+/// Writes the events of an import to the log, and reports on it.
+struct ImportRun {
+  private static let batchCount = 10_000
+  /// The JSON output has only the first rejections. Standard error has all.
+  private static let listedCount = 1000
+  /// Consumers that do not move for this long are not running.
+  private static let patience = Duration.seconds(15)
+
+  private var writer: TopicWriter
+  private let counts: PartitionCounts
+  private var records: [TopicWriter.Record] = []
+  /// The offset after the last event of each partition.
+  private var ends: [PartitionName: Int64] = [:]
+  private var types: [EventType: Int] = [:]
+  private var stored = 0
+  private(set) var rejected = 0
+  private var listed: [HistoryImport.Rejection] = []
+  private var line = ProgressLine()
+  private var printedAt = ContinuousClock.now
+
+  init(writer: TopicWriter, counts: PartitionCounts) {
+    self.writer = writer
+    self.counts = counts
+  }
+
+  mutating func take(_ output: HistoryImport.Output) async throws {
+    for rejection in output.rejections { say("\(rejection.file): line \(rejection.line): \(rejection.reason)") }
+    for note in output.notes { say(note) }
+    rejected += output.rejections.count
+    listed += output.rejections.prefix(Self.listedCount - listed.count)
+    for (event, value) in output.events {
+      let route = event.route(counts)
+      records.append(TopicWriter.Record(partition: route.partition, key: route.key, value: value))
+      types[event.type, default: 0] += 1
+    }
+    if records.count >= Self.batchCount { try await flush() }
+  }
+
+  mutating func flush() async throws {
+    var lasts = [Int64](repeating: -1, count: Int(counts[.userActions]))
+    for place in try await writer.write(records) { lasts[Int(place.partition)] = place.offset }
+    for (number, last) in lasts.enumerated() where last >= 0 {
+      ends[PartitionName(.userActions, Int32(number))] = last + 1
+    }
+    stored += records.count
+    records.removeAll(keepingCapacity: true)
+    show("\(Text.grouped(stored)) events stored, \(Text.grouped(rejected)) lines rejected")
+  }
+
+  /// Returns whether searches and timelines have all events. False if no consumers run on these results.
+  mutating func waitForResults(in directory: String) async throws -> Bool {
+    let reader = SocialReader(directory: directory)
+    var last = (missing: Int64.max, at: ContinuousClock.now)
+    while ContinuousClock.now - last.at < Self.patience {
+      let progress = try [Sink.searchIndex, .timeline].map { try reader.progress(of: $0) }
+      let missing =
+        progress.map { sink in ends.reduce(0) { $0 + max(0, $1.value - (sink[$1.key]?.next ?? 0)) } }.max() ?? 0
+      if missing == 0 { return true }
+      // A platform that has just started needs a moment for its first files.
+      if progress.allSatisfy(\.isEmpty), ContinuousClock.now - last.at > .seconds(5) { break }
+      if missing != last.missing { last = (missing, .now) }
+      show("\(Text.grouped(stored)) events stored, \(Text.grouped(Int(missing))) not searchable yet")
+      try await Task.sleep(for: .milliseconds(100))
+    }
+    return false
+  }
+
+  // MARK: - Messages
+
+  /// Outside a terminal, progress is a line every few seconds.
+  private mutating func show(_ text: String) {
+    line.show(text)
+    guard !Terminal.errorIsTerminal, ContinuousClock.now - printedAt >= .seconds(2) else { return }
+    printedAt = .now
+    Terminal.printError(text)
+  }
+
+  private mutating func say(_ text: String) {
+    line.clear()
+    Terminal.printError(ControlCharacters.escaped(text, keepsLayout: false))
+  }
+
+  mutating func clearProgress() { line.clear() }
+
+  private var countsByType: [(String, Int)] {
+    EventType.allCases.compactMap { type in types[type].map { (type.rawValue, $0) } }
+  }
+
+  func summary(_ isShown: Bool) -> String {
+    let parts = countsByType.map { "\($0): \(Text.grouped($1))" }.joined(separator: ", ")
+    var lines = ["Events stored: \(Text.grouped(stored))" + (parts.isEmpty ? "" : " (\(parts))")]
+    if stored > 0 {
+      lines.append(isShown ? "They are searchable." : "They are searchable when the platform has read them.")
+    }
+    if rejected > 0 {
+      lines.append("Lines rejected: \(Text.grouped(rejected)). Correct them and import again; nothing counts twice.")
+    }
+    return lines.joined(separator: "\n")
+  }
+
+  func json(_ isShown: Bool) -> JSON {
+    [
+      "stored": stored.json, "types": .object(countsByType.map { ($0, $1.json) }), "searchable": isShown.json,
+      "rejected": rejected.json,
+      "rejections": .array(listed.map { ["file": $0.file.json, "line": $0.line.json, "reason": $0.reason.json] }),
+    ]
+  }
+}

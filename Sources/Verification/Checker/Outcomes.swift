@@ -1,0 +1,78 @@
+/// What a list of events comes to in the end: which posts and bonds still exist, and with which content.
+struct Outcomes {
+  /// Who did what to which post or user.
+  struct Bond: Hashable {
+    var user: CheckedUser
+    var kind: Int
+    var target: String
+  }
+
+  /// The edits of one post that counted when they came, in their order.
+  struct Amendment {
+    var user: CheckedUser
+    var edits: [CheckedEvent] = []
+    /// The offset of its first deletion.
+    var deletion: Int64?
+
+    var isDeleted: Bool { deletion != nil }
+    var attachments: String? { edits.compactMap(\.attachments).last }
+  }
+
+  private static let kinds = ["like": 1, "follow": 2, "mute": 3, "share": 5, "block": 6]
+
+  /// The newest end of each bond, as its stamp and offset.
+  private var ends: [Bond: (Int64, Int64)] = [:]
+  /// By post.
+  private(set) var amendments: [String: Amendment] = [:]
+
+  init(_ events: [CheckedEvent]) {
+    for event in events {
+      if event.type.hasPrefix("un"), let kind = Self.kinds[String(event.type.dropFirst(2))] {
+        let bond = Bond(user: event.user, kind: kind, target: event.target)
+        if ends[bond]?.0 ?? .min <= event.stamp { ends[bond] = (event.stamp, event.offset) }
+      }
+      guard event.type == "edit" || event.type == "delete" else { continue }
+      var amendment = amendments[event.about] ?? Amendment(user: event.user)
+      if event.type == "delete" { amendment.deletion = amendment.deletion ?? event.offset }
+      if !amendment.isDeleted, amendment.edits.last?.stamp ?? .min <= event.stamp { amendment.edits.append(event) }
+      amendments[event.about] = amendment
+    }
+  }
+
+  /// The bond that an event begins. Nil for other events.
+  static func bond(of event: CheckedEvent) -> Bond? {
+    kinds[event.type].map { Bond(user: event.user, kind: $0, target: event.target) }
+  }
+
+  /// Whether what an event has made still exists.
+  func lasts(_ event: CheckedEvent) -> Bool {
+    if let end = Self.bond(of: event).flatMap({ ends[$0] }), end > (event.stamp, event.offset) { return false }
+    return !["post", "comment", "share"].contains(event.type) || amendments[event.post]?.isDeleted != true
+  }
+
+  /// A post or comment with its last edit.
+  func edited(_ event: CheckedEvent) -> (text: String, stamp: Int64?, attachments: String?) {
+    guard event.type != "share", let amendment = amendments[event.post], let last = amendment.edits.last else {
+      return (event.text, nil, event.attachments)
+    }
+    return (last.text, last.stamp, amendment.attachments ?? event.attachments)
+  }
+
+  /// The text that a post or comment had when it arrived. Nil if it was already deleted.
+  func firstText(of event: CheckedEvent) -> String? {
+    if amendments[event.post]?.deletion ?? .max < event.offset { return nil }
+    return amendments[event.post]?.edits.last { $0.offset < event.offset }?.text ?? event.text
+  }
+
+  var endedRows: Set<String> { Set(ends.map { "\($0.key.user)|\($0.key.kind)|\($0.key.target)|\($0.value.0)" }) }
+
+  var amendedRows: Set<String> {
+    Set(
+      amendments.map { post, amendment in
+        guard !amendment.isDeleted, let last = amendment.edits.last else {
+          return "\(amendment.user)|\(post.suffix(32))|0|NULL|NULL"
+        }
+        return "\(amendment.user)|\(post.suffix(32))|\(last.stamp)|\(last.text)|\(amendment.attachments ?? "NULL")"
+      })
+  }
+}

@@ -1,0 +1,179 @@
+import Foundation
+import Social
+import Testing
+
+@testable import Importer
+
+/// An import with a ledger of its own.
+private final class Bench {
+  private let path = FileManager.default.temporaryDirectory.appending(path: "ledger-\(UUID().uuidString)").path
+  var options = HistoryImport.Options(now: 1_750_000_000_000)
+  private(set) var rejections: [String] = []
+  private(set) var notes: [String] = []
+
+  deinit { for end in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + end) } }
+
+  func run(_ files: [(name: String, bytes: [UInt8])], pieceBytes: Int = 1 << 16) throws -> [Event] {
+    let history = try HistoryImport(ledger: path, options)
+    var outputs: [HistoryImport.Output] = []
+    for (name, bytes) in files {
+      try history.open(name)
+      for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
+        outputs.append(try history.read(Array(bytes[start...].prefix(pieceBytes))))
+      }
+      outputs.append(try history.read([]))
+    }
+    while let output = try history.finish() { outputs.append(output) }
+    rejections = outputs.flatMap(\.rejections).sorted { $0.line < $1.line }.map { "\($0.line): \($0.reason)" }
+    notes = outputs.flatMap(\.notes)
+    return try outputs.flatMap(\.events).map { try Event(json: $0.value) }.sorted { $0.id < $1.id }
+  }
+
+  func run(_ text: String, as name: String = "posts.csv") throws -> [Event] { try run([(name, Array(text.utf8))]) }
+}
+
+private let clean = """
+  id,user_id,text,created_at
+  1,ada,"Café, ""bon""
+  appétit",2021-03-05T14:04:05Z
+  2,7,second,2021-03-25T00:00:00Z
+
+  """
+
+@Test func aRowBecomesAnEventWithItsOwnTimeAndID() throws {
+  let events = try Bench().run(clean)
+  #expect(events.map(\.action) == [.post(text: "Café, \"bon\"\nappétit"), .post(text: "second")])
+  #expect(events.map(\.id.milliseconds) == [1_614_953_045_000, 1_616_630_400_000])
+  #expect(
+    events.map(\.appID) == ["1", "2"] && events.map(\.user) == [UserID("ada"), 7] && events.allSatisfy(\.isImported))
+}
+
+@Test func savedFormsOfAFileGiveTheSameEvents() throws {
+  let text = #""Café, \"bon\"\nappétit""#
+  let objects = [
+    #"{"id":1,"userId":"ada","content":\#(text),"createdAt":1614953045}"#,
+    #"{"id":"2","user_id":7,"text":"second","created_at":1616630400000,"deleted_at":null}"#,
+  ]
+  let texts = [
+    "\u{feff}" + clean.replacing("\n", with: "\r\n"), clean.replacing("\n", with: "\r"),
+    clean + "\n,,,\n" + "\u{feff}id,user_id,text,created_at",
+    "Posts, March\n\nsep=;\nID;Author ID;Likes;Content;Date;Time;\n1; ada ;3;\"Café, \"\"bon\"\"\nappétit\";3/5/2021;2:04:05 PM;\n2.0;7;;second;3/25/2021;;\n",
+    "id\tuser_id\ttext\tcreated_at\tparent_id\n1\tada\t\"Café, \"\"bon\"\"\nappétit\"\t05.03.2021 14:04:05\t\\N\n2\t7\tsecond\t44280\tNULL",
+    objects.joined(separator: "\n\n"),
+    "[\n" + objects.joined(separator: ",\n").replacing(",\"", with: ",\n  \"") + "\n]",
+  ]
+  let wide = "\u{feff}" + String(repeating: " ", count: 3000) + "\n" + clean
+  let files =
+    texts.map { Array($0.utf8) } + [
+      wide.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }, clean.unicodeScalars.map { UInt8($0.value) },
+    ]
+  let wanted = try Bench().run(clean)
+  for (number, file) in files.enumerated() {
+    let bench = Bench()
+    #expect(
+      try bench.run([("posts.txt", file)], pieceBytes: 7) == wanted && bench.rejections == [],
+      "\(number): \(bench.rejections)")
+  }
+}
+
+@Test func rowsMayBeCutAnywhereBetweenPieces() throws {
+  let rows = (1...300).map { "\($0),ada,\"a \"\"🌧\"\"\r\nb\",2021-03-05\r\n" }
+  let file = Array(("id,user_id,text,created_at\r\n" + rows.joined()).utf8)
+  for size in [1, 3, 4097] {
+    let events = try Bench().run([("posts.csv", file)], pieceBytes: size)
+    // Posts of one time are in the order of their numbers.
+    #expect(
+      events.map(\.appID) == (1...300).map { "\($0)" } && events.allSatisfy { $0.action == .post(text: "a \"🌧\"\nb") })
+  }
+}
+
+@Test(arguments: [
+  "2021-03-05 14:04:05", "2021-03-05T15:04:05+01:00", "2021-03-05 09:04:05.000000-05", "2021/03/05 14:04:05 UTC",
+  "Fri, 05 Mar 2021 14:04:05 GMT", "Fri Mar 05 14:04:05 +0000 2021", "March 5th, 2021 at 2:04:05 pm",
+  "5-Mar-21 14:04:05",
+  "Fri Mar 05 2021 19:34:05 GMT+0530 (India Standard Time)", "2021年3月5日 14:04:05", "20210305T140405Z", "20210305140405",
+  "1614953045", "1614953045000000", "44260.5861689815",
+])
+func spellingsOfATimeAreRead(_ text: String) throws {
+  var reader = try #require(TimeReader(zone: "UTC", order: nil))
+  #expect(try reader.milliseconds(text) == 1_614_953_045_000)
+}
+
+@Test(arguments: [
+  "2021-02-30", "yesterday", "2021-03-05 25:00", "2021-03-05 14:04 CET", "1.6E+09", "13/13/2021", "2021",
+  "9" + String(repeating: "9", count: 30),
+])
+func otherTextsAreNoTimes(_ text: String) throws {
+  var reader = try #require(TimeReader(zone: "UTC", order: nil))
+  #expect(throws: TimeReader.Fault.unreadable) { try reader.milliseconds(text) }
+}
+
+@Test func datesAreNotGuessed() throws {
+  let bench = Bench()
+  let file = "id,user_id,text,created_at\n1,7,a,03/07/2021 12:00"
+  #expect(try bench.run(file) == [] && bench.rejections.first?.contains("--dates dmy") == true)
+  (bench.options.dateOrder, bench.options.zone) = (.dayFirst, "Europe/Berlin")
+  #expect(try bench.run(file).map(\.id.milliseconds) == [1_625_306_400_000])
+  bench.options.zone = "Europe/Nowhere"
+  #expect(throws: HistoryImport.Failure.self) { try bench.run(file) }
+}
+
+/// Posts and comments have the same ids here, as if from two tables.
+@Test func rowsFindTheirPostsInAnyOrderAndInLaterImports() throws {
+  let bench = Bench()
+  let files = [
+    ("post_likes.csv", "user_id,post_id,comment_id\nbob,1,\nbob,1,1"),
+    ("comments.csv", "comment_id,post_id,user_id,body,created_at\n1,1,eve,yes,2021-03-06"), ("posts.csv", clean),
+    ("users.csv", "id,username,display_name,email\nada,@ada_l,Ada,x"),
+    ("follows.csv", "follower_id,followee_id\nbob,ada"),
+  ].map { ($0.0, Array($0.1.utf8)) }
+  let events = try bench.run(files)
+  let (post, comment) = (
+    try #require(events.first { $0.type == .post }), try #require(events.first { $0.type == .comment })
+  )
+  #expect(events.count == 7 && comment.about == post.postID)
+  #expect(Set(events.filter { $0.type == .like }.map(\.about)) == [post.postID, comment.postID])
+  #expect(events.contains { $0.action == .profile([.name: "Ada", .handle: "ada_l"]) })
+  #expect(bench.notes == ["users.csv: these fields are not imported: “email”"])
+  #expect(try bench.run(files) == events)
+  #expect(try bench.run(#"{"type":"like","user_id":5,"post_id":1}"#, as: "-").map(\.about) == [post.postID])
+}
+
+@Test func eachRejectedLineIsNamedWithItsReason() throws {
+  let bench = Bench()
+  let events = try bench.run(
+    """
+    type,id,user_id,post_id,text,created_at,visibility,is_deleted
+    post,1,7,,"two
+    lines",2021-03-05,public,false
+    post,2,7,,secret,2021-03-05,private,false
+    like,,8,2,,,,
+    post,1,8,,copy,2021-03-05,,
+    post,3,1.23457E+17,,a,2021-03-05,,
+    post,4,7,,a, b,2021-03-05,,x
+    post,5,7,,"open,2021-03-05,,
+    post,6,7,,"later",2091-03-05,,
+    dance,7,7,,a,2021-03-05,,
+    post,8,7,,,2021-03-05,,
+    post,9,7,,a,,,
+    post,10,7,,gone,2021-03-05,,true
+    post,11,7,,\(String(repeating: "a", count: 3 << 20)),2021-03-05,,
+    post,12,7,,last,2021-03-05,,
+    """, as: "all.csv")
+  #expect(events.map(\.appID) == ["1", "12"])
+  let starts = [
+    "4: visibility", "5: post_id: no post “2”", "6: id: “1” was imported before", "7: user_id: “1.23457E+17”",
+    "8: it has 9 fields",
+    "9: its quotes", "10: created_at: is in the future", "11: type: “dance”", "12: text: must not",
+    "13: created_at: is missing",
+    "14: it is marked", "15: it has more than 1 MiB",
+  ]
+  #expect(bench.rejections.count == starts.count)
+  for (rejection, start) in zip(bench.rejections, starts) { #expect(rejection.hasPrefix(start), "\(rejection)") }
+}
+
+@Test(arguments: [("", "empty"), ("a,b\n1,2", "header"), ("PK\u{3}\u{4}", "workbook"), ("id,text,Text\n", "twice")])
+func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
+  let failure = #expect(throws: HistoryImport.Failure.self) { try Bench().run(text) }
+  #expect(failure?.description.contains(cause) == true)
+}

@@ -1,0 +1,140 @@
+import Sinks
+import Social
+import Testing
+
+/// Ada and Bob follow and answer each other, and Eve shares what they write. Then Ada does something about Bob.
+@Test(arguments: [Bond.Kind.block, .mute]) func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind) throws {
+  let world = World()
+  let (ada, bob, eve) = (user("ada"), user("bob"), user("eve"))
+  let posts = try [ada, bob, eve].map { try world.add($0, .post(text: "by \($0)")) }
+  for (one, other, post) in [(ada, bob, posts[1]), (bob, ada, posts[0])] {
+    for action: Event.Action in [
+      .follow(other), .follow(eve), .like(post), .share(post), .comment(post, text: "by \(one)"),
+      .comment(posts[2], text: "by \(one) for @\(other)"),
+    ] { try world.add(one, action) }
+    for action: Event.Action in [.share(post), .like(post), .follow(other)] { try world.add(eve, action) }
+  }
+  func traces(of other: UserID, for viewer: UserID) throws -> Int {
+    let reader = world.reader
+    let thread = try reader.thread(.id(posts[2]), as: viewer, limit: 50)?.comments.items ?? []
+    let shown = try reader.timeline(of: viewer, limit: 50).items + reader.search("by", as: viewer, limit: 50).items
+    let more = try [other, eve].flatMap { try reader.posts(of: $0, as: viewer, limit: 50).items }
+    var people = try (thread + shown + more + posts.compactMap { try world.post($0, as: viewer) })
+      .flatMap { [$0.post.author, $0.sharedBy ?? .nobody] }
+    people += try world.inbox(viewer).flatMap(\.names) + reader.followed(by: viewer)
+    people += try [viewer, eve].flatMap { try reader.followers(of: $0, as: viewer, limit: 50).items }
+    people += try reader.recommendations(for: viewer).map(\.user)
+    return people.count { $0 == other }
+  }
+  let before = try traces(of: bob, for: ada)
+  try world.add(ada, kind == .block ? .block(bob) : .mute(bob))
+  #expect(try before > 10 && traces(of: bob, for: ada) == 0)
+  #expect(try world.inbox(ada).allSatisfy { $0.people == 1 } && world.inbox(ada).count == 3)
+  #expect(try (traces(of: ada, for: bob) == 0) == (kind == .block))
+  #expect(try (world.reader.profile(of: ada, as: bob) == nil) == (kind == .block))
+  #expect(try world.reader.profile(of: bob, as: ada)?.bonds == [.follow, kind])
+  #expect(try world.reader.profile(of: ada)?.followers == (kind == .block ? 1 : 2))
+  #expect(try traces(of: bob, for: eve) > 0)
+  try world.add(ada, kind == .block ? .unblock(bob) : .unmute(bob))
+  #expect(try traces(of: bob, for: ada) == before && world.differences() == [])
+}
+
+@Test func aProfileCountsAndChangesInParts() throws {
+  let world = World()
+  try world.add(1, .profile([.name: "Ada", .handle: "ada", .picture: "https://example.org/a.png"]))
+  try world.add(1, .profile([.name: "Ada L.", .picture: ""]))
+  let post = try world.add(1, .post(text: "one"))
+  for action: Event.Action in [.comment(post, text: "two"), .share(post), .follow(2), .follow(3)] {
+    try world.add(1, action)
+  }
+  for fan in users(2...6) { try world.add(fan, .follow(1)) }
+  try world.add(3, .deleteAccount)
+  let profile = try #require(try world.reader.profile(of: 1))
+  #expect(profile.person.parts == [.name: "Ada L.", .handle: "ada"])
+  #expect([profile.posts, profile.followers, profile.following] == [1, 4, 1])
+  #expect(try pages { try world.reader.followers(of: 1, limit: 2, before: $0) } == [[6, 5], [4, 2]])
+  #expect(try world.reader.profile(of: 3) == nil)
+}
+
+@Test func aMentionNotifiesItsUserOnce() throws {
+  let world = World()
+  try world.add(1, .profile([.handle: "Ada"]))
+  for (copycat, handle) in [(2, "ada"), (3, "1")] as [(UserID, String)] {
+    try world.add(copycat, .profile([.handle: handle]))
+  }
+  let post = try world.add(4, .post(text: "Hello @ADA, I mean @1, and @4"))
+  #expect(try world.inbox(1).map(\.post) == [post] && world.inbox(1).map(\.kind) == [.mention])
+  #expect(try [2, 3, 4].allSatisfy { try world.inbox($0).isEmpty })
+  let first = try world.inbox(1)
+  try world.add(4, .edit(post, text: "Hello @ada and @grace"))
+  #expect(try world.inbox(1) == first && world.inbox(user("grace")).map(\.names) == [[4]])
+  #expect(try world.reader.people([], mentions: ["ADA", "grace"]).mentioned == ["ADA": 1, "grace": user("grace")])
+  try world.add(4, .edit(post, text: "Hello @grace"))
+  try world.add(4, .comment(try world.add(1, .post(text: "mine")), text: "Nice, @ada"))
+  #expect(try world.inbox(1).map(\.kind) == [.comment])
+  try world.add(4, .delete(post))
+  #expect(try world.inbox(user("grace")) == [] && world.differences() == [])
+}
+
+@Test func anEditChangesTheTextEverywhere() throws {
+  let world = World()
+  for person in users(1...5) {
+    var event = world.event(person, .post(text: "a tpyo #wrong"))
+    event.attachments = Array(#"[ {"w": 1.50} ]"#.utf8)
+    try world.add(person, .edit(try world.send(event), text: "a typo #right"))
+  }
+  let post = try #require(try world.reader.timeline(of: 5, limit: 1).items.first)
+  #expect(post.text == "a typo #right" && post.edited == world.now && post.attachments == #"[ {"w": 1.50} ]"#)
+  #expect(try world.search("tpyo") == [] && world.search("typo").count == 5)
+  #expect(try world.reader.trends(minutes: 5, now: world.now).map(\.tag) == ["right"])
+}
+
+@Test func sharesCountPeopleAndCanBeUndone() throws {
+  let world = World()
+  let post = try world.add(1, .post(text: "original"))
+  let shares = try (0..<3).map { _ in try world.add(2, .share(post)) }
+  try world.add(4, .follow(3))
+  try world.add(3, .share(shares[1]))
+  try world.add(2, .delete(shares[0]))
+  #expect(try world.post(post)?.shares == 1 && world.timeline(4) == ["original"] && world.post(shares[1])?.post == post)
+  try world.add(2, .unshare(post))
+  #expect(try world.post(post)?.shares == 0 && world.timeline(2) == [] && world.inbox(1) == [])
+}
+
+@Test func reactionsToAPostThatNeverExistedNotifyNobody() throws {
+  let world = World()
+  try world.add(1, .post(text: "real"))
+  try world.add(2, .like(world.event(1, .post(text: "never sent")).postID))
+  #expect(try world.inbox(1) == [])
+}
+
+@Test(arguments: [1, 2, 5]) func pagesAreFullAndHaveNothingTwice(_ limit: Int) throws {
+  let world = World()
+  for friend: UserID in [2, 3] { try world.add(1, .follow(friend)) }
+  try world.add(1, .mute(9))
+  let mine = try (0..<6).map { try world.add(1, .post(text: "word \($0)")) }
+  for (number, post) in mine.enumerated() {
+    for person: UserID in [2, 3] where number % 2 == 0 { try world.add(person, .share(post)) }
+    // With more shares than followed people, the other way of finding earlier ones is used.
+    for stranger in users(20...24) where number == 2 { try world.add(stranger, .share(post)) }
+    for action: Event.Action in [.like(post), .comment(mine[0], text: "word"), .post(text: "@1")] {
+      try world.add(4, action)
+    }
+  }
+  for post in mine + mine {
+    try world.add(2, .share(try world.add(9, .post(text: "word @1"))))
+    try world.add(2, .share(try world.add(8, .post(text: "word"))))
+    for action: Event.Action in [.like(post), .comment(mine[0], text: "word")] { try world.add(9, action) }
+  }
+  try world.add(8, .deleteAccount)
+  func check<Item, Position>(count: Int, _ read: (Int, Position?) throws -> Page<Item, Position>) throws {
+    let all = try pages { try read(limit, $0) }
+    #expect(try Array(all.joined()) == read(200, nil).items && all.joined().count == count)
+    #expect(all.dropLast().allSatisfy { $0.count == limit } && all.last?.isEmpty == false)
+  }
+  try check(count: 6) { try world.reader.timeline(of: 1, limit: $0, before: $1) }
+  try check(count: 12) { try world.reader.search("word", as: 1, limit: $0, before: $1) }
+  try check(count: 16) { try world.reader.notifications(of: 1, limit: $0, before: $1) }
+  try check(count: 6) { try #require(try world.reader.thread(.id(mine[0]), as: 1, limit: $0, before: $1)).comments }
+  #expect(try world.inbox(1).filter { $0.kind == .share }.map(\.people) == [2, 7, 2])
+}
