@@ -32,6 +32,7 @@ final class SimulatedConsumers {
   private var owners: [[PartitionName: Owner]] = [[:], [:]]
   /// The offsets committed to Kafka.
   private var committed: [PartitionName: Int64] = [:]
+  private var lostOffsets: [PartitionName: Set<Int64>] = [:]
   /// The number of steps until the next crash. `snapshot` is the copy of the files from that moment.
   private var fuse: Int?
   private var snapshot: String?
@@ -129,9 +130,12 @@ final class SimulatedConsumers {
     var records = owner.held ?? log.read(partition, from: owner.position, limit: 1 + Int(random.next() % 20))
     if owner.held == nil {
       owner.position = records.last.map { $0.offset + 1 } ?? owner.position
-      if records.count > 2, random.chance(0.05) {
+      // A record that is lost twice cannot be told from a real gap.
+      if records.count > 2, random.chance(0.05), case let place = Int(random.next() % UInt64(records.count - 1)),
+        lostOffsets[partition, default: []].insert(records[place].offset).inserted
+      {
         counters.lostRecords += 1
-        let lost = records.remove(at: Int(random.next() % UInt64(records.count - 1)))
+        let lost = records.remove(at: place)
         narrate("the client of process \(process + 1) loses the record of \(partition) at offset \(lost.offset)")
       }
       if random.chance(0.15) {

@@ -14,8 +14,7 @@ enum RecommendationModel {
   static func path(_ directory: String) -> String { "\(directory)/\(Sink.recommendations.rawValue)/model.db" }
 
   static let schema = """
-    DROP TABLE IF EXISTS author;
-    CREATE TABLE author(user PRIMARY KEY, place INTEGER NOT NULL, weights BLOB NOT NULL);
+    CREATE TABLE IF NOT EXISTS author(user PRIMARY KEY, place INTEGER NOT NULL, weights BLOB NOT NULL);
     """
 
   /// The users' choices as indexes into `authors`, and the number of users who chose at least two.
@@ -70,7 +69,9 @@ enum RecommendationModel {
     // a power loss damages it, the first training after the start replaces it.
     try connection.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL")
     try connection.transaction { () throws(DatabaseError) in
-      try connection.execute(schema)
+      // The table of the first release has room only for users with numbers.
+      let isOld = try connection.integer("SELECT count(*) FROM pragma_table_info('author') WHERE pk AND type <> ''") == 1
+      try connection.execute((isOld ? "DROP TABLE author;" : "") + schema + "DELETE FROM author;")
       let insert = try connection.prepare("INSERT INTO author VALUES (?, ?, ?)")
       for (place, author) in authors.enumerated() {
         insert.bind(1, author)
