@@ -29,7 +29,11 @@ def encoded(data):
 class Key:
     def __init__(self, path, algorithm):
         self.path, self.algorithm = path, algorithm
-        kind = ("RSA", "-pkeyopt", "rsa_keygen_bits:2048") if algorithm == "RS256" else ("EC", "-pkeyopt", "ec_paramgen_curve:P-256")
+        kind = (
+            ("RSA", "-pkeyopt", "rsa_keygen_bits:2048")
+            if algorithm == "RS256"
+            else ("EC", "-pkeyopt", "ec_paramgen_curve:P-256")
+        )
         openssl("genpkey", "-out", path, "-algorithm", *kind)
         self.pem = openssl("pkey", "-in", path, "-pubout")
 
@@ -50,7 +54,9 @@ class Key:
 
 def token(key=SECRET, header=None, **changes):
     """`key` is a `Key`, or a shared secret. A claim that is None is left out."""
-    claims = {name: value for name, value in {**CLAIMS, "exp": time.time() + 600, **changes}.items() if value is not None}
+    claims = {
+        name: value for name, value in {**CLAIMS, "exp": time.time() + 600, **changes}.items() if value is not None
+    }
     usual = {"alg": key.algorithm, "kid": key.path.name} if isinstance(key, Key) else {"alg": "HS256"}
     signed = ".".join(encoded(json.dumps(part).encode()) for part in ({**usual, **(header or {})}, claims)).encode()
     signature = key.sign(signed) if isinstance(key, Key) else hmac.digest(key, signed, hashlib.sha256)
@@ -69,7 +75,9 @@ def gateway(cluster, scratch, port, keys):
     certificate = openssl("req", "-x509", "-key", keys["ec"].path, "-subj", "/CN=login")
     (scratch / "keys.pem").write_bytes(b"\xef\xbb\xbf" + keys["rsa"].pem.replace(b"\n", b"\r\n") + certificate)
     foreign = {"kty": "OKP", "crv": "Ed25519", "x": "AA"}
-    (scratch / "jwks.json").write_text(json.dumps({"keys": [foreign, keys["rsa-in-set"].web_key(), keys["ec-in-set"].web_key()]}))
+    (scratch / "jwks.json").write_text(
+        json.dumps({"keys": [foreign, keys["rsa-in-set"].web_key(), keys["ec-in-set"].web_key()]})
+    )
     files = ["--jwt-secret", scratch / "secret", "--jwt-key", scratch / "keys.pem", "--jwt-key", scratch / "jwks.json"]
     gateway = Gateway(cluster.bootstrap, scratch, port + 80, "--create-topics", *files, *RULES)
     yield gateway
@@ -90,10 +98,25 @@ def test_a_jwt_is_valid_for_its_user_only(gateway, keys, name):
 
 def test_other_tokens_are_refused(gateway, keys):
     wrong = [
-        token(iss="https://other.example"), token(iss=None), token(aud="other"), token(aud=None), token(exp=time.time() - 2),
-        token(exp=None), token(exp="never"), token(nbf=time.time() + 600), token(sub=None), token(sub=""), token(sub=[7]),
-        token(b"another secret of enough length"), token(keys["next"]), token(keys["rsa"].pem), token(header={"crit": ["x"]}),
-        token(header={"alg": "none"}).rsplit(".", 1)[0] + ".", token(header={"alg": "RS256"}), "a.b.c", "..",
+        token(iss="https://other.example"),
+        token(iss=None),
+        token(aud="other"),
+        token(aud=None),
+        token(exp=time.time() - 2),
+        token(exp=None),
+        token(exp="never"),
+        token(nbf=time.time() + 600),
+        token(sub=None),
+        token(sub=""),
+        token(sub=[7]),
+        token(b"another secret of enough length"),
+        token(keys["next"]),
+        token(keys["rsa"].pem),
+        token(header={"crit": ["x"]}),
+        token(header={"alg": "none"}).rsplit(".", 1)[0] + ".",
+        token(header={"alg": "RS256"}),
+        "a.b.c",
+        "..",
     ]
     assert [status(gateway, text) for text in wrong] == [401] * len(wrong)
     assert gateway.ask("GET", "/v1/search")[0] == 401
@@ -106,7 +129,9 @@ def test_users_may_be_numbers_and_nobody_becomes_a_server(gateway):
 
 
 def test_our_own_tokens_still_work(gateway, scratch):
-    made = subprocess.run([PROGRAM, "token", "--user", CLAIMS["sub"], "--data-dir", scratch], capture_output=True, text=True, check=True)
+    made = subprocess.run(
+        [PROGRAM, "token", "--user", CLAIMS["sub"], "--data-dir", scratch], capture_output=True, text=True, check=True
+    )
     assert status(gateway, made.stdout.strip()) == 200
 
 
@@ -119,8 +144,10 @@ def test_keys_are_rotated_without_a_restart(gateway, keys, scratch):
 
 def test_wrong_options_are_explained(gateway, keys, scratch, port):
     for options, cause in [
-        (["--jwt-key", scratch / "keys.pem"], "--jwt-issuer"), (["--jwt-key", keys["rsa"].path, *RULES], "private key"),
-        (["--jwt-secret", scratch / "keys.pem", *RULES], "--jwt-key"), (["--jwt-key", scratch / "secret", *RULES], "--jwt-secret"),
+        (["--jwt-key", scratch / "keys.pem"], "--jwt-issuer"),
+        (["--jwt-key", keys["rsa"].path, *RULES], "private key"),
+        (["--jwt-secret", scratch / "keys.pem", *RULES], "--jwt-key"),
+        (["--jwt-key", scratch / "secret", *RULES], "--jwt-secret"),
         (["--jwt-key", scratch / "missing", *RULES], "No such file"),
     ]:
         words = [PROGRAM, "gateway", "--port", port + 81, "-b", gateway.words[5], "--data-dir", scratch, *options]

@@ -64,7 +64,9 @@ def app(scratch, port):
         app.verify()
 
 
-@pytest.mark.parametrize("name", ["ada", "did:plc:z72i7hd", "0190b5a2-7c3e-4abc-8def-0123456789ab", "1234567890123456789", 'a/b "é"', "007"])
+@pytest.mark.parametrize(
+    "name", ["ada", "did:plc:z72i7hd", "0190b5a2-7c3e-4abc-8def-0123456789ab", "1234567890123456789", 'a/b "é"', "007"]
+)
 def test_the_apps_own_ids_work_everywhere(app, name):
     post = app.send("post", name, text=f"by {name}")
     app.send("follow", "11", target_id=int(name) if name.startswith("123") else name)
@@ -72,7 +74,10 @@ def test_the_apps_own_ids_work_everywhere(app, name):
     (newest,) = app.read("users", 11, "timeline", limit=1)["posts"]
     assert (newest["post_id"], newest["user_id"], newest["liked"]) == (post, name, True)
     assert [one["names"] for one in app.read("users", name, "notifications")["notifications"]] == [[11], [11]]
-    assert app.read("users", name, "followers")["followers"] == [11] and name in app.read("users", 11, "following")["following"]
+    assert (
+        app.read("users", name, "followers")["followers"] == [11]
+        and name in app.read("users", 11, "following")["following"]
+    )
     assert app.read("posts", post)["post"]["likes"] == 1
 
 
@@ -83,7 +88,9 @@ def test_answers_have_profiles_places_and_attachments(app):
     _, _, sent = app.ask("POST", "/v1/events", body)
     app.note([sent])
     answer = app.read("posts", sent["post_id"])
-    assert answer["profiles"] == [{"user_id": "grace", "name": "Grace", "handle": "amazing", "picture": "https://example.org/g.png"}]
+    assert answer["profiles"] == [
+        {"user_id": "grace", "name": "Grace", "handle": "amazing", "picture": "https://example.org/g.png"}
+    ]
     assert answer["post"]["attachments"] == json.loads(attachments)
     assert answer["post"]["entities"] == [
         {"type": "mention", "start": 2, "end": 10, "text": "Amazing", "user_id": "grace"},
@@ -117,7 +124,9 @@ def test_a_share_of_a_share_counts_for_the_post(app):
     assert app.read("posts", post)["post"]["shares"] == 3
     app.send("unshare", 33, post_id=post)
     assert (app.texts("users", 33, "timeline"), app.texts("users", 34, "timeline")) == ([], ["pass it on"])
-    assert [(one["kind"], one["people"]) for one in app.read("users", 31, "notifications")["notifications"]] == [("share", 2)]
+    assert [(one["kind"], one["people"]) for one in app.read("users", 31, "notifications")["notifications"]] == [
+        ("share", 2)
+    ]
 
 
 @pytest.mark.parametrize("viewer, other", [(41, 42), (42, 41)])
@@ -139,7 +148,9 @@ def test_a_block_holds_in_streams_and_answers(app, viewer, other):
 def test_a_deleted_account_cannot_write(app):
     for _ in range(2):
         app.send("account_deleted", "leaver")
-    assert app.post({"type": "post", "user_id": "leaver", "text": "x"}, status=403)["error"]["code"] == "account_deleted"
+    assert (
+        app.post({"type": "post", "user_id": "leaver", "text": "x"}, status=403)["error"]["code"] == "account_deleted"
+    )
 
 
 def test_a_batch_keeps_its_order_and_gzip_has_a_limit(app):
@@ -158,9 +169,16 @@ def test_a_batch_keeps_its_order_and_gzip_has_a_limit(app):
 
 def test_an_import_can_be_interrupted_and_repeated(app, scratch):
     count = 30_000
-    rows = [f"{number};old{number % 50};history {number} #past @old1;{number % 28 + 1}.03.2021 12:00" for number in range(count)]
-    (scratch / "posts.csv").write_text("Export of posts\nID;Author;Content;Created at\n" + "\n".join(rows) + "\nx;old1;broken;never\n")
-    (scratch / "likes.jsonl").write_text("".join(json.dumps({"user_id": f"fan{number}", "post_id": 17}) + "\n" for number in range(9)))
+    rows = [
+        f"{number};old{number % 50};history {number} #past @old1;{number % 28 + 1}.03.2021 12:00"
+        for number in range(count)
+    ]
+    (scratch / "posts.csv").write_text(
+        "Export of posts\nID;Author;Content;Created at\n" + "\n".join(rows) + "\nx;old1;broken;never\n"
+    )
+    (scratch / "likes.jsonl").write_text(
+        "".join(json.dumps({"user_id": f"fan{number}", "post_id": 17}) + "\n" for number in range(9))
+    )
     words = [app.build.programs / "streamsocial", "import", "-", "--type", "post", "--data-dir", app.build.directory]
     with subprocess.Popen(words, stdin=subprocess.PIPE) as first:
         first.stdin.write((scratch / "posts.csv").read_bytes()[:1_000_000])
@@ -174,7 +192,13 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
     assert app.read("users", "old1")["user"]["posts"] == count // 50
     app.send("comment", "fan1", post_id=17, text="still true")
     post = app.read("posts", 17)["post"]
-    assert (post["app_id"], post["user_id"], post["time"], post["likes"], post["comments"]) == ("17", "old17", 1616068800000, 9, 1)
+    assert (post["app_id"], post["user_id"], post["time"], post["likes"], post["comments"]) == (
+        "17",
+        "old17",
+        1616068800000,
+        9,
+        1,
+    )
     assert app.read("users", "old1", "notifications")["notifications"] == []
     assert [one["kind"] for one in app.read("users", "old17", "notifications")["notifications"]] == ["comment"]
 
@@ -183,8 +207,11 @@ def test_a_command_shows_what_was_set_aside(app):
     assert app.command("aside").stdout.decode() == "No event was set aside.\n"
     astray = json.dumps({"id": new_id(), "type": "post", "user_id": 61, "text": "astray"})
     app.command("produce", "user-actions", "-p", 0, "--raw", given=f"{astray}\n\x1b[2Jnonsense\n".encode())
-    rows = until(lambda: len(found := json.loads(app.command("aside", "-o", "json").stdout)) == 2 and found, 30, "both are there")
+    rows = until(
+        lambda: len(found := json.loads(app.command("aside", "-o", "json").stdout)) == 2 and found, 30, "both are there"
+    )
     assert [(row["reason"], row["value"]) for row in rows] == [
-        ("belongs to user-actions-1", astray), ("an event must be a JSON object", "\x1b[2Jnonsense")
+        ("belongs to user-actions-1", astray),
+        ("an event must be a JSON object", "\x1b[2Jnonsense"),
     ]
     assert b"belongs to user-actions-1" in (shown := app.command("aside").stdout) and b"\x1b" not in shown

@@ -77,7 +77,9 @@ def test_brokers_and_consumers_continue(recorded):
             return [post["post_id"] for post in stored.answer(build.gateway_port, "/v1/users/1/timeline")["posts"]]
 
         wait_for(lambda: timeline()[:2] == newest, "the new post follows the old ones")
-        wait_for(lambda: all(row["equals_log"] for row in json.loads(build.run("verify", "-o", "json"))), "all is rebuilt")
+        wait_for(
+            lambda: all(row["equals_log"] for row in json.loads(build.run("verify", "-o", "json"))), "all is rebuilt"
+        )
         build.run("verify")
 
 
@@ -85,24 +87,35 @@ def test_results_are_migrated_if_the_log_has_lost_its_beginning(recorded):
     build, expected = recorded
     with build.cluster("--dashboard-port", 0, platform=False):
         admin = AdminClient({"bootstrap.servers": f"127.0.0.1:{build.port}"})
-        ends = [confluent_kafka.TopicPartition("user-actions", number, confluent_kafka.OFFSET_END) for number in range(3)]
+        ends = [
+            confluent_kafka.TopicPartition("user-actions", number, confluent_kafka.OFFSET_END) for number in range(3)
+        ]
         assert all(answer.result(30).low_watermark > 0 for answer in admin.delete_records(ends).values())
     with build.cluster("--dashboard-port", 0):
 
         def after(event, target):
             at = ask(build.gateway_port, "POST", "/v1/events", event).json["at"]
-            wait_for(lambda: ask(build.gateway_port, "GET", f"{target}&after={at}").json["behind_ms"] == 0, "it is read")
+            wait_for(
+                lambda: ask(build.gateway_port, "GET", f"{target}&after={at}").json["behind_ms"] == 0, "it is read"
+            )
             return stored.answer(build.gateway_port, target)
 
         for user in (1, 2, 3):
             after({"type": "unblock", "user_id": user, "target_id": 9}, "/v1/search?q=")
         assert wrong_answers(build, expected) == {}
-        assert [post["text"] for post in stored.answer(build.gateway_port, "/v1/search?q=umbrella")["posts"]] == ["Take an umbrella"]
+        assert [post["text"] for post in stored.answer(build.gateway_port, "/v1/search?q=umbrella")["posts"]] == [
+            "Take an umbrella"
+        ]
         (old,) = expected["answers"]["/v1/search?q=from:2"]["posts"]
         edit = {"type": "edit", "user_id": 2, "post_id": old["post_id"], "text": "里斯本下雨"}
         assert [post["likes"] for post in after(edit, "/v1/search?q=%E9%9B%A8")["posts"]] == [old["likes"]]
-        assert after({"type": "follow", "user_id": "ada", "target_id": 1}, "/v1/users/1/followers?limit=1")["followers"] == ["ada"]
-        assert ask(build.gateway_port, "POST", "/v1/events", {"type": "post", "user_id": 7, "text": "deleted"}).status == 403
+        assert after({"type": "follow", "user_id": "ada", "target_id": 1}, "/v1/users/1/followers?limit=1")[
+            "followers"
+        ] == ["ada"]
+        assert (
+            ask(build.gateway_port, "POST", "/v1/events", {"type": "post", "user_id": 7, "text": "deleted"}).status
+            == 403
+        )
 
 
 def test_events_give_the_same_results_again(recorded):

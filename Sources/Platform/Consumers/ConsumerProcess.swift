@@ -73,7 +73,8 @@ public struct ConsumerProcess: Sendable {
     defer { member.close() }
     #if os(Linux)
       // Users wait for brokers and the gateway, but not for this thread. Elsewhere, this would change the whole process.
-      _ = nice(5)
+      // Recommendations can wait longest, for example during an import.
+      _ = nice(sink == .recommendations ? 9 : 5)
     #endif
     let consumer = SinkConsumer(
       sink, counts: counts, directory: directory, instance: instance, source: member,

@@ -15,8 +15,8 @@ package final class SinkConsumer<Source: RecordSource> {
     var committed: Int64 = -1
   }
 
-  /// The limits of a batch.
-  private static var batchRecords: Int { 4000 }
+  /// The limits of a batch. Only a consumer that catches up reaches them.
+  private static var batchRecords: Int { 30_000 }
   private static var batchBytes: Int { 8 << 20 }
   /// When a smaller batch is written. A transaction writes each changed page once, so few large ones cost much less than
   /// many small ones. After a quiet time, a record waits only for those that arrive with it.

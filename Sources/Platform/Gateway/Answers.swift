@@ -72,14 +72,14 @@ final class Answers {
   /// How long to cache answers that are the same for all users. They need much work and change slowly.
   private static let cacheNanoseconds: Int64 = 1_000_000_000
 
-  /// `reader` also tells how far the results are. `others` only answer questions.
+  /// `reader` tells how far the results are, and answers a second question about a sink. The first gets a reader of that
+  /// sink's own, because most questions also read the timeline, and would wait for each other.
   init(
-    _ loop: EventLoop, _ reader: SocialReader, _ others: [SocialReader] = [],
-    say: @escaping @Sendable (String) -> Void
+    _ loop: EventLoop, _ reader: SocialReader, directory: String, say: @escaping @Sendable (String) -> Void
   ) throws(IOError) {
     self.loop = loop
     self.reader = reader
-    idle = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, [reader] + others) })
+    idle = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, [reader, SocialReader(directory: directory)]) })
     self.say = say
     timer = try LoopTimer(loop) { [weak self] in self?.lookForEvents() }
   }

@@ -28,8 +28,7 @@ public final class GatewayServer: Sendable {
     let answers: Answers
     do throws(IOError) {
       loop = try EventLoop()
-      // With a second reader, one slow question does not hold up all others about the same results.
-      answers = try Answers(loop, reader, [SocialReader(directory: options.directory)], say: say)
+      answers = try Answers(loop, reader, directory: options.directory, say: say)
     } catch { throw .cannotStart(error.description) }
     let server = try HTTPServer(
       loop: loop, address: options.address, port: options.port, limits: Self.limits, access: Self.access(options))

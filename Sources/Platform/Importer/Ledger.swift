@@ -41,7 +41,7 @@ final class Ledger {
     find.bind(1, appID)
     find.bind(2, kind.rawValue)
     defer { find.reset() }
-    return try find.step() ? find.withBytes(0) { PostID($0) } : nil
+    return try find.step() ? PostID(find.text(0)) : nil
   }
 
   /// False if the id already stands for another post.

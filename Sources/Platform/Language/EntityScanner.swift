@@ -18,7 +18,7 @@ struct EntityScanner {
     var place = 0
     while place < text.count {
       guard let (kind, end) = entity(at: place) else {
-        place += 1
+        place = endOfOtherAddress(at: place) ?? place + 1
         continue
       }
       let written = text[(kind == .link ? place : place + 1)..<end]
@@ -124,10 +124,15 @@ struct EntityScanner {
       return scheme > 0 && (scalar.isLetter || scalar.isMark) && !scalar.isUnspaced
     }
     while hostEnd > start + scheme, text[hostEnd - 1] == "." { hostEnd -= 1 }
-    guard hostEnd > start + scheme, scheme > 0 || isDomain(start..<hostEnd) else { return nil }
+    guard hostEnd > start + scheme, self[hostEnd] != "@", scheme > 0 || isDomain(start..<hostEnd) else { return nil }
     var end = hostEnd
     if self[end] == ":", self[end + 1].digit != nil { end = self.end(from: end + 1) { $0.digit != nil } }
     return "/?#".unicodeScalars.contains(self[end]) ? endOfPath(from: end) : end
+  }
+
+  /// Addresses with another scheme, a login or an unusual host are no links, but have no tags or mentions either.
+  private func endOfOtherAddress(at start: Int) -> Int? {
+    text[start] == ":" && has("://", at: start) ? max(start + 1, endOfPath(from: start)) : nil
   }
 
   private func isDomain(_ host: Range<Int>) -> Bool {

@@ -10,16 +10,20 @@ public struct PostID: Hashable, Comparable, Sendable, CustomStringConvertible {
   }
 
   /// Parses `7-0190b5a2-7c3e-7abc-8def-0123456789ab` or `ada-0190…`. Nil for anything else.
-  public init?(_ text: some BidirectionalCollection<UInt8>) {
+  public init?(_ text: UnsafeBufferPointer<UInt8>) {
     guard text.count > EventID.textCount + 1 else { return nil }
     let dash = text.index(text.endIndex, offsetBy: -EventID.textCount - 1)
-    guard text[dash] == UInt8(ascii: "-"), let author = UserID(text[..<dash]),
+    guard text[dash] == UInt8(ascii: "-"), let author = UserID(.init(rebasing: text[..<dash])),
       let id = EventID(text[text.index(after: dash)...])
     else { return nil }
     self.init(author: author, id: id)
   }
 
-  public init?(_ text: String) { self.init(Array(text.utf8)) }
+  public init?(_ text: String) {
+    var text = text
+    guard let post = text.withUTF8({ PostID($0) }) else { return nil }
+    self = post
+  }
 
   public var description: String { String(decoding: text, as: UTF8.self) }
 

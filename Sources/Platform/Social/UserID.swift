@@ -22,22 +22,31 @@ public struct UserID: Hashable, Comparable, Sendable, CustomStringConvertible, E
   public init(integerLiteral number: Int64) { self.init(number: number) }
 
   /// Nil if the text is no id. `.` and `..` are none, because they cannot be parts of an address.
-  public init?(_ text: some Collection<UInt8>) {
+  public init?(_ text: UnsafeBufferPointer<UInt8>) {
     if let number = Self.number(text) {
       guard number > 0 else { return nil }
       (self.number, name) = (number, "")
       return
     }
     guard (1...Self.maximumBytes).contains(text.count), !text.contains(where: { $0 < 0x20 || $0 == 0x7f }),
-      let name = String(validating: text, as: UTF8.self), name != ".", name != ".."
+      case let name = String(decoding: text, as: UTF8.self), name.utf8.elementsEqual(text), name != ".", name != ".."
     else { return nil }
     (number, self.name) = (0, name)
   }
 
-  public init?(_ text: String) { self.init(text.utf8) }
+  public init?(_ text: [UInt8]) {
+    guard let user = text.withUnsafeBufferPointer({ UserID($0) }) else { return nil }
+    self = user
+  }
+
+  public init?(_ text: String) {
+    var text = text
+    guard let user = text.withUTF8({ UserID($0) }) else { return nil }
+    self = user
+  }
 
   /// Parses digits without a sign or leading zeros. Nil for anything else, and beyond `numbers`.
-  private static func number(_ digits: some Collection<UInt8>) -> Int64? {
+  private static func number(_ digits: UnsafeBufferPointer<UInt8>) -> Int64? {
     guard (1...16).contains(digits.count), digits.first != UInt8(ascii: "0") || digits.count == 1 else { return nil }
     var value: Int64 = 0
     for byte in digits {
@@ -52,7 +61,8 @@ public struct UserID: Hashable, Comparable, Sendable, CustomStringConvertible, E
 
   /// The partition of `user-actions` with all actions of this user. For a name it is that of Kafka's own clients.
   public func partition(of count: Int32) -> Int32 {
-    isNumber ? Int32(truncatingIfNeeded: number % Int64(max(1, count))) : Murmur2.partition(of: name.utf8, count: count)
+    isNumber
+      ? Int32(truncatingIfNeeded: number % Int64(max(1, count))) : Murmur2.partition(of: Array(name.utf8), count: count)
   }
 
   public static func == (a: UserID, b: UserID) -> Bool {

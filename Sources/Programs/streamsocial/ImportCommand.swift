@@ -18,7 +18,8 @@ enum ImportCommand {
     "dates", ["auto"] + DateOrder.allCases.map(\.rawValue), default: "auto",
     help: "Whether 03/04/2021 has the day or the month first; auto: as the file's other dates show")
   private static let zone = Option.text("time-zone", "ZONE", default: "UTC", help: "The zone of times that name none")
-  private static let noWait = Option.flag("no-wait", help: "End when the events are stored, before they are searchable")
+  private static let noWait = Option.flag(
+    "no-wait", help: "Write at full speed, and end before the events are searchable")
 
   static let command: Command = Command(
     "import", summary: "Load an app's users, posts, comments, follows and likes from JSON lines or CSV",
@@ -58,7 +59,7 @@ enum ImportCommand {
     var run = ImportRun(
       writer: try await TopicWriter(
         SocialTopic.userActions.name, servers: servers, clientID: "streamsocial-import", codec: .lz4),
-      counts: counts)
+      counts: counts, reader: arguments[noWait] ? nil : SocialReader(directory: directory))
     defer { run.clearProgress() }
     for (name, source) in inputs {
       try history.open(name)
@@ -70,7 +71,7 @@ enum ImportCommand {
     }
     while let output = try history.finish() { try await run.take(output) }
     try await run.flush()
-    let isShown = arguments[noWait] ? false : try await run.waitForResults(in: directory)
+    let isShown = try await run.waitForResults()
     run.clearProgress()
     Terminal.print(arguments[SharedOptions.output] == "json" ? run.json(isShown).text() : run.summary(isShown))
     return run.rejected == 0 ? .success : .failure

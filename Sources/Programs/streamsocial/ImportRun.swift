@@ -11,11 +11,14 @@ struct ImportRun {
   private static let batchCount = 10_000
   /// The JSON output has only the first rejections. Standard error has all.
   private static let listedCount = 1000
+  /// The most events that the import is ahead of the consumers, because users' own events wait behind them.
+  private static let longestLead: Int64 = 100_000
   /// Consumers that do not move for this long are not running.
-  private static let patience = Duration.seconds(15)
+  private static let patience = Duration.seconds(20)
 
   private var writer: TopicWriter
   private let counts: PartitionCounts
+  private var reader: SocialReader?
   private var records: [TopicWriter.Record] = []
   /// The offset after the last event of each partition.
   private var ends: [PartitionName: Int64] = [:]
@@ -26,7 +29,9 @@ struct ImportRun {
   private var line = ProgressLine()
   private var printedAt = ContinuousClock.now
 
-  init(writer: TopicWriter, counts: PartitionCounts) {
+  /// `reader` has the results to wait for.
+  init(writer: TopicWriter, counts: PartitionCounts, reader: SocialReader?) {
+    self.reader = reader
     self.writer = writer
     self.counts = counts
   }
@@ -41,7 +46,9 @@ struct ImportRun {
       records.append(TopicWriter.Record(partition: route.partition, key: route.key, value: value))
       types[event.type, default: 0] += 1
     }
-    if records.count >= Self.batchCount { try await flush() }
+    guard records.count >= Self.batchCount else { return }
+    try await flush()
+    try await waitForResults(lacking: Self.longestLead)
   }
 
   mutating func flush() async throws {
@@ -55,21 +62,24 @@ struct ImportRun {
     show("\(Text.grouped(stored)) events stored, \(Text.grouped(rejected)) lines rejected")
   }
 
-  /// Returns whether searches and timelines have all events. False if no consumers run on these results.
-  mutating func waitForResults(in directory: String) async throws -> Bool {
-    let reader = SocialReader(directory: directory)
+  /// Returns true when searches and timelines lack at most so many of the events. False if no consumers run on these
+  /// results; then it never waits again.
+  @discardableResult
+  mutating func waitForResults(lacking allowed: Int64 = 0) async throws -> Bool {
     var last = (missing: Int64.max, at: ContinuousClock.now)
-    while ContinuousClock.now - last.at < Self.patience {
+    while let reader, ContinuousClock.now - last.at < Self.patience {
       let progress = try [Sink.searchIndex, .timeline].map { try reader.progress(of: $0) }
-      let missing =
-        progress.map { sink in ends.reduce(0) { $0 + max(0, $1.value - (sink[$1.key]?.next ?? 0)) } }.max() ?? 0
-      if missing == 0 { return true }
+      let missing = progress.map { sink in ends.reduce(0) { $0 + max(0, $1.value - (sink[$1.key]?.next ?? 0)) } }
+      guard let missing = missing.max(), missing > allowed else { return true }
       // A platform that has just started needs a moment for its first files.
       if progress.allSatisfy(\.isEmpty), ContinuousClock.now - last.at > .seconds(5) { break }
       if missing != last.missing { last = (missing, .now) }
-      show("\(Text.grouped(stored)) events stored, \(Text.grouped(Int(missing))) not searchable yet")
+      if allowed == 0 {
+        show("\(Text.grouped(stored)) events stored, \(Text.grouped(Int(missing))) not searchable yet")
+      }
       try await Task.sleep(for: .milliseconds(100))
     }
+    reader = nil
     return false
   }
 

@@ -13,6 +13,7 @@ private func found(_ kind: Entity.Kind, in text: String) -> [String] {
     ("we are #1, room #２０ and #_", []), ("#2026年", ["2026年"]), ("❤️#love 1️⃣#first #️⃣key", ["love", "first"]),
     ("it&#x27;s C# time", []), ("#fun🎉 #sunℹ️", ["fun", "sun"]), ("\u{200f}#سلام", ["سلام"]),
     ("https://docs.example/a#setup docs.example/#b www.docs.example#c #real", ["real"]),
+    ("ftp://docs.example/#a https://例.example/#b https://ada@docs.example/#c", []),
     ("#https://docs.example", []), ("#" + String(repeating: "a", count: 101), []),
     ("#a" + String(repeating: "\u{301}", count: 3000), []),
   ] as [(String, [String])])

@@ -62,7 +62,9 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
     /** @type {Item[]} */
     const fresh = [];
     const limit = shown.length ? Math.min(200, shown.length + PAGE) : undefined;
-    for (let before; ; ) {
+    /** @type {string | undefined} */
+    let before;
+    for (;;) {
       const page = await ask(query(path, { after, ...parameters, limit, before }));
       behind.tell(page.behind_ms);
       fresh.push(...(await items(page)));

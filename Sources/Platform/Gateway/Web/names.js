@@ -22,10 +22,16 @@ export function nameOf(id) {
   return profile?.name || profile?.handle || (/^\d+$/.test(String(id)) ? `user ${id}` : String(id));
 }
 
-/** Changes whenever the user must be drawn again. @param {User} id */
+/**
+ * Changes whenever the user must be drawn again.
+ * @param {User} id
+ */
 export const lookOf = (id) => JSON.stringify(profiles.get(String(id)) ?? null);
 
-/** A user's name as a link. It cannot change the direction of the text around it. @param {User} id */
+/**
+ * A user's name as a link. It cannot change the direction of the text around it.
+ * @param {User} id
+ */
 export const person = (id) => make("a", { href: `#/user/${pathOf(id)}` }, make("bdi", {}, nameOf(id)));
 
 /** @param {User} id */
@@ -34,7 +40,11 @@ export function handle(id) {
   return text ? make("bdi", { class: "handle", dir: "ltr" }, `@${text}`) : null;
 }
 
-/** A picture, or null if the address is not that of a picture. @param {unknown} address @param {string} [words] */
+/**
+ * A picture, or null if the address is not that of a picture.
+ * @param {unknown} address
+ * @param {string} [words]
+ */
 export function picture(address, words = "") {
   if (typeof address !== "string" || !/^(https?:\/\/|data:image\/)/i.test(address)) return null;
   return make("img", { src: address, alt: words, loading: "lazy", onerror: hide });
@@ -45,7 +55,10 @@ function hide({ target }) {
   if (target instanceof Element) target.remove();
 }
 
-/** A user's picture over the initials, which show if there is none. @param {User} id */
+/**
+ * A user's picture over the initials, which show if there is none.
+ * @param {User} id
+ */
 export function face(id) {
   const profile = profiles.get(String(id));
   const words = (profile?.name || profile?.handle || String(id)).split(/\s+/, 2);

@@ -35,7 +35,10 @@ function bond(kind, user, told = false) {
 /** @param {User} user @param {unknown} below @param {unknown} [button] */
 const row = (user, below, button) => make("li", {}, face(user), make("div", {}, person(user), make("small", {}, below)), button);
 
-/** A form for the user's own profile. @param {Record<string, string | null>} profile */
+/**
+ * A form for the user's own profile.
+ * @param {Record<string, string | null>} profile
+ */
 function profileForm(profile) {
   const parts = { name: "Name", handle: "Handle", picture: "Address of your picture", bio: "About you" };
   const fields = Object.keys(parts).map((name) => make("input", { name, dir: "auto", value: profile[name], maxlength: name === "name" || name === "handle" ? 40 : 1000 }));
@@ -115,15 +118,20 @@ export function suggested() {
     const found = await suggestions(await ask(query(`users/${pathOf(me())}/recommendations`, { after })));
     // Recent authors change all the time, and a button must not move away under the pointer.
     if (!shown.length || found.some((one) => one.because ?? one.followed_by)) shown = found;
+    else shown = shown.filter(({ user_id: id }) => !isDone("mute", id) && !isDone("block", id));
     show(list, shown, JSON.stringify, (/** @type {Suggestion} */ { user_id: id, because, followed_by: friend }) =>
-      row(id, because ? ["because of your interest in ", person(because)] : friend ? ["followed by ", person(friend)] : "posted recently", bond("follow", id))
+      row(id, because ? ["similar to ", person(because)] : friend ? ["followed by ", person(friend)] : "posted recently", bond("follow", id))
     );
     nothing.hidden = shown.length > 0;
   }
   return card("Who to follow", { elements: [list, nothing], refresh });
 }
 
-/** Those whom the user has muted or blocked. @param {"mute" | "block"} kind @param {string} title */
+/**
+ * Those whom the user has muted or blocked.
+ * @param {"mute" | "block"} kind
+ * @param {string} title
+ */
 function hidden(kind, title) {
   const list = make("ul", { class: "rows" });
   const section = make("section", { class: "card", hidden: true }, make("h2", {}, title), list);

@@ -50,7 +50,7 @@ extension Statement {
 
   /// Nobody if the column has no user.
   func user(_ column: Int32) -> UserID {
-    isInteger(column) ? UserID(number: integer(column)) : withBytes(column) { UserID($0) } ?? .nobody
+    isInteger(column) ? UserID(number: integer(column)) : UserID(text(column)) ?? .nobody
   }
 
   /// Nil if the column has no id.
@@ -62,7 +62,7 @@ extension Statement {
     withBytes(column) { bytes in
       let start = bytes.count - 16
       guard start > 1, let id = EventID(Self.bits(bytes, from: start)) else { return nil }
-      if bytes[0] == Self.nameSign { return UserID(bytes[1..<start]).map { PostID(author: $0, id: id) } }
+      if bytes[0] == Self.nameSign { return UserID(Array(bytes[1..<start])).map { PostID(author: $0, id: id) } }
       guard start == 8 else { return nil }
       return PostID(author: UserID(number: Int64(bigEndian: bytes.loadUnaligned(as: Int64.self))), id: id)
     }

@@ -15,6 +15,7 @@ final class SearchTables: SinkTables {
     CREATE VIRTUAL TABLE search USING fts5(
       terms, content='doc', content_rowid='place', prefix='2 3', columnsize=0,
       tokenize="ascii tokenchars '\(Terms.signs)@'");
+    INSERT INTO search(search, rank) VALUES ('automerge', 8), ('hashsize', 8000000);
     CREATE TABLE spelling(version TEXT NOT NULL);
     INSERT INTO spelling VALUES ('\(Spelling.version)');
     CREATE TRIGGER doc_delete AFTER DELETE ON doc BEGIN
