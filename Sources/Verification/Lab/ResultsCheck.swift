@@ -137,7 +137,8 @@ public struct ResultsCheck: Sendable {
     var folds: [Set<String>: Expected] = [:]
     for (_, contents) in waiting {
       folds[contents.skipped] = Expected(
-        topic: partition.topic.name, partition: partition.partition, partitions: counts[partition.topic])
+        topic: partition.topic.name, partition: partition.partition, partitions: counts[partition.topic],
+        grammar: .platform)
     }
     // A loop over the dictionary's own keys would make each change copy all events.
     let skips = Array(folds.keys)
@@ -149,7 +150,9 @@ public struct ResultsCheck: Sendable {
           of: sink.rawValue, contents.tables, clock: contents.clock)
       }
     }
+    var lastRecord: Int64 = -1
     try LogRead.each([partition], bootstrapServers: bootstrapServers) { record in
+      lastRecord = record.offset
       compare(upTo: record.offset)
       if waiting.isEmpty || limit?.hasPassed ?? false { return false }
       let fields = record.value.flatMap { RecordFields.of($0) }
@@ -162,6 +165,10 @@ public struct ResultsCheck: Sendable {
     }
     try limit?.check()
     compare(upTo: .max)
+    // Only markers and records of open or aborted transactions follow.
+    for index in findings.indices where findings[index].isChecked && findings[index].next > lastRecord {
+      findings[index].missing = 0
+    }
     return findings
   }
 }
