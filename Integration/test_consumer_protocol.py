@@ -49,7 +49,7 @@ def test_a_group_changes_its_protocol_and_back(group: Group, topic: str, strateg
     group.settle(topic, 1, 1, 1)
     assert group.described()["type"] == "consumer"
     group.remove(new)
-    until(lambda: group.poll() == [1, 2], 60, "the classic members have all partitions", every=0)
+    group.settle(topic, 1, 2)
     assert group.described()["type"] == "classic"
 
 

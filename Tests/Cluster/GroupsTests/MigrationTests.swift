@@ -44,6 +44,8 @@ import Wire
     world.beat(&new) { $0.memberEpoch = -1 }
     if coordinatorMoves { world.moveCoordinator() }
     #expect(world.state() == "PreparingRebalance" && world.described().errorCode == ErrorCode.groupIdNotFound.rawValue)
+    #expect(world.heartbeat(member: old, generation: 2) == .rebalanceInProgress)
+    #expect(world.error(world.commit(member: old, generation: 2, offset: 9)) == ErrorCode.none)
     #expect(world.joined(world.join(member: old)).leader == old)
     #expect(world.fetch() == 9 && world.violations.isEmpty)
   }

@@ -61,7 +61,9 @@ extension Revision {
     else { return }
     // It has no leader. That tells each coordinator which reads this record to rebalance the group.
     var value = GroupMetadataValue.newGroup(at: time)
-    (value.protocolType, value.protocol, value.generation) = (ClassicGroup.consumerProtocolType, name, group.epoch)
+    (value.protocolType, value.protocol) = (ClassicGroup.consumerProtocolType, name)
+    // The members do not know the group's newest epoch. With their own, they can commit before they join again.
+    value.generation = group.members.values.reduce(0) { max($0, $1.progress.epoch) }
     value.members = group.members.sorted { $0.key < $1.key }.map { id, member in
       let subscription = member.subscription
       return GroupMember(
