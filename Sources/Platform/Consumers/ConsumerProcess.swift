@@ -73,8 +73,8 @@ public struct ConsumerProcess: Sendable {
     defer { member.close() }
     #if os(Linux)
       // Users wait for brokers and the gateway, but not for this thread. Elsewhere, this would change the whole process.
-      // Recommendations can wait longest, for example during an import.
-      _ = nice(sink == .recommendations ? 9 : 5)
+      // When processors are short, as during an import, searches come first and recommendations last.
+      _ = nice(sink == .searchIndex ? 2 : sink == .recommendations ? 8 : 5)
     #endif
     let consumer = SinkConsumer(
       sink, counts: counts, directory: directory, instance: instance, source: member,

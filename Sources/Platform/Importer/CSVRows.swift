@@ -93,7 +93,8 @@ struct CSVRows: RowSplitter {
     }
     var row = Row()
     for case (let field, let place?) in zip(fields, columns) where !field.isNull {
-      guard let text = text(field.bytes) else {
+      let hasSpace = header.last?.bytes.first == 0x20 && field.bytes.first == 0x20 && !field.isQuoted
+      guard let text = text(hasSpace ? Array(field.bytes.dropFirst()) : field.bytes) else {
         return .failure(Mistake("it is neither UTF-8 nor Windows-1252. Save the file as UTF-8"))
       }
       let isPlainAttachment = place.column == .attachments && !text.isEmpty && (try? JSON(parsing: text)) == nil

@@ -23,14 +23,14 @@ struct Draft {
 
   static func type(named name: String) -> EventType? { types[name] ?? types[name.lowercased()] }
 
-  /// `usual` is the type of the file's rows, if it is known.
-  init(_ row: Row, usual: EventType?) throws(Mistake) {
+  /// `given` is the type that the user gave, and `guessed` that of the file's name.
+  init(_ row: Row, given: EventType?, guessed: EventType?) throws(Mistake) {
     self.row = row
-    // In a file of one type, a column `type` may be the app's own.
-    guard let named = row[.type].flatMap(Self.type) ?? usual else {
+    // A type that we do not know may be a private message, so a file's name is not enough to make it a post.
+    guard let named = row[.type].flatMap(Self.type) ?? given ?? (row[.type] == nil ? guessed : nil) else {
       throw Mistake(
         row[.type].map {
-          "type: \(Mistake.quoted($0)) is none of user, post, comment, follow, like and the other events"
+          "type: \(Mistake.quoted($0)) is none of user, post, comment, follow, like and the other events. To ignore it, use --type"
         }
           ?? "its type is unknown. Add a field “type”, or use --type")
     }

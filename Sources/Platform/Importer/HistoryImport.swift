@@ -73,7 +73,7 @@ public final class HistoryImport {
     // The last word counts: `post_likes.csv` has likes.
     let words = (name.split(separator: "/").last ?? "").split { !$0.isLetter }
     files.append(
-      File(name: name, type: options.type ?? words.compactMap { Self.type(named: String($0)) }.last, times: times))
+      File(name: name, type: words.compactMap { Self.type(named: String($0)) }.last, times: times))
   }
 
   /// Takes the next bytes of the file. An empty piece means its end.
@@ -141,7 +141,9 @@ public final class HistoryImport {
 
   private func event(_ row: Row, in file: Int) throws(Obstacle) -> (Event, [UInt8]) {
     let draft: Draft
-    do throws(Mistake) { draft = try Draft(row, usual: files[file].type) } catch { throw .mistake(error) }
+    do throws(Mistake) { draft = try Draft(row, given: options.type, guessed: files[file].type) } catch {
+      throw .mistake(error)
+    }
     let id = draft.id(at: try time(of: draft, in: file))
     guard id.milliseconds <= options.now + 5 * 60_000 else {
       throw .mistake(Mistake("created_at: is in the future. Is --time-zone right?"))

@@ -55,18 +55,18 @@ struct JSONRows: RowSplitter {
 
   private mutating func row(_ bytes: UnsafeBufferPointer<UInt8>) -> Result<Row, Mistake> {
     var row = Row()
-    var mistake: Mistake?
+    var nested: [Column: String] = [:]
     do throws(EventError) {
       try JSONMembers.each(in: bytes) { name, value, isString in
         guard let place = column(name), isString || value != "null" else { return }
         if place.column == .attachments { return row.set(place, to: isString ? value.json.text() : value) }
-        if !isString, value.hasPrefix("{") || value.hasPrefix("[") {
-          mistake = Mistake("\(Mistake.quoted(name)) must be a string or a number")
-        }
-        row.set(place, to: value)
+        let isNested = !isString && (value.hasPrefix("{") || value.hasPrefix("["))
+        if isNested { nested[place.column] = name } else { row.set(place, to: value) }
       }
     } catch { return .failure(Mistake(error.description)) }
-    return mistake.map { .failure($0) } ?? .success(row)
+    // An object `user` does no harm beside a `user_id`.
+    guard let name = nested.filter({ row[$0.key] == nil }).values.min() else { return .success(row) }
+    return .failure(Mistake("\(Mistake.quoted(name)) must be a string or a number"))
   }
 
   private mutating func column(_ name: String) -> (column: Column, rank: Int)? {

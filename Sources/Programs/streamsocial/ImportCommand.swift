@@ -71,7 +71,8 @@ enum ImportCommand {
     }
     while let output = try history.finish() { try await run.take(output) }
     try await run.flush()
-    let isShown = try await run.waitForResults()
+    let isShown = try await run.waitForSearch()
+    try await run.waitForTimelines()
     run.clearProgress()
     Terminal.print(arguments[SharedOptions.output] == "json" ? run.json(isShown).text() : run.summary(isShown))
     return run.rejected == 0 ? .success : .failure

@@ -11,7 +11,7 @@ struct ImportRun {
   private static let batchCount = 10_000
   /// The JSON output has only the first rejections. Standard error has all.
   private static let listedCount = 1000
-  /// The most events that the import is ahead of the consumers, because users' own events wait behind them.
+  /// The most events that the import is ahead of the search index, because users' own events wait behind them.
   private static let longestLead: Int64 = 100_000
   /// Consumers that do not move for this long are not running.
   private static let patience = Duration.seconds(20)
@@ -24,6 +24,8 @@ struct ImportRun {
   private var ends: [PartitionName: Int64] = [:]
   private var types: [EventType: Int] = [:]
   private var stored = 0
+  /// Nil if it is unknown.
+  private var timelinesLack: Int?
   private(set) var rejected = 0
   private var listed: [HistoryImport.Rejection] = []
   private var line = ProgressLine()
@@ -48,7 +50,7 @@ struct ImportRun {
     }
     guard records.count >= Self.batchCount else { return }
     try await flush()
-    try await waitForResults(lacking: Self.longestLead)
+    try await waitForSearch(lacking: Self.longestLead)
   }
 
   mutating func flush() async throws {
@@ -62,17 +64,17 @@ struct ImportRun {
     show("\(Text.grouped(stored)) events stored, \(Text.grouped(rejected)) lines rejected")
   }
 
-  /// Returns true when searches and timelines lack at most so many of the events. False if no consumers run on these
-  /// results; then it never waits again.
+  /// Returns true when the search index lacks at most so many of the events. False if no consumer runs on these results;
+  /// then it never waits again.
   @discardableResult
-  mutating func waitForResults(lacking allowed: Int64 = 0) async throws -> Bool {
+  mutating func waitForSearch(lacking allowed: Int64 = 0) async throws -> Bool {
     var last = (missing: Int64.max, at: ContinuousClock.now)
     while let reader, ContinuousClock.now - last.at < Self.patience {
-      let progress = try [Sink.searchIndex, .timeline].map { try reader.progress(of: $0) }
-      let missing = progress.map { sink in ends.reduce(0) { $0 + max(0, $1.value - (sink[$1.key]?.next ?? 0)) } }
-      guard let missing = missing.max(), missing > allowed else { return true }
+      let progress = try reader.progress(of: .searchIndex)
+      let missing = missing(from: progress)
+      if missing <= allowed { return true }
       // A platform that has just started needs a moment for its first files.
-      if progress.allSatisfy(\.isEmpty), ContinuousClock.now - last.at > .seconds(5) { break }
+      if progress.isEmpty, ContinuousClock.now - last.at > .seconds(5) { break }
       if missing != last.missing { last = (missing, .now) }
       if allowed == 0 {
         show("\(Text.grouped(stored)) events stored, \(Text.grouped(Int(missing))) not searchable yet")
@@ -81,6 +83,22 @@ struct ImportRun {
     }
     reader = nil
     return false
+  }
+
+  /// Timelines and counts take more work. After a large import, they go on without this command.
+  mutating func waitForTimelines() async throws {
+    let end = ContinuousClock.now + Self.patience
+    while let reader {
+      let missing = Int(missing(from: try reader.progress(of: .timeline)))
+      timelinesLack = missing
+      if missing == 0 || ContinuousClock.now >= end { return }
+      show("\(Text.grouped(stored)) events searchable, \(Text.grouped(missing)) not in timelines yet")
+      try await Task.sleep(for: .milliseconds(100))
+    }
+  }
+
+  private func missing(from progress: [PartitionName: SocialReader.Progress]) -> Int64 {
+    ends.reduce(0) { $0 + max(0, $1.value - (progress[$1.key]?.next ?? 0)) }
   }
 
   // MARK: - Messages
@@ -110,6 +128,11 @@ struct ImportRun {
     if stored > 0 {
       lines.append(isShown ? "They are searchable." : "They are searchable when the platform has read them.")
     }
+    if let timelinesLack, timelinesLack > 0 {
+      lines.append(
+        "Timelines and counts still lack \(Text.grouped(timelinesLack)). `streamsocial status` shows when they are current."
+      )
+    }
     if rejected > 0 {
       lines.append("Lines rejected: \(Text.grouped(rejected)). Correct them and import again; nothing counts twice.")
     }
@@ -119,7 +142,7 @@ struct ImportRun {
   func json(_ isShown: Bool) -> JSON {
     [
       "stored": stored.json, "types": .object(countsByType.map { ($0, $1.json) }), "searchable": isShown.json,
-      "rejected": rejected.json,
+      "timelines_lack": timelinesLack.json, "rejected": rejected.json,
       "rejections": .array(listed.map { ["file": $0.file.json, "line": $0.line.json, "reason": $0.reason.json] }),
     ]
   }

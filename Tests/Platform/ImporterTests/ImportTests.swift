@@ -51,7 +51,7 @@ private let clean = """
 @Test func savedFormsOfAFileGiveTheSameEvents() throws {
   let text = #""Café, \"bon\"\nappétit""#
   let objects = [
-    #"{"id":1,"userId":"ada","content":\#(text),"createdAt":1614953045}"#,
+    #"{"id":1,"user":{"a":1},"userId":"ada","content":\#(text),"createdAt":1614953045}"#,
     #"{"id":"2","user_id":7,"text":"second","created_at":1616630400000,"deleted_at":null}"#,
   ]
   let texts = [
@@ -59,7 +59,7 @@ private let clean = """
     clean + "\n,,,\n" + "\u{feff}id,user_id,text,created_at",
     "Posts, March\n\nsep=;\nID;Author ID;Likes;Content;Date;Time;\n1; ada ;3;\"Café, \"\"bon\"\"\nappétit\";3/5/2021;2:04:05 PM;\n2.0;7;;second;3/25/2021;;\n",
     "id\tuser_id\ttext\tcreated_at\tparent_id\n1\tada\t\"Café, \"\"bon\"\"\nappétit\"\t05.03.2021 14:04:05\t\\N\n2\t7\tsecond\t44280\tNULL",
-    objects.joined(separator: "\n\n"),
+    clean.replacing(",", with: ", ").replacing(",  ", with: ", "), objects.joined(separator: "\n\n"),
     "[\n" + objects.joined(separator: ",\n").replacing(",\"", with: ",\n  \"") + "\n]",
   ]
   let wide = "\u{feff}" + String(repeating: " ", count: 3000) + "\n" + clean
@@ -159,7 +159,7 @@ func otherTextsAreNoTimes(_ text: String) throws {
     post,10,7,,gone,2021-03-05,,true
     post,11,7,,\(String(repeating: "a", count: 3 << 20)),2021-03-05,,
     post,12,7,,last,2021-03-05,,
-    """, as: "all.csv")
+    """, as: "posts.csv")
   #expect(events.map(\.appID) == ["1", "12"])
   let starts = [
     "4: visibility", "5: post_id: no post “2”", "6: id: “1” was imported before", "7: user_id: “1.23457E+17”",
