@@ -52,7 +52,9 @@ def with_aiokafka(servers, topic):
     asyncio.run(asyncio.wait_for(run(), 30))
 
 
-@pytest.mark.parametrize("write", [with_confluent_kafka, with_kafka_python, with_aiokafka], ids=lambda write: write.__name__)
+@pytest.mark.parametrize(
+    "write", [with_confluent_kafka, with_kafka_python, with_aiokafka], ids=lambda write: write.__name__
+)
 def test_each_client_commits_and_aborts(cluster, topic, write):
     write(cluster.bootstrap, topic)
     ManualProducer(cluster, topic, topic).await_state("CompleteCommit")
@@ -60,7 +62,9 @@ def test_each_client_commits_and_aborts(cluster, topic, write):
 
 
 def test_transactions_stay_whole_while_their_coordinator_is_killed(whole, topic):
-    producer = confluent_kafka.Producer({"bootstrap.servers": whole.bootstrap, "transactional.id": topic, "log_level": 0})
+    producer = confluent_kafka.Producer(
+        {"bootstrap.servers": whole.bootstrap, "transactional.id": topic, "log_level": 0}
+    )
     producer.init_transactions(30)
     committed, failures, stop = [], [], threading.Event()
 
@@ -105,9 +109,16 @@ def test_every_broker_knows_a_change_when_it_is_answered(cluster):
         assert asked.create_topic(name, 1, 3)[0] == 0
         assert [other.metadata([name])["topics"][name]["error"] for other in others] == [0] * 3
         setting = {"name": "retention.ms", "config_operation": 0, "value": "1234"}
-        ask(asked, "IncrementalAlterConfigs", 1, {"resources": [resource | {"configs": [setting]}], "validate_only": False})
+        ask(
+            asked,
+            "IncrementalAlterConfigs",
+            1,
+            {"resources": [resource | {"configs": [setting]}], "validate_only": False},
+        )
         for other in others:
-            answer = ask(other, "DescribeConfigs", 4, {"resources": [resource | {"configuration_keys": ["retention.ms"]}]})
+            answer = ask(
+                other, "DescribeConfigs", 4, {"resources": [resource | {"configuration_keys": ["retention.ms"]}]}
+            )
             assert answer["results"][0]["configs"][0]["value"] == "1234"
         ask(asked, "DeleteTopics", 5, {"topic_names": [name], "timeout_ms": 15_000})
         assert not any(name in other.metadata()["topics"] for other in others)
@@ -120,7 +131,9 @@ def test_kafkas_tools_write_describe_and_abort_transactions(cluster, topic, kafk
     """The Java client uses the flow of KIP-890."""
     server = ("--bootstrap-server", cluster.bootstrap)
     load = ("--topic", topic, "--num-records", 500, "--record-size", 10, "--throughput", -1)
-    kafka_tools.run("kafka-producer-perf-test", *server, *load, "--transactional-id", "java", "--transaction-duration-ms", 1)
+    kafka_tools.run(
+        "kafka-producer-perf-test", *server, *load, "--transactional-id", "java", "--transaction-duration-ms", 1
+    )
     ManualProducer(cluster, "java", topic).await_state("CompleteCommit")
     assert len(read_committed(cluster.bootstrap, topic)) == 500
     with cluster.connect(cluster.leader(topic)) as connection:
@@ -145,7 +158,9 @@ def test_kafkas_tool_changes_features(cluster, kafka_tools):
 
     def level():
         with cluster.connect(3) as connection:
-            answer = ask(connection, "ApiVersions", 3, {"client_software_name": "tests", "client_software_version": "1"})
+            answer = ask(
+                connection, "ApiVersions", 3, {"client_software_name": "tests", "client_software_version": "1"}
+            )
         return {row["name"]: row["max_version_level"] for row in answer["finalized_features"]}["transaction.version"]
 
     assert "was downgraded to 1" in features("downgrade", "--feature", "transaction.version=1") and level() == 1

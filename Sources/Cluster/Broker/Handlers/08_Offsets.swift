@@ -145,7 +145,7 @@ final class OffsetsHandler {
         context.reply(response, rows: response.topics.reduce(0) { $0 + 1 + $1.partitions.count })
       }
     }
-    let answers = GroupAnswers<OffsetFetchResponse.OffsetFetchResponseGroup> { rows in
+    let answers = OrderedAnswers<OffsetFetchResponse.OffsetFetchResponseGroup> { rows in
       var response = OffsetFetchResponse()
       response.groups = rows
       let count = rows.reduce(0) { $0 + 1 + $1.topics.reduce(0) { $0 + $1.partitions.count } }

@@ -68,7 +68,7 @@ final class GroupsHandler {
   }
 
   func describeGroups(_ context: RequestContext, _ request: DescribeGroupsRequest) {
-    let answers = GroupAnswers<DescribeGroupsResponse.DescribedGroup> { rows in
+    let answers = OrderedAnswers<DescribeGroupsResponse.DescribedGroup> { rows in
       var response = DescribeGroupsResponse()
       response.groups = rows
       // A member may bring very much data.
@@ -91,7 +91,7 @@ final class GroupsHandler {
   }
 
   func deleteGroups(_ context: RequestContext, _ request: DeleteGroupsRequest) {
-    let answers = GroupAnswers<DeleteGroupsResponse.DeletableGroupResult> { rows in
+    let answers = OrderedAnswers<DeleteGroupsResponse.DeletableGroupResult> { rows in
       var response = DeleteGroupsResponse()
       response.results = rows
       context.reply(response, rows: rows.count)
@@ -119,35 +119,5 @@ final class GroupsHandler {
         return response
       }
     }
-  }
-}
-
-/// Collects the responses about several groups. They may arrive in any order, and are returned in the order of the
-/// request.
-final class GroupAnswers<Row> {
-  private var rows: [Row?] = []
-  /// The number of missing responses, plus one until `allAsked` is called.
-  private var missing = 1
-  private let done: ([Row]) -> Void
-
-  init(_ done: @escaping ([Row]) -> Void) { self.done = done }
-
-  /// Returns the place of a response that will arrive later.
-  func expect() -> Int {
-    missing += 1
-    rows.append(nil)
-    return rows.count - 1
-  }
-
-  func take(_ row: Row, _ place: Int) {
-    rows[place] = row
-    finishOne()
-  }
-
-  func allAsked() { finishOne() }
-
-  private func finishOne() {
-    missing -= 1
-    if missing == 0 { done(rows.compactMap { $0 }) }
   }
 }

@@ -19,7 +19,7 @@ final class AddPartitionsHandler {
   func addPartitionsToTxn(_ context: RequestContext, _ request: AddPartitionsToTxnRequest) {
     guard context.version >= 4 else { return addForProducer(context, request) }
     context.session.connections.belongsToBroker(context.session)
-    let answers = GroupAnswers<Outcome> { rows in
+    let answers = OrderedAnswers<Outcome> { rows in
       var response = AddPartitionsToTxnResponse()
       response.resultsByTransaction = rows
       context.reply(response, rows: rows.count)

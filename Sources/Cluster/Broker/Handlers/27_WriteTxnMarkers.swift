@@ -19,7 +19,7 @@ final class MarkersHandler {
 
   func writeTxnMarkers(_ context: RequestContext, _ request: WriteTxnMarkersRequest) {
     if isOvertaken(context) { return context.session.drop() }
-    let answers = GroupAnswers<Outcome> { rows in
+    let answers = OrderedAnswers<Outcome> { rows in
       var response = WriteTxnMarkersResponse()
       response.markers = rows
       context.reply(response, rows: rows.count)

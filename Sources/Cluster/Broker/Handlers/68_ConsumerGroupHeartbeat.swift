@@ -76,7 +76,7 @@ final class ConsumerGroupsHandler {
   }
 
   func consumerGroupDescribe(_ context: RequestContext, _ request: ConsumerGroupDescribeRequest) {
-    let answers = GroupAnswers<ConsumerGroupDescribeResponse.DescribedGroup> { rows in
+    let answers = OrderedAnswers<ConsumerGroupDescribeResponse.DescribedGroup> { rows in
       var response = ConsumerGroupDescribeResponse()
       response.groups = rows
       let members = rows.lazy.flatMap(\.members)

@@ -75,7 +75,10 @@ final class BrokerCalls<Request: BundledRequest> {
   }
 
   private func send(_ items: [Request.Item], to broker: BrokerID, _ replies: [Reply]) {
-    guard let channel = channel(to: broker) else { return replies.forEach { $0(nil) } }
+    guard let channel = channel(to: broker) else {
+      for reply in replies { reply(nil) }
+      return
+    }
     channel.send(Request(items), version: Request.validVersions.upperBound, timeout: Self.timeout) { result in
       let outcomes = (try? result.get()).map(Request.outcomes) ?? []
       for (index, reply) in replies.enumerated() { reply(outcomes.count == replies.count ? outcomes[index] : nil) }
