@@ -97,8 +97,9 @@ def test_whoever_cannot_see_a_transaction_does_not_take_it_for_hanging(secure, c
     assert producer.flush(30) == 0
     assert "bank-1" in command("transactions", "list", "--open")
     file = secure.directory / "eve.properties"
+    login = f'org.apache.kafka.common.security.scram.ScramLoginModule required username="eve" password="{eve}";'
     admin = (secure.directory / "client.properties").read_text()
-    file.write_text(re.sub(r'username="[^"]*" password="[^"]*"', f'username="eve" password="{eve}"', admin))
+    file.write_text(f"{admin}\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config={login}\n")
     with pytest.raises(CommandFailed, match="right to describe all transactional ids"):
         secure.command("transactions", "abort", "--topic", "ledger", "--partition", 0, "--command-config", file)
     producer.commit_transaction(30)
