@@ -3,7 +3,7 @@ import Wire
 
 /// The classic group protocol: JoinGroup (11) 0–9, Heartbeat (12) 0–4, LeaveGroup (13) 0–5, SyncGroup (14) 0–5,
 /// OffsetCommit (8) 2–10, OffsetFetch (9) 1–10, DescribeGroups (15) 0–6, ListGroups (16) 0–5, DeleteGroups (42) 0–2,
-/// OffsetDelete (47) 0. The consumer protocol of KIP-848 is not served.
+/// OffsetDelete (47) 0.
 final class GroupsHandler {
   private let groups: GroupHost
 
@@ -68,7 +68,7 @@ final class GroupsHandler {
   }
 
   func describeGroups(_ context: RequestContext, _ request: DescribeGroupsRequest) {
-    let answers = GroupAnswers<DescribeGroupsResponse.DescribedGroup> { rows in
+    let answers = OrderedAnswers<DescribeGroupsResponse.DescribedGroup> { rows in
       var response = DescribeGroupsResponse()
       response.groups = rows
       // A member may bring very much data.
@@ -91,7 +91,7 @@ final class GroupsHandler {
   }
 
   func deleteGroups(_ context: RequestContext, _ request: DeleteGroupsRequest) {
-    let answers = GroupAnswers<DeleteGroupsResponse.DeletableGroupResult> { rows in
+    let answers = OrderedAnswers<DeleteGroupsResponse.DeletableGroupResult> { rows in
       var response = DeleteGroupsResponse()
       response.results = rows
       context.reply(response, rows: rows.count)
@@ -119,35 +119,5 @@ final class GroupsHandler {
         return response
       }
     }
-  }
-}
-
-/// Collects the responses about several groups. They may arrive in any order, and are returned in the order of the
-/// request.
-final class GroupAnswers<Row> {
-  private var rows: [Row?] = []
-  /// The number of missing responses, plus one until `allAsked` is called.
-  private var missing = 1
-  private let done: ([Row]) -> Void
-
-  init(_ done: @escaping ([Row]) -> Void) { self.done = done }
-
-  /// Returns the place of a response that will arrive later.
-  func expect() -> Int {
-    missing += 1
-    rows.append(nil)
-    return rows.count - 1
-  }
-
-  func take(_ row: Row, _ place: Int) {
-    rows[place] = row
-    finishOne()
-  }
-
-  func allAsked() { finishOne() }
-
-  private func finishOne() {
-    missing -= 1
-    if missing == 0 { done(rows.compactMap { $0 }) }
   }
 }
