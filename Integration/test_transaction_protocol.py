@@ -22,7 +22,7 @@ from support.transactions import (
     read_committed,
 )
 
-TOPIC_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_AUTHORIZATION_FAILED = 29, 53
+TOPIC_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, INVALID_REGULAR_EXPRESSION = 29, 53, 128
 both_flows = pytest.mark.parametrize("raises_epoch", [False, True], ids=["older", "KIP-890"])
 
 
@@ -141,17 +141,20 @@ def test_a_transaction_ends_although_its_topic_was_deleted(cluster, topic):
     producer.await_state("CompleteCommit")
 
 
-def test_transactions_are_listed_by_state_producer_and_age(cluster, topic):
+def test_transactions_are_listed_by_state_producer_age_and_name(cluster, topic):
     producer = started(cluster, topic)
     producer.begin(0, b"x")
 
     def listed(**filters):
-        body = {"state_filters": [], "producer_id_filters": [], "duration_filter": -1} | filters
+        body = {"state_filters": [], "producer_id_filters": [], "duration_filter": -1}
+        body |= {"transactional_id_pattern": None} | filters
         with cluster.connect(coordinator(cluster, topic)) as connection:
-            answer = ask(connection, "ListTransactions", 1, body)
+            answer = ask(connection, "ListTransactions", 2, body)
         return topic in [state["transactional_id"] for state in answer["transaction_states"]], answer
 
     assert listed()[0] and listed(state_filters=["Ongoing"], producer_id_filters=[producer.id], duration_filter=0)[0]
     assert not listed(producer_id_filters=[-5])[0] and not listed(duration_filter=3_600_000)[0]
+    assert listed(transactional_id_pattern="topic-.*")[0] and not listed(transactional_id_pattern="topic")[0]
+    assert listed(transactional_id_pattern="(")[1]["error_code"] == INVALID_REGULAR_EXPRESSION
     is_listed, answer = listed(state_filters=["Empty", "Bogus", "ongoing", "Bogus"])
     assert not is_listed and sorted(answer["unknown_state_filters"]) == ["Bogus", "ongoing"]

@@ -9,7 +9,8 @@ import Wire
   @Test func anEmptyLogGetsTheFeatures() {
     var h = Harness()
     h.activate()
-    #expect(h.image.features == ["metadata.version": 30, "eligible.leader.replicas.version": 1])
+    let old: [String: Int16] = ["metadata.version": 30, "eligible.leader.replicas.version": 1]
+    #expect(h.image.features == old.merging(["group.version": 1, "transaction.version": 2]) { $1 })
     h.send(.resigned)
     let count = h.log.count
     h.activate()

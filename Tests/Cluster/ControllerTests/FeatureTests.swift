@@ -94,7 +94,7 @@ private func creation(of name: String) -> CreateTopicsRequest {
   @Test func theLastBrokersHeartbeatReleasesTheResponse() {
     let (first, repeated) = (create(), create())
     for id: Int32 in 1...2 { _ = harness.heartbeat(id) }
-    #expect(harness.replies[first] == nil && harness.replies[repeated] == nil)
+    #expect(harness.replies[first]?.count == 0 && harness.replies[repeated]?.count == 0)
     _ = harness.heartbeat(3)
     #expect(harness.replies[first]?.count == 1 && harness.replies[repeated]?.count == 1)
   }
@@ -116,6 +116,6 @@ private func creation(of name: String) -> CreateTopicsRequest {
   @Test func aControllerThatResignsReportsTheChangeAsDone() {
     let token = create()
     harness.send(.resigned)
-    #expect(harness.replies[token]?.count == 1 && harness.refusals[token] == nil)
+    #expect((harness.replies[token]?.first as? CreateTopicsResponse)?.topics.map(\.errorCode) == [0])
   }
 }
