@@ -69,7 +69,7 @@ def test_named_targets_use_a_debug_build(tree):
 
 def test_the_long_run_has_exactly_what_the_quick_run_leaves_out(tree):
     quick, long = (" ".join(run(tree, "scripts/test", *arguments)[1]) for arguments in [(), ("--long",)])
-    files = re.findall(r" (test_\w+\.py)", long)
+    files = re.findall(r" ((?:\w+/)?test_\w+\.py)", long)
     assert sorted(files) == sorted(re.findall(r"--ignore=(\S+)", quick))
     assert files and all((ROOT / "Integration" / name).exists() for name in files)
     (names,) = re.findall(r"--filter (\S+)", long)
