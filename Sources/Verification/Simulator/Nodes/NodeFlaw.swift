@@ -6,7 +6,7 @@ extension NodeSimulation: FlawedSimulation {
       $0.disksIgnoreSyncs = true
     },
     // Brokers
-    NodeFlaw("a broker acts before it is registered", noticedBy: ["P4", "P5", "P6", "P20"]),
+    NodeFlaw("a broker acts before it is registered", noticedBy: ["P4", "P5", "P6", "P9", "P20"]),
     NodeFlaw("records are acknowledged before replication", noticedBy: ["P12"]),
     NodeFlaw("repeated batches are appended again", noticedBy: ["P14"]),
     NodeFlaw("batches of an old producer epoch are appended", noticedBy: ["P14"]),
@@ -40,9 +40,11 @@ extension NodeSimulation: FlawedSimulation {
     NodeFlaw("aborted transactions are not indexed", noticedBy: ["T1"], manyTransactions),
     NodeFlaw("a transaction begins without its coordinator", noticedBy: ["T1", "T3"], manyTransactions),
     NodeFlaw("a marker leaves the coordinator's word valid", noticedBy: ["T1", "T3"]) {
-      manyTransactions(&$0)
-      // It matters if the coordinator's response takes longer than its marker.
-      $0.replace(.slowLink, every: 100)
+      // It matters if the coordinator's response is lost, and sent again after its marker.
+      $0.disturbances = []
+      $0.add(.startTransactor, every: 100)
+      $0.delay = .microseconds(50) ... .microseconds(500)
+      $0.loss = 0.03
     },
     NodeFlaw("the coordinator serves old producer epochs", noticedBy: ["T1", "T2", "T4"], manyTransactions),
     NodeFlaw("a new producer does not fence the old one", noticedBy: ["T1", "T2", "T4"], manyTransactions),
