@@ -47,11 +47,6 @@ def pytest_collection_modifyitems(config, items):
             item.add_marker(pytest.mark.skip(reason="skipped: KAFKA_HOME is not set"))
         if "embedded_only" in item.keywords and config.getoption("--engine") != "embedded":
             item.add_marker(pytest.mark.skip(reason="skipped: about the embedded engine's own files and messages"))
-    # Tests of features that our brokers do not support yet are left out.
-    foreign = [item for item in items if "kafka_only" in item.keywords and config.getoption("--engine") != "kafka"]
-    if foreign:
-        config.hook.pytest_deselected(items=foreign)
-        items[:] = [item for item in items if item not in foreign]
     if PROCESS is not None:
         items.sort(key=lambda item: LONG.index(item.path.name) if item.path.name in LONG else len(LONG))
 

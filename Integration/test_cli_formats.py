@@ -125,7 +125,7 @@ def test_ranges(cli, topic, range_, expected):
 
 @pytest.mark.embedded_only
 def test_aborted_records_are_not_printed(cluster, cli):
-    """Apache Kafka wrote this log. Our brokers can serve transactions, but not take part in them yet."""
+    """Apache Kafka wrote this log."""
     topic = "taken-back"
     cluster.create_topic(topic, partitions=1, replication_factor=1)
     leader = cluster.leader(topic)

@@ -205,7 +205,6 @@ def test_messages_come_as_they_were_written(api, cluster, topic):
         assert not message["truncated"]
 
 
-@pytest.mark.kafka_only
 def test_aborted_records_are_no_messages(api, cluster, topic):
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": topic})
     producer.init_transactions(30)
