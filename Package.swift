@@ -131,7 +131,7 @@ let cluster: [Target] = part(
 let client: [Target] = part(
   "Sources/Client",
   [
-    library("KafkaClient", ["Primitives", "Wire", "Records", "TLS", "Security", "CRDKafka"]),
+    library("KafkaClient", ["Primitives", "Wire", "Records", "TLS", "Security", "Settings", "CRDKafka"]),
     library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
   ])
 
@@ -175,7 +175,10 @@ let operations: [Target] = part(
     .target(name: "CDashboardWeb"),
     library(
       "ClusterHost",
-      ["Primitives", "JSON", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool"],
+      [
+        "Primitives", "JSON", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool",
+        "Wire",
+      ],
       settings: testable),
     library("CommandLineTool", ["Primitives"], settings: testable),
   ])
@@ -190,7 +193,7 @@ let verification: [Target] = part(
       "Lab",
       [
         "Primitives", "Social", "Checker", "CheckerInput", "KafkaClient", "ClusterHost", "CommandLineTool", "Consumers",
-        "Sinks", "Database", "JSON",
+        "Sinks", "Database", "JSON", "Settings", "Wire",
       ], settings: testable),
     library("SimulatedMachine", ["Machine", "Primitives"]),
     library(
@@ -229,7 +232,7 @@ let programs: [Target] = part(
       dependencies: [
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
-        "Importer",
+        "Importer", "Settings",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(

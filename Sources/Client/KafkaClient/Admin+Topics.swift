@@ -119,18 +119,7 @@ extension Admin {
   public func alterTopic(
     _ name: String, settings: [(name: String, value: String?)], timeout: Duration = .seconds(30)
   ) async throws(BrokerError) {
-    var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
-    resource.resourceType = 2
-    resource.resourceName = name
-    resource.configs = settings.map { setting in
-      var config = IncrementalAlterConfigsRequest.AlterableConfig()
-      config.name = setting.name
-      config.configOperation = setting.value == nil ? 1 : 0
-      config.value = setting.value
-      return config
-    }
-    var request = IncrementalAlterConfigsRequest()
-    request.resources = [resource]
+    let request = IncrementalAlterConfigsRequest(type: 2, name: name, settings)
     let response = try await broker.send(request, timeout: timeout)
     for result in response.responses { try BrokerError.check(result.errorCode, result.errorMessage) }
   }

@@ -23,6 +23,10 @@ public final class ClientSecurity: Sendable {
   /// Whether connections use TLS.
   public var isEncrypted: Bool { context != nil }
   let login: Login?
+  /// Nil without SASL.
+  package var credentials: (mechanism: String, user: String, password: String)? {
+    login.map { ($0.mechanism.name, $0.user, $0.password) }
+  }
   /// The same settings for librdkafka.
   let settings: [ClientSetting]
 

@@ -13,12 +13,18 @@ extension Node {
   package var metadataSnapshot: (end: Offset, epoch: LeaderEpoch)? {
     quorum.metadataLog.latestSnapshot.map { ($0.offset, $0.epoch) }
   }
-  package var isRunning: Bool { broker.lifecycle.state == .running }
+  package var isRunning: Bool { broker.map { $0.lifecycle.state == .running } ?? (quorum.hasCaughtUp && !isStopping) }
   /// None until the controller has registered this start of the broker.
-  package var brokerEpoch: BrokerEpoch { broker.lifecycle.epoch }
-  package var isActiveController: Bool { controller.host.isActive }
+  package var brokerEpoch: BrokerEpoch { broker?.lifecycle.epoch ?? .none }
+  package var isActiveController: Bool { controller?.host.isActive ?? false }
   /// The epoch in which this node leads the quorum. Nil if it does not lead.
   package var quorumLeadership: LeaderEpoch? { quorum.raft.role == .leader ? quorum.raft.epoch : nil }
+  /// The voters according to this node's log, committed or not.
+  package var voters: [BrokerID] { quorum.raft.voters.map(\.id) }
+
+  /// Whether it is a controller that may lack votes or records.
+  package var isIncomplete: Bool { quorum.raft.isIncomplete }
+
   /// The quorum's role, epoch and end of the log, in words.
   package var quorumState: String {
     "\(quorum.raft.role) in epoch \(quorum.raft.epoch), log to \(quorum.metadataLog.endOffset)"
@@ -37,7 +43,8 @@ extension Node {
 
   /// Sorted by id.
   package var replicas: [Replica] {
-    broker.partitions.all.map {
+    guard let broker else { return [] }
+    return broker.partitions.all.map {
       Replica(
         id: $0.id, name: $0.name, log: $0.log, isLeader: $0.isLeader, leaderEpoch: $0.leaderEpoch,
         highWatermark: $0.highWatermark, isr: $0.isr)
@@ -47,24 +54,24 @@ extension Node {
   /// The keys and values that its transaction coordinator has in memory. Nil unless it serves the partition, and all its
   /// appends have their results.
   package func transactionRecords(in partition: PartitionID) -> [[UInt8]: [UInt8]]? {
-    broker.handlers.transactions.host.coordinator.read(partition, \.settledRecords) ?? nil
+    broker?.handlers.transactions.host.coordinator.read(partition, \.settledRecords) ?? nil
   }
 
   /// A copy of its group coordinator's state. Nil unless it serves the partition.
   package func groupShard(_ partition: PartitionID) -> GroupShard? {
-    broker.handlers.groupHost.coordinator.read(partition) { $0.servingEpoch == nil ? nil : $0 } ?? nil
+    broker?.handlers.groupHost.coordinator.read(partition) { $0.servingEpoch == nil ? nil : $0 } ?? nil
   }
 
   /// The brokers that this node, as a leader, has asked the controller to add to an ISR.
   package var joiners: [BrokerID] {
-    broker.partitions.all.sorted { $0.id < $1.id }.flatMap(\.joiners)
+    broker?.partitions.all.sorted { $0.id < $1.id }.flatMap(\.joiners) ?? []
   }
 
   /// The number of logs found at the start that no partition has claimed.
-  package var unclaimedLogs: Int { broker.data.storage.unclaimedCount }
+  package var unclaimedLogs: Int { broker?.data.storage.unclaimedCount ?? 0 }
 
   /// Whether another thread is checking a batch or searching one.
-  package var hasLargeBatch: Bool { broker.handlers.largeBatches.isBusy }
+  package var hasLargeBatch: Bool { broker?.handlers.largeBatches.isBusy ?? false }
   /// A batch that decompresses to more bytes than this is checked on another thread.
   package static var quickBytes: Int { BatchRules.quickBytes }
   /// The same for a batch that the broker has to compress.

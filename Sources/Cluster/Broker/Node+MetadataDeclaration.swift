@@ -23,10 +23,10 @@ extension Node {
     if !files.exists(folder) {
       try directory.createFolder(of: TopicPartition(QuorumWire.topic, PartitionID(0)), topicID: .metadataTopic)
     }
-    try file.checkVoters()
     // This comes before `quorum-state` exists, because a missing log next to that file counts as damage.
     let log = try MetadataLog(
       directory: folder, files: files, wasCleanShutdown: false, wallClock: { 0 }, beforeLoss: {})
+    if log.voters == nil { try file.checkVoters(of: configuration.nodeID) }
     try log.declareComplete()
     var state = try file.read() ?? QuorumState()
     if log.lastEpoch > state.epoch { state = QuorumState(epoch: log.lastEpoch) }
@@ -47,7 +47,7 @@ extension BrokerConfiguration {
       log.warn("file is damaged, and is written again", "file=\"\(file)\" reason=\"\(reason)\"")
     }
     if let id = clusterID ?? found?.clusterID ?? newClusterID { return id }
-    if voters.count == 1, !files.exists("\(logDirectory)/\(QuorumWire.topic)-0") {
+    if voters.map(\.id) == [nodeID], bootstrapServers.isEmpty, !files.exists("\(logDirectory)/\(QuorumWire.topic)-0") {
       var random = random.stream("cluster")
       return UUID128.random(using: &random).description
     }

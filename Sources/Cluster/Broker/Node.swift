@@ -1,25 +1,32 @@
 import Machine
+import Metadata
 import Primitives
 import Quorum
 
-/// A node of the cluster: a member of the quorum, with a controller and a broker on top.
+/// A node of the cluster: a member of the quorum, with a controller, a broker or both on top (`process.roles`).
 ///
 /// Its states are STARTING (it opens its logs), RECOVERING (it is registered and catches up with the metadata), RUNNING
 /// (it is unfenced) and SHUTDOWN (its leaderships move, then it closes its logs and writes the clean-shutdown mark).
+/// A node without a broker is RUNNING once the metadata has its registration.
 ///
 /// After its start it belongs to its machine's control loop.
 public final class Node: @unchecked Sendable {
   private let configuration: BrokerConfiguration
   private let log: Logger
+  private let files: any FileSystem
+  private let incarnation: UUID128
+  private let changed: @Sendable (BrokerState, BrokerEpoch) -> Void
   private let ended: @Sendable (NodeEnd) -> Void
   let quorum: QuorumNode
-  let controller: ControllerRole
-  let broker: BrokerRole
+  let controller: ControllerRole?
+  let broker: BrokerRole?
   private let client: ControllerClient
+  private let registrar: ControllerRegistrar?
   private let delays: Delays
-  private var isStopping = false
+  private(set) var isStopping = false
   /// The node starts again once it has stopped.
   private var restarts = false
+
   /// A shutdown takes no longer than this, because a supervisor may kill the process otherwise.
   private static let shutdownLimit = TimeSpan.seconds(8)
 
@@ -31,50 +38,69 @@ public final class Node: @unchecked Sendable {
     _ configuration: BrokerConfiguration, on machine: Machine,
     changed: @escaping @Sendable (BrokerState, BrokerEpoch) -> Void = { _, _ in }
   ) throws {
-    self.configuration = configuration
-    ended = machine.ended
+    (self.configuration, self.changed, ended) = (configuration, changed, machine.ended)
     let log = Logger(level: configuration.logLevel, node: configuration.nodeID.rawValue, machine.log)
     self.log = log
     for warning in configuration.warnings { log.warn("settings", "reason=\"\(warning)\"") }
     var seed = machine.random
     let loop = machine.control
     let directory = try NodeDirectory(configuration, on: machine, random: &seed, log: log)
+    (files, incarnation) = (directory.files, .random(using: &seed))
     let security = try ListenerSecurity(
       configuration.controllerListener, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
     let members = QuorumMembers(
-      clusterID: directory.clusterID, nodeID: configuration.nodeID, voters: configuration.voters,
+      clusterID: directory.clusterID, nodeID: configuration.nodeID, voters: directory.voters,
+      bootstrapServers: configuration.bootstrapServers, isController: configuration.roles.isController,
       listener: security.listener.name, security: security.toPeers)
-    quorum = try QuorumNode(
+    let quorum = try QuorumNode(
       loop, members: members, settings: configuration.sources, directoryID: directory.id,
       metadataLog: directory.metadataLog, stateFile: directory.stateFile, random: seed.stream("quorum"), log: log)
-    controller = ControllerRole(configuration, quorum, security, seed: seed.stream("controller").state)
-    client = ControllerClient(quorum, local: controller.host)
+    self.quorum = quorum
+    controller =
+      members.isController ? ControllerRole(configuration, quorum, security, seed: seed.stream("controller").state) : nil
+    client = ControllerClient(quorum, local: controller?.host)
+    registrar = members.isController ? ControllerRegistrar(configuration, incarnation: incarnation, client) : nil
     delays = Delays(loop)
-    do { broker = try BrokerRole(directory, on: machine, quorum, client, random: seed) } catch {
-      controller.release()
+    do {
+      broker =
+        configuration.roles.isBroker
+        ? try BrokerRole(directory, on: machine, quorum, client, incarnation: incarnation, random: seed) : nil
+    } catch {
+      controller?.release()
       throw error
     }
-    broker.lifecycle.changed = { [broker, quorum] state, epoch in
-      changed(state, epoch)
-      quorum.hasCaughtUp = state == .running
-      broker.data.loop.submit { broker.entered(state, epoch) }
-    }
-    let fail: (String) -> Void = { [ended] reason in
+    connectParts()
+  }
+
+  private func connectParts() {
+    let fail: (String) -> Void = { [ended, log] reason in
       log.error("broker state", "to=FAILED reason=\"\(reason)\"")
       ended(.failed(reason))
     }
     quorum.failed = fail
+    quorum.applied = { [weak self] in self?.followOrders() }
+    client.controllerChanged = { [weak self] in
+      self?.registrar?.register()
+      self?.broker?.lifecycle.controllerChanged()
+    }
+    guard let broker else { return }
+    broker.lifecycle.changed = { [quorum, changed] state, epoch in
+      changed(state, epoch)
+      quorum.hasCaughtUp = state == .running
+      broker.data.loop.submit { broker.entered(state, epoch) }
+    }
     broker.data.failed = fail
     broker.data.restart = { [weak self] reason in
       guard let self else { return }
-      loop.submit { self.stop("restart: \(reason)", restarts: true) }
+      self.quorum.loop.submit { self.stop("restart: \(reason)", restarts: true) }
     }
   }
 
   /// Requests that wait refer to the parts that they wait for. Nothing of the node may run any more.
   deinit {
-    broker.release()
-    controller.release()
+    broker?.release()
+    controller?.release()
+    registrar?.release()
     client.release()
     quorum.release()
     delays.release()
@@ -82,10 +108,28 @@ public final class Node: @unchecked Sendable {
 
   /// Binds the ports. The node joins the cluster once the machine's loops run.
   public func start() throws(NetworkError) {
-    try broker.bind()
-    try controller.listen()
+    try broker?.bind()
+    try controller?.listen()
     quorum.start()
-    broker.lifecycle.start()
+    broker?.lifecycle.start()
+  }
+
+  /// Restarts or ends the node if the metadata says so.
+  private func followOrders() {
+    let id = configuration.nodeID
+    guard !isStopping else { return }
+    if broker == nil, !quorum.hasCaughtUp, quorum.image.controllers[id]?.incarnation == incarnation {
+      quorum.hasCaughtUp = true
+      changed(.running, .none)
+    }
+    let hasLeft = quorum.hasCaughtUp && quorum.image.isDrained(id) && quorum.isObserverForCertain
+    if hasLeft || quorum.image.standings[id] == .removed {
+      // If the mark cannot be written, the next start finds the same in the metadata.
+      try? files.replace(NodeDirectory.removalMark(in: configuration.logDirectory), with: [], durable: true)
+      delays.after(.zero) { self.stop("it is removed from the cluster") }
+    } else if quorum.image.restarting == incarnation {
+      delays.after(.zero) { self.stop("restart: asked for by an operator", restarts: true) }
+    }
   }
 
   /// Starts a controlled shutdown. Reports the end to the machine. Must be called on the control loop.
@@ -97,11 +141,15 @@ public final class Node: @unchecked Sendable {
     guard !isStopping else { return }
     isStopping = true
     log.info("stopping", "reason=\"\(reason)\"")
+    guard let broker else {
+      changed(.shutdown, .none)
+      return leaveQuorum()
+    }
     let limit = configuration.flag(.controlledShutdownEnable) ? Self.shutdownLimit : .milliseconds(1)
     broker.lifecycle.shutDown(limit: limit) {
-      let epoch = self.broker.lifecycle.epoch
-      self.broker.data.loop.submit {
-        self.broker.close(epoch: epoch) { self.quorum.loop.submit { self.leaveQuorum() } }
+      let epoch = broker.lifecycle.epoch
+      broker.data.loop.submit {
+        broker.close(epoch: epoch) { self.quorum.loop.submit { self.leaveQuorum() } }
       }
     }
   }
@@ -110,7 +158,7 @@ public final class Node: @unchecked Sendable {
     // This tells the successor at once, so that no timeout is needed.
     quorum.step(.resign)
     delays.after(.milliseconds(20)) {
-      self.controller.close()
+      self.controller?.close()
       self.client.close()
       self.quorum.close()
       self.log.info("stopped")
@@ -126,8 +174,9 @@ public final class Node: @unchecked Sendable {
     quorum.loop.submit { answer(figures ? self.controlSnapshot() : nil) }
   }
 
-  /// Does the same with the data loop.
+  /// Does the same with the data loop. A node without a broker has no figures.
   package func askData(figures: Bool, _ answer: @escaping @Sendable (DataSnapshot?) -> Void) {
-    broker.data.loop.submit { [broker] in answer(figures ? broker.snapshot() : nil) }
+    guard let broker else { return answer(nil) }
+    broker.data.loop.submit { answer(figures ? broker.snapshot() : nil) }
   }
 }

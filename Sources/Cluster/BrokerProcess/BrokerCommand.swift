@@ -9,7 +9,7 @@ extension BrokerProcess {
   private static let usage = """
     Usage: streamsocial-broker [--config server.properties] [--from-environment] [--override key=value]...
 
-    Runs one node in the foreground, as broker and controller. Settings have the same names as in Kafka.
+    Runs one node in the foreground: a broker, a controller or both. Settings have the same names as in Kafka.
 
       --from-environment      takes settings from KAFKA_* variables and CLUSTER_ID, like the image apache/kafka;
                               without any, runs a single node on port 9092 of all addresses

@@ -117,6 +117,7 @@ final class IndexFile<Entry: IndexEntry> {
   }
 
   var isEmpty: Bool { count == 0 }
+  var isInMemory: Bool { newest.count == count }
 
   /// Call it after the file was renamed.
   func renamed(to path: String) { self.path = path }

@@ -291,6 +291,18 @@ final class LogSegment {
     return (header, position)
   }
 
+  /// The files that `place(of:)` may read, apart from the log.
+  var indexFilesToRead: [String] {
+    guard let indexes else { return [path(".index"), path(".timeindex")] }
+    return indexes.offsets.isInMemory ? [] : [path(".index")]
+  }
+
+  /// Where the search for an offset begins. It does not read the log, so the index is not checked.
+  func indexedPosition(before offset: Offset) throws(LogError) -> Int {
+    let relative = offset - baseOffset
+    return max(0, Int(try loadedIndexes().offsets.last { Int64($0.relativeOffset) > relative }?.position ?? 0))
+  }
+
   enum Place {
     case batch(RecordBatchHeader, Int)
     /// All batches are below the offset.

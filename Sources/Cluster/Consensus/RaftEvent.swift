@@ -26,6 +26,8 @@ public enum RaftEvent: Sendable {
   case stalled(TimeSpan)
   /// Append these batches, if this node is the leader of `epoch`. Nil means of any epoch.
   case propose(RequestToken, epoch: LeaderEpoch?, batches: [[UInt8]])
+  /// Append a new set of voters, if this node is the leader. It ends like a proposal.
+  case changeVoters(RequestToken, VoterChange)
   /// The shell has written and synced a snapshot of committed state. The log below `deleteLogBefore` may be deleted.
   case snapshotCreated(SnapshotID, deleteLogBefore: Offset)
   /// Step down before a shutdown: stop leading and name successors.
@@ -56,6 +58,8 @@ public enum RaftEffect: Hashable, Sendable {
   case proposed(RequestToken, end: OffsetAndEpoch)
   /// Nothing was appended.
   case proposalRefused(RequestToken, ProposalRefusal)
+  /// `voters` or their addresses have changed. The record that says so may not be committed yet.
+  case votersChanged
   /// The node cannot continue safely and ignores all further events. The process should end.
   case failed(RaftFailure)
 }
@@ -66,6 +70,7 @@ public enum ProposalRefusal: Error, Hashable, Sendable {
   case notLeader(leaderID: BrokerID?, epoch: LeaderEpoch)
   /// The log rejected the batch.
   case invalid(String)
+  case voters(VoterRefusal)
 }
 
 /// Why a node stopped taking part in the quorum.

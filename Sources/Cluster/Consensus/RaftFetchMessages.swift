@@ -50,6 +50,8 @@ public struct FetchResponse: Hashable, Sendable {
   public var records: [UInt8]
   /// With an error: the end of the responding node's log on disk.
   public var logEnd: OffsetAndEpoch?
+  /// With an error, and for an inquiry: the voters according to the responding node.
+  public var voters: [QuorumVoter] = []
 
   public init(
     error: ErrorCode, leaderID: BrokerID?, epoch: LeaderEpoch, highWatermark: Offset = .none,

@@ -32,6 +32,12 @@ public protocol RaftLog {
   mutating func append(_ batch: ArraySlice<UInt8>, epoch: LeaderEpoch) throws(RaftLogError) -> Offset
   /// Appends the LeaderChange control batch that starts `epoch`. Returns the new end offset.
   mutating func appendLeaderChange(_ change: LeaderChange, epoch: LeaderEpoch) throws(RaftLogError) -> Offset
+  /// The last set of voters in the log or its snapshot. Nil while the voters are those of the settings.
+  var voters: VoterSet? { get }
+
+  /// Appends a control batch with a new set of voters. Returns the new end offset.
+  mutating func appendVoters(_ voters: [QuorumVoter], epoch: LeaderEpoch) throws(RaftLogError) -> Offset
+
   /// Appends whole batches as they were fetched. Throws `corrupt` if one does not continue the log at `endOffset`, or
   /// if its epoch is below `lastEpoch` or above `leaderEpoch`. That batch and all later ones are not appended.
   mutating func appendFetched(_ records: ArraySlice<UInt8>, leaderEpoch: LeaderEpoch) throws(RaftLogError)
@@ -39,9 +45,9 @@ public protocol RaftLog {
   mutating func truncate(to offset: Offset) throws(RaftLogError)
   /// Returns once everything below `endOffset` is on stable storage.
   mutating func flush() throws(RaftLogError)
-  /// Reads whole batches, beginning with the one that contains `offset`: at least one if there is any, then as many as
+  /// Reads whole batches below `end`, beginning with the one that contains `offset`: at least one if there is any, then as many as
   /// fit into `maxBytes`.
-  func read(from offset: Offset, maxBytes: Int) throws(RaftLogError) -> [UInt8]
+  func read(from offset: Offset, upTo end: Offset, maxBytes: Int) throws(RaftLogError) -> [UInt8]
 
   /// The newest complete snapshot.
   var latestSnapshot: SnapshotID? { get }
@@ -61,6 +67,10 @@ public protocol RaftLog {
 extension RaftLog {
   /// The end of the log, as votes compare it.
   public var end: OffsetAndEpoch { OffsetAndEpoch(offset: endOffset, epoch: lastEpoch) }
+
+  public func read(from offset: Offset, maxBytes: Int) throws(RaftLogError) -> [UInt8] {
+    try read(from: offset, upTo: endOffset, maxBytes: maxBytes)
+  }
 }
 
 /// The content of the control record that starts an epoch (Kafka's `LeaderChangeMessage`).

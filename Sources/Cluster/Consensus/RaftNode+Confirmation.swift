@@ -6,6 +6,9 @@ struct VoterReport: Sendable {
   var epoch = LeaderEpoch.none
   /// The end of its log, and the time of the report.
   var logEnd: (end: OffsetAndEpoch, at: Instant)?
+  /// The voters that it has named, and where its log ended then.
+  var voters: [BrokerID] = []
+  var votersAt: OffsetAndEpoch?
 }
 
 /// A vote request whose candidate has not confirmed its epoch yet.
@@ -49,7 +52,7 @@ extension RaftNode {
     _ peer: BrokerID, _ log: inout some RaftLog, _ effects: inout [RaftEffect]
   ) throws(RaftLogError) {
     guard !inquiries.contains(where: { $0.to == peer }) else { return }
-    try log.flushIfBehind()
+    if mayVote { try log.flushIfBehind() }
     let request = FetchRequest(
       clusterID: clusterID, replica: ReplicaKey(id: .none), currentLeaderEpoch: epoch, fetchOffset: log.endOffset,
       lastFetchedEpoch: log.lastEpoch, maxWait: .zero, maxBytes: 0)
@@ -81,7 +84,7 @@ extension RaftNode {
   }
 
   /// Records what a voter reported about itself.
-  mutating func note(_ response: RaftResponse, from peer: BrokerID) {
+  mutating func note(_ response: RaftResponse, from peer: BrokerID, _ log: some RaftLog) {
     let (epoch, leaderID) =
       switch response {
       case .vote(let answer): (answer.epoch, answer.leaderID)
@@ -91,7 +94,10 @@ extension RaftNode {
       }
     reports[peer, default: VoterReport()].epoch = epoch
     if silentLeader?.id == peer { silentLeader = nil }
-    if case .fetch(let answer) = response, let end = answer.logEnd { reports[peer]?.logEnd = (end, now) }
+    if case .fetch(let answer) = response {
+      if let end = answer.logEnd { reports[peer]?.logEnd = (end, now) }
+      note(voters: answer.voters, from: peer, logEnd: answer.logEnd, log)
+    }
     // The voter itself says that it is the leader. So the news that it had stepped down was wrong, or older than this
     // epoch.
     if epoch == self.epoch, leaderID == peer, departedLeader == peer { departedLeader = nil }
@@ -102,7 +108,9 @@ extension RaftNode {
   mutating func isPlausible(_ claimed: LeaderEpoch) -> Bool {
     if believesStrangers { return true }
     guard claimed <= EpochAllowance.ceiling else { return false }
-    if reports.values.filter({ $0.epoch >= claimed }).count > 1 { return true }
+    // A bootstrap server is one of the voters under another name.
+    let witnesses = reports.count { $0.key > .none && $0.value.epoch >= claimed }
+    if witnesses > 1 || (witnesses == 1 && possibleVoters.count == 1) { return true }
     return allowance.take(Int64(claimed.rawValue) - Int64(epoch.rawValue), at: now)
   }
 }

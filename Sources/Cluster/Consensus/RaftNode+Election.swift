@@ -56,7 +56,7 @@ extension RaftNode {
       error = .fencedLeaderEpoch
     } else if !isWellFormed(request) {
       error = .invalidRequest
-    } else if !voters.contains(where: { $0.matches(request.candidate) }) || request.candidate.id == identity.id {
+    } else if !mayBeVoter(request.candidate) || request.candidate.id == identity.id {
       error = .inconsistentVoterSet
     } else if needsConfirmation(request) {
       // This applies to pre-votes as well: a sender that has really been in that epoch cannot follow a leader of an
@@ -77,6 +77,10 @@ extension RaftNode {
     reply(
       token,
       .vote(VoteResponse(error: error, leaderID: leaderID, epoch: epoch, isGranted: isGranted)), &effects)
+  }
+
+  private func mayBeVoter(_ key: ReplicaKey) -> Bool {
+    voters.first { $0.id == key.id }?.matches(key) ?? possibleVoters.contains(key.id)
   }
 
   /// A candidate's log must end before its new epoch. For a pre-vote, the log may end in the current epoch.

@@ -12,7 +12,7 @@ extension RaftNode {
       error = .fencedLeaderEpoch
     } else if request.target.id != .none, !request.target.matches(identity) {
       error = .invalidVoterKey
-    } else if !voters.contains(where: { $0.id == request.leaderID }) || request.leaderID == identity.id {
+    } else if !possibleVoters.contains(request.leaderID) || request.leaderID == identity.id {
       error = .inconsistentVoterSet
     } else if believesStrangers {
       _ = learn(request.epoch, leaderID: request.leaderID, &effects)
@@ -35,7 +35,7 @@ extension RaftNode {
       error = .inconsistentClusterId
     } else if request.epoch < epoch {
       error = .fencedLeaderEpoch
-    } else if !voters.contains(where: { $0.id == request.leaderID }) || request.leaderID == identity.id {
+    } else if !possibleVoters.contains(request.leaderID) || request.leaderID == identity.id {
       error = .inconsistentVoterSet
     } else if request.epoch > epoch {
       try inquire(request.leaderID, &log, &effects)
@@ -64,6 +64,10 @@ extension RaftNode {
   /// Sends the next Fetch if it is due: to the leader, or to any voter to find the leader.
   mutating func sendDueFetch(_ log: inout some RaftLog, _ effects: inout [RaftEffect]) throws(RaftLogError) {
     switch state {
+    case .unattached(var unattached) where !isVoter:
+      guard let due = unattached.search.due, due <= now else { return }
+      unattached.search.due = try askAllForLeader(&log, &effects)
+      state = .unattached(unattached)
     case .unattached(var unattached):
       guard let due = unattached.search.due, due <= now, let peer = nextToSearch() else { return }
       unattached.search.due = nil
@@ -89,7 +93,7 @@ extension RaftNode {
   private mutating func sendFetch(
     to peer: BrokerID, maxWait: TimeSpan, _ log: inout some RaftLog, _ effects: inout [RaftEffect]
   ) throws(RaftLogError) -> RequestID {
-    try log.flushIfBehind()
+    if mayVote { try log.flushIfBehind() }
     let request = FetchRequest(
       clusterID: clusterID, replica: fetchingReplica, currentLeaderEpoch: epoch, fetchOffset: log.endOffset,
       lastFetchedEpoch: log.lastEpoch, maxWait: maxWait, maxBytes: configuration.fetchMaxBytes,
@@ -97,7 +101,10 @@ extension RaftNode {
     return send(to: peer, .fetch(request), &effects)
   }
 
-  var fetchingReplica: ReplicaKey { isIncomplete ? ReplicaKey(id: .none) : identity }
+  /// A voter that was started without the role of a controller does not sync, so it must acknowledge nothing.
+  var fetchingReplica: ReplicaKey {
+    isIncomplete || (!mayVote && possibleVoters.contains(identity.id)) ? ReplicaKey(id: .none) : identity
+  }
 
   /// Repeats a failed fetch after a pause.
   mutating func retryFetch(_ id: RequestID) {
@@ -156,7 +163,10 @@ extension RaftNode {
         following.fetch = FetchSchedule(due: now + configuration.retryBackoff)
         state = .follower(following)
       }
-      try log.flush()
+      if mayVote { try log.flush() }
+      readVoters(log, &effects)
+    } else {
+      forgetReportedVoters()
     }
     commit(upTo: min(response.highWatermark, log.endOffset), &effects)
     judgeCompleteness(hasAll: response.records.isEmpty, log)
@@ -179,6 +189,7 @@ extension RaftNode {
     try log.truncate(to: target)
     try log.flush()
     effects.append(.truncated(to: target))
+    readVoters(log, &effects)
   }
 
   /// Waits before the next Fetch. The response allowed no progress, so fetching again at once would only repeat it.

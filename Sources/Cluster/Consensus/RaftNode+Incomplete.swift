@@ -9,9 +9,10 @@ import Primitives
 /// There is one exception: it takes part if it has heard from *all* other voters and none has a better log than the
 /// candidate. This is so in a new cluster, or after a loss that no rule could repair.
 extension RaftNode {
-  /// Whether this voter may not vote or acknowledge records yet. Always false for observers.
+  /// Whether this node may not vote or acknowledge records yet. With an empty log, a controller cannot know whether it
+  /// is a voter. So this holds for all controllers.
   public var isIncomplete: Bool {
-    quorumState.isIncomplete && isVoter && !flaw("a voter with a new disk votes")
+    quorumState.isIncomplete && mayVote && !flaw("a voter with a new disk votes")
   }
 
   /// How long a voter's report about its log is valid.
@@ -20,17 +21,27 @@ extension RaftNode {
   /// Whether all voters except `candidate` and this node reported recently, and none has a log better than `end` or has
   /// reached `epoch`. In an epoch that was reached, this node may have voted for another candidate and forgotten it.
   private func isBest(_ end: OffsetAndEpoch, in epoch: LeaderEpoch, candidate: BrokerID) -> Bool {
-    voters.allSatisfy { voter in
-      if voter.id == identity.id || voter.id == candidate { return true }
-      guard let report = reports[voter.id], let logEnd = report.logEnd, now < logEnd.at + reportLifetime else {
+    guard let electorate = voters(of: candidate, at: end) else { return false }
+    return electorate.allSatisfy { voter in
+      if voter == identity.id || voter == candidate { return true }
+      guard let report = reports[voter], let logEnd = report.logEnd, now < logEnd.at + reportLifetime else {
         return false
       }
       return logEnd.end <= end && report.epoch < epoch
     }
   }
 
+  /// The voters according to a candidate whose log ends at `end`. Nil if they are not known.
+  private func voters(of candidate: BrokerID, at end: OffsetAndEpoch) -> [BrokerID]? {
+    let report = reports[candidate]
+    if let report, !report.voters.isEmpty { return report.votersAt == end ? report.voters : nil }
+    // A candidate that reports its log without voters is of a version in which they never change.
+    let hasOurs = candidate == identity.id || end == .zero || (report?.logEnd?.end == end && storedVoters == nil)
+    return hasOurs && !voters.isEmpty ? voters.map(\.id) : nil
+  }
+
   func mayStand(_ log: some RaftLog) -> Bool {
-    !isIncomplete || isBest(log.end, in: epoch.next, candidate: identity.id)
+    isVoter && (!isIncomplete || isBest(log.end, in: epoch.next, candidate: identity.id))
   }
 
   func mayJudge(_ request: VoteRequest) -> Bool {
@@ -41,23 +52,23 @@ extension RaftNode {
   /// The voter to ask next while no leader is known. An incomplete voter must hear from all others, so it asks them in
   /// turn.
   mutating func nextToSearch() -> BrokerID? {
-    let others = voters.filter { $0.id != identity.id }
-    guard isIncomplete, !others.isEmpty else { return others.randomElement(using: &random)?.id }
+    let others = searchable
+    guard isIncomplete, !others.isEmpty else { return others.randomElement(using: &random) }
     searched = (searched + 1) % others.count
-    return others[searched].id
+    return others[searched]
   }
 
   /// Called after another voter has answered. Once all have reported, the voter of a new cluster with the best log
   /// starts an election without further delay. If logs are equal, the voter with the lowest id comes first.
   mutating func advanceSearch(_ log: some RaftLog) {
-    guard isIncomplete, case .unattached(var unattached) = state else { return }
-    let others = voters.filter { $0.id != identity.id }
+    guard isIncomplete, isVoter, case .unattached(var unattached) = state else { return }
+    let others = searchable
     guard !others.isEmpty else { return }
-    if unattached.search.inFlight == nil, reports[others[(searched + 1) % others.count].id]?.logEnd == nil {
+    if unattached.search.inFlight == nil, reports[others[(searched + 1) % others.count]]?.logEnd == nil {
       unattached.search.due = now
     }
     if lostElections == 0, mayStand(log) {
-      let before = others.filter { $0.id < identity.id && reports[$0.id]?.logEnd?.end == log.end }.count
+      let before = voters.count { $0.id < identity.id && reports[$0.id]?.logEnd?.end == log.end }
       unattached.electionDeadline = min(
         unattached.electionDeadline, now + configuration.electionTimeout / 4 * Int64(before))
     }

@@ -9,6 +9,7 @@ extension RaftNode {
     let start = log.endOffset
     let others = voters.filter { $0.id != identity.id }.map { ReplicaProgress(replica: $0) }
     lostElections = 0
+    forgetReportedVoters()
     become(
       .leader(Leadership(epochStartOffset: start, electedAt: now, voters: others, announceAt: now)),
       QuorumState(epoch: epoch, leaderID: identity.id, votedFor: votedFor), &effects)
@@ -96,7 +97,12 @@ extension RaftNode {
     if let error = leaderError(request.clusterID, request.replica, request.currentLeaderEpoch) {
       try log.flushIfBehind()
       var response = fetchError(error)
-      response.logEnd = log.end
+      (response.logEnd, response.voters) = (log.end, reportedVoters)
+      return reply(token, .fetch(response), &effects)
+    }
+    if request.isInquiry {
+      var response = fetchError(.none)
+      response.voters = reportedVoters
       return reply(token, .fetch(response), &effects)
     }
     guard request.fetchOffset >= .zero, request.lastFetchedEpoch >= .zero, request.lastFetchedEpoch <= epoch else {
@@ -115,6 +121,11 @@ extension RaftNode {
       try park(token, request, log, &effects)
     }
     if highWatermark > before { try answerParkedFetches(log, &effects) }
+  }
+
+  /// A controller that has only bootstrap servers and no stored voters passes on what it was told.
+  private var reportedVoters: [QuorumVoter] {
+    voters.isEmpty ? possibleVoters.compactMap { addresses[$0] } : voterAddresses
   }
 
   /// Why this node cannot answer as the leader of the requested epoch. Nil if it can.
@@ -155,15 +166,16 @@ extension RaftNode {
   }
 
   private func isAnswerable(_ request: FetchRequest, _ log: some RaftLog) -> Bool {
-    request.fetchOffset < log.endOffset || highWatermark > request.highWatermark
+    request.fetchOffset < readableEnd(for: request.replica, log) || highWatermark > request.highWatermark
   }
 
   private func records(for request: FetchRequest, _ log: some RaftLog) throws(RaftLogError) -> FetchResponse {
     var response = FetchResponse(
       error: .none, leaderID: leaderID, epoch: epoch, highWatermark: highWatermark, logStartOffset: log.startOffset)
-    if request.fetchOffset < log.endOffset {
+    let end = readableEnd(for: request.replica, log)
+    if request.fetchOffset < end {
       let limit = max(0, min(request.maxBytes, configuration.fetchMaxBytes))
-      response.records = try log.read(from: request.fetchOffset, maxBytes: limit)
+      response.records = try log.read(from: request.fetchOffset, upTo: end, maxBytes: limit)
     }
     return response
   }
@@ -207,13 +219,13 @@ extension RaftNode {
     }) {
       leadership.voters[index].note(replica, endOffset: endOffset, leaderEnd: log.endOffset, now: now)
     } else if let index = leadership.observers.firstIndex(where: { $0.replica == replica }) {
-      leadership.observers[index].note(replica, endOffset: endOffset, leaderEnd: log.endOffset, now: now)
+      leadership.observers[index].note(replica, endOffset: endOffset, leaderEnd: highWatermark, now: now)
     } else {
       // Observers are forgotten five minutes after their last fetch, as in Kafka. Their number is limited.
       leadership.observers.removeAll { ($0.lastFetch ?? .zero) + .seconds(300) < now }
       if leadership.observers.count < 1024 {
         var observer = ReplicaProgress(replica: replica)
-        observer.note(replica, endOffset: endOffset, leaderEnd: log.endOffset, now: now)
+        observer.note(replica, endOffset: endOffset, leaderEnd: highWatermark, now: now)
         let index = leadership.observers.firstIndex { replica < $0.replica } ?? leadership.observers.endIndex
         leadership.observers.insert(observer, at: index)
       }

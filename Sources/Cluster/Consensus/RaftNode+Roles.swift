@@ -6,7 +6,7 @@ extension RaftNode {
   mutating func learn(_ epoch: LeaderEpoch, leaderID: BrokerID?, _ effects: inout [RaftEffect]) -> Bool {
     if epoch < self.epoch { return true }
     if epoch > self.epoch, !isPlausible(epoch) { return true }
-    let leader = leaderID.flatMap { id in id != identity.id && voters.contains { $0.id == id } ? id : nil }
+    let leader = leaderID.flatMap { id in id != identity.id && possibleVoters.contains(id) ? id : nil }
     if epoch > self.epoch {
       if let leader { follow(leader, epoch: epoch, &effects) } else { becomeUnattached(epoch: epoch, &effects) }
       return true
@@ -40,7 +40,7 @@ extension RaftNode {
   }
 
   mutating func follow(_ leader: BrokerID, epoch: LeaderEpoch, _ effects: inout [RaftEffect]) {
-    lostElections = 0
+    (lostElections, searchRounds) = (0, 0)
     if silentLeader?.id != leader { silentLeader = nil }
     become(
       .follower(

@@ -85,6 +85,7 @@ extension RaftNode {
       guard case .corrupt = error else { throw error }
       return pauseFetch()
     }
+    readVoters(log, &effects)
     effects.append(.snapshotInstalled(download.id))
     commit(upTo: download.id.offset, &effects)
   }

@@ -38,15 +38,19 @@ extension RaftNode {
         try standForElection(&log, &effects)
       } else {
         unattached.electionDeadline = now + electionTimeout()
+        // A node that has voted does not search, because it expects to hear from the winner.
+        if unattached.search.inFlight == nil { unattached.search.due = unattached.search.due ?? now }
         state = .unattached(unattached)
       }
     case .prospective(let ballot) where ballot.deadline <= now: loseElection(&effects)
     case .candidate(let ballot) where ballot.deadline <= now: loseElection(&effects)
     case .follower(let following) where following.fetchDeadline <= now:
       noteSilence(of: following)
-      if isVoter, mayStand(log) {
+      if mayStand(log) {
         try standForElection(&log, &effects)
       } else {
+        // The voters may name the silent leader a moment longer.
+        if !isVoter { departedLeader = following.leaderID }
         becomeUnattached(epoch: epoch, &effects)
       }
     case .resigned(let deadline) where deadline <= now: try standForElection(&log, &effects)

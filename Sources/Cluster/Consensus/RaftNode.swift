@@ -1,7 +1,7 @@
 import Primitives
 
-/// One member of the metadata quorum: Raft as in Kafka (KIP-595), with pre-vote (KIP-996), check-quorum, voter keys
-/// (KIP-853, but with a static set of voters) and snapshots (KIP-630). It replicates bytes and knows nothing about
+/// One member of the metadata quorum: Raft as in Kafka (KIP-595), with pre-vote (KIP-996), check-quorum, voters that
+/// change (KIP-853) and snapshots (KIP-630). It replicates bytes and knows nothing about
 /// topics.
 ///
 /// A pure core. The shell passes in events and performs the effects *in order*. The core calls the log synchronously,
@@ -27,7 +27,9 @@ public struct RaftNode: Sendable {
   public let identity: ReplicaKey
   public let clusterID: String
   /// Sorted by id.
-  public let voters: [Voter]
+  public internal(set) var voters: [Voter]
+  /// False for a node that is only a broker. Nothing relies on its disk, so it need not wait for a sync.
+  public let mayVote: Bool
   public let configuration: RaftConfiguration
 
   /// The current epoch, leader and vote. Written to disk before anything that depends on them.
@@ -40,6 +42,13 @@ public struct RaftNode: Sendable {
   /// The last leader, if this node's fetches to it timed out and it has not answered since.
   public internal(set) var silentLeader: SilentLeader?
 
+  /// They count while the log names none.
+  let configuredVoters: [Voter]
+  var storedVoters: VoterSet?
+  var addresses: [BrokerID: QuorumVoter]
+  let bootstrapServers: [BrokerID]
+  /// How often this observer has asked for the leader since it last had one.
+  var searchRounds: Int64 = 0
   var state: RoleState
   var persisted: QuorumState
   var random: RandomSource
@@ -60,13 +69,19 @@ public struct RaftNode: Sendable {
 
   /// Creates a node from what it has on disk: its quorum state and its log. The newest snapshot is committed, but there
   /// is no `committed` effect for it. The shell must load it first.
+  ///
+  /// `voters` may be empty. `addresses` are theirs, and those of bootstrap servers.
   public init(
-    identity: ReplicaKey, clusterID: String, voters: [Voter], configuration: RaftConfiguration,
-    persisted: QuorumState, log: some RaftLog, random: RandomSource, now: Instant
+    identity: ReplicaKey, clusterID: String, voters: [Voter], addresses: [QuorumVoter] = [], mayVote: Bool = true,
+    configuration: RaftConfiguration, persisted: QuorumState, log: some RaftLog, random: RandomSource, now: Instant
   ) {
     self.identity = identity
     self.clusterID = clusterID
     self.voters = voters.sorted()
+    configuredVoters = self.voters
+    self.addresses = Dictionary(addresses.map { ($0.id, $0) }) { first, _ in first }
+    bootstrapServers = addresses.map(\.id).filter { $0 < .none }
+    self.mayVote = mayVote
     self.configuration = configuration
     self.persisted = persisted
     self.random = random.stream("raft-\(identity.id)")
@@ -80,6 +95,8 @@ public struct RaftNode: Sendable {
     quorumState.leaderID = nil
     highWatermark = max(log.startOffset, log.latestSnapshot?.offset ?? .zero)
     state = .unattached(Unattached(electionDeadline: .distantFuture, search: FetchSchedule(due: now)))
+    var unneeded: [RaftEffect] = []
+    readVoters(log, &unneeded)
     if isVoter { state = .unattached(firstWait()) }
   }
 
@@ -98,7 +115,7 @@ public struct RaftNode: Sendable {
   public var leaderID: BrokerID? { quorumState.leaderID }
   public var votedFor: ReplicaKey? { quorumState.votedFor }
   /// Whether this node is a voter. Otherwise it is an observer.
-  public var isVoter: Bool { voters.contains { $0.matches(identity) } }
+  public var isVoter: Bool { mayVote && voters.contains { $0.matches(identity) } }
 
   /// The progress of the other voters. Empty if this node is not the leader.
   public var voterProgress: [ReplicaProgress] {
@@ -133,6 +150,7 @@ public struct RaftNode: Sendable {
       case .peerUnreachable(let peer): try handlePeerUnreachable(peer, &log, &effects)
       case .stalled(let span): excuseSilence(for: span)
       case .propose(let token, let epoch, let batches): try propose(token, epoch, batches, &log, &effects)
+      case .changeVoters(let token, let change): try changeVoters(token, change, &log, &effects)
       case .snapshotCreated(let id, let bound): try handleSnapshotCreated(id, deleteLogBefore: bound, &log)
       case .resign: resign(log, &effects)
       }
@@ -162,14 +180,14 @@ public struct RaftNode: Sendable {
     if response.error == .inconsistentClusterId { return try handleRequestFailed(peer, id, &log, &effects) }
     if let index = inquiries.firstIndex(where: { $0.id == id && $0.to == peer }) {
       inquiries.remove(at: index)
-      note(response, from: peer)
+      note(response, from: peer, log)
       try handleInquiryResponse(peer, response, &log, &effects)
       return try sendDueFetch(&log, &effects)
     }
     // The request is from an earlier role or has timed out, so the response is not needed.
     guard let index = inFlight.firstIndex(where: { $0.id == id && $0.to == peer }) else { return }
     inFlight.remove(at: index)
-    note(response, from: peer)
+    note(response, from: peer, log)
     switch response {
     case .vote(let response): try handleVoteResponse(peer, response, &log, &effects)
     case .beginQuorumEpoch(let response), .endQuorumEpoch(let response):

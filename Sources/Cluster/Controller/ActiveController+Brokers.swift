@@ -41,6 +41,7 @@ extension ActiveController {
     }
     records.append(.registerBroker(MetadataImage.record(registration)))
     records += featureChanges(id, becoming: registration)
+    if old == nil { records += welcome(id, isBroker: true, at: now) }
     if old != registration { append(records, at: now, into: &effects) }
     sessions[id] = BrokerSession(lastContact: now)
     response.brokerEpoch = epoch.rawValue
@@ -61,11 +62,9 @@ extension ActiveController {
     return Departure(isUnclean: !isClean && elrEnabled, disks: disks)
   }
 
-  /// Whether a node may register: it belongs to the quorum, and its registration has a normal size. The metadata keeps
-  /// every registration for good.
+  /// Whether a node may register: it is admitted, and its registration has a normal size.
   private func isPlausible(_ id: Int32, listeners: [String], features: [String], rack: String? = nil) -> Bool {
-    let isKnown = configuration.nodes.isEmpty || configuration.nodes.contains(BrokerID(id))
-    return isKnown && listeners.count <= 32 && features.count <= 64
+    admits(BrokerID(id)) && listeners.count <= 32 && features.count <= 64
       && (listeners + features + [rack ?? ""]).allSatisfy { $0.utf8.count <= 255 }
   }
 
@@ -170,6 +169,7 @@ extension ActiveController {
       if broker.inControlledShutdown { change.inControlledShutdown = -1 }
       takeIn(id, after: [.brokerRegistrationChange(change)], at: now, into: &effects)
     }
+    if let load = request.load { note(load, of: id, at: now) }
     let logEnds = request.logEnds
     if !logEnds.isEmpty { noteLogEnds(logEnds, of: id, at: now, into: &effects) }
     if request.wantShutDown, !broker.fenced {
@@ -246,12 +246,13 @@ extension ActiveController {
         features: request.features.map(\.name))
     else {
       response.errorCode = ErrorCode.invalidRegistration.rawValue
-      response.errorMessage = "Node \(request.controllerId) is not one of controller.quorum.voters"
+      response.errorMessage = "Node \(request.controllerId) is removed, or does not follow the quorum"
       return response
     }
     let node = ControllerNode(request)
     if image.controllers[node.id] != node {
-      append([.registerController(MetadataImage.record(node))], at: now, into: &effects)
+      let first = image.incarnation(of: node.id) == nil ? welcome(node.id, isBroker: false, at: now) : []
+      append([.registerController(MetadataImage.record(node))] + first, at: now, into: &effects)
     }
     return response
   }
@@ -330,6 +331,8 @@ extension UnregisterBrokerRequest: ControllerRequest {
 }
 
 extension ControllerRegistrationRequest: ControllerRequest {
+  public var sender: BrokerID? { BrokerID(controllerId) }
+
   public func answer(
     by controller: inout ActiveController, version: Int16, at now: Instant, into effects: inout [ControllerEffect]
   ) -> ControllerRegistrationResponse {

@@ -39,6 +39,10 @@ extension ActiveController {
           guard changes.updateValue(value, forKey: config.name) == nil else { throw Self.duplicateKeys }
         }
         records += try admitted(self.records(of: changes, change))
+        // Saying the same again starts the balancer, too.
+        if key == .clusterDefault, !request.validateOnly {
+          for config in resource.configs { noteOrder(config.name, config.value, at: now) }
+        }
       } catch {
         result.errorCode = error.code.rawValue
         result.errorMessage = error.message
@@ -67,13 +71,15 @@ extension ActiveController {
         // A small request can remove any number of settings. This many are more than it can name and remove together.
         changed.existing += before.count
         guard changed.existing <= 2 * configuration.maxRecordsPerBatch else { throw Self.tooLarge }
-        // Settings that the request does not name are removed.
-        var changes = before.mapValues { _ in String?.none }
+        // Settings that the request does not name are removed, except the standings of nodes.
+        var changes = before.filter { NodeSettings.node(named: $0.key) == nil }.mapValues { _ in String?.none }
         var named: Set<String> = []
         for config in resource.configs {
           guard named.insert(config.name).inserted else { throw Self.duplicateKeys }
           changes.updateValue(try change.resolve(config.name, 0, config.value, before: nil), forKey: config.name)
         }
+        // Tools send back what they have read, and that is no order.
+        changes = changes.filter { NodeSettings.setting($0.key) == nil || $0.value != before[$0.key] }
         records += try admitted(self.records(of: changes, change))
       } catch {
         result.errorCode = error.code.rawValue
@@ -124,6 +130,7 @@ extension ActiveController {
   private func records(of changes: [String: String?], _ change: SettingChange) throws(Refusal) -> [MetadataRecord] {
     let sorted = changes.sorted { $0.key < $1.key }
     for (name, value) in sorted { try change.check(name, value) }
+    if change.resource == .clusterDefault { try checkOrders(sorted) }
     let before = image.configs[change.resource] ?? [:]
     var after = before
     for (name, value) in sorted { after[name] = value }

@@ -66,6 +66,7 @@ extension ActiveController {
     guard level < image.features[name] ?? 0 else { return nil }
     // Records are always written in their newest versions.
     if name == Feature.metadata.name { return "The metadata cannot be written in an older version." }
+    if name == Feature.quorum.name { return "The voters cannot be taken out of the log again." }
     // Version 0 of the request has the flag, and later ones have the type.
     guard update.upgradeType == 1, !update.allowDowngrade else { return nil }
     return "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe "

@@ -32,7 +32,9 @@ extension ActiveController {
         response.responses.append(result)
       }
     }
+    for id in seen where balancer.running[id] != nil { balancer.running[id] = nil }
     append(records, at: now, into: &effects)
+    noteManualPlacement(at: now)
   }
 
   private func reassign(
@@ -49,7 +51,7 @@ extension ActiveController {
     let original = before.replicas.filter { !before.addingReplicas.contains($0) }
     if let wanted = request.replicas {
       let target = wanted.map { BrokerID($0) }
-      if let problem = assignmentProblem(target, factor: target.count) { return problem }
+      if let problem = assignmentProblem(target, factor: target.count, present: before.replicas) { return problem }
       if !mayChangeFactor, target.count != original.count { return refused(.invalidReplicationFactor) }
       builder.adding = target.filter { !original.contains($0) }
       builder.removing = original.filter { !target.contains($0) }
@@ -58,12 +60,7 @@ extension ActiveController {
       if builder.isr.isEmpty, !before.isr.isEmpty { return refused(.invalidReplicaAssignment) }
     } else {
       guard before.isReassigning else { return refused(.noReassignmentInProgress) }
-      builder.adding = []
-      builder.removing = []
-      builder.replicas = original
-      builder.isr = before.isr.filter(original.contains)
-      // A cancellation must not lose records that only the new replicas have.
-      if builder.isr.isEmpty { return refused(.invalidReplicaAssignment) }
+      guard builder.cancelReassignment() else { return refused(.invalidReplicaAssignment) }
     }
     guard builder.keepsEnough(of: builder.replicas) else {
       return Refusal(
@@ -146,7 +143,9 @@ extension ListPartitionReassignmentsRequest: ControllerRequest {
   public func answer(
     by controller: inout ActiveController, version: Int16, at now: Instant, into effects: inout [ControllerEffect]
   ) -> ListPartitionReassignmentsResponse {
-    controller.listReassignments(self)
+    var response = controller.listReassignments(self)
+    if wantsReport { response.report = controller.report(at: now) }
+    return response
   }
 
   public func failed(_ code: Int16, _ message: String) -> ListPartitionReassignmentsResponse {

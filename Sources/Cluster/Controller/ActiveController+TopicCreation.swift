@@ -146,6 +146,7 @@ extension ActiveController {
       for list in lists {
         if let refusal = assignmentProblem(list, factor: factor) { return .failure(refusal) }
       }
+      isPlacedManually = true
       return .success(lists)
     }
     let count = topic.numPartitions == -1 ? configuration.defaultPartitions : topic.numPartitions
@@ -166,7 +167,11 @@ extension ActiveController {
 
   mutating func place(_ count: Int, from first: Int, factor: Int) -> Result<[[BrokerID]], Refusal> {
     // One request can create thousands of topics.
-    let placer = placer ?? ReplicaPlacer(brokers: image.sortedBrokers.filter { !$0.inControlledShutdown })
+    let placer =
+      placer
+      ?? ReplicaPlacer(brokers: image.sortedBrokers.filter { !$0.inControlledShutdown && image.takesReplicas($0.id) }) {
+        image.partitionsByBroker[$0]?.count ?? 0
+      }
     self.placer = placer
     switch placer.place(partitions: count, startingAt: first, replicationFactor: factor, random: &random) {
     case .success(let lists): return .success(lists)
@@ -178,7 +183,7 @@ extension ActiveController {
     }
   }
 
-  func assignmentProblem(_ list: [BrokerID], factor: Int) -> Refusal? {
+  func assignmentProblem(_ list: [BrokerID], factor: Int, present: [BrokerID] = []) -> Refusal? {
     let message: String
     // The list may be very long. If it has more entries than there are brokers, this prefix already has a wrong one.
     let checked = list.prefix(image.brokers.count + 1)
@@ -192,6 +197,8 @@ extension ActiveController {
         + "consistent with previous partitions, which have \(factor) replica(s)."
     } else if let unknown = checked.first(where: { image.broker($0) == nil }) {
       message = "The manual partition assignment includes broker \(unknown), but no such broker is registered."
+    } else if let closed = checked.first(where: { !present.contains($0) && !image.takesReplicas($0) }) {
+      message = "The manual partition assignment includes broker \(closed), but it is draining or cordoned."
     } else {
       return nil
     }

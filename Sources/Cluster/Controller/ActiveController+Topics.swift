@@ -127,6 +127,7 @@ extension ActiveController {
     for list in lists {
       if let refusal = assignmentProblem(list, factor: factor) { return .failure(refusal) }
     }
+    isPlacedManually = true
     return partitionRecords(topic: topic.id, from: current, lists)
   }
 }

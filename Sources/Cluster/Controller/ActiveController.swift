@@ -65,6 +65,11 @@ public struct ActiveController: Sendable {
   var written = (records: 0, bytes: 0)
   /// Places replicas for the current request. Nil until one is placed.
   var placer: ReplicaPlacer?
+  /// Whether a request has chosen the brokers of new partitions since the last records.
+  var isPlacedManually = false
+  var quorum = QuorumView()
+  var loads = ClusterLoads()
+  var balancer = Balancer()
   var mutations: MutationQuotas
   var random: RandomSource
 
@@ -106,6 +111,7 @@ public struct ActiveController: Sendable {
         noteBalance(TopicIDPartition(topic.id, PartitionID(Int32(truncatingIfNeeded: index))), partition, at: now)
       }
     }
+    startBalancer(at: now, into: &effects)
   }
 
   // MARK: records and responses
@@ -113,6 +119,8 @@ public struct ActiveController: Sendable {
   /// Appends records and applies them to the working image. They form one atomic batch, or several if there are too
   /// many.
   mutating func append(_ records: [MetadataRecord], at now: Instant, into effects: inout [ControllerEffect]) {
+    if isPlacedManually { noteManualPlacement(at: now) }
+    isPlacedManually = false
     var start = 0
     while start < records.count {
       var end = start
@@ -126,6 +134,10 @@ public struct ActiveController: Sendable {
       var removed: Set<TopicID> = []
       effects.append(.append(epoch: epoch, firstOffset: nextOffset, records: batch))
       for record in batch {
+        var added: [BrokerID] = []
+        if case .partitionChange(let change) = record, change.addingReplicas != nil {
+          added = image.partition(TopicIDPartition(change.topicId, PartitionID(change.partitionId)))?.addingReplicas ?? []
+        }
         do throws(MetadataError) { try image.apply(record, at: nextOffset) } catch {
           invariant(false, "cannot apply own record \(record): \(error)")
         }
@@ -135,9 +147,14 @@ public struct ActiveController: Sendable {
           let id = TopicIDPartition(change.topicId, PartitionID(change.partitionId))
           guard let partition = image.partition(id) else { continue }
           noteBalance(id, partition, at: now)
+          if change.addingReplicas != nil {
+            let gained = added.count(where: partition.replicas.contains)
+            noteReassignment(of: id, gained: partition.isReassigning ? nil : gained, at: now)
+          }
           if !comparisons.isEmpty, !partition.isLastResort { comparisons[id] = nil }
         }
       }
+      if !removed.isEmpty { loads.forget(removed) }
       if !removed.isEmpty, !comparisons.isEmpty {
         comparisons = comparisons.filter { !removed.contains($0.key.topic) }
       }
@@ -223,7 +240,7 @@ public struct ActiveController: Sendable {
   var nextDeadline: Instant {
     if hasBacklogDue || hasOpenRequests { return .zero }
     var deadline = lastAppend + configuration.maxIdleInterval
-    deadline = min(deadline, comparisonsDue, held.nextDeadline)
+    deadline = min(deadline, comparisonsDue, held.nextDeadline, balancer.dueAt)
     if let rebalanceAt { deadline = min(deadline, rebalanceAt) }
     for session in sessions.values { deadline = min(deadline, session.lastContact + configuration.sessionTimeout) }
     return deadline
@@ -243,6 +260,7 @@ public struct ActiveController: Sendable {
     }
     endComparisons(at: now, into: &effects)
     if let due = rebalanceAt, now >= due { rebalance(at: now, into: &effects) }
+    if now >= balancer.dueAt, !hasBacklogDue { balance(at: now, into: &effects) }
     if now >= lastAppend + configuration.maxIdleInterval { append([.noOp(NoOpRecord())], at: now, into: &effects) }
   }
 

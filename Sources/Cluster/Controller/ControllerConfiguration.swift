@@ -6,9 +6,6 @@ import Settings
 public struct ControllerConfiguration: Sendable {
   /// Brokers with another cluster id are rejected. If empty, all are accepted.
   public var clusterID = ""
-  /// The nodes that may register: those in `controller.quorum.voters`, because each is broker and controller. If empty,
-  /// all may.
-  public var nodes: Set<BrokerID> = []
   /// `broker.session.timeout.ms`: a broker without a heartbeat for this long is fenced.
   public var sessionTimeout: TimeSpan
   /// `leader.imbalance.check.interval.seconds`: how long after a preferred replica has returned to the ISR it becomes
@@ -47,9 +44,13 @@ public struct ControllerConfiguration: Sendable {
   public var mutationBurst: TimeSpan
   /// Written if the log is empty.
   public var bootstrapFeatures: [(name: String, level: Int16)] =
-    Feature.all.map { ($0.name, $0.levels.upperBound) }.filter { $0.1 > 0 }
+    Feature.all.filter { $0.name != Feature.quorum.name }.map { ($0.name, $0.levels.upperBound) }
   /// How long a response to an operator waits at most for brokers that are slow to apply the change.
   public var spreadingPatience = TimeSpan.seconds(3)
+  /// The file's values of the settings that the balancer reads.
+  var balancerSettings: [String: String] = [:]
+  /// `auto.leader.rebalance.enable`.
+  var balancesLeaders: Bool
   /// The seed for topic ids and the placement of replicas.
   public var seed: UInt64 = 0
 
@@ -59,6 +60,10 @@ public struct ControllerConfiguration: Sendable {
     imbalanceCheckInterval =
       settings.flag(.autoLeaderRebalanceEnable)
       ? settings.seconds(.leaderImbalanceCheckIntervalSeconds) : .seconds(1 << 30)
+    balancesLeaders = settings.flag(.autoLeaderRebalanceEnable)
+    for setting in [Setting.streamsocialBalance, .streamsocialBalanceIntervalMs, .followerReplicationThrottledRate] {
+      balancerSettings[setting.name] = settings.value(setting)?.description
+    }
     // 0 turns these records off, as with Kafka.
     let idle = settings.span(.metadataMaxIdleIntervalMs)
     maxIdleInterval = idle > .zero ? idle : .seconds(1 << 30)

@@ -30,14 +30,18 @@ public enum ControllerEvent: Sendable {
   /// The partitions that clients write to, as far as this node knows. Large changes begin with them. Nothing else
   /// depends on this list.
   case busyPartitions([TopicIDPartition])
+  /// Who votes and who follows. It comes before `becameActive`, before requests, and several times a second.
+  case quorumChanged(QuorumView)
+  /// The quorum has appended records of its own. The controller's next record gets this offset.
+  case logAdvanced(to: Offset)
   /// `nextDeadline` has been reached. Has no effect at any other time.
   case timer
 }
 
 /// What the shell has to do, in this order.
 public enum ControllerEffect: Sendable {
-  /// Propose the records to the quorum as one atomic batch in `epoch`. While the controller is active, nobody else
-  /// appends, so it counts offsets itself: the first record must get `firstOffset`. If the quorum rejects the batch or
+  /// Propose the records to the quorum as one atomic batch in `epoch`. While the controller is active, it hears of all
+  /// other records, so it counts offsets itself: the first record must get `firstOffset`. If the quorum rejects the batch or
   /// gives it another offset, the controller's state differs from the log. Then send `.resigned`, and let the node give
   /// up its leadership.
   case append(epoch: LeaderEpoch, firstOffset: Offset, records: [MetadataRecord])

@@ -13,7 +13,7 @@ import Wire
 /// A pure core without clock or I/O. Random numbers come from the seed in the configuration, and no decision depends on
 /// the order of a dictionary.
 ///
-/// | | becameActive | resigned | request | committed | timer, brokerUnreachable, brokerSilent, stalled | busyPartitions |
+/// | | becameActive | resigned | request | committed, logAdvanced | timer, brokerUnreachable, brokerSilent, stalled | busyPartitions, quorumChanged |
 /// |-|-|-|-|-|-|-|
 /// | inactive | active | inactive | NOT_CONTROLLER | ignored | ignored | remembered |
 /// | active | active in the new epoch | inactive, open requests fail | handled | responses are sent | handled | remembered |
@@ -22,6 +22,7 @@ public struct ControllerState: Sendable {
   /// The state while this node is the active controller. Nil otherwise.
   var active: ActiveController?
   private var busy: [TopicIDPartition] = []
+  private var quorum = QuorumView()
 
   public init(configuration: ControllerConfiguration) {
     self.configuration = configuration
@@ -32,6 +33,9 @@ public struct ControllerState: Sendable {
   public var epoch: LeaderEpoch? { active?.epoch }
   /// The metadata with all appended records, committed or not. Nil while inactive.
   public var workingImage: MetadataImage? { active?.image }
+  /// Whether the node is draining and has no replica left, according to the working image.
+  public func isDrained(_ id: BrokerID) -> Bool { active?.image.isDrained(id) ?? false }
+
   /// When the shell must next send `.timer`. Nil if never.
   public var nextDeadline: Instant? { active?.nextDeadline }
 
@@ -43,7 +47,7 @@ public struct ControllerState: Sendable {
       active?.failPending(into: &effects)
       var controller = ActiveController(
         configuration: configuration, epoch: epoch, image: image, nextOffset: nextOffset, at: now)
-      controller.busy = busy
+      (controller.busy, controller.quorum) = (busy, quorum)
       controller.start(unreachable: unreachable, at: now, into: &effects)
       active = controller
     case .resigned:
@@ -62,6 +66,10 @@ public struct ControllerState: Sendable {
     case .busyPartitions(let partitions):
       busy = partitions
       active?.busy = partitions
+    case .quorumChanged(let view):
+      quorum = view
+      active?.quorum = view
+    case .logAdvanced(let end): active?.nextOffset = end
     case .timer: active?.timer(at: now, into: &effects)
     }
     active?.releaseResponses(at: now, into: &effects)

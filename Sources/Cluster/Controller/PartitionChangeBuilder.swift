@@ -108,6 +108,13 @@ struct PartitionChangeBuilder {
       || flaw("the last complete replica is removed")
   }
 
+  /// Returns to the replicas from before the reassignment. False if that would lose records which only new ones have.
+  mutating func cancelReassignment() -> Bool {
+    replicas = before.replicas.filter { !before.addingReplicas.contains($0) }
+    (adding, removing, isr) = ([], [], before.isr.filter(replicas.contains))
+    return !isr.isEmpty
+  }
+
   /// Completes the reassignment if every new replica is in the ISR and enough complete copies remain. Then the old
   /// replicas are removed.
   private mutating func completeReassignment() {

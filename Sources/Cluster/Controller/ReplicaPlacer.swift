@@ -18,10 +18,14 @@ struct ReplicaPlacer {
   private let all: [BrokerID]
   private let racks: [BrokerID: String?]
 
-  init(brokers: [BrokerRegistration]) {
+  /// The replicas that each of `all` has already.
+  private let replicaCounts: [Int]
+
+  init(brokers: [BrokerRegistration], replicaCount: (BrokerID) -> Int) {
     brokerCount = brokers.count
     leaders = brokers.filter(\.isActive).map(\.id)
     all = Self.interleavedByRack(brokers)
+    replicaCounts = all.map(replicaCount)
     racks = Dictionary(brokers.map { ($0.id, $0.rack) }, uniquingKeysWith: { a, _ in a })
   }
 
@@ -49,16 +53,16 @@ struct ReplicaPlacer {
     for index in 0..<partitions {
       let position = (first + index) % order.count
       var replicas = [order[position]]
-      // Prefer active brokers, then racks without a replica, then brokers with fewer replicas.
+      // Prefer active brokers, then racks without a replica, then brokers with fewer replicas of this topic, and of all.
       let shift = (first + index) / order.count + position + 1
       while replicas.count < replicationFactor {
         var best: Int?
-        var bestScore = (2, 2, Int.max)
+        var bestScore = (2, 2, Int.max, Int.max)
         for step in all.indices {
           let candidate = (step + shift) % all.count
           if replicas.contains(candidate) { continue }
           let isRackUsed = replicas.contains { racks[$0] == racks[candidate] }
-          let score = (isActive[candidate] ? 0 : 1, isRackUsed ? 1 : 0, load[candidate])
+          let score = (isActive[candidate] ? 0 : 1, isRackUsed ? 1 : 0, load[candidate], replicaCounts[candidate])
           if score < bestScore {
             bestScore = score
             best = candidate

@@ -37,6 +37,10 @@ struct SettingChange {
     if table?[name]?.change == .atStart {
       throw Refusal(code: code, message: "Cannot update these configs dynamically: [\(name)]")
     }
+    let isForAll = NodeSettings.setting(name) != nil || name.hasPrefix(Setting.streamsocialBalance.name)
+    if isForAll, resource.type == 4, !resource.name.isEmpty {
+      throw Refusal(code: code, message: "\(name) can only be set for all brokers.")
+    }
     if name == Setting.minInsyncReplicas.name, resource.type == 4, !resource.name.isEmpty {
       throw Refusal(
         code: .invalidConfig, message: "Broker-level min.insync.replicas cannot be altered while ELR is enabled.")

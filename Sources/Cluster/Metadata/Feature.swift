@@ -1,13 +1,14 @@
 /// A feature whose level the whole cluster agrees on (KIP-584). Level 0 means that it is off.
 package struct Feature: Sendable {
   package let name: String
-  /// The levels that this version supports. New clusters get the highest.
+  /// The levels that this version supports. New clusters get the highest, except of `quorum`.
   package let levels: ClosedRange<Int16>
 
   package static let eligibleLeaders = Feature(name: "eligible.leader.replicas.version", levels: 0...1)
   /// 1: the consumer protocol of KIP-848.
   package static let groups = Feature(name: "group.version", levels: 0...1)
-  package static let quorum = Feature(name: "kraft.version", levels: 0...0)
+  /// 1: the voters are in the quorum's log, and can change (KIP-853). It stays off until they first do.
+  package static let quorum = Feature(name: "kraft.version", levels: 0...1)
   package static let metadata = Feature(name: "metadata.version", levels: 7...30)
   /// 2: producers may use the flow of KIP-890. The older flow works at every level.
   package static let transactions = Feature(name: "transaction.version", levels: 0...2)

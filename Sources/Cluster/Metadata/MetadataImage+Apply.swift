@@ -1,4 +1,5 @@
 import Primitives
+import Settings
 import Wire
 
 extension MetadataImage {
@@ -26,6 +27,9 @@ extension MetadataImage {
       settingBytes += Self.bytes(resource, r.name, r.value) - Self.bytes(resource, r.name, configs[resource]?[r.name])
       configs[resource, default: [:]][r.name] = r.value
       if configs[resource]?.isEmpty == true { configs[resource] = nil }
+      if resource == .clusterDefault, let node = NodeSettings.node(named: r.name) {
+        standings[BrokerID(node)] = r.value.flatMap(NodeStanding.init)
+      }
       delta.configChanged(resource)
     case .featureLevel(let r):
       features[r.name] = r.featureLevel == 0 ? nil : r.featureLevel
@@ -177,7 +181,7 @@ extension MetadataImage {
     }
   }
 
-  /// Updates the indexes of partitions by member, and of partitions without a leader.
+  /// Updates the indexes of partitions by member, without a leader, and with a reassignment.
   private mutating func reindex(
     _ partition: TopicIDPartition, from before: PartitionRegistration?, to after: PartitionRegistration?
   ) {
@@ -191,6 +195,11 @@ extension MetadataImage {
       for broker in after.members where before?.hasMember(broker) != true {
         partitionsByMember[broker, default: []].insert(partition)
       }
+    }
+    if after?.isReassigning == true {
+      reassigning.insert(partition)
+    } else if before?.isReassigning == true {
+      reassigning.remove(partition)
     }
     let isLeaderless = after?.hasLeader == false
     if isLeaderless != (before?.hasLeader == false) {

@@ -47,6 +47,10 @@ public struct MetadataImage: Equatable, Sendable {
   package var partitionsByMember: [BrokerID: Set<TopicIDPartition>] = [:]
   /// Partitions without a leader.
   package var leaderless: Set<TopicIDPartition> = []
+  /// Partitions that are getting or losing replicas.
+  package var reassigning: Set<TopicIDPartition> = []
+  /// The settings `streamsocial.node.N`, by node.
+  package var standings: [BrokerID: NodeStanding] = [:]
   /// Topic names with `.` or `_`, by their folded form (see `TopicName`).
   package var foldedNames: [String: String] = [:]
 
@@ -57,7 +61,8 @@ public struct MetadataImage: Equatable, Sendable {
       && a.topics == b.topics && a.topicIDs == b.topicIDs && a.configs == b.configs && a.security == b.security
       && a.nextProducerID == b.nextProducerID && a.producerIDsOwner == b.producerIDsOwner
       && a.partitionsByBroker == b.partitionsByBroker && a.partitionsByMember == b.partitionsByMember
-      && a.leaderless == b.leaderless && a.foldedNames == b.foldedNames
+      && a.leaderless == b.leaderless && a.foldedNames == b.foldedNames && a.reassigning == b.reassigning
+      && a.standings == b.standings
   }
 
   // MARK: look-ups

@@ -30,6 +30,10 @@ public struct PartitionRegistration: Equatable, Sendable {
 
   public var hasLeader: Bool { leader != .none }
   public var isReassigning: Bool { !addingReplicas.isEmpty || !removingReplicas.isEmpty }
+  /// The replicas once the reassignment is complete.
+  package var targetReplicas: [BrokerID] {
+    removingReplicas.isEmpty ? replicas : replicas.filter { !removingReplicas.contains($0) }
+  }
   public var preferredLeader: BrokerID { replicas.first ?? .none }
   /// Whether no replica is known to have all committed records.
   public var isLastResort: Bool { !hasLeader && isr.isEmpty && elr.isEmpty }

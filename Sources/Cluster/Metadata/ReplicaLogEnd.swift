@@ -52,41 +52,12 @@ public struct ReplicaLogEnd: WireStruct {
 
 extension BrokerHeartbeatRequest {
   private static let logEndsTag: UInt32 = 10_000
-  /// The largest accepted heartbeat has 64 KiB, and this many fit into it.
+  /// The largest accepted heartbeat has 64 KiB, and this many fit into it beside the loads.
   public static let mostLogEnds = 1000
 
   /// The log ends in the heartbeat. Empty if they cannot be read.
   public var logEnds: [ReplicaLogEnd] {
-    get {
-      guard let field = unknownTags.fields.first(where: { $0.tag == Self.logEndsTag }) else { return [] }
-      return field.bytes.withUnsafeBytes { bytes in
-        var coder = Coder(reading: bytes, version: 0, flexible: true)
-        var ends: [ReplicaLogEnd] = []
-        do throws(DecodeError) { try coder.structures(&ends) } catch { return [] }
-        return ends
-      }
-    }
-    set {
-      unknownTags = UnknownTags()
-      guard !newValue.isEmpty else { return }
-      var ends = newValue
-      var writer = Coder(writing: [], version: 0, flexible: true)
-      do throws(DecodeError) {
-        try writer.beginTags()
-        if writer.tag(Self.logEndsTag, when: true) {
-          try writer.structures(&ends)
-          try writer.endTag()
-        }
-        try writer.endTags(&unknownTags)
-      } catch { invariant(false, "cannot write log ends: \(error)") }
-      let section = writer.takeOutput()
-      section.withUnsafeBytes { bytes in
-        var reader = Coder(reading: bytes, version: 0, flexible: true)
-        do throws(DecodeError) {
-          try reader.beginTags()
-          try reader.endTags(&unknownTags)
-        } catch { invariant(false, "cannot read log ends: \(error)") }
-      }
-    }
+    get { unknownTags[Self.logEndsTag] }
+    set { unknownTags[Self.logEndsTag] = newValue }
   }
 }

@@ -10,7 +10,7 @@ package final class ClusterView {
   package let nodeID: BrokerID
   /// The settings in the broker's file, which do not change while it runs.
   package let file: SettingSources
-  private let fileValues: [String: String]
+  package let fileValues: [String: String]
   /// Every request reads it. It is only read, replaced, or changed by functions that know nothing of this object.
   @exclusivity(unchecked) package private(set) var image = MetadataImage()
   /// The topic that was last looked up by its name. Most requests name the same one. Nil after each change of `image`.
@@ -95,6 +95,7 @@ package final class ClusterView {
     image.configs[ConfigResource(type: 32, name: id)] ?? [:]
   }
   package var securityGeneration: Int { image.security.generation }
+  package func standing(of node: BrokerID) -> NodeStanding? { image.standings[node] }
   package var hasQuotas: Bool { !image.security.quotas.values.isEmpty }
 
   // MARK: brokers

@@ -12,6 +12,8 @@ package final class DataLoop {
   package let deadlines: DeadlineQueue
   package let metrics = DataMetrics()
   let endOfTurn: EndOfTurn
+  let disk: DiskReader
+  var (leaderThrottle, followerThrottle) = (Throttle(), Throttle())
   /// From here on `LogStore` closes the logs. Requests that still arrive must not reach them.
   package private(set) var isClosed = false
   /// Ends the process, because it can no longer keep its guarantees.
@@ -28,6 +30,7 @@ package final class DataLoop {
     self.log = log
     deadlines = DeadlineQueue(loop)
     endOfTurn = EndOfTurn(loop)
+    disk = DiskReader(loop)
     tick = LoopTick(
       sessionTimeout: cluster.file.span(.brokerSessionTimeoutMs),
       requestTimeout: cluster.file.span(.controllerQuorumRequestTimeoutMs))
@@ -45,6 +48,13 @@ package final class DataLoop {
 
   /// Runs `work` once before the loop sleeps.
   package func atEndOfTurn(_ work: @escaping () -> Void) { endOfTurn.add(work) }
+
+  /// Must be called when settings of brokers have changed.
+  func updateThrottles() {
+    let settings = cluster.settings
+    leaderThrottle.bytesPerSecond = Double(settings.integer(.leaderReplicationThrottledRate))
+    followerThrottle.bytesPerSecond = Double(settings.integer(.followerReplicationThrottledRate))
+  }
 
   /// Calls `upkeep` four times a second.
   func start(upkeep: @escaping (Instant) -> Void) {
@@ -79,5 +89,6 @@ package final class DataLoop {
     loop.endOfTurn = nil
     deadlines.release()
     endOfTurn.release()
+    disk.release()
   }
 }

@@ -40,6 +40,10 @@ package final class HostedPartition {
   @exclusivity(unchecked) private var lastRequest: UInt64 = 0
   /// How many committed records this follower lacked after the leader's last response.
   @exclusivity(unchecked) var lag: Int64 = 0
+  @exclusivity(unchecked) var move = MoveState()
+  @exclusivity(unchecked) var meter = LoadMeter()
+  /// Reading the records from this offset on does not wait for the disk.
+  @exclusivity(unchecked) var cachedFrom: (now: Offset, next: Offset)
 
   init(
     _ id: TopicIDPartition, topic: String, log: PartitionLog, _ data: DataLoop, _ parts: ReplicationParts,
@@ -51,6 +55,7 @@ package final class HostedPartition {
     self.parts = parts
     self.observer = observer
     log.isFlushedInBackground = true
+    cachedFrom = (log.logEndOffset, log.logEndOffset)
     name = TopicPartition(topic, id.partition)
     topicMetrics = data.metrics.topic(id.topic, name: topic)
     configuration = data.cluster.topicConfiguration(topic)
@@ -95,6 +100,7 @@ package final class HostedPartition {
           id, leaderEpoch: leaderEpoch, lastEpoch: log.latestEpoch ?? .none, endOffset: log.logEndOffset,
           isWhole: LogCondition(log).isWhole))
     }
+    updateMove(registration)
     performEffects()
     observer?.partitionChanged(self)
   }
@@ -163,6 +169,8 @@ package final class HostedPartition {
       let now = data.turnBegan
       parts.busy.note(id, last: &lastWritten)
       data.endOfTurn.recordsAppended(batch.count)
+      meter.written += batch.count
+      if !move.throttledFollowers.isEmpty { move.written(batch.count * move.throttledFollowers.count) }
       data.metrics.counts.all.messagesIn += records
       data.metrics.counts.all.bytesIn += batch.count
       topicMetrics.counters.messagesIn += records
@@ -263,7 +271,15 @@ package final class HostedPartition {
       parts.fetchers.askBounds(of: self)
       return false
     case .append:
-      defer { lag = max(0, Offset(row.highWatermark) - log.logEndOffset) }
+      let start = log.logEndOffset
+      defer {
+        lag = max(0, Offset(row.highWatermark) - log.logEndOffset)
+        if move.isCopying {
+          copied(records.count, from: start, leaderEnd: Offset(row.highWatermark))
+        } else if lag == 0 {
+          meter.written += records.count
+        }
+      }
       if records.count > 0 {
         do throws(LogError) {
           _ = try log.appendAsFollower(UnsafeRawBufferPointer(records), now: data.wallClock)

@@ -1,3 +1,4 @@
+import Metadata
 import Primitives
 
 /// The partitions that a broker replicates. It opens and removes them as the metadata says, keeps their replicas in
@@ -13,7 +14,8 @@ package final class HostedPartitions {
   private let scrubber: LogScrubber
   private let controller: any ControllerLink
   private var nextLagCheck = Instant.zero
-  private var nextBusyReport = Instant.zero
+  private var lastReport: Instant?
+  private var nextAging = Instant.zero
 
   package init(_ data: DataLoop, _ network: BrokerNetwork) {
     self.data = data
@@ -72,12 +74,28 @@ package final class HostedPartitions {
       nextLagCheck = moment + min(.seconds(1), parts.replicaLagTimeMax / 4)
       data.loop.timed("upkeep of replicas") { HostedPartition.tick(table.values, at: moment) }
     }
-    if moment >= nextBusyReport {
-      nextBusyReport = moment + .seconds(1)
+    if moment >= lastReport.map({ $0 + .seconds(1) }) ?? moment {
       if let busy = parts.busy.take() { controller.noteBusy(busy) }
+      if isRunning { reportLoads(after: moment - (lastReport ?? moment)) }
+      lastReport = moment
+      data.disk.forgetOldPieces(at: moment)
+    }
+    if moment >= nextAging {
+      nextAging = moment + .seconds(10)
+      for partition in table.values { partition.ageRecords() }
     }
     parts.flusher.tick(at: moment)
     if isRunning { scrubber.tick() }
+  }
+
+  private func reportLoads(after span: TimeSpan) {
+    let (seconds, space) = (max(1, Double(span.milliseconds) / 1000), data.storage.space)
+    var report = LoadReport()
+    (report.diskBytes, report.freeBytes) = (space?.totalBytes ?? 0, space?.freeBytes ?? 0)
+    data.loop.timed("loads of replicas") {
+      report.replicas = table.values.compactMap { $0.measureLoad(after: seconds) }
+    }
+    controller.noteLoads(report)
   }
 
   /// Stops all work on the logs, so that `LogStore` can close them.

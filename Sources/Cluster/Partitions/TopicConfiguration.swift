@@ -10,6 +10,9 @@ package struct TopicConfiguration: Equatable {
   private(set) var codec: CompressionCodec?
   private(set) var timestampBeforeMaxMs = Int64.max
   private(set) var timestampAfterMaxMs = Int64.max
+  /// `*`, or entries of the form `partition:broker`.
+  private(set) var leaderThrottled: [String] = []
+  private(set) var followerThrottled: [String] = []
 
   /// The settings of topics that have no values of their own.
   init(_ sources: SettingSources) {
@@ -29,6 +32,8 @@ package struct TopicConfiguration: Equatable {
   private mutating func set(_ value: (Setting) -> SettingValue?) {
     if let type = value(TopicSettings.compressionType)?.text { codec = Self.codec(type) }
     if let count = value(TopicSettings.minInsyncReplicas)?.number { minInSyncReplicas = Int(count) }
+    if let list = value(TopicSettings.leaderThrottledReplicas)?.list { leaderThrottled = list }
+    if let list = value(TopicSettings.followerThrottledReplicas)?.list { followerThrottled = list }
     if let ms = value(TopicSettings.messageTimestampAfterMaxMs)?.number { timestampAfterMaxMs = ms }
     if let ms = value(TopicSettings.messageTimestampBeforeMaxMs)?.number { timestampBeforeMaxMs = ms }
   }

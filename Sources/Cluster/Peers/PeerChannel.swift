@@ -71,7 +71,8 @@ package final class PeerChannel: ConnectionOwner {
   private var armedFor = Instant.distantFuture
   /// After this time, a new attempt to connect may replace the current one.
   private var attemptEnds = Instant.zero
-  private static let retryPause = TimeSpan.milliseconds(50)
+  /// The time after a refused connection until the next attempt that no request has caused.
+  package var retryPause = TimeSpan.milliseconds(50)
 
   package init(
     _ loop: any Loop, peer: BrokerID, host: String, port: UInt16, clientId: String, maxFrameBytes: Int = 100 << 20,
@@ -283,7 +284,7 @@ package final class PeerChannel: ConnectionOwner {
       unreachable?()
     }
     guard wantsConnection || !waiting.isEmpty, case .idle = state else { return }
-    retryTimer?.start(after: error.kind == .refused ? Self.retryPause : Self.retryPause * 5)
+    retryTimer?.start(after: error.kind == .refused ? retryPause : retryPause * 5)
   }
 
   package func received(_ frame: UnsafeMutableRawBufferPointer, arrived: Instant) {
@@ -319,7 +320,7 @@ package final class PeerChannel: ConnectionOwner {
     if case .closed = state { return }
     state = .idle
     failAll(.disconnected)
-    if wantsConnection { retryTimer?.start(after: Self.retryPause * 5) }
+    if wantsConnection { retryTimer?.start(after: retryPause * 5) }
   }
 
   private func closeConnection() {

@@ -13,11 +13,11 @@ package final class ControllerClient {
   /// This node's controller, which needs no connection. Nil if the node has none.
   private let local: ControllerHost?
   /// Responses arrive in the order of the requests. So these are not the quorum's connections, which have long polls.
-  private var channels: [BrokerID: PeerChannel]
+  private let channels: VoterChannels
   /// Only for heartbeats; see `ControllerRequest.isUrgent`.
-  private var urgentChannels: [BrokerID: PeerChannel]
+  private let urgentChannels: VoterChannels
   /// For clients' requests, which may take long. Changes of ISRs must not wait for them.
-  private var clientsChannels: [BrokerID: PeerChannel]
+  private let clientsChannels: VoterChannels
   /// Each may take many milliseconds, and many may arrive at once. Heartbeats must not wait for all of them.
   private let clientsRequests: PacedWork
   private let delays: Delays
@@ -28,30 +28,30 @@ package final class ControllerClient {
     self.local = local
     loop = quorum.loop
     let (members, name) = (quorum.members, "broker-\(quorum.members.nodeID)")
-    channels = members.channels(name, on: loop, quorum.log)
-    urgentChannels = members.channels("\(name)-heartbeat", on: loop, quorum.log)
-    clientsChannels = members.channels("\(name)-clients", on: loop, quorum.log)
+    channels = VoterChannels(name, members, on: loop, quorum.log)
+    urgentChannels = VoterChannels("\(name)-heartbeat", members, on: loop, quorum.log)
+    clientsChannels = VoterChannels("\(name)-clients", members, on: loop, quorum.log)
     clientsRequests = PacedWork(loop, "clients' requests to the controller", longest: .milliseconds(5))
     delays = Delays(loop)
     quorum.leaderElected = { [weak self] in self?.leaderElected($0) }
   }
 
-  private var allChannels: [PeerChannel] { channels.inOrder + urgentChannels.inOrder + clientsChannels.inOrder }
+  private var allChannels: [VoterChannels] { [channels, urgentChannels, clientsChannels] }
 
-  package func close() { for channel in allChannels { channel.close() } }
+  package func close() { for channels in allChannels { channels.close() } }
 
   /// Forgets the requests that wait, because they may hold this object.
   package func release() {
     delays.release()
     clientsRequests.release()
-    (channels, urgentChannels, clientsChannels) = ([:], [:], [:])
+    for channels in allChannels { channels.release() }
   }
 
   private func leaderElected(_ leader: BrokerID) {
     // Requests that wait for a silent controller go to the new one at once.
     if let last = lastLeader, last != leader {
       delays.after(.zero) { [weak self] in
-        for channel in self?.allChannels ?? [] where channel.peer == last { channel.giveUp() }
+        for channel in self?.allChannels.flatMap(\.all) ?? [] where channel.peer == last { channel.giveUp() }
       }
     }
     lastLeader = leader
@@ -129,8 +129,8 @@ package final class ControllerClient {
   }
 
   private func channel<Request: ControllerRequest>(to leader: BrokerID, for request: Request) -> PeerChannel? {
-    if Request.isUrgent { return urgentChannels[leader] }
-    return request.sender == nil ? clientsChannels[leader] : channels[leader]
+    let fitting = Request.isUrgent ? urgentChannels : request.sender == nil ? clientsChannels : channels
+    return fitting.channel(to: quorum.raft.address(of: leader))
   }
 
   /// Asks the leader of the quorum, and tries again until `deadline`.
@@ -146,7 +146,7 @@ package final class ControllerClient {
       guard let self, self.loop.now < deadline else { return done(own) }
       self.delays.after(.milliseconds(20)) { self.describeQuorum(request, version: version, deadline: deadline, done) }
     }
-    guard let leader = quorum.raft.leaderID, let channel = channels[leader] else { return again() }
+    guard let channel = channels.channel(to: quorum.raft.leaderID.flatMap(quorum.raft.address)) else { return again() }
     // A timeout closes the connection, which changes of ISRs use, too.
     channel.send(request, version: version, timeout: max(.seconds(1), deadline - loop.now)) { result in
       if case .success(let response) = result { done(response) } else { again() }

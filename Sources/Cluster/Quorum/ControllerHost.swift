@@ -1,3 +1,4 @@
+import Consensus
 import Controller
 import Machine
 import Primitives
@@ -12,6 +13,10 @@ package final class ControllerHost {
   private let log: Logger
   private var state: ControllerState
   private var timer: (any Timer)?
+  private let voterChanges: VoterChanges
+  private let probes: BrokerProbes
+  /// Runs while this controller is active.
+  private var upkeepTimer: (any Timer)?
   private var effects: [ControllerEffect] = []
   private var events: [ControllerEvent] = []
   private var isStepping = false
@@ -26,9 +31,11 @@ package final class ControllerHost {
     log = quorum.log
     var configuration = ControllerConfiguration(settings)
     configuration.clusterID = quorum.members.clusterID
-    configuration.nodes = Set(quorum.members.voters.map(\.id))
     configuration.seed = seed
     state = ControllerState(configuration: configuration)
+    voterChanges = VoterChanges(quorum)
+    probes = BrokerProbes(loop, listener: settings.value(.interBrokerListenerName)?.description.uppercased() ?? "")
+    upkeepTimer = loop.timer { [weak self] in self?.upkeep() }
     timer = loop.timer { [weak self] in
       self?.quorum.stalls.check()
       self?.step(.timer)
@@ -38,10 +45,41 @@ package final class ControllerHost {
 
   package var isActive: Bool { state.isActive }
 
-  package func close() { timer?.close() }
+  package func close() {
+    timer?.close()
+    upkeepTimer?.close()
+    voterChanges.close()
+  }
 
   /// Forgets the requests that wait for a response, because they may hold this object.
-  package func release() { replies = [:] }
+  package func release() {
+    replies = [:]
+    voterChanges.release()
+    probes.release()
+  }
+
+  /// The connection on which a broker sent its heartbeats has ended.
+  package func lostConnection(to id: BrokerID, epoch: BrokerEpoch) {
+    guard isActive, !quorum.isVoter(id), let broker = quorum.image.broker(id), broker.epoch == epoch, !broker.fenced
+    else { return }
+    probes.probe(broker) { [weak self] in self?.step(.brokerUnreachable(id, epoch: epoch)) }
+  }
+
+  private func upkeep() {
+    guard isActive else { return upkeepTimer?.stop() ?? () }
+    describeQuorum()
+    voterChanges.upkeep { state.isDrained($0) }
+  }
+
+  /// Tells the controller who votes and who follows.
+  private func describeQuorum() {
+    let raft = quorum.raft
+    step(
+      .quorumChanged(
+        QuorumView(
+          leader: raft.identity.id, voters: raft.voters.map(\.id), observers: raft.observerProgress.map(\.replica.id),
+          inSync: raft.nodesInSync, isStored: quorum.metadataLog.voters != nil)))
+  }
 
   // MARK: events of the quorum
 
@@ -68,6 +106,8 @@ package final class ControllerHost {
     else { return }
     pendingActivation = nil
     log.info("active controller", "epoch=\(epoch)")
+    upkeepTimer?.start(after: .milliseconds(200), every: .milliseconds(200))
+    describeQuorum()
     step(
       .becameActive(
         epoch: epoch, image: quorum.image, nextOffset: quorum.metadataLog.endOffset,
@@ -174,10 +214,16 @@ package final class ControllerHost {
   ) {
     let token = ControllerRequestToken(nextToken)
     nextToken += 1
-    replies[token] = { response in
+    if isActive, !Request.isUrgent { describeQuorum() }
+    replies[token] = { [weak self] response in
       let answer = response as? Request.Response
       invariant((answer == nil) == (response == nil), "the controller's answer is not a \(Request.Response.name)")
-      reply(answer)
+      guard let change = request as? any VoterRequest, (answer as? any SingleErrorResponse)?.errorCode == 0 else {
+        return reply(answer)
+      }
+      self?.voterChanges.begin(change) { outcome in
+        reply(outcome.map { $0.code == .none ? answer : request.failed($0.code, $0.message) } ?? nil)
+      }
     }
     step(.request(token, request, version: version, from: client))
   }

@@ -25,6 +25,7 @@ package final class MetadataLog: RaftLog {
   private var syncedMark: SyncedMark?
   /// A description of the damage that was found when the log was opened. Nil if there was none.
   package private(set) var damage: String?
+  private(set) var voterHistory = VoterHistory()
 
   /// Opens the log after a clean or unclean shutdown.
   ///
@@ -71,7 +72,12 @@ package final class MetadataLog: RaftLog {
       try log.truncateFully(startingAt: newest.offset)
     }
     bytesSinceSnapshot = log.sizeInBytes
+    do throws(RaftLogError) { voterHistory = try readVoterHistory() } catch {
+      if beforeLoss != nil { throw .refused("cannot read the voters in \(directory): \(error)") }
+    }
   }
+
+  package var voters: VoterSet? { voterHistory.latest }
 
   package var sizeInBytes: Int { log.sizeInBytes }
   package var segmentCount: Int { log.segmentCount }
@@ -125,6 +131,14 @@ package final class MetadataLog: RaftLog {
     return try append(Self.built(builder)[...], epoch: epoch)
   }
 
+  package func appendVoters(_ voters: [QuorumVoter], epoch: LeaderEpoch) throws(RaftLogError) -> Offset {
+    var builder = RecordBatchBuilder(isControl: true)
+    StoredVoters.append(voters, isFirst: self.voters == nil, to: &builder, now: wallClock())
+    let end = try append(Self.built(builder)[...], epoch: epoch)
+    voterHistory.append(VoterSet(voters, at: end - 1))
+    return end
+  }
+
   package func appendFetched(_ records: ArraySlice<UInt8>, leaderEpoch: LeaderEpoch) throws(RaftLogError) {
     let outcome: Result<Void, RaftLogError> = records.withUnsafeBytes { bytes in
       do throws(RaftLogError) {
@@ -152,11 +166,13 @@ package final class MetadataLog: RaftLog {
       throw .corrupt("the batch at offset \(expected) does not continue the log: \(error)")
     }
     guard batches.position == bytes.count else { throw .corrupt("the last batch is incomplete") }
+    let sets = try StoredVoters.read(bytes).sets
     do throws(LogError) {
       _ = try log.appendAsFollower(bytes, now: wallClock())
     } catch {
       throw .storage("\(error)")
     }
+    for set in sets { voterHistory.append(set) }
   }
 
   package func truncate(to offset: Offset) throws(RaftLogError) {
@@ -164,6 +180,7 @@ package final class MetadataLog: RaftLog {
       let wasSynced = offset < flushedOffset
       if wasSynced { try syncedMark?.write(offset, isDurable: true) }
       try log.truncate(to: offset)
+      voterHistory.truncate(to: log.logEndOffset)
       // Otherwise the records could return after a power failure. `flush()` only looks for new records.
       if wasSynced { try log.flush() }
       flushedOffset = min(flushedOffset, offset)
@@ -193,11 +210,11 @@ package final class MetadataLog: RaftLog {
 
   /// Throws `storage` if the file was damaged since the start. The next start repairs it. Otherwise a voter that needs
   /// these records would ask for them for ever.
-  package func read(from offset: Offset, maxBytes: Int) throws(RaftLogError) -> [UInt8] {
+  package func read(from offset: Offset, upTo end: Offset, maxBytes: Int) throws(RaftLogError) -> [UInt8] {
     let bytes: [UInt8]
     do throws(LogError) {
       guard
-        let slice = try log.locate(from: offset, maxBytes: maxBytes, upTo: log.logEndOffset, minOneBatch: true)
+        let slice = try log.locate(from: offset, maxBytes: maxBytes, upTo: end, minOneBatch: true)
       else { return [] }
       bytes = try Self.bytes(of: slice)
     } catch { throw .storage("\(error)") }
@@ -284,6 +301,7 @@ package final class MetadataLog: RaftLog {
       try log.flush()
       try syncedMark?.write(id.offset)
     } catch { throw .storage("\(error)") }
+    voterHistory = VoterHistory(try voters(inSnapshot: id))
     flushedOffset = id.offset
     bytesSinceSnapshot = 0
   }
@@ -305,7 +323,9 @@ package final class MetadataLog: RaftLog {
 
   /// A snapshot that another thread can write. Pass it to `adopt` afterwards.
   package func draftSnapshot(_ id: SnapshotID) -> SnapshotDraft {
-    SnapshotDraft(id: id, path: path(of: id) + ".part", files: files, logBytes: bytesSinceSnapshot)
+    SnapshotDraft(
+      id: id, voters: flaw("snapshots lack the voters") ? nil : voterHistory.latest(below: id.offset)?.voters,
+      path: path(of: id) + ".part", files: files, logBytes: bytesSinceSnapshot)
   }
 
   /// Adds a finished snapshot of committed state. Returns false if a newer one was fetched meanwhile.

@@ -3,13 +3,15 @@ import Primitives
 import Records
 import Wire
 
-/// The content of a metadata snapshot (KIP-630): a header control record, the state as records, and a footer.
+/// The content of a metadata snapshot (KIP-630): a header with the voters, the state as records, and a footer.
 package enum MetadataSnapshot {
   private static let recordsPerBatch = 1000
   private static let bytesPerBatch = 1 << 20
 
   /// - Parameter now: milliseconds since 1970, for the header.
-  package static func encode(_ records: [MetadataRecord], now: Int64) throws(RaftLogError) -> [UInt8] {
+  package static func encode(
+    _ records: [MetadataRecord], voters: [QuorumVoter]? = nil, now: Int64
+  ) throws(RaftLogError) -> [UInt8] {
     var offset = Offset.zero
     var content: [UInt8] = []
     func add(_ builder: RecordBatchBuilder) throws(RaftLogError) {
@@ -20,6 +22,7 @@ package enum MetadataSnapshot {
     header.lastContainedLogTimestamp = now
     var control = RecordBatchBuilder(baseOffset: offset, leaderEpoch: .zero, isControl: true)
     control.append(key: ControlRecordType.snapshotHeader.key, value: header.encoded(version: 0), timestamp: now)
+    if let voters { StoredVoters.append(voters, isFirst: true, to: &control, now: now) }
     try add(control)
     var index = 0
     while index < records.count {

@@ -32,7 +32,7 @@ extension QuorumNode {
     topic.partitions = [partition]
     response.topics = [topic]
     if version >= 2 {
-      response.nodes = members.voters.map { voter in
+      response.nodes = raft.voterAddresses.map { voter in
         var node = DescribeQuorumResponse.Node()
         node.nodeId = voter.id.rawValue
         var listener = DescribeQuorumResponse.Listener()
@@ -49,6 +49,7 @@ extension QuorumNode {
   private func own(_ wall: Int64) -> DescribeQuorumResponse.ReplicaState {
     var state = DescribeQuorumResponse.ReplicaState()
     state.replicaId = members.nodeID.rawValue
+    state.replicaDirectoryId = raft.identity.directoryID
     state.logEndOffset = metadataLog.endOffset.rawValue
     state.lastFetchTimestamp = wall
     state.lastCaughtUpTimestamp = wall

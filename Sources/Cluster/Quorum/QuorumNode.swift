@@ -30,14 +30,16 @@ package final class QuorumNode {
   weak var controller: ControllerHost?
   /// Called when this node learns who leads an epoch.
   var leaderElected: ((BrokerID) -> Void)?
+  /// Called when `image` has changed.
+  package var applied: (() -> Void)?
   /// Ends the process, because it can no longer keep its guarantees.
   package var failed: ((String) -> Void)?
   private let stateFile: QuorumStateFile
   package let loop: any Loop
   package let log: Logger
-  private var peers: [BrokerID: PeerChannel]
+  private let peers: VoterChannels
   /// For inquiries. Responses arrive in the order of the requests, so inquiries would wait behind long polls.
-  private var inquirers: [BrokerID: PeerChannel]
+  private let inquirers: VoterChannels
   /// `image` has all records below this offset.
   package private(set) var appliedOffset: Offset = .zero
   /// The epoch of the last applied record. The log may also have records of a newer epoch that are not committed.
@@ -60,6 +62,7 @@ package final class QuorumNode {
   private let snapshotAfterBytes: Int
   private var hasFailed = false
   private var wasIncomplete = false
+  private var wasDenied = false
 
   package init(
     _ loop: any Loop, members: QuorumMembers, settings: SettingSources, directoryID: UUID128, metadataLog: MetadataLog,
@@ -80,12 +83,13 @@ package final class QuorumNode {
     configuration.fetchMaxWait = min(configuration.fetchMaxWait, configuration.fetchTimeout / 6)
     raft = RaftNode(
       identity: ReplicaKey(id: members.nodeID, directoryID: directoryID), clusterID: members.clusterID,
-      voters: members.voters.map { ReplicaKey(id: $0.id) }, configuration: configuration,
+      voters: members.voters.map { ReplicaKey(id: $0.id) }, addresses: members.voters + members.bootstrapServers,
+      mayVote: members.isController, configuration: configuration,
       // Without the file, the disk is new, and the node may have forgotten what it promised.
       persisted: try stateFile.read() ?? QuorumState(isIncomplete: true), log: metadataLog, random: random,
       now: loop.now)
-    peers = members.channels("node-\(members.nodeID)", on: loop, log)
-    inquirers = members.channels("node-\(members.nodeID)", on: loop, log)
+    peers = VoterChannels("node-\(members.nodeID)", members, on: loop, log)
+    inquirers = VoterChannels("node-\(members.nodeID)", members, on: loop, log)
     stalls = StallWatch(loop)
     stalls.stalled = { [weak self] span in
       self?.controller?.step(.stalled(span))
@@ -95,10 +99,14 @@ package final class QuorumNode {
       self?.stalls.check()
       self?.step(.timer)
     }
-    for (id, channel) in peers {
-      channel.unreachable = { [weak self] in
-        self?.step(.peerUnreachable(id))
-        self?.controller?.step(.brokerUnreachable(id, epoch: nil))
+    peers.made = { [weak self] channel in
+      let id = channel.peer
+      // Dozens of brokers need not knock twenty times a second at a voter that is down.
+      if !members.isController { channel.retryPause = .seconds(1) }
+      channel.unreachable = {
+        guard let self else { return }
+        self.step(.peerUnreachable(id))
+        if self.isVoter(id) { self.controller?.step(.brokerUnreachable(id, epoch: nil)) }
       }
     }
   }
@@ -114,15 +122,39 @@ package final class QuorumNode {
       log.info(
         "metadata is new or incomplete", "next=\"no vote until it is copied, or all voters have compared logs\"")
     }
-    for channel in peers.inOrder { channel.keepConnected() }
+    if raft.voters.isEmpty {
+      log.info(
+        "asks the bootstrap servers for the quorum",
+        "next=\"if this node is to found a new cluster, set controller.quorum.voters\"")
+    } else if isVoter(members.nodeID), !members.isController {
+      log.warn("is a voter, but no controller", "next=\"add controller to process.roles, or remove the vote\"")
+    }
+    watchVoters()
     step(.timer)
+  }
+
+  /// Stays connected to the voters and the leader, so that a refused connection shows their death at once.
+  private func watchVoters() {
+    let watched = (raft.voters.map(\.id) + [raft.leaderID].compactMap(\.self)).filter { $0 != members.nodeID }
+    for id in watched { peers.channel(to: raft.address(of: id))?.keepConnected() }
+    guard raft.leaderID != nil else { return }
+    peers.close(except: watched)
+    inquirers.close(except: raft.possibleVoters)
+  }
+
+  package func isVoter(_ id: BrokerID) -> Bool { raft.voters.contains { $0.id == id } }
+
+  /// Whether this node has no vote, and no record that is still uncommitted could give it back.
+  package var isObserverForCertain: Bool {
+    !isVoter(members.nodeID) && metadataLog.voters?.offset ?? .none < appliedOffset
   }
 
   package func close() {
     isClosed = true
     timer?.close()
     stalls.close()
-    for channel in peers.inOrder + inquirers.inOrder { channel.close() }
+    peers.close()
+    inquirers.close()
     metadataLog.close()
   }
 
@@ -130,12 +162,13 @@ package final class QuorumNode {
   package func release() {
     replies = [:]
     proposals = [:]
-    peers = [:]
-    inquirers = [:]
+    applied = nil
+    peers.release()
+    inquirers.release()
   }
 
-  /// Peers whose processes ended and have not returned.
-  package var unreachablePeers: [BrokerID] { peers.values.filter(\.isKnownUnreachable).map(\.peer).sorted() }
+  /// Voters whose processes ended and have not returned.
+  package var unreachablePeers: [BrokerID] { peers.all.filter(\.isKnownUnreachable).map(\.peer).filter(isVoter) }
 
   // MARK: driving the core
 
@@ -182,15 +215,26 @@ package final class QuorumNode {
   func propose(
     _ batches: [[UInt8]], epoch: LeaderEpoch, _ done: @escaping (Result<OffsetAndEpoch, ProposalRefusal>) -> Void
   ) {
+    step(.propose(token(for: done), epoch: epoch, batches: batches))
+  }
+
+  /// The same for a new set of voters.
+  func propose(_ change: VoterChange, _ done: @escaping (Result<OffsetAndEpoch, ProposalRefusal>) -> Void) {
+    step(.changeVoters(token(for: done), change))
+  }
+
+  private func token(for done: @escaping (Result<OffsetAndEpoch, ProposalRefusal>) -> Void) -> RequestToken {
     let token = RequestToken(nextToken)
     nextToken += 1
     proposals[token] = done
-    step(.propose(token, epoch: epoch, batches: batches))
+    return token
   }
 
   private func perform(_ effect: RaftEffect) {
     switch effect {
     case .persist(let state):
+      // Nothing relies on the epoch of a node that never votes, and two syncs would delay its failover.
+      guard members.isController else { break }
       do throws(FileError) { try stateFile.write(state) } catch { fail("\(error)") }
       if wasIncomplete, !state.isIncomplete {
         wasIncomplete = false
@@ -208,7 +252,12 @@ package final class QuorumNode {
     case .leaderChanged(let leader, let epoch):
       log.info("quorum leader", "leader=\(leader.map { "\($0)" } ?? "none") epoch=\(epoch)")
       metrics.leaderChanged(to: leader, at: loop.now)
-      if let leader { leaderElected?(leader) }
+      guard let leader else { break }
+      watchVoters()
+      leaderElected?(leader)
+    case .votersChanged:
+      log.info("voters", "ids=\(raft.voters.map { "\($0.id)" }.joined(separator: ","))")
+      watchVoters()
     case .committed(let offset): apply(upTo: offset)
     case .snapshotInstalled(let id): load(id)
     case .truncated(let offset): log.warn("metadata log truncated", "to=\(offset)")
@@ -230,7 +279,7 @@ package final class QuorumNode {
   private func send(_ request: RaftRequest, to peer: BrokerID, _ id: RequestID) {
     var isInquiry = false
     if case .fetch(let fetch) = request { isInquiry = fetch.isInquiry }
-    guard let channel = isInquiry ? inquirers[peer] : peers[peer] else {
+    guard let channel = (isInquiry ? inquirers : peers).channel(to: raft.address(of: peer)) else {
       return pending.append(.requestFailed(to: peer, id))
     }
     func send<R: RequestMessage>(_ message: R, _ version: Int16, _ core: @escaping (R.Response) -> RaftResponse) {
@@ -247,12 +296,24 @@ package final class QuorumNode {
       send(QuorumWire.wire(r), QuorumWire.beginVersion) { .beginQuorumEpoch(QuorumWire.core($0)) }
     case .endQuorumEpoch(let r):
       send(QuorumWire.wire(r), QuorumWire.endVersion) { .endQuorumEpoch(QuorumWire.core($0)) }
-    case .fetch(let r): send(QuorumWire.wire(r), QuorumWire.fetchVersion) { .fetch(QuorumWire.core($0)) }
+    case .fetch(let r):
+      send(QuorumWire.wire(r), QuorumWire.fetchVersion) { [weak self] in
+        self?.warnIfDenied($0.errorCode)
+        return .fetch(QuorumWire.core($0))
+      }
     case .fetchSnapshot(let r):
       send(QuorumWire.wire(r), QuorumWire.fetchSnapshotVersion) {
         .fetchSnapshot(QuorumWire.core($0, asked: r.snapshotID))
       }
     }
+  }
+
+  private func warnIfDenied(_ code: Int16) {
+    guard code == ErrorCode.clusterAuthorizationFailed.rawValue, !wasDenied else { return }
+    wasDenied = true
+    log.warn(
+      "the controllers do not let this node in",
+      "next=\"admit it with `streamsocial join`; the id of a removed node cannot be used again\"")
   }
 
   // MARK: committed records
@@ -297,6 +358,7 @@ package final class QuorumNode {
     }
     subscriber?.metadataCommitted(records, upTo: end)
     controller?.quorumCommitted(upTo: end)
+    applied?()
   }
 
   // MARK: snapshots
@@ -311,7 +373,8 @@ package final class QuorumNode {
     else { return }
     isSnapshotUnderWay = true
     let id = SnapshotID(
-      offset: appliedOffset, epoch: flaw("snapshots have the log's newest epoch") ? metadataLog.lastEpoch : appliedEpoch)
+      offset: appliedOffset, epoch: flaw("snapshots have the log's newest epoch") ? metadataLog.lastEpoch : appliedEpoch
+    )
     let draft = metadataLog.draftSnapshot(id)
     let time = loop.wallClock
     loop.offload { [image] in
@@ -353,5 +416,6 @@ package final class QuorumNode {
     image = fresh.replacing(image)
     metrics.counts.snapshotsLoaded += 1
     subscriber?.metadataReplaced(fresh, upTo: id.offset)
+    applied?()
   }
 }

@@ -61,8 +61,9 @@ package struct QuorumStateFile {
   }
 
   /// Throws if the node took part in a quorum of other voters than the settings name. If an entry of that list was
-  /// lost, this node could otherwise elect a controller without the rest. Apache Kafka refuses this, too.
-  package func checkVoters() throws(QuorumStateError) {
+  /// lost, this node could otherwise elect a controller without the rest. Apache Kafka refuses this, too. Call it only
+  /// if the log names no voters.
+  package func checkVoters(of node: BrokerID = .none) throws(QuorumStateError) {
     guard try read()?.isIncomplete == false, let bytes = try? files.contents(of: path, limit: 1 << 20) else { return }
     let text = String(decoding: bytes, as: UTF8.self)
     guard let start = text.firstRange(of: "\"currentVoters\":[")?.upperBound,
@@ -70,10 +71,10 @@ package struct QuorumStateFile {
     else { return }
     let known = text[start..<end].split(separator: "}").compactMap { Self.number("voterId", in: String($0)) }.sorted()
     let wanted = voters.map { Int64($0.rawValue) }.sorted()
-    guard !known.isEmpty, known != wanted else { return }
+    guard !known.isEmpty, known != wanted, !wanted.isEmpty || known.contains(Int64(node.rawValue)) else { return }
     throw QuorumStateError(
-      "The cluster was created with the voters \(known), but controller.quorum.voters has \(wanted). They cannot "
-        + "change, so correct the setting")
+      "The cluster was created with the voters \(known), but controller.quorum.voters has \(wanted). Correct the "
+        + "setting. To change the voters, start the cluster and use `streamsocial voters`")
   }
 
   /// Throws if the metadata belongs to another cluster. `meta.properties` may be missing, and records of another

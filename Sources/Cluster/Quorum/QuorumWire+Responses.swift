@@ -68,6 +68,12 @@ extension QuorumWire {
     data.partitions = [partition]
     var response = Wire.FetchResponse()
     response.responses = [data]
+    // Kafka names only the leader here.
+    response.nodeEndpoints = r.voters.map { voter in
+      var node = Wire.FetchResponse.NodeEndpoint()
+      (node.nodeId, node.host, node.port) = (voter.id.rawValue, voter.host, Int32(voter.port))
+      return node
+    }
     return response
   }
 
@@ -94,6 +100,8 @@ extension QuorumWire {
   private static func error(_ top: Int16, _ partition: Int16?) -> ErrorCode {
     ErrorCode(rawValue: top != 0 ? top : partition ?? ErrorCode.unknownServerError.rawValue) ?? .unknownServerError
   }
+
+  private static let mostVoters = 100
 
   private static func leader(_ id: Int32?) -> BrokerID? { id.flatMap { $0 >= 0 ? BrokerID($0) : nil } }
 
@@ -132,6 +140,10 @@ extension QuorumWire {
     if p.snapshotId.endOffset >= 0 {
       response.snapshotID = SnapshotID(
         offset: Offset(p.snapshotId.endOffset), epoch: LeaderEpoch(p.snapshotId.epoch))
+    }
+    response.voters = r.nodeEndpoints.prefix(mostVoters).compactMap { node in
+      guard node.nodeId >= 0, let port = UInt16(exactly: node.port) else { return nil }
+      return QuorumVoter(id: BrokerID(node.nodeId), host: node.host, port: port)
     }
     if case .owned(let bytes) = p.records { response.records = bytes }
     return response

@@ -8,6 +8,8 @@ import Wire
 /// `@unchecked` is safe: it uses only its own file.
 package struct SnapshotDraft: @unchecked Sendable {
   package let id: SnapshotID
+  /// Nil while the voters are those of the settings.
+  let voters: [QuorumVoter]?
   let path: String
   let files: any FileSystem
   /// The size of the log that this snapshot replaces. Bytes.
@@ -16,7 +18,7 @@ package struct SnapshotDraft: @unchecked Sendable {
   /// Writes and syncs the records. Returns their number.
   package func write(_ records: [MetadataRecord], now: Int64) -> Result<Int, RaftLogError> {
     do throws(RaftLogError) {
-      let content = try MetadataSnapshot.encode(records, now: now)
+      let content = try MetadataSnapshot.encode(records, voters: voters, now: now)
       do throws(FileError) {
         let file = try files.open(path, create: true)
         try file.truncate(to: 0)

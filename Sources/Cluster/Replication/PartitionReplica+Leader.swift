@@ -129,6 +129,15 @@ extension PartitionReplica {
     _ = withLeader { $0.waiting.complete(upTo: next, .none, into: &effects) }
   }
 
+  /// Whether writes wait for this follower, although it may not be in the ISR yet.
+  public func waits(for id: BrokerID, logEnd: Offset, at now: Instant) -> Bool {
+    guard case .leader(let leader) = role, let follower = leader.followers.first(where: { $0.id == id }) else {
+      return false
+    }
+    return leader.isInMaximalISR(id)
+      || follower.isCaughtUp(leaderEnd: logEnd, now: now, lagMax: configuration.replicaLagTimeMax)
+  }
+
   /// Nil if the high watermark stays where it is.
   private func nextHighWatermark(at now: Instant, logEnd: Offset) -> Offset? {
     guard logEnd > highWatermark, case .leader(let leader) = role, leader.isr.count >= effectiveMinInSyncReplicas else {

@@ -5,8 +5,11 @@
 
 #include "CLinuxFiles.h"
 
-#ifdef __linux__
 #include <fcntl.h>
+#include <unistd.h>
+
+#ifdef __linux__
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 
 int64_t file_birth(const char *path) {
@@ -20,6 +23,16 @@ void start_writing(int file, int64_t position, int64_t count) {
   // An error does not matter here: the next sync of the file reports it.
   (void)sync_file_range(file, position, count, SYNC_FILE_RANGE_WRITE);
 }
+
+// Sending the bytes to /dev/null waits for the disk, but copies nothing.
+static ssize_t skip(int file, off_t position, size_t count) {
+  int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+  if (nowhere < 0) return -1;
+  (void)posix_fadvise(file, 0, 0, POSIX_FADV_SEQUENTIAL);
+  ssize_t done = sendfile(nowhere, file, &position, count);
+  close(nowhere);
+  return done;
+}
 #else
 int64_t file_birth(const char *path) {
   (void)path;
@@ -31,4 +44,16 @@ void start_writing(int file, int64_t position, int64_t count) {
   (void)position;
   (void)count;
 }
+
+static ssize_t skip(int file, off_t position, size_t count) {
+  char scratch[64 << 10];
+  return pread(file, scratch, count < sizeof scratch ? count : sizeof scratch, position);
+}
 #endif
+
+void load_into_cache(const char *path, int64_t position, int64_t count) {
+  int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (file < 0) return;
+  for (ssize_t done; count > 0 && (done = skip(file, position, (size_t)count)) > 0; count -= done) position += done;
+  close(file);
+}

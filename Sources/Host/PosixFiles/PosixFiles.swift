@@ -128,6 +128,11 @@ public final class PosixFileSystem: FileSystem, Sendable {
     start_writing(descriptor, Int64(range.lowerBound), Int64(range.count))
   }
 
+  public func load(_ range: Range<Int>, of path: String) {
+    guard !isShortOfFiles else { return }
+    load_into_cache(path, Int64(range.lowerBound), Int64(range.count))
+  }
+
   public func space(at path: String) -> DiskSpace? {
     var status = statvfs()
     guard statvfs(path, &status) == 0 else { return nil }

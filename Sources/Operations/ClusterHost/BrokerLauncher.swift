@@ -29,16 +29,13 @@ package enum CommonProperties {
   package static func of(_ broker: Int32, _ options: ClusterOptions) -> [BrokerProperty] {
     let replicas = min(3, options.brokerCount)
     let minimum = max(1, min(2, options.brokerCount - 1))
-    let voters = options.brokerIDs.map { "\($0)@127.0.0.1:\(options.controllerPort(of: $0))" }
+    let node = options.nodes.first { $0.id == broker } ?? LocalNode(id: broker, roles: .broker)
     let client = "PLAINTEXT://127.0.0.1:\(options.clientPort(of: broker))"
-    return [
-      BrokerProperty("process.roles", "broker,controller"),
-      BrokerProperty("node.id", "\(broker)"),
-      BrokerProperty("listeners", "\(client),CONTROLLER://127.0.0.1:\(options.controllerPort(of: broker))"),
-      BrokerProperty("advertised.listeners", client),
+    return [BrokerProperty("process.roles", node.roles.rawValue), BrokerProperty("node.id", "\(broker)")]
+      + (node.rack.map { [BrokerProperty("broker.rack", $0)] } ?? []) + listeners([client], of: broker, options)
+      + quorum(of: node, options) + [
       BrokerProperty("controller.listener.names", "CONTROLLER"),
       BrokerProperty("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"),
-      BrokerProperty("controller.quorum.voters", voters.joined(separator: ",")),
       BrokerProperty("log.dirs", "\(options.directory(of: broker))/data"),
       BrokerProperty("num.partitions", "3"),
       BrokerProperty("default.replication.factor", "\(replicas)"),
@@ -49,6 +46,26 @@ package enum CommonProperties {
       BrokerProperty("transaction.state.log.min.isr", "\(minimum)"),
       BrokerProperty("group.initial.rebalance.delay.ms", "0"),
     ]
+  }
+
+  /// The listeners for the node's roles.
+  static func listeners(_ ofBroker: [String], of id: Int32, _ options: ClusterOptions) -> [BrokerProperty] {
+    let own = options.brokerIDs.contains(id) ? ofBroker : []
+    let controller = options.controllerIDs.contains(id) ? ["CONTROLLER://127.0.0.1:\(options.controllerPort(of: id))"] : []
+    return [
+      BrokerProperty("listeners", (own + controller).joined(separator: ",")),
+      BrokerProperty("advertised.listeners", (own.isEmpty ? controller : own).joined(separator: ",")),
+    ]
+  }
+
+  /// A controller that came later must not name the first voters, because it is not one of them.
+  private static func quorum(of node: LocalNode, _ options: ClusterOptions) -> [BrokerProperty] {
+    func address(_ id: Int32) -> String { "127.0.0.1:\(options.controllerPort(of: id))" }
+    let voters = options.firstVoters.map { "\($0)@\(address($0))" }.joined(separator: ",")
+    let servers = options.controllerIDs.map(address).joined(separator: ",")
+    let isLater = node.roles.hasController && !options.firstVoters.contains(node.id)
+    return (isLater ? [] : [BrokerProperty("controller.quorum.voters", voters)])
+      + (options.controllerIDs == options.firstVoters ? [] : [BrokerProperty("controller.quorum.bootstrap.servers", servers)])
   }
 
   /// Joins several lists to one text. If several lines have the same name, the last one wins.

@@ -2,7 +2,9 @@
 struct BrokerProgram: ManagedProgram {
   let id: Int32
   let clusterID: String
-  let options: ClusterOptions
+  /// The cluster's nodes may change while it runs.
+  let currentOptions: @Sendable () -> ClusterOptions
+  private var options: ClusterOptions { currentOptions() }
   let launcher: any BrokerLauncher
   /// Nil for a cluster without encryption and logins.
   let security: ClusterSecurity?
@@ -15,6 +17,7 @@ struct BrokerProgram: ManagedProgram {
   var stopLimit: Duration { launcher.stopLimit }
 
   func prepare() async throws(ClusterError) {
+    let options = options
     let directory = options.directory(of: id)
     try LocalFiles.makeDirectory("\(directory)/data")
     let properties =
@@ -26,6 +29,9 @@ struct BrokerProgram: ManagedProgram {
   }
 
   func command() throws(ClusterError) -> ChildProcess.Command { try launcher.command(for: id, options) }
+
+  /// A node leaves this file when it is removed from its cluster.
+  var isFinished: Bool { LocalFiles.exists("\(options.directory(of: id))/data/removed") }
 
   func isUp() async -> Bool { accepts() }
 }

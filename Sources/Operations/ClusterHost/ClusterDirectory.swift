@@ -11,15 +11,24 @@ public struct ClusterDirectory: Sendable {
   /// The content of `cluster.json`.
   public struct Description: Sendable, Equatable {
     public var engine: EngineKind
+    /// The number of brokers that founded it.
     public var brokerCount: Int
+    public var nodes: [LocalNode]
     public var portBase: Int
     public var bootstrapServers: String
-    /// The first broker's metrics port; the others follow. Nil if this cluster serves no metrics.
+    /// The first broker's metrics port. Nil if this cluster serves no metrics.
     public var metricsPortBase: Int?
 
     /// The URL of a broker's `/metrics`. Nil if it has none.
     public func metricsURL(of broker: Int32) -> String? {
-      metricsPortBase.map { "http://127.0.0.1:\($0 + Int(broker) - 1)/metrics" }
+      metricsPortBase.map { _ in "http://127.0.0.1:\(options.metricsPort(of: broker))/metrics" }
+    }
+
+    /// Options for the same nodes and ports.
+    public var options: ClusterOptions {
+      var options = ClusterOptions()
+      (options.engine, options.brokerCount, options.presentNodes, options.portBase) = (engine, brokerCount, nodes, portBase)
+      return options
     }
   }
 
@@ -42,12 +51,16 @@ public struct ClusterDirectory: Sendable {
     guard let json = try? JSON(parsing: text), let name = json["engine"]?.string,
       let engine = EngineKind(rawValue: name), let brokers = json["brokers"]?.integer,
       let port = json["port"]?.integer, let servers = json["bootstrap_servers"]?.string,
-      (0...9).contains(brokers), [port, json["metrics_port"]?.integer ?? 1].allSatisfy({ (1...65535).contains($0) }),
-      // A flipped digit makes them differ.
-      servers == (0..<brokers).map({ "127.0.0.1:\(port + $0)" }).joined(separator: ",")
+      case let founders = json["founders"]?.integer ?? brokers, (0...LocalNode.most).contains(founders),
+      [port, json["metrics_port"]?.integer ?? 1].allSatisfy({ (1...65535).contains($0) })
     else { return nil }
+    var options = ClusterOptions()
+    (options.brokerCount, options.portBase) = (founders, port)
+    options.presentNodes = json["nodes"]?.array?.compactMap(LocalNode.init)
+    // A flipped digit makes them differ.
+    guard servers == options.servers, brokers == options.brokerIDs.count else { return nil }
     return Description(
-      engine: engine, brokerCount: brokers, portBase: port, bootstrapServers: servers,
+      engine: engine, brokerCount: founders, nodes: options.nodes, portBase: port, bootstrapServers: servers,
       metricsPortBase: json["metrics_port"]?.integer)
   }
 
@@ -60,11 +73,18 @@ public struct ClusterDirectory: Sendable {
           "\(path) has a cluster of engine \(present.engine.rawValue), not \(options.engine.rawValue); "
             + "choose another --data-dir or --engine \(present.engine.rawValue)")
       }
+      let brokers = present.options.brokerIDs.count
       guard present.brokerCount == options.brokerCount else {
         throw ClusterError(
           .environment,
-          "\(path) has a cluster of \(present.brokerCount) brokers, not \(options.brokerCount); choose another "
-            + "--data-dir or --brokers \(present.brokerCount)")
+          "\(path) has a cluster of \(brokers) brokers, not \(options.brokerCount); choose another --data-dir or "
+            + "--brokers \(brokers). To let it grow, start it and run: "
+            + ClusterPlace.directory(path).command("nodes add"))
+      }
+      guard present.portBase == options.portBase || options.controllerIDs == options.firstVoters else {
+        throw ClusterError(
+          .notPossible,
+          "the controllers in \(path) have changed, and the metadata has their ports; keep --port \(present.portBase)")
       }
     }
   }
@@ -72,12 +92,13 @@ public struct ClusterDirectory: Sendable {
   /// Makes this the directory of the described cluster. Returns the cluster's id.
   package func claim(for options: ClusterOptions, servesMetrics: Bool = false) throws(ClusterError) -> String {
     let json: JSON = [
-      "engine": .string(options.engine.rawValue), "brokers": .integer(options.brokerCount),
+      "engine": .string(options.engine.rawValue), "brokers": .integer(options.brokerIDs.count),
+      "founders": .integer(options.brokerCount), "nodes": options.nodes.json,
       "port": .integer(options.portBase), "bootstrap_servers": .string(options.servers),
       "metrics_port": servesMetrics ? .integer(options.metricsPort(of: 1)) : .null,
     ]
     for name in ["cluster.json", Self.copy] { try LocalFiles.write(json.text() + "\n", to: "\(path)/\(name)") }
-    return try clusterID()
+    return try clusterID(of: options.nodes)
   }
 
   /// The URL of this cluster's dashboard, while one runs.
@@ -94,10 +115,10 @@ public struct ClusterDirectory: Sendable {
   ///
   /// The brokers' directories also have the id. If they agree on another one, the file is damaged or missing, and is
   /// written again.
-  private func clusterID() throws(ClusterError) -> String {
+  private func clusterID(of nodes: [LocalNode]) throws(ClusterError) -> String {
     let file = "\(path)/cluster.id"
     let known = LocalFiles.read(file).map { String($0.prefix { !$0.isNewline }) }
-    let others = Set((1...9).compactMap(clusterID(ofBroker:)))
+    let others = Set(nodes.compactMap { clusterID(ofBroker: Int($0.id)) })
     if others.count == 1, let id = others.first {
       if id != known { try LocalFiles.write(id + "\n", to: file) }
       return id

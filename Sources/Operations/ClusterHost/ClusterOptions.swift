@@ -13,9 +13,14 @@ public enum EngineKind: String, CaseIterable, Sendable {
 /// The options for starting a cluster, the same for every engine.
 public struct ClusterOptions: Sendable, Equatable {
   public var engine: EngineKind = .embedded
-  /// The number of brokers, with ids 1…count. `external` ignores it.
+  /// The number of brokers that found the cluster, with ids 1…count. `external` ignores it.
   public var brokerCount: Int = 3
+  /// Over how many racks these are spread. 0 for none.
+  public var rackCount = 0
+  /// The nodes of an existing cluster, which may have grown or shrunk. Nil for a new one.
+  public var presentNodes: [LocalNode]?
   /// The first broker's client port. Clients: base, base + 1, …; controllers: base + 10, …; metrics: base + 312, ….
+  /// Each node from 11 on has four ports in a row, from base + 400 on.
   public var portBase: Int = 9092
   /// The directory for data, logs and the supervisor's state.
   public var dataDirectory: String = ClusterPlace.usualDirectory
@@ -34,14 +39,33 @@ public struct ClusterOptions: Sendable, Equatable {
     engine == .external ? bootstrapServers : brokerIDs.map { "127.0.0.1:\(clientPort(of: $0))" }.joined(separator: ",")
   }
 
-  public func clientPort(of broker: Int32) -> Int { portBase + Int(broker) - 1 }
-  public func controllerPort(of broker: Int32) -> Int { portBase + 9 + Int(broker) }
+  public func clientPort(of broker: Int32) -> Int { port(of: broker, first: 0, place: 0) }
+  public func controllerPort(of broker: Int32) -> Int { port(of: broker, first: 10, place: 1) }
   /// The port on which brokers of a secure cluster replicate.
-  public func replicationPort(of broker: Int32) -> Int { portBase + 19 + Int(broker) }
+  public func replicationPort(of broker: Int32) -> Int { port(of: broker, first: 20, place: 2) }
   /// The port of a broker's `/metrics`. By default 9404, 9405, …, the usual ports of JMX exporters.
-  public func metricsPort(of broker: Int32) -> Int { portBase + 311 + Int(broker) }
+  public func metricsPort(of broker: Int32) -> Int { port(of: broker, first: 312, place: 3) }
+
+  private func port(of node: Int32, first: Int, place: Int) -> Int {
+    node <= 10 ? portBase + first + Int(node) - 1 : portBase + 400 + 4 * (Int(node) - 11) + place
+  }
+
   public func directory(of broker: Int32) -> String { "\(dataDirectory)/broker-\(broker)" }
-  public var brokerIDs: [Int32] { engine == .external ? [] : (0..<brokerCount).map { Int32($0) + 1 } }
+  public var brokerIDs: [Int32] { nodes.filter(\.roles.hasBroker).map(\.id) }
+  public var nodes: [LocalNode] { presentNodes ?? founders }
+
+  /// In a small cluster, all nodes vote. In a large one, three do.
+  var founders: [LocalNode] {
+    (0..<(engine == .external ? 0 : brokerCount)).map { index in
+      LocalNode(
+        id: Int32(index) + 1, roles: brokerCount < 10 || index < 3 ? .both : .broker,
+        rack: rackCount > 0 ? String(UnicodeScalar(UInt8(97 + index % min(26, rackCount)))) : nil)
+    }
+  }
+
+  /// The voters in `controller.quorum.voters`.
+  var firstVoters: [Int32] { founders.filter(\.roles.hasController).map(\.id) }
+  var controllerIDs: [Int32] { nodes.filter(\.roles.hasController).map(\.id) }
 
   /// Creates the cluster for these options, without starting it. Nil for brokers that run elsewhere.
   public func makeCluster() throws(ClusterError) -> LocalCluster? {

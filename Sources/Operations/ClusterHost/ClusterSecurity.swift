@@ -35,11 +35,7 @@ public struct ClusterSecurity: Sendable {
   /// - Parameter say: gets warnings about certificates.
   static func prepare(_ options: ClusterOptions, say: (String) -> Void) throws(ClusterError) -> ClusterSecurity {
     let security = ClusterSecurity(directory: options.dataDirectory)
-    for broker in options.brokerIDs {
-      try LocalFiles.makeDirectory(options.directory(of: broker))
-      try security.certificates.provide(
-        node: broker, hosts: ["127.0.0.1", "::1", "localhost"], in: security.certificateFile(of: broker), say: say)
-    }
+    for node in options.nodes { try security.provideCertificate(of: node.id, options, say: say) }
     if let warning = security.certificates.warning { say(warning) }
     let file = clientFile(in: options.dataDirectory)
     // The ports may have changed since the last start. Everything else stays, also the user's changes.
@@ -47,6 +43,11 @@ public struct ClusterSecurity: Sendable {
     try LocalFiles.write(PropertiesFile.text(text, setting: serversName, to: options.servers), to: file)
     try CommandConfig.useFile(ofClusterIn: options.dataDirectory)
     return security
+  }
+
+  func provideCertificate(of node: Int32, _ options: ClusterOptions, say: (String) -> Void) throws(ClusterError) {
+    try LocalFiles.makeDirectory(options.directory(of: node))
+    try certificates.provide(node: node, hosts: ["127.0.0.1", "::1", "localhost"], in: certificateFile(of: node), say: say)
   }
 
   /// After the cluster's directory was moved or restored elsewhere, its clients must find the authority there.
@@ -60,7 +61,7 @@ public struct ClusterSecurity: Sendable {
   }
 
   /// A value of a client file, with its placeholders replaced.
-  private static func setting(_ name: String, in file: String) throws(ClusterError) -> String? {
+  static func setting(_ name: String, in file: String) throws(ClusterError) -> String? {
     let properties = PropertiesFile(LocalFiles.read(file) ?? "", name: file)
     do { return try properties.settings(from: .system) { $0 == name }.first { $0.key == name }?.value } catch {
       throw ClusterError(.environment, error.description)
@@ -79,8 +80,8 @@ public struct ClusterSecurity: Sendable {
       """
   }
 
-  private static let module = "org.apache.kafka.common.security.plain.PlainLoginModule"
-  private static let scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
+  static let module = "org.apache.kafka.common.security.plain.PlainLoginModule"
+  static let scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
   private static let authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
   /// A broker's settings. All but the last work with Apache Kafka, too.
@@ -94,13 +95,12 @@ public struct ClusterSecurity: Sendable {
         .environment,
         "\(file) does not have the administrator's password. To get a new one, delete this file and add --secure")
     }
-    let nodeNames = options.brokerIDs.map { "User:CN=node-\($0)" }
+    // Nodes that came later have their rights by their admission. Apache Kafka needs their names, too.
+    let nodeNames = options.nodes.map { "User:CN=node-\($0.id)" }
     let host = "127.0.0.1"
     let clients = "CLIENTS://\(host):\(options.clientPort(of: broker))"
     let nodes = "NODES://\(host):\(options.replicationPort(of: broker))"
-    return [
-      ("listeners", "\(clients),\(nodes),CONTROLLER://\(host):\(options.controllerPort(of: broker))"),
-      ("advertised.listeners", "\(clients),\(nodes)"),
+    return CommonProperties.listeners([clients, nodes], of: broker, options) + [
       ("listener.security.protocol.map", "CLIENTS:SASL_SSL,NODES:SSL,CONTROLLER:SSL"),
       ("inter.broker.listener.name", "NODES"),
       ("ssl.keystore.type", "PEM"), ("ssl.keystore.location", certificateFile(of: broker)),

@@ -34,6 +34,9 @@ public enum CommandConfig {
   /// The file that the user named. Nil if there is none, or if it is the file in a cluster's directory.
   private static let choice = Mutex<Choice?>(nil)
 
+  /// The file that this process's clients use. Nil if there is none.
+  static var file: String? { environmentVariable(variable) }
+
   /// `bootstrap.servers` in the file that the user named.
   public static var servers: String? { choice.withLock { $0?.servers } }
   /// The option for suggested commands, with a leading space. Empty if the file comes from an environment variable.

@@ -22,12 +22,12 @@ public struct LocalBroker: Sendable, Equatable {
         "there is no cluster in \(path); start one with: \(ClusterPlace.directory(path).command("up"))")
     }
     let answer = try? await JSON(parsing: SupervisorDirectory(path).ask("processes"))
-    return (0..<description.brokerCount).map { index in
-      let id = Int32(index + 1)
+    return description.options.brokerIDs.map { id in
       let entry = answer?.array?.first { $0["id"] == id.json }
       return LocalBroker(
         id: id, processID: entry?["pid"]?.integer.map(Int32.init(truncatingIfNeeded:)),
-        state: entry?["state"]?.string ?? "stopped", port: entry?["port"]?.integer ?? description.portBase + index,
+        state: entry?["state"]?.string ?? "stopped",
+        port: entry?["port"]?.integer ?? description.options.clientPort(of: id),
         metricsURL: description.metricsURL(of: id), endedInOrder: entry?["ended_in_order"]?.bool)
     }
   }

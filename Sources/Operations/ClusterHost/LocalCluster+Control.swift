@@ -2,11 +2,12 @@ import JSON
 
 extension LocalCluster {
   /// Executes one line from the control socket: `kill ID`, `pause ID`, `resume ID`, `start ID` or `processes`. The
-  /// answer to `processes` is a JSON array. The other answers are `ok` or `error: …`.
+  /// answer to `processes` is a JSON array. The other answers are `ok` or `error: …`. `changeNodes` has more.
   public func carryOut(_ line: String) async -> String {
     let words = line.split(separator: " ")
     do throws(ClusterError) {
       if words.first == "processes" { return brokerStates().json.text() }
+      if let answer = try await changeNodes(line) { return answer }
       guard words.count == 2, let command = ProcessCommand(rawValue: String(words[0])), let broker = Int32(words[1])
       else { return "error: unknown request: \(line)" }
       try await process(broker).carryOut(command)

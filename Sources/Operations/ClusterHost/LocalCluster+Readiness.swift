@@ -30,8 +30,8 @@ extension LocalCluster {
       let connection = try await BrokerConnection.connect(toAnyOf: bootstrapServers, timeout: .seconds(2))
       let brokers = try await connection.clusterState(ofTopics: [], timeout: .seconds(2)).brokers.map(\.id)
       // Ask this last, and only when all brokers are there, because without a controller the broker delays its answer.
-      guard brokers == brokerIDs, try await connection.activeController(timeout: .seconds(2)) != nil else { return [] }
-      return brokers
+      guard Set(brokers).isSuperset(of: brokerIDs), try await connection.activeController(timeout: .seconds(2)) != nil else { return [] }
+      return brokers.filter(brokerIDs.contains)
     } catch {
       return []
     }

@@ -7,29 +7,34 @@ import Synchronization
 /// The directory belongs to one cluster of one engine. `cluster.id` and `cluster.json` describe it, `lock` has the
 /// process that runs it, and `broker-N/` has each broker's configuration, data and log.
 public final class LocalCluster: LocalService {
-  public let options: ClusterOptions
+  /// With the nodes that it has now.
+  public var options: ClusterOptions { layout.withLock { $0 } }
   public var brokerIDs: [Int32] { options.brokerIDs }
   public var directory: SupervisorDirectory { SupervisorDirectory(options.dataDirectory) }
   public var bootstrapServers: String { options.servers }
 
   let launcher: any BrokerLauncher
   let state = Mutex(State())
+  let layout: Mutex<ClusterOptions>
 
   struct State {
     var lock: LockedDirectory?
     /// Created when the cluster starts.
     var brokers: [Int32: ManagedProcess] = [:]
+    var clusterID = ""
+    var security: ClusterSecurity?
     var care = ProcessCare()
     var onExit: (@Sendable (Int32, ChildProcess.Exit) -> Void)?
     var onCommand: (@Sendable (ProcessCommand, Int32) -> Void)?
   }
 
   init(_ options: ClusterOptions, launcher: some BrokerLauncher) throws(ClusterError) {
-    guard (1...9).contains(options.brokerCount) else {
-      throw ClusterError(.notPossible, "between 1 and 9 brokers can run on one machine")
+    guard (1...LocalNode.most).contains(options.brokerCount) else {
+      throw ClusterError(.notPossible, "between 1 and \(LocalNode.most) brokers can run on one machine")
     }
-    guard options.portBase >= 1, options.metricsPort(of: Int32(options.brokerCount)) <= 65535 else {
-      let highest = 65535 - options.metricsPort(of: Int32(options.brokerCount)) + options.portBase
+    let lastPort = options.metricsPort(of: options.nodes.map(\.id).max() ?? 1)
+    guard options.portBase >= 1, lastPort <= 65535 else {
+      let highest = 65535 - lastPort + options.portBase
       throw ClusterError(
         .notPossible,
         "--port must be from 1 to \(highest), because metrics use ports 312 higher; got \(options.portBase)")
@@ -38,7 +43,9 @@ public final class LocalCluster: LocalService {
     var absolute = options
     try LocalFiles.makeDirectory(options.dataDirectory)
     absolute.dataDirectory = try LocalFiles.absolute(options.dataDirectory)
-    self.options = absolute
+    // A node may have ended for good while its supervisor was dying.
+    absolute.presentNodes = absolute.nodes.filter { !LocalFiles.exists("\(options.directory(of: $0.id))/data/removed") }
+    layout = Mutex(absolute)
     self.launcher = launcher
   }
 
@@ -61,16 +68,8 @@ public final class LocalCluster: LocalService {
     let care = state.withLock { $0.care }
     let security = isSecure ? try ClusterSecurity.prepare(options, say: care.say) : nil
     let clusterID = try directory.claim(for: options, servesMetrics: launcher.servesMetrics(options))
-    let brokers = brokerIDs.map { id in
-      let program = BrokerProgram(
-        id: id, clusterID: clusterID, options: options, launcher: launcher, security: security
-      ) { [weak self] in self?.isUp(id) ?? false }
-      return ManagedProcess(program, care: care) { [weak self] in self?.state.withLock { $0.onExit }?(id, $0) }
-    }
-    state.withLock {
-      $0.lock = lock
-      $0.brokers = Dictionary(uniqueKeysWithValues: zip(brokerIDs, brokers))
-    }
+    state.withLock { ($0.lock, $0.clusterID, $0.security) = (lock, clusterID, security) }
+    let brokers = options.nodes.map { manage($0.id) }
     do throws(ClusterError) {
       for broker in brokers { try await broker.launch() }
       try await waitUntilWhole()
@@ -80,13 +79,30 @@ public final class LocalCluster: LocalService {
     }
   }
 
+  /// Creates the process of a node, without starting it.
+  func manage(_ id: Int32) -> ManagedProcess {
+    let (care, clusterID, security) = state.withLock { ($0.care, $0.clusterID, $0.security) }
+    let program = BrokerProgram(
+      id: id, clusterID: clusterID, currentOptions: { [weak self, options] in self?.options ?? options },
+      launcher: launcher, security: security
+    ) { [weak self] in self?.isUp(id) ?? false }
+    let process = ManagedProcess(program, care: care) { [weak self] exit in
+      self?.state.withLock { $0.onExit }?(id, exit)
+      if program.isFinished { self?.forget(id) }
+    }
+    state.withLock { $0.brokers[id] = process }
+    return process
+  }
+
   private var isSecure: Bool { options.isSecure || ClusterSecurity.isUsed(in: options.dataDirectory) }
 
   /// Throws if another program has one of the ports.
-  public func checkPorts() throws(ClusterError) {
+  public func checkPorts() throws(ClusterError) { try checkPorts(of: options.nodes.map(\.id)) }
+
+  func checkPorts(of nodes: [Int32]) throws(ClusterError) {
     let isSecure = isSecure
     let servesMetrics = launcher.servesMetrics(options)
-    for broker in brokerIDs {
+    for broker in nodes {
       let others =
         (servesMetrics ? [options.metricsPort(of: broker)] : [])
         + (isSecure ? [options.replicationPort(of: broker)] : [])
@@ -130,8 +146,8 @@ public final class LocalCluster: LocalService {
   }
 
   func process(_ broker: Int32) throws(ClusterError) -> ManagedProcess {
-    guard brokerIDs.contains(broker) else {
-      let known = brokerIDs.map { "\($0)" }.joined(separator: ", ")
+    guard options.nodes.contains(where: { $0.id == broker }) else {
+      let known = options.nodes.map { "\($0.id)" }.joined(separator: ", ")
       throw ClusterError(.notPossible, "there is no broker \(broker); this cluster has \(known)")
     }
     guard let process = managed(broker) else {
@@ -144,12 +160,13 @@ public final class LocalCluster: LocalService {
   /// that restarts waits for the next one. If the user starts them one by one, we must not wait for the first.
   private func isUp(_ broker: Int32) -> Bool {
     if Ports.accepts(options.clientPort(of: broker)) { return true }
-    let alive = brokerIDs.count { managed($0)?.activity == .running }
-    return alive <= brokerIDs.count / 2 && Ports.accepts(options.controllerPort(of: broker))
+    let controllers = options.controllerIDs
+    let alive = controllers.count { managed($0)?.activity == .running }
+    return (alive <= controllers.count / 2 || !brokerIDs.contains(broker)) && Ports.accepts(options.controllerPort(of: broker))
   }
 
   public func stop() async {
-    await ManagedProcess.end(brokerIDs.compactMap { managed($0) })
+    await ManagedProcess.end(options.nodes.compactMap { managed($0.id) })
     state.withLock { $0.lock = nil }
   }
 }

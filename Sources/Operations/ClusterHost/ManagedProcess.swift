@@ -153,7 +153,9 @@ final class ManagedProcess: Sendable {
   // MARK: - End
 
   private func hasEnded(_ exit: ChildProcess.Exit) {
+    let isFinished = program.isFinished
     let (isWanted, pause) = state.withLock { state -> (Bool, Duration?) in
+      if isFinished { state.isEnding = true }
       if !state.isEnding { state.unaskedEnds += 1 }
       // A new process may have been started in the meantime.
       guard state.process?.exit != nil else { return (!state.isEnding, nil) }

@@ -13,4 +13,10 @@ protocol ManagedProgram: Sendable {
   func command() throws(ClusterError) -> ChildProcess.Command
   /// Whether it serves now. Called repeatedly after its start.
   func isUp() async -> Bool
+  /// Whether it has ended for good, and is not to be restarted.
+  var isFinished: Bool { get }
+}
+
+extension ManagedProgram {
+  var isFinished: Bool { false }
 }

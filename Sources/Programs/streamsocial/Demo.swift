@@ -24,13 +24,14 @@ enum Demo {
     "groups", in: 0...sinks.count, default: sinks.count,
     help: "Run the first N of these consumers: \(sinks.map(\.rawValue).joined(separator: ", "))")
   static let hotBroker = Option.integer(
-    "hot-broker", "ID", in: 0...9, default: 1,
+    "hot-broker", "ID", in: 0...LocalNode.most, default: 1,
     help: "Preferred leader of all partitions of content-interactions; 0: none")
   static let consumers = Option.flag("no-consumers", help: "Run only the brokers, without the platform's consumers")
   static let keep = Option.flag("keep", help: "Leave the cluster, the consumers and the dashboard running until Ctrl-C")
   static let transactions = Option.flag(
     "transactions",
     help: "Move amounts between accounts in transactions instead, at most --rate a second, and kill their coordinator")
+  static let grow = Option.flag("grow", help: "Let three more brokers join under load, get their share, and leave again")
   static let partitions = Option.integer(
     "partitions", in: 1...1000, default: Int(SocialTopic.userActions.partitionCount),
     help: "Number of partitions of the topic user-actions")
@@ -48,7 +49,7 @@ enum Demo {
       """,
     options: SharedOptions.cluster + [
       SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, kill.spec, fault.spec,
-      hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec,
+      hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec, grow.spec,
       SharedOptions.output.spec,
     ] + DashboardHost.local,
     examples: [
@@ -58,6 +59,7 @@ enum Demo {
         "the same on Apache Kafka from KAFKA_HOME, shorter"),
       Example("streamsocial demo --fault pause --kill controller", "the controller goes silent instead of dying"),
       Example("streamsocial demo --transactions", "checks that every transfer between accounts is whole or absent"),
+      Example("streamsocial demo --grow", "from three brokers to six and back, with a kill on the way"),
       Example("streamsocial demo --keep", "leaves the dashboard open after the run"),
       Example("streamsocial demo --output json", "one JSON object with all results"),
     ]
@@ -157,7 +159,11 @@ enum Demo {
       throw UsageError("--kill must be one of \(KillTarget.words.joined(separator: ", "))", path: arguments.path)
     }
     options.kill = kill
-    options.hotBroker = Int32(arguments[hotBroker])
+    options.grows = arguments[grow]
+    if options.grows, options.cluster.engine != .embedded || arguments[transactions] || arguments.has(hotBroker) {
+      throw UsageError("--grow needs our own brokers, and works without --transactions and --hot-broker", path: arguments.path)
+    }
+    options.hotBroker = options.grows ? 0 : Int32(arguments[hotBroker])
     options.userPartitions = Int32(arguments[partitions])
     options.fault = DemoFault(rawValue: arguments[fault]) ?? .kill
     let chosen = sinks.prefix(arguments[consumers] ? 0 : arguments[groups])

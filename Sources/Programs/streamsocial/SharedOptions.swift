@@ -14,7 +14,9 @@ enum SharedOptions {
   static let engine = Option.choice(
     "engine", EngineKind.allCases.map(\.rawValue), default: EngineKind.embedded.rawValue,
     help: "embedded: our own brokers; kafka: Apache Kafka from KAFKA_HOME; external: brokers that already run")
-  static let brokers = Option.integer("brokers", in: 1...9, default: 3, help: "Number of brokers")
+  static let brokers = Option.integer("brokers", in: 1...LocalNode.most, default: 3, help: "Number of brokers")
+  static let racks = Option.integer(
+    "racks", in: 0...26, default: 0, help: "Spread the brokers of a new cluster over so many racks: a, b, c, …")
   static let brokerProperty = Option.repeated(
     "broker-property", "K=V", kind: .keyValue, help: "Add this line to every broker's server.properties")
   static let bootstrapServers = Option.text(
@@ -32,20 +34,23 @@ enum SharedOptions {
 
   /// Options of commands that start brokers.
   static let cluster: [OptionSpec] = [
-    engine.spec, brokers.spec, port.spec, dataDirectory.spec, brokerProperty.spec, secure.spec,
+    engine.spec, brokers.spec, racks.spec, port.spec, dataDirectory.spec, brokerProperty.spec, secure.spec,
   ]
 
   static func clusterOptions(_ arguments: Arguments) throws -> ClusterOptions {
     var options = ClusterOptions()
     options.engine = EngineKind(rawValue: arguments[engine]) ?? .embedded
     options.brokerCount = arguments[brokers]
+    options.rackCount = arguments[racks]
     options.portBase = arguments[port]
     options.dataDirectory = arguments[dataDirectory]
     options.isSecure = arguments[secure]
     // An existing cluster keeps its engine, size and port, unless the user gives others.
     if options.engine != .external, let present = try ClusterDirectory(options.dataDirectory).description() {
       if !arguments.has(engine) { options.engine = present.engine }
-      if !arguments.has(brokers) { options.brokerCount = present.brokerCount }
+      if !arguments.has(brokers) || [present.brokerCount, present.options.brokerIDs.count].contains(arguments[brokers]) {
+        (options.brokerCount, options.presentNodes) = (present.brokerCount, present.nodes)
+      }
       if !arguments.has(port) { options.portBase = present.portBase }
     }
     options.brokerProperties = arguments[brokerProperty].compactMap { BrokerProperty(parsing: $0) }

@@ -25,6 +25,7 @@ enum Up {
       + DashboardHost.local,
     examples: [
       Example("streamsocial up", "three brokers on 9092, 9093, 9094 and the platform on http://127.0.0.1:8081"),
+      Example("streamsocial up --brokers 6", "six brokers; a cluster that is running grows to six"),
       Example("streamsocial up --gateway-port 0", "only a cluster, without the platform"),
       Example("streamsocial up --detach --port 19092 --data-dir /tmp/second", "a second cluster"),
       Example(
@@ -40,6 +41,10 @@ enum Up {
     }
     let (directory, place) = (options.dataDirectory, ClusterPlace.directory(options.dataDirectory))
     guard !SupervisorDirectory(directory).isInUse else {
+      let more = arguments[SharedOptions.brokers] - (try ClusterDirectory(directory).description()?.options.brokerIDs.count ?? .max)
+      if arguments.has(SharedOptions.brokers), more > 0 {
+        return try await Nodes.addLocally(more, roles: "broker", rack: "", arguments)
+      }
       throw ClusterError(
         .environment,
         "a cluster is already running in \(directory). To see it: \(place.command("status")). To stop it: "
@@ -97,6 +102,7 @@ enum Up {
       "\(options.portBase)", "--data-dir", options.dataDirectory, "--restart", arguments[restart],
     ]
     if arguments.has(DashboardHost.port) { words += ["--dashboard-port", "\(arguments[DashboardHost.port])"] }
+    if options.rackCount > 0 { words += ["--racks", "\(options.rackCount)"] }
     if options.isSecure { words.append("--secure") }
     if arguments[DashboardHost.allowActions] { words.append("--allow-actions") }
     try Alerting.check(arguments)
@@ -146,7 +152,8 @@ enum Up {
     var table = Table([">BROKER", "ADDRESS", "CONTROLLER", "METRICS", "LOG"])
     for (id, address) in zip(options.brokerIDs, addresses) {
       table.add([
-        "\(id)", address, "127.0.0.1:\(options.controllerPort(of: id))", cluster?.metricsURL(of: id) ?? "-",
+        "\(id)", address, options.nodes.contains { $0.id == id && $0.roles.hasController } ? "127.0.0.1:\(options.controllerPort(of: id))" : "-",
+        cluster?.metricsURL(of: id) ?? "-",
         "\(options.directory(of: id))/broker.log",
       ])
     }
@@ -172,7 +179,7 @@ enum Up {
         \(place.command("topics create posts --partitions 3 --replication-factor \(min(3, options.brokerCount))"))
         echo hello | \(place.command("produce posts"))
         \(place.command("consume posts -e"))
-        \(place.command("kill 1"))
+        \(place.command("kill \(options.brokerIDs[0])"))
         \(place.command("down"))
       """)
     return behind

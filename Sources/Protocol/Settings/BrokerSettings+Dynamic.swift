@@ -2,9 +2,9 @@ extension BrokerSettings {
   /// The settings for AlterConfigs and DescribeConfigs: ours, and all others that Kafka can change while it runs, so
   /// that tools which set them work. A file is judged by `table` alone, because some of these protect data or access.
   public static let forRequests = SettingTable(
-    table.all
+    table.all + [.cordonedLogDirs]
       + withoutEffect.flatMap { reason, rows in rows.map { Setting($0, $1, $2, .anyTime, withoutEffect: reason) } },
-    hasListeners: true)
+    hasListeners: true, unlisted: NodeSettings.setting)
 
   private static let unlimited = "9223372036854775807"
   private static let anyFraction = SettingRule.double(0...Double.greatestFiniteMagnitude)
@@ -15,7 +15,6 @@ extension BrokerSettings {
       [("background.threads", .int(from: 1), "10"), ("num.recovery.threads.per.data.dir", .int(from: 1), "2")]
     ),
     (NoEffect.file, [("config.providers", .list, "")]),
-    ("a broker has one data directory, and always uses it", [("cordoned.log.dirs", .list, "")]),
     (
       "every transaction's first write to a partition is verified",
       [("transaction.partition.verification.enable", .boolean, "true")]
@@ -40,7 +39,7 @@ extension BrokerSettings {
       ]
     ),
     (
-      NoEffect.throttles,
+      "a broker has one data directory, so replicas never move between its disks",
       [("replica.alter.log.dirs.io.max.bytes.per.second", .long(from: 0), nil)]
     ),
     (

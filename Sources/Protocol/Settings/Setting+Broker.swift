@@ -58,6 +58,10 @@ extension Setting {
   public static let quotaWindowSizeSeconds = Setting("quota.window.size.seconds", .int(from: 1), "1")
   public static let queuedMaxRequestBytes = Setting("queued.max.request.bytes", .anyLong, "268435456")
   public static let socketRequestMaxBytes = Setting("socket.request.max.bytes", .int(from: 65_536), "104857600")
+  public static let cordonedLogDirs = Setting("cordoned.log.dirs", .list, "", .anyTime)
+  public static let streamsocialBalance = Setting("streamsocial.balance", .boolean, "true", .anyTime)
+  public static let streamsocialBalanceIntervalMs = Setting(
+    "streamsocial.balance.interval.ms", .long(from: 100), "60000", .anyTime)
   public static let streamsocialMaxPartitions = Setting("streamsocial.max.partitions", .int(from: 1), "50000")
   public static let streamsocialMetricsListener = Setting("streamsocial.metrics.listener", .string, nil)
   public static let streamsocialNodePrincipal = Setting("streamsocial.node.principal", .string, nil)
@@ -176,9 +180,9 @@ extension Setting {
   // Reading and replication
   public static let fetchMaxBytes = Setting("fetch.max.bytes", .int(from: 1024), "57671680")
   public static let followerReplicationThrottledRate = Setting(
-    "follower.replication.throttled.rate", .long(from: 0), nil, .anyTime, withoutEffect: NoEffect.throttles)
+    "follower.replication.throttled.rate", .long(from: 0), "50000000", .anyTime)
   public static let leaderReplicationThrottledRate = Setting(
-    "leader.replication.throttled.rate", .long(from: 0), nil, .anyTime, withoutEffect: NoEffect.throttles)
+    "leader.replication.throttled.rate", .long(from: 0), "50000000", .anyTime)
   public static let maxIncrementalFetchSessionCacheSlots = Setting(
     "max.incremental.fetch.session.cache.slots", .int(from: 0), "1000")
   public static let numReplicaFetchers = Setting(

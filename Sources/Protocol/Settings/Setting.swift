@@ -94,17 +94,24 @@ public struct Setting: Sendable, CustomStringConvertible {
 public struct SettingTable: Sendable {
   public let all: [Setting]
   private let byName: [String: Setting]
-  private let hasListeners: Bool
+  private let unlisted: @Sendable (String) -> Setting?
 
-  init(_ settings: [Setting], hasListeners: Bool = false) {
-    self.hasListeners = hasListeners
+  /// `unlisted` finds settings that are not in `all`. DescribeConfigs shows them only where they are set.
+  init(_ settings: [Setting], hasListeners: Bool = false, unlisted: @escaping @Sendable (String) -> Setting? = { _ in nil }) {
     all = settings.sorted { $0.name < $1.name }
-    byName = Dictionary(settings.map { ($0.name, $0) }) { first, _ in first }
+    let byName = Dictionary(settings.map { ($0.name, $0) }) { first, _ in first }
+    self.byName = byName
+    self.unlisted = { unlisted($0) ?? (hasListeners ? ListenerSettings.dynamic($0, in: byName) : nil) }
   }
 
   /// Where names may begin with `listener.name.NAME.`, the setting for such a name has no effect.
   public subscript(name: String) -> Setting? {
-    byName[name] ?? (hasListeners ? ListenerSettings.dynamic(name, in: byName) : nil)
+    byName[name] ?? unlisted(name)
+  }
+
+  /// All listed settings, then the unlisted ones among `names`.
+  package func all(with names: some Sequence<String>) -> [Setting] {
+    all + Set(names.filter { byName[$0] == nil }).sorted().compactMap(unlisted)
   }
 
   /// The warning for a value that is already in the metadata or in a file. Nil if the value is valid and has an effect.

@@ -22,7 +22,6 @@ enum NoEffect {
   static let preallocation = "files of segments grow when records are written"
   static let deletionDelay = "files of deleted segments are removed at once"
   static let tiers = "there is no tiered storage"
-  static let throttles = "replication is not throttled"
   static let threads = "one event loop serves all partitions"
   static let otherGroups = "share groups and streams groups are not supported"
   static let assignmentInterval = "partitions are assigned as soon as a group changes"

@@ -51,15 +51,19 @@ public enum TopicSettings {
     topic(
       "file.delete.delay.ms", .long(from: 0), "60000", .logSegmentDeleteDelayMs,
       withoutEffect: NoEffect.deletionDelay),
-    topic("follower.replication.throttled.replicas", .throttledReplicas, "", withoutEffect: NoEffect.throttles),
-    topic("leader.replication.throttled.replicas", .throttledReplicas, "", withoutEffect: NoEffect.throttles),
+    followerThrottledReplicas, leaderThrottledReplicas,
     topic(
       "local.retention.bytes", .long(from: -2), "-2", .logLocalRetentionBytes, withoutEffect: NoEffect.tiers),
     topic("local.retention.ms", .long(from: -2), "-2", .logLocalRetentionMs, withoutEffect: NoEffect.tiers),
     topic("preallocate", .boolean, "false", .logPreallocate, withoutEffect: NoEffect.preallocation),
     topic("remote.log.copy.disable", .boolean, "false", withoutEffect: NoEffect.tiers),
     topic("remote.log.delete.on.disable", .boolean, "false", withoutEffect: NoEffect.tiers),
-  ])
+  ]) { $0 == balance.name ? balance : nil }
+
+  public static let followerThrottledReplicas = topic("follower.replication.throttled.replicas", .throttledReplicas, "")
+  public static let leaderThrottledReplicas = topic("leader.replication.throttled.replicas", .throttledReplicas, "")
+  /// False keeps the balancer away from the topic. Unlisted, because tools copy a topic's settings to Apache Kafka.
+  public static let balance = topic(Setting.streamsocialBalance.name, .boolean, "true")
 
   private static func topic(
     _ name: String, _ rule: SettingRule, _ standard: String, _ broker: Setting? = nil, withoutEffect: String? = nil

@@ -13,6 +13,7 @@ extension SingleErrorResponse {
 }
 
 extension AddOffsetsToTxnResponse: SingleErrorResponse {}
+extension AddRaftVoterResponse: SingleErrorResponse {}
 extension BeginQuorumEpochResponse: SingleErrorResponse {}
 extension ConsumerGroupHeartbeatResponse: SingleErrorResponse {}
 extension DescribeAclsResponse: SingleErrorResponse {}
@@ -33,5 +34,6 @@ extension ListConfigResourcesResponse: SingleErrorResponse {}
 extension ListGroupsResponse: SingleErrorResponse {}
 extension ListTransactionsResponse: SingleErrorResponse {}
 extension OffsetDeleteResponse: SingleErrorResponse {}
+extension RemoveRaftVoterResponse: SingleErrorResponse {}
 extension SyncGroupResponse: SingleErrorResponse {}
 extension VoteResponse: SingleErrorResponse {}

@@ -71,6 +71,9 @@ public struct DemoOptions: Sendable, Equatable {
   /// The consumers to run. None on external brokers, because a platform there would lose its partitions to them.
   public var sinks = Sink.allCases
 
+  /// Whether three more brokers join, and leave again.
+  public var grows = false
+
   public init() {}
 
   public var eventCount: Int { rate * durationSeconds }

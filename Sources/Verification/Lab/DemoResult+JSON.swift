@@ -24,7 +24,7 @@ extension DemoResult {
       "seed": .string("\(options.seed)"), "rate": .integer(options.rate),
       "duration_seconds": .integer(options.durationSeconds), "kill": .string(options.kill.text),
       "fault": .string(options.fault.rawValue),
-      "victim": victim.json,
+      "victim": victim.json, "growth": growth.json,
       "sent": .integer(findings.sent), "acknowledged": .integer(findings.acknowledged),
       "unknown": .integer(findings.unknown), "lost": .integer(findings.lost),
       "duplicated": .integer(findings.duplicated), "reordered": .integer(findings.reordered),

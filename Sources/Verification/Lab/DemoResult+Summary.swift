@@ -46,6 +46,11 @@ extension DemoResult {
       if fault == .kill { add("restarted to accepting connections", startMilliseconds) }
       add("\(fault.ended) to all replicas in sync", inSyncMilliseconds)
     }
+    if let growth {
+      let shares = growth.replicas.map { "\($0)" }.joined(separator: ", ")
+      add("three brokers joined to balanced (replicas: \(shares))", growth.spreadMilliseconds)
+      add("told to leave to removed", growth.removalMilliseconds)
+    }
     if let shutdownMilliseconds { add("graceful shutdown of all", shutdownMilliseconds) }
     add("longest gap without an acknowledgement", measurements.longestGapMilliseconds)
     add("slowest write", slowestWriteMilliseconds)

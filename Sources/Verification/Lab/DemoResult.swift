@@ -27,6 +27,8 @@ public struct DemoResult: Sendable, Equatable {
   public var consumerCPUSeconds: Double?
   /// The comparison of the consumers' results with the log, by sink and partition.
   public var results: [ResultsCheck.Finding] = []
+  /// Nil unless the cluster was to grow.
+  public var growth: GrowthResult?
   /// The largest delay of the load generator itself.
   public var generatorLateMilliseconds: Double = 0
   /// Other errors: a client that gave up, a log that could not be read to its end.

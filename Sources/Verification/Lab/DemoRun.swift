@@ -2,6 +2,7 @@ import Checker
 import ClusterHost
 import KafkaClient
 import Primitives
+import Settings
 import Sinks
 import Social
 
@@ -78,6 +79,7 @@ public final class DemoRun: Sendable {
       await beforeEnd(result)
       tell(.ending)
       await consumers?.stop()
+      await pinTopics(false)
       let stop = MonotonicClock.nanoseconds
       await cluster?.stop()
       if cluster != nil { result.shutdownMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: stop) }
@@ -85,8 +87,20 @@ public final class DemoRun: Sendable {
     } catch {
       tell(.ending)
       await consumers?.stop()
+      await pinTopics(false)
       await cluster?.stop()
       throw error
+    }
+  }
+
+  /// The balancer would undo the hot broker. It may do so when the cluster is used for something else.
+  private func pinTopics(_ isPinned: Bool) async {
+    guard options.cluster.engine == .embedded, options.hotBroker > 0, let cluster,
+      cluster.brokerIDs.contains(where: { cluster.processID(of: $0) != nil }),
+      let admin = try? await Admin.connect(to: cluster.bootstrapServers, end: .now + .seconds(3))
+    else { return }
+    for topic in SocialTopic.allCases {
+      try? await admin.alterTopic(topic.name, settings: [(TopicSettings.balance.name, isPinned ? "false" : nil)])
     }
   }
 
@@ -102,6 +116,7 @@ public final class DemoRun: Sendable {
         systemEvents: standard[.systemEvents]),
       bootstrapServers: options.cluster.servers, hot: options.hotBroker, limit: Self.limit)
     result.readyMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: begin)
+    await pinTopics(true)
     try await consumers?.start()
     if let cluster { tell(.ready(cluster, consumers: consumers)) }
 
@@ -127,8 +142,17 @@ public final class DemoRun: Sendable {
     do {
       let meter = Task { await meterUntilCancelled() }
       defer { meter.cancel() }
+      let growth = (options.grows ? cluster : nil).map { cluster in
+        Task { await Growth(run: self, cluster: cluster, start: load.start).carryOut() }
+      }
+      defer { growth?.cancel() }
       let injector = cluster.map { Faults(run: self, cluster: $0, load: load) }
       let faults = try await injector?.inject(into: &result) { show($0, load, producer) } ?? Faults.Times()
+      if let growth {
+        show("the cluster grows and shrinks", load, producer)
+        result.growth = await growth.value
+        result.troubles += [result.growth?.trouble].compactMap(\.self)
+      }
       try await settle(load, producer, limit, &result)
       try await judge(traffic, load, producer, faults, limit, &result)
     } catch {
@@ -207,7 +231,7 @@ public final class DemoRun: Sendable {
   }
 
   func sampleProcesses() {
-    meter.sample(options.cluster.brokerIDs.compactMap { cluster?.processID(of: $0) })
+    meter.sample((cluster?.brokerIDs ?? []).compactMap { cluster?.processID(of: $0) })
     consumerMeter.sample(consumers?.status.processes.compactMap(\.processID) ?? [])
   }
 

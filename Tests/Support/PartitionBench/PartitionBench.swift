@@ -114,6 +114,7 @@ package final class RecordingController: ControllerLink, LeaderWatcher {
 
   package func metadataApplied(upTo end: Offset, logEnds: [ReplicaLogEnd]) { applied = end }
   package func noteBusy(_ partitions: [TopicIDPartition]) { busy.formUnion(partitions) }
+  package func noteLoads(_ report: LoadReport) {}
   package func lostConnection(to broker: BrokerID) {}
   package func connected(to broker: BrokerID) {}
   package func metadataChanged() {}

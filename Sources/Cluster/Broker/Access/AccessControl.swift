@@ -9,6 +9,7 @@ final class AccessControl {
   static let standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
   let authorizer: Authorizer
+  fileprivate let nodeNames: NodeNames?
   private(set) var counts = AccessCounts()
   fileprivate let loop: any Loop
   private let log: Logger
@@ -20,7 +21,8 @@ final class AccessControl {
   private var denialsUnlogged = 0
   private var lastLogged: Instant?
 
-  init(_ authorizer: Authorizer, _ loop: any Loop, _ log: Logger) {
+  init(_ authorizer: Authorizer, _ loop: any Loop, _ log: Logger, nodeNames: NodeNames? = nil) {
+    self.nodeNames = nodeNames
     self.authorizer = authorizer
     self.loop = loop
     self.log = log
@@ -65,6 +67,8 @@ final class Access {
   let host: String
   private let control: AccessControl
   private let isSuperUser: Bool
+  /// Nil unless the principal has the name of a node.
+  private let node: BrokerID?
   /// The metadata of the listener that the client uses.
   private let metadata: any MetadataSource
   private var answers: [Question: Bool] = [:]
@@ -103,14 +107,24 @@ final class Access {
     self.host = host
     self.control = control
     isSuperUser = control.authorizer.isSuperUser(principal)
+    node = control.nodeNames?.node(of: principal).map { BrokerID($0) }
     self.metadata = metadata
+  }
+
+  /// A node may do everything from its admission until its removal, and nothing afterwards. Nil if the usual rules
+  /// decide.
+  private func allowsAsNode(_ operation: AclOperation) -> Bool? {
+    guard let node else { return nil }
+    if let standing = metadata.standing(of: node) { return standing != .removed }
+    // The voter whose admission this node has missed may be the only one that can be elected.
+    return operation == .clusterAction && metadata.isWithoutLeader ? true : nil
   }
 
   /// `quietly`: a denial is neither counted nor logged, because it only hides something or leads to another check.
   func allows(_ operation: AclOperation, _ type: ResourceType, _ name: String, quietly: Bool = false) -> Bool {
-    if isSuperUser {
-      control.allowed()
-      return true
+    if let isAllowed = allowsAsNode(operation) ?? (isSuperUser ? true : nil) {
+      if isAllowed { control.allowed() } else if !quietly { control.denied(operation, type, name, to: principal, host) }
+      return isAllowed
     }
     let question = Question(operation: operation, type: type, name: name)
     let isAllowed: Bool

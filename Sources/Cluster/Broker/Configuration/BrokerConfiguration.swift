@@ -1,6 +1,6 @@
+import Consensus
 import Machine
 import Primitives
-import Quorum
 import Security
 import Settings
 
@@ -29,7 +29,11 @@ public struct BrokerConfiguration: Sendable {
   let sources: SettingSources
   private let listeners: Listeners
   public let nodeID: BrokerID
+  package let roles: Roles
   let voters: [QuorumVoter]
+  let bootstrapServers: [QuorumVoter]
+  /// Where other nodes reach this node's controller.
+  let advertisedControllerListener: Endpoint
   let newClusterID: String?
   /// Nil if everybody may do everything.
   let authorizer: Authorizer?
@@ -48,7 +52,8 @@ public struct BrokerConfiguration: Sendable {
     var stated = try StatedSettings(properties, file: file, in: surroundings)
     let id = stated.nodeID()
     let listeners = Listeners(&stated, hostName: surroundings.hostName)
-    voters = stated.voters(of: id, listeners, hostName: surroundings.hostName)
+    roles = stated.roles
+    (voters, bootstrapServers) = stated.quorum(of: id, listeners, hostName: surroundings.hostName)
     logDirectory = stated.logDirectory()
     authorizer = stated.authorizer()
     nodeNames = stated.nodeNames(listeners)
@@ -61,6 +66,8 @@ public struct BrokerConfiguration: Sendable {
     guard let id, let listeners, !stated.hasProblems else { throw stated.error }
     (self.stated, self.listeners, nodeID) = (stated, listeners, id)
     sources = SettingSources(file: stated.values)
+    advertisedControllerListener = listeners.controllerAddress(
+      asVoter: voters.first { $0.id == id }.map { ($0.host, $0.port) }, hostName: surroundings.hostName)
     newClusterID = surroundings.newClusterID
   }
 

@@ -3,12 +3,13 @@ import Settings
 
 /// A node's listeners, what each is for, and where others reach them.
 struct Listeners: Sendable {
-  /// For clients and other brokers. There is at least one.
+  /// For clients and other brokers. Empty if the node has no broker.
   let forClients: [Endpoint]
   /// The addresses at which others reach `forClients`, in the same order.
   let advertised: [Endpoint]
   /// The one of `forClients` that brokers use for each other.
   let forBrokers: Endpoint
+  /// If the node has no controller, it has no port, and only says how to connect to controllers.
   let forControllers: Endpoint
   /// Nil if `advertised.listeners` does not have it.
   let advertisedForControllers: Endpoint?
@@ -22,6 +23,7 @@ struct Listeners: Sendable {
     let named = stated.endpoints(.advertisedListeners)
     guard !stated.isRefused(.listeners), !stated.isRefused(.controllerListenerNames) else { return nil }
     let controllerNames = stated.list(.controllerListenerNames).map { $0.uppercased() }
+    stated.fit(&bound, controllerNames: controllerNames)
     stated.assign(protocols, to: &bound, controllerNames: controllerNames)
     stated.checkPorts(bound)
     for endpoint in named where !bound.contains(where: { $0.name == endpoint.name }) {
@@ -32,7 +34,7 @@ struct Listeners: Sendable {
     }
     let clients = bound.filter { !controllerNames.contains($0.name) }
     let controllers = controllerNames.compactMap { name in bound.first { $0.name == name } }
-    if clients.isEmpty {
+    if clients.isEmpty, stated.roles.isBroker {
       stated.refuse(.listeners, "listeners needs a listener for clients, e.g. PLAINTEXT://127.0.0.1:9092")
     }
     if controllers.isEmpty {
@@ -41,18 +43,30 @@ struct Listeners: Sendable {
         "listeners needs a listener for controllers, e.g. \(controllerNames.first ?? "CONTROLLER")://127.0.0.1:9192; "
           + "its name must be in controller.listener.names")
     }
-    guard let first = clients.first, let controller = controllers.first else { return nil }
+    guard let controller = controllers.first, let first = stated.roles.isBroker ? clients.first : controller else {
+      return nil
+    }
     for other in controllers where other != controller {
       stated.warn(.listeners, "listeners: \(other.name) is ignored; only one listener for controllers is supported")
     }
     // Kafka's default is the listener PLAINTEXT. It must not take replication away from a secure one.
     let usual = clients.first { $0.name == "PLAINTEXT" && first.securityProtocol == .plaintext }
     (forClients, forControllers) = (clients, controller)
-    forBrokers = stated.listenerForBrokers(among: clients) ?? usual ?? first
+    forBrokers = (clients.isEmpty ? nil : stated.listenerForBrokers(among: clients)) ?? usual ?? first
     advertisedForControllers = named.first { $0.name == controller.name }
     advertised = clients.map { listener in
       stated.advertised(listener, as: named.first { $0.name == listener.name }, hostName: hostName)
     }
+  }
+
+  /// Where other nodes reach the controller. A voter's entry in the settings counts most, because they use that.
+  func controllerAddress(asVoter: (host: String, port: UInt16)?, hostName: () -> String) -> Endpoint {
+    var endpoint = forControllers
+    if let named = asVoter ?? advertisedForControllers.map({ ($0.host, $0.port) }) {
+      (endpoint.host, endpoint.port) = named
+    }
+    if endpoint.isWildcard { endpoint.host = advertised.first { $0.name == forBrokers.name }?.host ?? hostName() }
+    return endpoint
   }
 }
 
@@ -72,6 +86,24 @@ extension StatedSettings {
       endpoints.append(endpoint)
     }
     return endpoints
+  }
+
+  /// A node listens only for its roles. Without a controller, it gets that listener without a port.
+  fileprivate mutating func fit(_ listeners: inout [Endpoint], controllerNames: [String]) {
+    let roles = roles
+    func isNeeded(_ listener: Endpoint) -> Bool {
+      controllerNames.contains(listener.name) ? roles.isController : roles.isBroker
+    }
+    if isStated(.listeners), let other = listeners.first(where: { !isNeeded($0) }) {
+      refuse(
+        .listeners,
+        "listeners has \(other.name), but process.roles does not have \(roles.isBroker ? "controller" : "broker"); "
+          + "remove the listener, or add the role")
+    }
+    listeners = listeners.filter(isNeeded)
+    if !roles.isController, let name = controllerNames.first {
+      listeners.append(Endpoint(name: name, host: "localhost", port: 0))
+    }
   }
 
   /// The stated protocols of listeners, by their names.

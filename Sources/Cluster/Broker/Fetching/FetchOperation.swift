@@ -34,6 +34,7 @@ final class FetchOperation {
     var isUnfinished = false
     /// The client must get this at once.
     var isUrgent = false
+    var isThrottled = false
   }
 
   private let context: RequestContext
@@ -54,6 +55,11 @@ final class FetchOperation {
   @exclusivity(unchecked) private(set) var isDone = false
   /// Whether it is counted in `waitingFetches`.
   private var isParked = false
+  /// Its time is up, and it waits only for the disk.
+  private var isDue = false
+  /// Loads from the disk that it waits for, and how often it has waited for some.
+  private var (loads, waitsForDisk) = (0, 0)
+  private var isWaitingForThrottle = false
   /// When its time is up.
   @exclusivity(unchecked) private(set) var deadline = Instant.distantFuture
 
@@ -85,12 +91,14 @@ final class FetchOperation {
     for part in news.sorted(by: { $0.key < $1.key }) { session.markPending(part) }
   }
 
-  /// Starts a long poll. It ends when there is enough data, or at `deadline`.
-  func park(until deadline: Instant) {
+  /// Answers at once, or starts a long poll. That ends when there is enough data, or when the time is up.
+  func begin(at now: Instant) {
+    isDue = maxWait == .zero
+    guard !tryToComplete(isLast: false) else { return }
     session.operation = self
     context.session.waitingFetch = self
     isParked = true
-    self.deadline = deadline
+    deadline = isDue ? .distantFuture : now + maxWait
     data.metrics.counts.waitingFetches += 1
     for part in session.pending { part.watch(in: partitions) }
     session.armDeadline(on: data)
@@ -104,7 +112,30 @@ final class FetchOperation {
     } else {
       data.metrics.counts.expiredConsumerFetches += 1
     }
-    _ = tryToComplete(isLast: true)
+    (isDue, deadline) = (true, .distantFuture)
+    _ = tryToComplete(isLast: false)
+  }
+
+  private func loaded() {
+    loads -= 1
+    if loads == 0 { _ = tryToComplete(isLast: false) }
+  }
+
+  /// Whether the response must wait for the disk. A client expects the records that exist, however short its timeout.
+  /// A follower gets its other records at once, because writers wait for them.
+  private func waits(for budget: ReadBudget, with bytes: Int) -> Bool {
+    loads += budget.loads
+    if let later = budget.retryAt, !isWaitingForThrottle {
+      isWaitingForThrottle = true
+      data.deadlines.add(later) { [weak self] in
+        self?.isWaitingForThrottle = false
+        _ = self?.tryToComplete(isLast: false)
+      }
+    }
+    guard budget.loads > 0 else { return false }
+    // Index and records are loaded one after the other.
+    waitsForDisk += 1
+    return bytes == 0 || (!session.isFollower && waitsForDisk <= 2)
   }
 
   /// One of the partitions has changed.
@@ -123,10 +154,12 @@ final class FetchOperation {
   private func isEnough(with part: FetchedPartition) -> Bool {
     guard minBytes > 1 else { return true }
     let others = gathered - part.gathered
-    let answer = answer(part, budget: limit - others, isFirst: others == 0, at: data.turnBegan)
+    var slow = ReadBudget()
+    let answer = answer(part, budget: limit - others, &slow, isFirst: others == 0, at: data.turnBegan)
+    loads += slow.loads
     part.gathered = answer.slice?.length ?? 0
     gathered = others + part.gathered
-    return answer.isUrgent || gathered >= min(minBytes, limit)
+    return answer.isUrgent || slow.isSpent || gathered >= min(minBytes, limit)
   }
 
   /// The largest size of an answer. It is known before any file is read. There is always room for one batch, so that
@@ -143,7 +176,9 @@ final class FetchOperation {
       end()
       return true
     }
+    if loads > 0, !isLast, !session.isFollower { return false }
     let now = data.turnBegan
+    var slow = ReadBudget()
     let parts = kind == .incremental ? session.takePending() : session.takeNamed()
     var answers: [Answer] = []
     answers.reserveCapacity(parts.count)
@@ -152,12 +187,13 @@ final class FetchOperation {
     let maxBytes = limit
     for part in parts {
       let known = part === changed ? decision : nil
-      let answer = answer(part, known, budget: maxBytes - bytes, isFirst: bytes == 0, at: now)
+      let answer = answer(part, known, budget: maxBytes - bytes, &slow, isFirst: bytes == 0, at: now)
       bytes += answer.slice?.length ?? 0
       if answer.isUrgent { isUrgent = true }
       answers.append(answer)
     }
-    guard isLast || isUrgent || bytes >= min(minBytes, maxBytes) else {
+    let isReady = isDue || isUrgent || slow.isSpent || bytes >= min(minBytes, maxBytes)
+    guard !waits(for: slow, with: bytes) && isReady || isLast else {
       settle(parts, answers, areTold: false)
       gathered = bytes
       return false
@@ -253,7 +289,8 @@ final class FetchOperation {
   }
 
   private func answer(
-    _ part: FetchedPartition, _ known: FetchDecision? = nil, budget: Int, isFirst: Bool, at now: Instant
+    _ part: FetchedPartition, _ known: FetchDecision? = nil, budget: Int, _ slow: inout ReadBudget, isFirst: Bool,
+    at now: Instant
   ) -> Answer {
     var answer = Answer()
     guard isAllowed(part) else {
@@ -285,10 +322,23 @@ final class FetchOperation {
       answer.isUnfinished = true
     case .read(let from, let upTo):
       fill(&answer, from: partition)
-      let limit = min(Int(max(0, part.wanted.partitionMaxBytes)), max(0, budget))
+      var limit = min(Int(max(0, part.wanted.partitionMaxBytes)), max(0, budget))
+      answer.isUnfinished = from < upTo
+      let needsBudget = from < upTo && from >= partition.logStartOffset && partition.needsBudget(from: from)
+      if needsBudget {
+        guard limit > 0 || isFirst,
+          let allowed = slow.allowance(
+            limit, of: partition, from: from, follower: session.isFollower ? replica : nil,
+            loaded: { [weak self] in self?.loaded() })
+        else { break }
+        (limit, answer.isThrottled) = allowed
+      }
       do throws(LogError) {
         answer.slice = try partition.log.locate(from: from, maxBytes: limit, upTo: upTo, minOneBatch: isFirst)
-        answer.isUnfinished = from < upTo
+        // Without a slice, the rest of the budget is too small for a batch.
+        if needsBudget {
+          slow.spend(answer.slice?.length ?? limit, of: partition, from: from, isThrottled: answer.isThrottled)
+        }
       } catch .offsetOutOfRange {
         fail(&answer, .offsetOutOfRange)
       } catch .damaged(let segment, let position, let reason) {
@@ -342,6 +392,7 @@ final class FetchOperation {
       var aborted: [FetchResponse.AbortedTransaction]? = []
       if let slice = answer.slice, slice.length > 0, let found = partition?.read(slice, forFollower: session.isFollower)
       {
+        if answer.isThrottled { partition?.sentUnderThrottle(found.count) }
         if isReadCommitted { aborted = partition?.abortedTransactions(in: found, of: slice) }
         if found.count > 0, aborted != nil {
           payload = found

@@ -67,8 +67,7 @@ final class FetchHandler {
     case .success(let operation):
       let now = partitions.data.turnBegan
       operation.refresh(at: now)
-      guard !operation.tryToComplete(isLast: operation.maxWait == .zero) else { return }
-      operation.park(until: now + operation.maxWait)
+      operation.begin(at: now)
     }
   }
 }

@@ -76,9 +76,8 @@ final class ConfigsHandler {
     let own = cluster.image.configs[resource] ?? [:]
     let sources = cluster.settings
     func rows(_ table: SettingTable, _ found: (Setting) -> [Found]) -> [Row] {
-      // Settings of single listeners are listed only if they are set.
-      let ofListeners = own.keys.filter { $0.hasPrefix("listener.name.") }.sorted().compactMap { table[$0] }
-      return (table.all + ofListeners).filter { names?.contains($0.name) ?? true }.map { row($0, found($0), request) }
+      let stated = resource == .broker(cluster.nodeID) ? Array(cluster.fileValues.keys) : []
+      return table.all(with: stated + own.keys).filter { names?.contains($0.name) ?? true }.map { row($0, found($0), request) }
     }
     switch resource.type {
     case 2: return rows(TopicSettings.table) { sources.found($0, ofTopic: own[$0.name]) }

@@ -55,7 +55,7 @@ extension QuorumHandler {
       response.clusterAuthorizedOperations = context.authorizedOperationsOnCluster()
     }
     response.controllerId = quorum.raft.leaderID?.rawValue ?? -1
-    response.brokers = quorum.members.voters.map { voter in
+    response.brokers = quorum.raft.voterAddresses.map { voter in
       var entry = DescribeClusterResponse.DescribeClusterBroker()
       entry.brokerId = voter.id.rawValue
       entry.host = voter.host

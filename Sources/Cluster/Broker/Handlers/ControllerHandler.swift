@@ -1,6 +1,8 @@
 import Controller
 import Machine
+import Primitives
 import Quorum
+import Wire
 
 /// Requests for the controller, on the controllers' listener.
 final class ControllerHandler {
@@ -12,6 +14,8 @@ final class ControllerHandler {
   private let requests: PacedWork
   /// One event can answer all of them.
   private let answers: PacedWork
+  /// The broker that sends its heartbeats on a connection, by the session's number.
+  private var heartbeats: [Int: (id: BrokerID, epoch: BrokerEpoch)] = [:]
 
   init(_ host: ControllerHost, _ quorum: QuorumNode) {
     self.host = host
@@ -26,6 +30,10 @@ final class ControllerHandler {
     answers.release()
   }
 
+  func sessionEnded(_ session: ClientSession) {
+    if let (id, epoch) = heartbeats.removeValue(forKey: session.number) { host.lostConnection(to: id, epoch: epoch) }
+  }
+
   /// Passes a request to this node's controller, even if it is not the active one.
   func decide<Request: ControllerRequest>(_ context: RequestContext, _ request: Request) {
     context.session.isOnTrial = false
@@ -37,6 +45,9 @@ final class ControllerHandler {
       // That broker's node does not accept connections. It has just started and will retry, or another process uses its
       // id.
       return context.reply(request.failed(.notController))
+    }
+    if let heartbeat = request as? BrokerHeartbeatRequest, !context.session.isEnded {
+      heartbeats[context.session.number] = (BrokerID(heartbeat.brokerId), BrokerEpoch(heartbeat.brokerEpoch))
     }
     guard request.sender == nil else {
       return host.handle(request, version: context.version, from: context.sender.client) {

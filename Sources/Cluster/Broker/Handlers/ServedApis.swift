@@ -53,7 +53,7 @@ package enum ServedApis {
     .operators(AlterClientQuotasRequest.self),
     .both(DescribeUserScramCredentialsRequest.self, CredentialsHandler.describeScramCredentials),
     .operators(AlterUserScramCredentialsRequest.self),
-    .controllers(VoteRequest.self, { $0.quorum.vote }, .small, without: "voters that join or leave"),
+    .controllers(VoteRequest.self, { $0.quorum.vote }, .small),
     .controllers(BeginQuorumEpochRequest.self, { $0.quorum.beginQuorumEpoch }, .small),
     .controllers(EndQuorumEpochRequest.self, { $0.quorum.endQuorumEpoch }, .small),
     .both(DescribeQuorumRequest.self, { $0.forwarding.describeQuorum }, { $0.quorum.describeQuorum }, .small),
@@ -74,6 +74,8 @@ package enum ServedApis {
     .nodes(ControllerRegistrationRequest.self, .small),
     .questions(ListConfigResourcesRequest.self, { $0.configs.listConfigResources }, .small),
     .questions(DescribeTopicPartitionsRequest.self, { $0.topicPartitions.describeTopicPartitions }),
+    .operators(AddRaftVoterRequest.self, .small),
+    .operators(RemoveRaftVoterRequest.self, .small),
   ]
 }
 
@@ -93,6 +95,8 @@ extension ListConfigResourcesRequest: ClusterRequest { static let right = AclOpe
 // Operators' changes
 extension UnregisterBrokerRequest: ControllersClusterRequest { static let right = AclOperation.alter }
 extension UpdateFeaturesRequest: ControllersClusterRequest { static let right = AclOperation.alter }
+extension AddRaftVoterRequest: ControllersClusterRequest { static let right = AclOperation.alter }
+extension RemoveRaftVoterRequest: ControllersClusterRequest { static let right = AclOperation.alter }
 extension ElectLeadersRequest: ControllersClusterRequest { static let right = AclOperation.alter }
 extension AlterPartitionReassignmentsRequest: ControllersClusterRequest { static let right = AclOperation.alter }
 extension CreateAclsRequest: ControllersClusterRequest { static let right = AclOperation.alter }

@@ -40,15 +40,17 @@ extension Node {
     var result = ControlSnapshot()
     let raft = quorum.raft
     let log = quorum.metadataLog
-    let server = controller.server
     result.at = quorum.loop.now
     result.counts = quorum.metrics.counts
-    result.connections = server.connections.counts
-    result.access = server.accessControl?.counts
-    result.turns = server.turns
-    result.requests = server.requestMetrics.snapshot
+    if let server = controller?.server {
+      result.connections = server.connections.counts
+      result.access = server.accessControl?.counts
+      result.turns = server.turns
+      result.requests = server.requestMetrics.snapshot
+      result.idle = server.idleRatio
+    }
     result.image = quorum.image
-    result.isActiveController = controller.host.isActive
+    result.isActiveController = isActiveController
     result.epoch = raft.epoch
     result.leader = raft.leaderID ?? .none
     result.votedFor = raft.votedFor?.id ?? .none
@@ -62,8 +64,7 @@ extension Node {
     result.voters = raft.voters.count
     result.observers = raft.role == .leader ? raft.observerProgress.count : nil
     result.appliedOffset = (quorum.appliedOffset - 1).rawValue
-    result.brokerEpoch = broker.lifecycle.epoch
-    result.idle = server.idleRatio
+    result.brokerEpoch = brokerEpoch
     return result
   }
 }

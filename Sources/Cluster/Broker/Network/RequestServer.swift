@@ -2,6 +2,7 @@ import BrokerMetrics
 import Machine
 import Metadata
 import Partitions
+import Primitives
 import Quorum
 import Settings
 
@@ -12,6 +13,14 @@ protocol MetadataSource: AnyObject {
   var securityGeneration: Int { get }
   /// Whether requests count against quotas.
   var hasQuotas: Bool { get }
+  func standing(of node: BrokerID) -> NodeStanding?
+  /// Whether this is a controller that knows no leader. Its metadata may then be far behind.
+  var isWithoutLeader: Bool { get }
+}
+
+extension MetadataSource {
+  func standing(of node: BrokerID) -> NodeStanding? { image.standings[node] }
+  var isWithoutLeader: Bool { false }
 }
 
 extension ClusterView: MetadataSource {}
@@ -19,6 +28,7 @@ extension ClusterView: MetadataSource {}
 extension QuorumNode: MetadataSource {
   var securityGeneration: Int { image.security.generation }
   var hasQuotas: Bool { false }
+  var isWithoutLeader: Bool { raft.leaderID == nil }
 }
 
 /// Serves the ports of one loop: passes each request to the handler that `ServedApis` names, and measures the loop.
@@ -56,7 +66,7 @@ final class RequestServer {
     let handlers = ServedApis.byKey.map { $0.flatMap(handler) }
     self.handlers = handlers
     apis = ServedApis.all.filter { handlers[Int($0.key.rawValue)] != nil }
-    accessControl = configuration.authorizer.map { AccessControl($0, loop, log) }
+    accessControl = configuration.authorizer.map { AccessControl($0, loop, log, nodeNames: configuration.nodeNames) }
     clientThrottle = ClientThrottle(configuration.quotaWindows)
     turnMetrics = TurnMetrics(isForClients ? "data" : "control", log: log)
     loop.turnMeasured = { [turnMetrics] in turnMetrics.ended($0, at: loop.wokenAt.nanoseconds) }

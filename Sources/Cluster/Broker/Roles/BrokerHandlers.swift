@@ -28,6 +28,7 @@ struct BrokerHandlers {
   let fetchSessions: FetchSessions
   let largeBatches: LargeBatchWork
   private let leaders: LeaderAnswers
+  private let leaderConnections: LeaderConnections
 
   init(
     _ directory: NodeDirectory, _ partitions: HostedPartitions, _ controller: ControllerCalls, _ leaders: LeaderAnswers,
@@ -35,6 +36,7 @@ struct BrokerHandlers {
   ) {
     self.leaders = leaders
     let (data, view) = (partitions.data, partitions.data.cluster)
+    leaderConnections = LeaderConnections(data, network, leaders)
     let automaticTopics = AutomaticTopics(data, controller)
     groupHost = GroupHost(partitions, random: random.stream("groups"))
     fetchSessions = FetchSessions(view.file, random: random.stream("data"))
@@ -63,12 +65,14 @@ struct BrokerHandlers {
   }
 
   func metadataChanged() {
+    leaderConnections.metadataChanged()
     verifier.calls.metadataChanged()
     transactions.host.markers.calls.metadataChanged()
   }
 
   /// Ends the connections to other brokers.
   func close() {
+    leaderConnections.close()
     verifier.calls.close()
     transactions.host.markers.calls.close()
   }

@@ -47,6 +47,7 @@ final class BrokerLifecycle {
   private var unreportedLogEnds: Set<TopicIDPartition> = []
   /// Increases whenever a controller needs all log ends again.
   private var reportRounds = 0
+  var loads = UnreportedLoads()
   /// Called with each new state and broker epoch, on the control loop.
   var changed: ((BrokerState, BrokerEpoch) -> Void)?
 
@@ -62,7 +63,6 @@ final class BrokerLifecycle {
     (clusterID, directoryID) = (directory.clusterID, directory.id)
     delays = Delays(controller.loop)
     heartbeatTimer = controller.loop.timer { [weak self] in self?.beat() }
-    controller.controllerChanged = { [weak self] in self?.controllerChanged() }
   }
 
   func start() { register() }
@@ -75,7 +75,7 @@ final class BrokerLifecycle {
   }
 
   /// A new controller does not know of requests to the last one. So register, or send a heartbeat, at once.
-  private func controllerChanged() {
+  func controllerChanged() {
     reportLogEndsAgain()
     if epoch == .none { register() } else { heartbeatTimer?.start(after: .zero) }
   }
@@ -128,7 +128,7 @@ final class BrokerLifecycle {
     }
   }
 
-  /// The usual reason is that somebody made a node from another one's disk.
+  /// If this goes on, the usual reason is that somebody made a node from another one's disk.
   private static let adviceForCopies =
     " next=\"if log.dirs is a copy of another node's, delete meta.properties and meta.properties.copy there\""
 
@@ -147,6 +147,7 @@ final class BrokerLifecycle {
 
   private func reportLogEndsAgain() {
     reportRounds += 1
+    loads.reportAgain(for: configuration.nodeID, metadata.image)
     guard !logEnds.isEmpty else { return }
     logEnds = logEnds.filter { metadata.image.partition($0.key)?.isLastResort == true }
     unreportedLogEnds = Set(logEnds.keys)
@@ -163,12 +164,17 @@ final class BrokerLifecycle {
     request.wantShutDown = state == .shutdown
     let reported = unreportedLogEnds.prefix(BrokerHeartbeatRequest.mostLogEnds).compactMap { logEnds[$0] }
     request.logEnds = reported
+    let load = loads.take()
+    request.load = load
     let round = reportRounds
     controller.call(request, timeout: configuration.span(.brokerSessionTimeoutMs) / 2) { [weak self] response in
       guard let self else { return }
       self.isHeartbeatInFlight = false
       if response?.errorCode == 0, round == self.reportRounds {
         for end in reported where self.logEnds[end.id] == end { self.unreportedLogEnds.remove(end.id) }
+      }
+      if response?.errorCode != 0, load != nil {
+        self.loads.reportAgain(for: BrokerID(request.brokerId), self.metadata.image)
       }
       self.answered(response, isOutdated: request.currentMetadataOffset < self.appliedOffset.rawValue)
     }

@@ -23,16 +23,14 @@ final class BrokerRole: @unchecked Sendable {
   /// Opens the partitions' logs.
   init(
     _ directory: NodeDirectory, on machine: Machine, _ quorum: QuorumNode, _ controller: ControllerClient,
-    random: RandomSource
+    incarnation: UUID128, random: RandomSource
   ) throws {
     let (configuration, loop, log) = (directory.configuration, machine.data, directory.log)
-    var random = random
     let storage = try directory.openLogs(on: machine, random: random.stream("storage"))
     securities = try configuration.clientListeners.map {
       try ListenerSecurity($0, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
     }
-    let cluster = ClusterView(
-      nodeID: configuration.nodeID, incarnation: .random(using: &random), file: configuration.values)
+    let cluster = ClusterView(nodeID: configuration.nodeID, incarnation: incarnation, file: configuration.values)
     lifecycle = BrokerLifecycle(
       directory, controller, quorum, incarnation: cluster.incarnation,
       previousEpoch: storage.isWhole ? directory.cleanEpoch ?? .none : .none)

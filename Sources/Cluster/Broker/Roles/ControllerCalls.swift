@@ -51,6 +51,8 @@ final class ControllerCalls: ControllerLink, @unchecked Sendable {
 
   func noteBusy(_ partitions: [TopicIDPartition]) { client.loop.submit { self.client.noteBusy(partitions) } }
 
+  func noteLoads(_ report: LoadReport) { client.loop.submit { self.lifecycle.loads.note(report) } }
+
   /// A function that any thread may call once. It runs `done` on the data loop.
   private func back<Answer: Sendable>(_ done: @escaping (Answer) -> Void) -> @Sendable (Answer) -> Void {
     let parcel = Parcel(done)

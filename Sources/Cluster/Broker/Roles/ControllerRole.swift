@@ -22,6 +22,7 @@ final class ControllerRole {
     server = RequestServer(quorum.loop, configuration, quorum, isForClients: false, log: quorum.log) {
       $0.controllers?(handlers)
     }
+    server.sessionEnded = { [controller = handlers.controller] in controller.sessionEnded($0) }
   }
 
   func listen() throws(NetworkError) {

@@ -1,4 +1,5 @@
 import CommitLog
+import Consensus
 import LogStore
 import Machine
 import Primitives
@@ -17,12 +18,19 @@ struct NodeDirectory {
   let files: any FileSystem
   let stateFile: QuorumStateFile
   let metadataLog: MetadataLog
+  /// The voters until the log names some.
+  let voters: [QuorumVoter]
   private let reserve: DiskReserve
   private let directory: LogDirectory
 
   /// The directory must exist and belong to no other node.
   init(_ configuration: BrokerConfiguration, on machine: Machine, random seed: inout RandomSource, log: Logger) throws {
     let (loop, path) = (machine.control, configuration.logDirectory)
+    guard !machine.files.exists(Self.removalMark(in: path)) else {
+      throw ConfigurationError(
+        "the node in \(path) was removed from its cluster. To use this machine again, delete that folder and the node's "
+          + "settings, and run `streamsocial join`")
+    }
     let reserve = DiskReserve(machine.files, in: path)
     if let missing = reserve.missingToStart {
       throw ConfigurationError(
@@ -45,7 +53,6 @@ struct NodeDirectory {
     id = try directory.open(
       clusterID: clusterID, nodeID: configuration.nodeID, newDirectoryID: .random(using: &seed)
     ).directoryID
-    try stateFile.checkVoters()
     let isCopy = stateFile.isCopy
     if isCopy || (!isOwn && stateFile.exists) {
       log.warn(
@@ -72,6 +79,10 @@ struct NodeDirectory {
     if let damage = metadataLog.damage {
       log.warn("metadata log was damaged, and is copied again from the quorum's leader", "reason=\"\(damage)\"")
     }
+    if metadataLog.voters == nil { try stateFile.checkVoters(of: configuration.nodeID) }
+    // A broker alone stores neither epochs nor records durably. If it becomes a controller, it must not rely on them.
+    if !configuration.roles.isController, try stateFile.read()?.isIncomplete != true { try stateFile.markIncomplete() }
+    voters = configuration.voters.isEmpty ? metadataLog.formattedVoters : configuration.voters
     if let newestEpoch, metadataLog.lastEpoch > newestEpoch {
       log.warn(
         "quorum-state is older than the metadata log, so votes may be missing",
@@ -82,6 +93,9 @@ struct NodeDirectory {
     (self.files, self.reserve, self.directory) = (files, reserve, directory)
     (self.stateFile, self.metadataLog) = (stateFile, metadataLog)
   }
+
+  /// The file that a node leaves when it is removed from its cluster. Supervisors look for it, too.
+  static func removalMark(in directory: String) -> String { directory + "/removed" }
 
   /// Opens the partitions' logs, and recovers those that were not closed cleanly.
   func openLogs(on machine: Machine, random: RandomSource) throws(LogError) -> LogStore {

@@ -92,6 +92,7 @@ package final class MetadataChanges: @unchecked Sendable {
       }
     }
     cluster.updateTopicDefaults()
+    data.updateThrottles()
     warnOfAllSettings()
     allSettingsChanged()
     for id in cluster.image.partitions(on: data.cluster.nodeID) { changed.add(id) }
@@ -230,6 +231,7 @@ package final class MetadataChanges: @unchecked Sendable {
 
   private func configChanged(_ resource: ConfigResource) {
     if resource == .clusterDefault || resource == .broker(data.cluster.nodeID) {
+      data.updateThrottles()
       if cluster.updateTopicDefaults() { allSettingsChanged() }
     } else if resource.type == 2, let topic = cluster.image.topic(named: resource.name) {
       for index in topic.partitions.indices {

@@ -13,6 +13,8 @@ final class ReplicaFetcher {
   let leader: BrokerID
   /// The start of the leader that this fetcher speaks to.
   let incarnation: UUID128
+  /// It copies backlogs under the follower's throttle, with one request at a time.
+  let isForMoves: Bool
   private let data: DataLoop
   private let leaders: any LeaderWatcher
   private let flusher: LogFlusher
@@ -55,8 +57,9 @@ final class ReplicaFetcher {
 
   init(
     _ data: DataLoop, _ network: BrokerNetwork, _ flusher: LogFlusher, leader: BrokerRegistration, host: String,
-    port: UInt16
+    port: UInt16, isForMoves: Bool
   ) {
+    self.isForMoves = isForMoves
     self.data = data
     self.flusher = flusher
     leaders = network.leaders
@@ -64,13 +67,14 @@ final class ReplicaFetcher {
     self.leader = id
     incarnation = leader.incarnation
     let settings = data.cluster.file
-    maxWait = settings.span(.replicaFetchWaitMaxMs)
+    maxWait = min(settings.span(.replicaFetchWaitMaxMs), isForMoves ? .milliseconds(50) : .seconds(1 << 30))
     minBytes = Int32(clamping: settings.integer(.replicaFetchMinBytes))
     maxBytes = Int32(clamping: settings.integer(.replicaFetchResponseMaxBytes))
     partitionMaxBytes = Int32(clamping: settings.integer(.replicaFetchMaxBytes))
     backoff = settings.span(.replicaFetchBackoffMs)
     channel = PeerChannel(
-      data.loop, peer: id, host: host, port: port, clientId: "broker-\(data.cluster.nodeID)-fetcher-0",
+      data.loop, peer: id, host: host, port: port,
+      clientId: "broker-\(data.cluster.nodeID)-fetcher-\(isForMoves ? 1 : 0)",
       // Every batch that the leader has must be copied, however large it is. Only clients' requests are limited.
       maxFrameBytes: Int(Int32.max), security: network.security, log: data.log)
     channel.connected = { [weak self] in self?.connected() }
@@ -113,10 +117,11 @@ final class ReplicaFetcher {
   private func fetch() {
     guard !isClosed, !partitions.isEmpty, inFlight < 2 else { return }
     // A second request only ends a long poll. Its response may contain the same records again.
-    guard inFlight == 0 || !isAnsweredAtOnce else { return }
+    guard inFlight == 0 || !(isAnsweredAtOnce || isForMoves) else { return }
     guard backoffUntil == .zero || data.now >= backoffUntil else { return }
     backoffUntil = .zero
     guard channel.isOpen else { return connect() }
+    if isForMoves, let later = data.followerThrottle.closedUntil(at: data.now) { return pause(until: later) }
     // A Fetch acknowledges the records before its offset, so they must be as durable as their topic requires.
     if flusher.isBusy, flusher.isAnyAwaited(of: partitions, then: { [weak self] in self?.schedule() }) { return }
     hasJoined = false
@@ -131,7 +136,7 @@ final class ReplicaFetcher {
     isAnsweredAtOnce = (asked.isFull && !session.isRefused) || !joining.isEmpty
     request.maxWaitMs = isAnsweredAtOnce ? 0 : Int32(clamping: maxWait.milliseconds)
     request.minBytes = minBytes
-    request.maxBytes = maxBytes
+    request.maxBytes = isForMoves ? min(maxBytes, Int32(clamping: portionOfMoves)) : maxBytes
     request.sessionId = asked.head.id
     request.sessionEpoch = asked.head.epoch
     request.topics = topics(asked.named)
@@ -144,6 +149,8 @@ final class ReplicaFetcher {
     unanswered.append(asked)
     channel.sendRaw(request, version: 17, timeout: .milliseconds(maxWait.milliseconds + 10_000), whenAnswered)
   }
+
+  private var portionOfMoves: Int { partitions.values.reduce(data.followerThrottle.portion) { $0 + $1.move.credit } }
 
   /// The oldest request has its response, or will get none.
   private func answered(_ result: Result<UnsafeMutableRawBufferPointer, PeerFailure>) {
@@ -271,8 +278,8 @@ final class ReplicaFetcher {
     pause()
   }
 
-  private func pause() {
-    backoffUntil = data.now + backoff
+  private func pause(until end: Instant? = nil) {
+    backoffUntil = end ?? data.now + backoff
     data.deadlines.add(backoffUntil) { [weak self] in
       // A request that is in flight leads to the next one by itself.
       guard let self, self.inFlight == 0 else { return }

@@ -13,6 +13,8 @@ package protocol ControllerLink: AnyObject {
   func metadataApplied(upTo end: Offset, logEnds: [ReplicaLogEnd])
   /// Clients write to these partitions.
   func noteBusy(_ partitions: [TopicIDPartition])
+  /// The disk, and the loads that have changed since the last call.
+  func noteLoads(_ report: LoadReport)
 }
 
 /// Hears early when a leader may have died.

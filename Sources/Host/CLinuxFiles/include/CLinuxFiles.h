@@ -8,3 +8,6 @@ int64_t file_birth(const char *_Nonnull path);
 /// Asks the system to begin writing `count` bytes from `position` on to the disk. Does not wait until they are there.
 /// Does nothing on macOS.
 void start_writing(int file, int64_t position, int64_t count);
+
+/// Reads `count` bytes of a file from `position` on, so that the system has them in its cache. Errors are ignored.
+void load_into_cache(const char *_Nonnull path, int64_t position, int64_t count);

@@ -1,0 +1,161 @@
+import Primitives
+import Settings
+import Wire
+
+/// Administration of a cluster's nodes, voters and balancer. Apart from the voters, only our own controllers offer it.
+///
+/// It remembers all brokers, and turns to another one if its own restarts or leaves. Use it from one task.
+package final class NodeAdmin {
+  private var servers: [String]
+  private var connection: BrokerConnection?
+  private var hasConnected = false
+  private let patience: Duration
+
+  /// `patience`: how long each call tries again while no broker or no controller answers.
+  package init(servers: String, patience: Duration) { (self.servers, self.patience) = ([servers], patience) }
+
+  /// Throws `unsupported` for Apache Kafka, and for a controller of an older version.
+  package func report() async throws(BrokerError) -> ClusterReport {
+    guard let report = try await call({ broker throws(BrokerError) in try await broker.report(timeout: patience) })
+    else { throw .unsupported(api: "StreamSocial's commands for nodes; its controller is older, or Apache Kafka's") }
+    return report
+  }
+
+  /// Admits a node under an id that was never used, and returns the id.
+  package func reserveID(_ wanted: Int32? = nil) async throws(BrokerError) -> Int32 {
+    while true {
+      let nodes = try await report().nodes
+      // An earlier attempt has reserved the id, and its node never came.
+      if let node = nodes.first(where: { $0.id == wanted }), node.isOnlyReserved { return node.id }
+      let id = wanted ?? (nodes.map(\.id).max() ?? 0) &+ 1
+      do throws(BrokerError) {
+        try await set(.joining, of: [id])
+        return id
+      } catch {
+        guard wanted == nil, case .refused(.duplicateResource, _) = error else { throw error }
+      }
+    }
+  }
+
+  package func set(_ standing: NodeStanding, of ids: [Int32]) async throws(BrokerError) {
+    try await alter(ids.map { (NodeSettings.standing(of: $0), standing.rawValue) })
+  }
+
+  /// Tells a node to restart. Throws NOT_ENOUGH_REPLICAS while the cluster cannot spare it, and POLICY_VIOLATION if it
+  /// never can.
+  package func restart(_ node: ClusterReport.Node, allowsOutage: Bool, onlyChecks: Bool) async throws(BrokerError) {
+    let order = "\(node.incarnation)" + (allowsOutage ? NodeSettings.allowsOutage : "")
+    try await alter([(NodeSettings.restart.name, order)], onlyChecks: onlyChecks)
+  }
+
+  /// Changes settings for all brokers. Nil removes one.
+  package func alter(_ settings: [(name: String, value: String?)], onlyChecks: Bool = false) async throws(BrokerError) {
+    var request = IncrementalAlterConfigsRequest(type: 4, name: "", settings)
+    request.validateOnly = onlyChecks
+    try await call { broker throws(BrokerError) in
+      let results = try await broker.send(request, timeout: patience).responses
+      for result in results { try BrokerError.check(result.errorCode, result.errorMessage) }
+    }
+  }
+
+  /// Does nothing if the node is a voter already.
+  package func addVoter(_ node: ClusterReport.Node, listener name: String) async throws(BrokerError) {
+    var (request, listener) = (AddRaftVoterRequest(), AddRaftVoterRequest.Listener())
+    (listener.name, listener.host, listener.port) = (name, node.controllerHost, node.controllerPort)
+    (request.clusterId, request.timeoutMs, request.voterId, request.listeners) = (nil, 10_000, node.id, [listener])
+    try await call { broker throws(BrokerError) in
+      let response = try await broker.send(request)
+      guard response.errorCode != ErrorCode.duplicateVoter.rawValue else { return }
+      try BrokerError.check(response.errorCode, response.errorMessage)
+    }
+  }
+
+  /// Does nothing if the node is no voter.
+  package func removeVoter(_ id: Int32) async throws(BrokerError) {
+    var request = RemoveRaftVoterRequest()
+    (request.clusterId, request.voterId) = (nil, id)
+    try await call { broker throws(BrokerError) in
+      let response = try await broker.send(request)
+      guard response.errorCode != ErrorCode.voterNotFound.rawValue else { return }
+      try BrokerError.check(response.errorCode, response.errorMessage)
+    }
+  }
+
+  /// A broker's settings that are in its file, and the defaults of those in `also`. The value of a secret is nil.
+  package func settingsOfABroker(also: Set<String>) async throws(BrokerError) -> [String: String?] {
+    try await call { broker throws(BrokerError) in
+      let members = try await broker.clusterState(ofTopics: []).brokers
+      guard let member = members.first(where: { $0.address == broker.address }) ?? members.first else {
+        throw .refused(code: .brokerNotAvailable, message: "no broker is running")
+      }
+      var (request, resource) = (DescribeConfigsRequest(), DescribeConfigsRequest.DescribeConfigsResource())
+      (resource.resourceType, resource.resourceName, resource.configurationKeys) = (4, "\(member.id)", nil)
+      (request.resources, request.includeSynonyms) = ([resource], true)
+      var settings: [String: String?] = [:]
+      for result in try await broker.connect(to: member.address).send(request).results {
+        try BrokerError.check(result.errorCode, result.errorMessage)
+        for row in result.configs {
+          let stated = row.synonyms.first { $0.source == SettingSources.Source.file.rawValue }
+          if stated != nil || also.contains(row.name) { settings[row.name] = .some(stated?.value ?? row.value) }
+        }
+      }
+      return settings
+    }
+  }
+
+  /// Does `work` on a connection to any broker.
+  package func call<Value>(
+    _ work: (BrokerConnection) async throws(BrokerError) -> Value
+  ) async throws(BrokerError) -> Value {
+    let deadline = ContinuousClock.now + patience
+    while true {
+      do throws(BrokerError) { return try await work(try await connected()) } catch {
+        if case .refused(let code, _) = error, code != .notController, code != .requestTimedOut { throw error }
+        connection = nil
+        guard hasConnected, error.maySoonPass, ContinuousClock.now < deadline else { throw error }
+        do { try await Task.sleep(for: .milliseconds(50)) } catch { throw .cancelled }
+      }
+    }
+  }
+
+  private func connected() async throws(BrokerError) -> BrokerConnection {
+    if let connection { return connection }
+    let new = try await BrokerConnection.connect(
+      toAnyOf: servers.joined(separator: ","), clientID: "streamsocial-admin")
+    hasConnected = true
+    let others = try await new.clusterState(ofTopics: [], timeout: .seconds(5)).brokers.map { "\($0.address)" }
+    (connection, servers) = (new, servers + others.filter { !servers.contains($0) })
+    return new
+  }
+}
+
+extension ClusterReport.Node {
+  package var isOnlyReserved: Bool { standing == NodeStanding.joining.rawValue && !isBroker && !isController }
+  package var isRemoved: Bool { standing == NodeStanding.removed.rawValue }
+}
+
+extension BrokerConnection {
+  /// Nil if the controller makes no reports.
+  package func report(timeout: Duration) async throws(BrokerError) -> ClusterReport? {
+    var request = ListPartitionReassignmentsRequest()
+    (request.timeoutMs, request.topics, request.wantsReport) = (5000, [], true)
+    let response = try await send(request, timeout: timeout)
+    try BrokerError.check(response.errorCode, response.errorMessage)
+    return response.report
+  }
+}
+
+extension IncrementalAlterConfigsRequest {
+  /// Sets these settings of one resource, and removes those whose value is nil.
+  init(type: Int8, name: String, _ settings: [(name: String, value: String?)]) {
+    self.init()
+    var resource = AlterConfigsResource()
+    (resource.resourceType, resource.resourceName) = (type, name)
+    resource.configs = settings.map { setting in
+      var config = AlterableConfig()
+      (config.name, config.value, config.configOperation) = (setting.name, setting.value, setting.value == nil ? 1 : 0)
+      return config
+    }
+    resources = [resource]
+  }
+}

@@ -1,0 +1,90 @@
+import Metadata
+import Primitives
+import Settings
+import Wire
+
+/// The `ClusterReport`, from which commands and the dashboard show nodes and moves.
+extension ActiveController {
+  private static let mostReportedMoves = 200
+
+  func report(at now: Instant) -> ClusterReport {
+    var report = ClusterReport()
+    report.nodes = reportedNodes()
+    report.hasFixedVoters = image.level(of: .quorum) == 0
+    var missing: [BrokerID: Int64] = [:]
+    for id in image.reassigning.sorted() {
+      guard let partition = image.partition(id) else { continue }
+      var move = ClusterReport.Move()
+      (move.topic, move.partition) = (image.topic(id.topic)?.name ?? "", id.partition.rawValue)
+      (move.from, move.to) = (partition.removingReplicas.map(\.rawValue), partition.addingReplicas.map(\.rawValue))
+      move.bytes = loads.bytes(of: id)
+      move.bytesCopied = min(move.bytes, loads.copied[id] ?? 0)
+      for target in partition.addingReplicas { missing[target, default: 0] += move.bytes - move.bytesCopied }
+      report.bytesDone += move.bytesCopied * Int64(move.to.count)
+      if report.moves.count < Self.mostReportedMoves { report.moves.append(move) }
+    }
+    for move in balancer.waiting { for target in move.added { missing[target, default: 0] += move.bytes } }
+    report.movesLeft = Int32(clamping: image.reassigning.count + balancer.waiting.count)
+    report.bytesLeft = missing.values.reduce(0, +)
+    if let progress = balancer.progress {
+      report.movesDone = Int32(clamping: progress.moves)
+      report.bytesDone += progress.bytes
+      report.bytesPerSecond = Int64(
+        Double(report.bytesDone) * 1000 / Double(max(1000, (now - progress.since).milliseconds)))
+    }
+    // The broker that gets most cannot be faster than its throttle.
+    let soonest = (missing.values.max() ?? 0) / max(1, throttle)
+    report.secondsLeft = max(soonest, report.bytesPerSecond > 0 ? report.bytesLeft / report.bytesPerSecond : 0)
+    (report.balancing, report.obstacle) = state(isMoving: report.movesLeft > 0, at: now)
+    return report
+  }
+
+  private func state(isMoving: Bool, at now: Instant) -> (String, obstacle: String) {
+    var obstacle = ""
+    if isDraining, let id = balancer.stranded, let topic = image.topic(id.topic) {
+      obstacle = "no running broker in a suitable rack has room for \(topic.name)-\(id.partition)"
+    }
+    if isMoving { return ("moving", obstacle) }
+    if isDraining { return (obstacle.isEmpty ? "planning" : "waiting", obstacle) }
+    guard isBalancingOn else { return ("off", "") }
+    guard now >= balancer.checkAt else { return ("balanced", "") }
+    return obstacleToBalancing(at: now).map { ("waiting", $0) } ?? ("planning", "")
+  }
+
+  private func reportedNodes() -> [ClusterReport.Node] {
+    let ids = Set(image.brokers.keys).union(image.controllers.keys).union(image.standings.keys).union(quorum.voters)
+    var nodes = ids.sorted().map(reportedNode)
+    let places = Dictionary(uniqueKeysWithValues: zip(nodes.map { BrokerID($0.id) }, 0...))
+    for topic in image.topics.values {
+      for (number, partition) in topic.partitions.enumerated() {
+        let load = loads.partitions[TopicIDPartition(topic.id, PartitionID(Int32(truncatingIfNeeded: number)))]
+        for replica in partition.replicas where !partition.addingReplicas.contains(replica) {
+          guard let place = places[replica] else { continue }
+          nodes[place].replicas += 1
+          nodes[place].leaders += partition.leader == replica ? 1 : 0
+          nodes[place].replicasBehind += partition.isr.contains(replica) ? 0 : 1
+          nodes[place].bytes += load?.bytes ?? 0
+          nodes[place].bytesPerSecond += load?.bytesPerSecond ?? 0
+        }
+      }
+    }
+    return nodes
+  }
+
+  private func reportedNode(_ id: BrokerID) -> ClusterReport.Node {
+    var node = ClusterReport.Node()
+    let standing = image.standings[id] ?? .active
+    (node.id, node.standing) = (id.rawValue, standing.rawValue)
+    guard standing != .removed else { return node }
+    let (broker, listener) = (image.broker(id), image.controllers[id]?.listeners.first)
+    (node.isVoter, node.isActiveController) = (quorum.voters.contains(id), quorum.leader == id)
+    (node.isBroker, node.isController, node.isLive) = (
+      broker != nil, node.isVoter || image.isController(id), isLive(id)
+    )
+    (node.rack, node.host) = (broker?.rack, broker?.listeners.first?.host ?? listener?.host ?? "")
+    if node.isController, let listener { (node.controllerHost, node.controllerPort) = (listener.host, listener.port) }
+    node.incarnation = image.incarnation(of: id) ?? .zero
+    (node.diskBytes, node.freeBytes) = (loads.disks[id]?.total ?? 0, loads.disks[id]?.free ?? 0)
+    return node
+  }
+}

@@ -1,0 +1,56 @@
+import Metadata
+import Primitives
+
+/// What the brokers have reported of their disks and replicas. Only in memory: a new controller gets it all again.
+struct ClusterLoads: Sendable {
+  struct Disk {
+    var total: Int64
+    var free: Int64
+  }
+
+  /// Nothing is moved to a disk that would be fuller than this.
+  static let fullDisk = 0.97
+  /// Reported numbers are cut off here, so that their sums cannot overflow.
+  private static let largest: Int64 = 1 << 46
+
+  private(set) var partitions: [TopicIDPartition: (bytes: Int64, bytesPerSecond: Int64)] = [:]
+  /// The size of replicas that are being added.
+  var copied: [TopicIDPartition: Int64] = [:]
+  private(set) var disks: [BrokerID: Disk] = [:]
+  /// The brokers that have reported everything.
+  private(set) var complete: Set<BrokerID> = []
+
+  mutating func note(_ report: LoadReport, of broker: BrokerID, _ image: MetadataImage) {
+    func bounded(_ number: Int64) -> Int64 { min(max(0, number), Self.largest) }
+    let total = min(report.diskBytes, Self.largest << 4)
+    disks[broker] = total > 0 ? Disk(total: total, free: min(max(0, report.freeBytes), total)) : nil
+    if report.isComplete { complete.insert(broker) }
+    for load in report.replicas {
+      guard let partition = image.partition(load.id) else { continue }
+      if load.isLeader {
+        partitions[load.id] = (bounded(load.bytes), bounded(load.bytesPerSecond))
+      } else if partition.addingReplicas.contains(broker) {
+        copied[load.id] = bounded(load.bytes)
+      }
+    }
+  }
+
+  mutating func forget(_ topics: Set<TopicID>) {
+    if !partitions.isEmpty { partitions = partitions.filter { !topics.contains($0.key.topic) } }
+    if !copied.isEmpty { copied = copied.filter { !topics.contains($0.key.topic) } }
+  }
+
+  func bytes(of id: TopicIDPartition) -> Int64 { partitions[id]?.bytes ?? 0 }
+
+  func bytes(on broker: BrokerID, _ image: MetadataImage) -> Int64 {
+    (image.partitionsByBroker[broker] ?? []).reduce(0) { $0 + bytes(of: $1) }
+  }
+
+  /// How many bytes may be moved to these brokers. Nil if a disk is not known.
+  func room(on brokers: [BrokerID]) -> Int64? {
+    brokers.reduce(0) { sum, id in
+      guard let sum, let disk = disks[id] else { return nil }
+      return sum + max(0, disk.free - Int64(Double(disk.total) * (1 - Self.fullDisk)))
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import CommitLog
+import Primitives
+
+/// How much one response to a Fetch may take of records that are old or throttled. Recent records for consumers and
+/// in-sync replicas never come here.
+package struct ReadBudget {
+  /// A response with more would hold up the loop, and with it the writers.
+  private var oldBytes = 4 << 20
+  private var throttledBytes = 0
+  /// How many loads from the disk the response waits for.
+  package private(set) var loads = 0
+  /// When the throttle lets more through. Nil if it has held nothing back.
+  package private(set) var retryAt: Instant?
+
+  package init() {}
+
+  /// Whether the response should go now, because it cannot get any more old records.
+  package var isSpent: Bool { oldBytes <= 0 }
+
+  /// The most bytes to read from `offset` on. Nil if nothing may be read now.
+  ///
+  /// - Parameter loaded: called once for each load that this adds to `loads`.
+  package mutating func allowance(
+    _ wanted: Int, of partition: HostedPartition, from offset: Offset, follower: BrokerID?,
+    loaded: @escaping () -> Void
+  ) -> (bytes: Int, isThrottled: Bool)? {
+    let data = partition.data
+    var limit = wanted
+    let isThrottled = follower.map { partition.isThrottled($0, from: offset) } ?? false
+    if isThrottled {
+      retryAt = data.leaderThrottle.closedUntil(at: data.now)
+      limit = min(limit, data.leaderThrottle.portion + partition.move.credit - throttledBytes)
+      guard retryAt == nil, limit > 0 else { return nil }
+    }
+    guard offset < partition.cachedFrom.now else { return (limit, isThrottled) }
+    limit = min(limit, oldBytes)
+    guard oldBytes > 0 else { return nil }
+    var missing = data.disk.load(partition.log.piecesToFind(offset), then: loaded)
+    // After an error, the read itself finds and reports the damage.
+    if missing == 0, let pieces = try? partition.log.piecesToRead(from: offset, maxBytes: limit) {
+      missing = data.disk.load(pieces.now, then: loaded)
+      data.disk.readAhead(pieces.next)
+    }
+    guard missing > 0 else { return (limit, isThrottled) }
+    loads += missing
+    oldBytes -= min(limit, partition.log.sizeInBytes)
+    return nil
+  }
+
+  /// So many bytes were found within an allowance.
+  package mutating func spend(_ bytes: Int, of partition: HostedPartition, from offset: Offset, isThrottled: Bool) {
+    if isThrottled { throttledBytes += bytes }
+    if offset < partition.cachedFrom.now { oldBytes -= max(bytes, 1) }
+  }
+}
+
+extension HostedPartition {
+  /// Whether a read from this offset needs a `ReadBudget`.
+  package func needsBudget(from offset: Offset) -> Bool { offset < cachedFrom.now || !move.throttledFollowers.isEmpty }
+
+  /// Call it every ten seconds. What this process wrote in the last ten to twenty counts as being in the system's cache.
+  func ageRecords() { cachedFrom = (min(cachedFrom.next, log.logEndOffset), log.logEndOffset) }
+}

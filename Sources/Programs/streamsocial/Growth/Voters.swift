@@ -1,0 +1,93 @@
+import ClusterHost
+import CommandLineTool
+import JSON
+import KafkaClient
+import Wire
+
+/// `streamsocial voters …`: which controllers elect the active one (KIP-853).
+enum Voters {
+  static let command: Command = Command(
+    "voters", summary: "List, add, remove and replace the quorum's voters",
+    discussion: """
+      A new voter must run as a controller: see `join --roles`. A broker that `up` runs is restarted as one. After the
+      first change, the voters are in the metadata, and controller.quorum.voters no longer counts.
+      """,
+    examples: [Example("streamsocial voters replace 1 4", "node 4 gets a vote, and then node 1 loses its own")],
+    subcommands: [list, add, remove, replace])
+
+  static let list: Command = Command(
+    "list", summary: "List the voters", options: NodeCommands.options,
+    examples: [Example("streamsocial voters list", "their ids")]
+  ) { arguments in try await change(arguments, adding: nil, removing: nil) }
+
+  static let add: Command = Command(
+    "add", summary: "Give a controller a vote", positionals: [Positional("ID", help: "The node")],
+    options: NodeCommands.options, examples: [Example("streamsocial voters add 4", "one more voter")]
+  ) { arguments in try await change(arguments, adding: 0, removing: nil) }
+
+  static let remove: Command = Command(
+    "remove", summary: "Take a node's vote, even if it is dead", positionals: [Positional("ID", help: "The node")],
+    options: NodeCommands.options, examples: [Example("streamsocial voters remove 1", "node 1 stays, without a vote")]
+  ) { arguments in try await change(arguments, adding: nil, removing: 0) }
+
+  static let replace: Command = Command(
+    "replace", summary: "Give a node's vote to another one",
+    positionals: [Positional("OLD", help: "The voter, living or dead"), Positional("NEW", help: "Its successor")],
+    options: NodeCommands.options, examples: [Example("streamsocial voters replace 1 4", "node 4 instead of node 1")]
+  ) { arguments in try await change(arguments, adding: 1, removing: 0) }
+
+  /// `adding` and `removing` are places among the arguments. What is done already is skipped, so a command can be
+  /// repeated after an interruption.
+  private static func change(_ arguments: Arguments, adding: Int?, removing: Int?) async throws -> ExitCode {
+    let commands = try NodeCommands(arguments)
+    let named = try commands.named(in: try await commands.admin.report())
+    guard Set(named.map(\.id)).count == named.count else {
+      throw UsageError("OLD and NEW must differ", path: arguments.path)
+    }
+    if let adding, let removing, !named[removing].isVoter, !named[adding].isVoter {
+      throw ClusterError(
+        .notPossible, "node \(named[removing].id) is not a voter. See: \(commands.place.command("voters list"))")
+    }
+    if let node = adding.map({ named[$0] }), !node.isVoter { try await giveVote(to: node, commands) }
+    if let node = removing.map({ named[$0] }) {
+      try await commands.refusing { () throws(BrokerError) in try await commands.admin.removeVoter(node.id) }
+    }
+    let report = try await commands.admin.report()
+    let voters = report.nodes.filter(\.isVoter).map(\.id)
+    let active = report.nodes.first(where: \.isActiveController)?.id
+    commands.show(
+      ["voters": voters.json, "active_controller": active.json, "fixed": report.hasFixedVoters.json],
+      or: summary(voters, commands.place))
+    return .success
+  }
+
+  private static func giveVote(to node: ClusterReport.Node, _ commands: NodeCommands) async throws {
+    guard node.isLive || node.standing == "joining" else {
+      throw ClusterError(.notPossible, "node \(node.id) is down. Start it first")
+    }
+    if node.isBroker, !node.isController {
+      guard let supervisor = commands.supervisor(of: node.id) else {
+        throw ClusterError(
+          .notPossible,
+          "node \(node.id) is only a broker. Let another node join with --roles controller; or give this one the role and "
+            + "a listener for controllers in its settings, remove controller.quorum.voters there, and restart it")
+      }
+      _ = try await supervisor.ask("promote \(node.id)")
+      _ = try await NodeRestart(commands: commands).restart([node])
+    }
+    var registered = node
+    try await commands.wait(atMost: SharedOptions.patience(commands.arguments)) { report in
+      registered = report.nodes.first { $0.id == node.id } ?? node
+      return registered.controllerPort > 0 ? nil : "Node \(node.id) has not registered as a controller."
+    }
+    let settings = JoinedSettings(model: try await commands.admin.settingsOfABroker(also: JoinedSettings.needed))
+    try await commands.refusing { () throws(BrokerError) in
+      try await commands.admin.addVoter(registered, listener: settings.controllerListener)
+    }
+  }
+
+  static func summary(_ voters: [Int32], _ place: ClusterPlace) -> String {
+    let warning = " None of them may fail. To add one: \(place.command("voters add ID"))"
+    return "Voters: \(NodeCommands.list(voters))." + (voters.count < 3 ? warning : "")
+  }
+}

@@ -1,0 +1,35 @@
+/// The place of a node in its cluster. A node without one is active once it has registered.
+package enum NodeStanding: String, Sendable, CaseIterable {
+  /// Its id is reserved. It stays so until the node has got its share of the replicas.
+  case joining
+  case active
+  /// It hands over its replicas and its vote, and then stops.
+  case draining
+  /// For good: the id is never used again.
+  case removed
+}
+
+/// Orders for single nodes. They are settings for all brokers, because Apache Kafka keeps such settings without
+/// knowing them.
+package enum NodeSettings {
+  private static let prefix = "streamsocial.node."
+
+  /// The node with this incarnation restarts. The controller accepts a value only if the cluster can spare the node.
+  package static let restart = Setting("streamsocial.restart", .string, nil, .anyTime)
+  /// After the incarnation: partitions and a quorum that can never spare the node do not count.
+  package static let allowsOutage = ",outage"
+
+  /// The name of the setting with a node's `NodeStanding`.
+  package static func standing(of node: Int32) -> String { "\(prefix)\(node)" }
+
+  /// The node whose standing has this name.
+  package static func node(named name: String) -> Int32? {
+    guard name.hasPrefix(prefix), let id = Int32(name.dropFirst(prefix.count)), id >= 0 else { return nil }
+    return standing(of: id) == name ? id : nil
+  }
+
+  package static func setting(_ name: String) -> Setting? {
+    if name == restart.name { return restart }
+    return node(named: name).map { _ in Setting(name, .oneOf(NodeStanding.allCases.map(\.rawValue)), nil, .anyTime) }
+  }
+}
