@@ -200,7 +200,7 @@ let verification: [Target] = part(
       "Simulator",
       [
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
-        "Metadata", "Groups", "Peers", "Checker", "Broker",
+        "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings",
       ]),
     library(
       "ConsumerSimulator", ["Simulator", "Sinks", "Database", "Social", "Checker", "CheckerInput", "Primitives"]),

@@ -31,10 +31,11 @@ final class RaftCluster {
     chance = self.seed.stream("chance")
     let count = world.voters + world.observers
     nodes = (0..<count).map(RaftSimulatedNode.init)
-    invariants = RaftInvariants(nodes: count, voters: world.voters)
+    invariants = RaftInvariants(nodes: count, voters: world.voters, changesVoters: world.changesVoters)
     blocked = Array(repeating: Array(repeating: false, count: count), count: count)
     for node in nodes {
       node.log.ignoresFlush = world.diskFaults.contains(.flushesNothing)
+      if node.index >= world.voters, !world.changesVoters { node.disk.isIncomplete = false }
       start(node.index)
     }
     for disturbance in world.disturbances { schedule(disturbance.kind, mean: disturbance.mean) }
@@ -198,6 +199,9 @@ final class RaftCluster {
       hash(UInt64(bitPattern: offset.rawValue))
       invariants.truncated(node, to: offset)
       invariants.checkMajority(nodes)
+    case .votersChanged:
+      counters.voterChanges += 1
+      narrate("\(node.id) has the voters \(node.raft?.voters ?? [])")
     case .proposed(_, let end): node.pending.append(end)
     case .proposalRefused: counters.proposalsRefused += 1
     case .failed(let failure): invariants.broken("R7: \(node.id) gave up: \(failure)")
@@ -297,6 +301,7 @@ final class RaftCluster {
 
   /// Whether the node may lose its disk. A majority must keep theirs. Otherwise committed records could be lost.
   private func maySpareDisk(_ index: Int) -> Bool {
+    if world.changesVoters { return !nodes.contains { $0.index != index && $0.disk.isIncomplete } }
     guard index < world.voters else { return false }
     let without = nodes.prefix(world.voters).count { $0.index != index && $0.disk.isIncomplete }
     return without + 1 <= (world.voters - 1) / 2
@@ -397,6 +402,13 @@ final class RaftCluster {
       loseDisk(victim.index)
       after(chance.span(in: .milliseconds(20)...(.milliseconds(1200))), .disturbance(.restart(victim.index)))
     case .forge: forge(to: victim)
+    case .changeVoters:
+      guard let leader = leaders.randomElement(using: &chance), now >= leader.busyUntil, let voters = leader.raft?.voters
+      else { return }
+      let isVoter = voters.contains { $0.id == victim.id }
+      guard !isVoter || voters.count > 3 else { return }
+      let change: VoterChange = isVoter ? .remove(victim.id) : .add(QuorumVoter(id: victim.id, host: "", port: 0))
+      step(leader, .changeVoters(RequestToken(0), change))
     }
   }
 

@@ -18,10 +18,22 @@ extension RaftSimulation: FlawedSimulation {
     RaftFlaw("a voter believes what requests claim about their sender", noticedBy: ["R16"]) {
       $0.replace(.forge, every: 200)
     },
+    RaftFlaw("voters change before the last change is committed", noticedBy: ["R1", "R4", "R5", "R7", "R8"]) {
+      $0.changeVoters(every: 20)
+    },
+    RaftFlaw("truncated voters stay", noticedBy: ["R1", "R4", "R5", "R7", "R8", "R12"]) {
+      $0.changeVoters(every: 20)
+      $0.replace(.partition, every: 300)
+    },
   ]
 }
 
 extension RaftWorld {
+  mutating func changeVoters(every mean: Int64) {
+    (voters, observers, changesVoters) = (max(3, voters), 3, true)
+    replace(.changeVoters, every: mean)
+  }
+
   fileprivate mutating func replace(_ kind: RaftDisturbanceKind, every mean: Int64) {
     disturbances.removeAll { $0.kind == kind }
     disturbances.append((kind, .milliseconds(mean)))

@@ -11,6 +11,7 @@ import Primitives
 /// - R5: a new leader has all records that were committed in earlier epochs.
 /// - R6: two logs with the same epoch at the same offset are equal up to there.
 /// - R7: no node truncates its log below its own high watermark.
+/// - R8: a log has at most one set of voters that is not committed, and a node uses the last set in its log.
 /// - R9: a snapshot ends at a committed offset and has its epoch. The log does not begin after it. A leader installs
 ///   none.
 /// - R10: at each offset, all nodes have the same state.
@@ -25,8 +26,7 @@ import Primitives
 ///
 /// - R16: no node accepts an epoch that appears only in forged requests.
 ///
-/// R8 is missing because it is about changes of the voters, and here they never change. At any time, at most a minority
-/// of the voters has lost its disk.
+/// At any time, at most a minority of the voters has lost its disk.
 final class RaftInvariants {
   struct Position: Hashable {
     var offset: Offset
@@ -42,12 +42,15 @@ final class RaftInvariants {
   private var promised: [QuorumState]
   private var highWatermarks: [Offset]
   private var chains: [Position: UInt64] = [:]
-  private let voterCount: Int
+  /// The last committed voters.
+  private var voters: [BrokerID]
+  private let changesVoters: Bool
 
-  init(nodes: Int, voters: Int) {
+  init(nodes: Int, voters: Int, changesVoters: Bool) {
     promised = Array(repeating: QuorumState(), count: nodes)
     highWatermarks = Array(repeating: .zero, count: nodes)
-    voterCount = voters
+    self.voters = (1...voters).map { BrokerID(Int32($0)) }
+    self.changesVoters = changesVoters
   }
 
   var committedEnd: Offset { Offset(Int64(committed.count)) }
@@ -113,6 +116,7 @@ final class RaftInvariants {
         return broken("R10: \(node.id) committed up to \(offset) but has no record \(committedEnd)")
       }
       committed.append(entry)
+      if let next = RaftSimulatedLog.voters(in: entry.value) { voters = next.map(\.id) }
       committedIn.append(node.raft?.epoch ?? entry.epoch)
     }
     require(
@@ -142,17 +146,21 @@ final class RaftInvariants {
     guard let known = committedChain(at: committedEnd) else { return }
     let end = committedEnd
     var holders = 0
-    for node in nodes.prefix(voterCount) {
+    for node in nodes where voters.contains(node.id) {
       let holds = node.log.durableOffset >= end && node.log.chain(at: end) == known
       if node.disk.isIncomplete || node.log.startOffset > end || holds { holders += 1 }
     }
-    require(holders > voterCount / 2, "R4: only \(holders) of \(voterCount) voters hold \(end) on disk")
+    // A newer set may have committed the records. Then half of this one is enough: every majority has one of them.
+    require(
+      holders * 2 > voters.count - (changesVoters ? 1 : 0),
+      "R4: only \(holders) of \(voters.count) voters hold \(end) on disk")
   }
 
   /// R6: checks the records that the node has written since the last check.
   func checkNewRecords(_ node: RaftSimulatedNode) {
     var offset = max(node.log.uncheckedFrom, node.log.startOffset)
     node.log.uncheckedFrom = node.log.endOffset
+    if changesVoters { checkVoters(of: node) }
     while let entry = node.log.entry(at: offset) {
       let position = Position(offset: offset, epoch: entry.epoch)
       if let known = chains[position] {
@@ -162,6 +170,15 @@ final class RaftInvariants {
       }
       offset = offset + 1
     }
+  }
+
+  private func checkVoters(of node: RaftSimulatedNode) {
+    let log = node.log
+    let pending = log.entries.dropFirst(max(0, Int(committedEnd - log.startOffset))).count { $0.value >> 62 == 1 }
+    require(pending <= 1, "R8: \(node.id) has \(pending) sets of voters that are not committed")
+    guard let last = log.entries.last(where: { $0.value >> 62 == 1 }), let used = node.raft?.voters.map(\.id) else { return }
+    require(
+      used == RaftSimulatedLog.voters(in: last.value)?.map(\.id), "R8: \(node.id) uses the voters \(used), unlike its log")
   }
 
   func sent(_ node: RaftSimulatedNode, _ request: RaftRequest) {

@@ -27,6 +27,9 @@ package struct RaftSimulatedLog: RaftLog {
   private(set) var durableOffset = Offset.zero
   package private(set) var latestSnapshot: SnapshotID?
   private(set) var snapshotChain: UInt64 = 0
+  private var voterHistory = VoterHistory()
+  /// The voters in the snapshot, as the value of their record. 0 for none.
+  private var snapshotVoters: UInt64 = 0
   private var partial: (id: SnapshotID, bytes: [UInt8])?
   /// The lowest offset that was written since the last check.
   var uncheckedFrom = Offset.zero
@@ -72,7 +75,26 @@ package struct RaftSimulatedLog: RaftLog {
 
   private mutating func push(_ value: UInt64, _ epoch: LeaderEpoch) {
     let chain = entries.last?.chain ?? startChain
+    if let voters = Self.voters(in: value) { voterHistory.append(VoterSet(voters, at: endOffset)) }
     entries.append(Entry(epoch: epoch, value: value, chain: Self.extend(chain, epoch: epoch, value: value)))
+  }
+
+  package var voters: VoterSet? { voterHistory.latest }
+
+  /// A record of voters has this bit, and one for each id.
+  private static let votersMark: UInt64 = 1 << 62
+
+  private static func value(of voters: [QuorumVoter]) -> UInt64 { voters.reduce(votersMark) { $0 | 1 << $1.id.rawValue } }
+
+  /// Nil for other records.
+  static func voters(in value: UInt64) -> [QuorumVoter]? {
+    guard value >> 62 == 1 else { return nil }
+    return (0..<Int32(32)).filter { value & 1 << $0 != 0 }.map { QuorumVoter(id: BrokerID($0), host: "", port: 0) }
+  }
+
+  package mutating func appendVoters(_ voters: [QuorumVoter], epoch: LeaderEpoch) throws(RaftLogError) -> Offset {
+    push(Self.value(of: voters), epoch)
+    return endOffset
   }
 
   package mutating func append(_ batch: ArraySlice<UInt8>, epoch: LeaderEpoch) throws(RaftLogError) -> Offset {
@@ -102,6 +124,7 @@ package struct RaftSimulatedLog: RaftLog {
 
   package mutating func truncate(to offset: Offset) throws(RaftLogError) {
     entries.removeLast(max(0, Int(endOffset - max(offset, startOffset))))
+    voterHistory.truncate(to: endOffset)
     flushedOffset = min(flushedOffset, endOffset)
     durableOffset = min(durableOffset, endOffset)
     uncheckedFrom = min(uncheckedFrom, endOffset)
@@ -121,16 +144,17 @@ package struct RaftSimulatedLog: RaftLog {
   package mutating func crash(_ random: inout RandomSource) -> Int {
     let lost = Int(Int64.random(in: 0...(endOffset - durableOffset), using: &random))
     entries.removeLast(lost)
+    voterHistory.truncate(to: endOffset)
     uncheckedFrom = min(uncheckedFrom, endOffset)
     flushedOffset = durableOffset
     partial = nil
     return lost
   }
 
-  package func read(from offset: Offset, maxBytes: Int) throws(RaftLogError) -> [UInt8] {
-    guard offset >= startOffset, offset < endOffset else { return [] }
+  package func read(from offset: Offset, upTo end: Offset, maxBytes: Int) throws(RaftLogError) -> [UInt8] {
+    guard offset >= startOffset, offset < end else { return [] }
     let first = index(offset)
-    let count = min(entries.count - first, max(1, maxBytes / Self.entryBytes))
+    let count = min(Int(end - offset), max(1, maxBytes / Self.entryBytes))
     var bytes: [UInt8] = []
     bytes.reserveCapacity(count * Self.entryBytes)
     for position in first..<(first + count) {
@@ -154,18 +178,20 @@ extension RaftSimulatedLog {
     let id = SnapshotID(offset: offset, epoch: epoch(before: offset))
     latestSnapshot = id
     snapshotChain = chain
+    snapshotVoters = voterHistory.latest(below: offset).map { Self.value(of: $0.voters) } ?? 0
     return id
   }
 
   package func snapshotSize(_ id: SnapshotID) -> Int64? { id == latestSnapshot ? Int64(Self.snapshotBytes) : nil }
 
   package func readSnapshot(_ id: SnapshotID, position: Int64, maxBytes: Int) throws(RaftLogError) -> [UInt8] {
-    Array(Self.content(snapshotChain).dropFirst(Int(position)).prefix(maxBytes))
+    Array(Self.content(snapshotChain, snapshotVoters).dropFirst(Int(position)).prefix(maxBytes))
   }
 
-  private static func content(_ chain: UInt64) -> [UInt8] {
+  private static func content(_ chain: UInt64, _ voters: UInt64) -> [UInt8] {
     var bytes: [UInt8] = []
     put(chain, 8, &bytes)
+    put(voters, 8, &bytes)
     var filling = RandomSource(seed: chain)
     while bytes.count < snapshotBytes { bytes.append(UInt8(truncatingIfNeeded: filling.next())) }
     return bytes
@@ -185,7 +211,9 @@ extension RaftSimulatedLog {
     guard let whole = partial, whole.id == id else { throw .corrupt("snapshot \(id) is not there") }
     partial = nil
     let chain = whole.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
-    guard whole.bytes == Self.content(chain) else { throw .corrupt("snapshot \(id) is damaged") }
+    let voters = whole.bytes.dropFirst(8).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    guard whole.bytes == Self.content(chain, voters) else { throw .corrupt("snapshot \(id) is damaged") }
+    (snapshotVoters, voterHistory) = (voters, VoterHistory(Self.voters(in: voters).map { VoterSet($0, at: id.offset - 1) }))
     entries = []
     (startOffset, startEpoch, startChain) = (id.offset, id.epoch, chain)
     (flushedOffset, durableOffset, uncheckedFrom) = (id.offset, id.offset, id.offset)

@@ -44,6 +44,7 @@ package struct RaftSimulation: SeededSimulation {
       world.disturbances.append((kind, .milliseconds(Int64.random(in: range, using: &draw))))
     }
     world.disturbances.append((.writeBack, .milliseconds(500)))
+    if world.voters > 1, draw.chance(0.3) { world.changeVoters(every: Int64.random(in: 20...400, using: &draw)) }
     return world
   }
 

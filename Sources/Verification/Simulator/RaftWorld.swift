@@ -6,6 +6,8 @@ import Primitives
 package struct RaftWorld: Sendable {
   package var voters = 3
   package var observers = 0
+  /// Whether observers can become voters. Then their disks count, too.
+  package var changesVoters = false
   package var configuration = RaftConfiguration.simulated
   package var delay: ClosedRange<TimeSpan> = .milliseconds(1)...(.milliseconds(1))
   /// The probability that a message is lost. In half of these cases, its sender is notified.
@@ -24,7 +26,7 @@ package struct RaftWorld: Sendable {
 
 /// Events at random times.
 package enum RaftDisturbanceKind: Sendable {
-  case crash, partition, pause, propose, snapshot, writeBack, resign, loseDisk, forge
+  case crash, partition, pause, propose, snapshot, writeBack, resign, loseDisk, forge, changeVoters
 }
 
 /// Faults of the simulated disk. Each breaks a promise on which the core relies.
@@ -61,6 +63,7 @@ package struct RaftCounters: SimulationCounters {
   package var proposalsRefused = 0
   package var proposalsUnknown = 0
   package var observerCommits = 0
+  package var voterChanges = 0
 
   package init() {}
 
@@ -69,7 +72,7 @@ package struct RaftCounters: SimulationCounters {
       \.steps, \.elections, \.lostElections, \.truncations, \.snapshotsCreated, \.snapshotInstalls, \.crashes,
       \.tornCrashes, \.partitions, \.oneWayPartitions, \.pauses, \.losses, \.duplicates, \.resignations,
       \.isolatedLeaderResignations, \.isolatedFollowers, \.proposalsAcknowledged, \.proposalsRefused,
-      \.proposalsUnknown, \.observerCommits, \.lostDisks, \.forgeries,
+      \.proposalsUnknown, \.observerCommits, \.lostDisks, \.forgeries, \.voterChanges,
     ]
   }
 }

@@ -180,7 +180,8 @@ import Wire
 
   /// Goal: only nodes of the quorum can register, and nobody can change a running broker's address.
   @Test func strangersCannotRegister() {
-    var h = Harness.cluster { $0.nodes = [BrokerID(1), BrokerID(2), BrokerID(3)] }
+    var h = Harness.cluster()
+    h.showQuorum()
     #expect(h.register(4).errorCode == ErrorCode.invalidRegistration.rawValue)
     #expect(h.register(1) { $0.listeners[0].host = "elsewhere" }.errorCode == ErrorCode.invalidRegistration.rawValue)
     h.kill(2)

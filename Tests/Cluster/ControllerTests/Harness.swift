@@ -206,6 +206,14 @@ extension Harness {
     return ErrorCode(rawValue: response.errorCode)
   }
 
+  /// Tells the controller of a quorum in which all are in sync.
+  mutating func showQuorum(voters: [Int32] = [1, 2, 3], observers: [Int32] = []) {
+    let (voters, observers) = (voters.map { BrokerID($0) }, observers.map { BrokerID($0) })
+    send(
+      .quorumChanged(
+        QuorumView(leader: voters[0], voters: voters, observers: observers, inSync: Set(voters + observers), isStored: false)))
+  }
+
   mutating func kill(_ id: Int32) { send(.brokerUnreachable(BrokerID(id), epoch: nil)) }
 }
 

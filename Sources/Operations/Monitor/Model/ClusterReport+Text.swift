@@ -18,8 +18,9 @@ extension ClusterReport: JSONConvertible {
         secondsLeft < 120
         ? "\(max(1, secondsLeft)) s"
         : secondsLeft < 7200 ? "\(secondsLeft / 60) minutes" : "\(secondsLeft / 3600) hours"
+      let speed = bytesPerSecond > 0 ? " at \(Text.bytes(Double(bytesPerSecond)))/s" : ""
       return "\(Text.grouped(Int(movesDone))) of \(Text.grouped(Int(movesDone) + Int(movesLeft))) moves done, "
-        + "\(Text.bytes(Double(bytesLeft))) to go at \(Text.bytes(Double(bytesPerSecond)))/s, \(time) left."
+        + "\(Text.bytes(Double(bytesLeft))) to go\(speed), \(time) left."
         + (obstacle.isEmpty ? "" : " But \(obstacle).")
     }
   }

@@ -5,15 +5,17 @@ import Primitives
 import SimulatedMachine
 import Wire
 
-/// Three nodes with the shipped code, each on its own simulated machine, and a machine for clients.
+/// Three nodes with the shipped code and those that may join them, each on its own simulated machine, and a machine for
+/// clients.
 package final class NodeCluster {
+  /// The nodes that found the cluster.
   package static let nodeCount = 3
   /// The client id of clients that name no other.
   package static let clientID = "client"
 
   package let world: SimulatedWorld
   package let hosts: [SimulatedHost]
-  package private(set) var nodes: [Node?] = [nil, nil, nil]
+  package private(set) var nodes: [Node?]
   /// The nodes' logs, the oldest line first. Empty unless `narrates` is true.
   package var story: [String] = []
   /// Why nodes have ended without a request.
@@ -24,13 +26,19 @@ package final class NodeCluster {
   private let narrates: Bool
   /// Lines of `server.properties` for all nodes, in addition to those that identify a node.
   private let settings: String
+  /// The `process.roles` of all nodes.
+  let roles: [String]
+  private let racks: Int
   private var channels: [Int: PeerChannel] = [:]
 
-  package init(seed: UInt64, narrates: Bool = false, settings: String = "") throws {
+  package init(seed: UInt64, narrates: Bool = false, settings: String = "", joiners: [String] = [], racks: Int = 0) throws {
+    roles = Array(repeating: "broker,controller", count: Self.nodeCount) + joiners
+    self.racks = racks
+    nodes = roles.map { _ in nil }
     world = SimulatedWorld(seed: seed)
     self.narrates = narrates
     self.settings = settings
-    hosts = (1...Self.nodeCount).map { [world] in SimulatedHost("node-\($0)", in: world) }
+    hosts = (1...roles.count).map { [world] in SimulatedHost("node-\($0)", in: world) }
     client = SimulatedHost("client", in: world).start()
   }
 
@@ -60,12 +68,17 @@ package final class NodeCluster {
 
   private func configuration(_ index: Int) throws -> BrokerConfiguration {
     let name = "node-\(index + 1)"
+    let listeners = [("broker", "PLAINTEXT://\(name):9092"), ("controller", "CONTROLLER://\(name):9093")]
+    let servers = roles.indices.filter { roles[$0] != "broker" }.map { "node-\($0 + 1):9093" }
     return try BrokerConfiguration(
       parsing: """
         node.id=\(index + 1)
         cluster.id=simulated
-        listeners=PLAINTEXT://\(name):9092,CONTROLLER://\(name):9093
-        controller.quorum.voters=1@node-1:9093,2@node-2:9093,3@node-3:9093
+        process.roles=\(roles[index])
+        listeners=\(listeners.filter { roles[index].contains($0.0) }.map(\.1).joined(separator: ","))
+        \(index < Self.nodeCount ? "controller.quorum.voters=1@node-1:9093,2@node-2:9093,3@node-3:9093" : "")
+        \(roles.count > Self.nodeCount ? "controller.quorum.bootstrap.servers=" + servers.joined(separator: ",") : "")
+        \(racks > 0 ? "broker.rack=rack-\(index % racks)" : "")
         log.dirs=/data
         \(settings)
         """, file: name)
@@ -77,7 +90,7 @@ package final class NodeCluster {
   /// Ends all processes at once.
   package func end() {
     world.end()
-    nodes = [nil, nil, nil]
+    nodes = roles.map { _ in nil }
     channels = [:]
     nodeEnded = nil
     for host in hosts { host.turnEnded = nil }

@@ -59,6 +59,9 @@ final class NodeInvariants {
   var topicCodec: CompressionCodec?
   private(set) var violation: String?
   var counters = NodeCounters()
+  /// Called with the committed metadata before and after each change.
+  var imageChanged: ((_ before: MetadataImage, _ after: MetadataImage) -> Void)?
+  private var quorumLeaders: [LeaderEpoch: Int] = [:]
   private(set) var image = MetadataImage()
   private(set) var imageEnd = Offset.zero
   private var images: [Offset: UInt64] = [:]
@@ -105,6 +108,9 @@ final class NodeInvariants {
         other == nil,
         "R10: the snapshot to \(end) has epoch \(epoch) on node \(index + 1), and \(other ?? epoch) elsewhere")
     }
+    if let epoch = node.quorumLeadership, let other = quorumLeaders.updateValue(index, forKey: epoch) {
+      require(other == index, "R1: nodes \(index + 1) and \(other + 1) both lead the quorum in epoch \(epoch)")
+    }
     if !node.isActiveController {
       activeControllers.remove(index)
     } else if activeControllers.insert(index).inserted {
@@ -120,6 +126,7 @@ final class NodeInvariants {
     let before = self.image
     imageEnd = end
     self.image = image
+    imageChanged?(before, image)
     for topic in image.sortedTopics {
       for (number, partition) in topic.partitions.enumerated() {
         let id = TopicIDPartition(topic.id, PartitionID(Int32(number)))

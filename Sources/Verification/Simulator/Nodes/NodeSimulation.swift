@@ -89,9 +89,9 @@ package struct NodeSimulation: SeededSimulation {
   }
 
   /// P15: starts with empty directories. Three brokers must run, and the topics must exist.
-  private func begin(_ storm: NodeStorm) {
+  func begin(_ storm: NodeStorm) {
     for index in 0..<NodeCluster.nodeCount { storm.start(index) }
-    let runs = storm.run(for: .seconds(20)) { storm.cluster.nodes.allSatisfy { $0?.isRunning == true } }
+    let runs = storm.run(for: .seconds(20)) { storm.present.allSatisfy { storm.cluster.nodes[$0]?.isRunning == true } }
     if runs { storm.createTopics() }
     let isReady = runs && storm.run(for: .seconds(20)) { storm.areTopicsThere && storm.isWhole }
     if !isReady { storm.invariants.broken("P15: the cluster did not start: \(storm.unfinished ?? ""); \(storm.state)") }
@@ -100,7 +100,7 @@ package struct NodeSimulation: SeededSimulation {
 
   /// P16 to P20: without faults, the cluster becomes healthy, every producer gets its responses and can continue, and
   /// the group reads all records.
-  private func recover(_ storm: NodeStorm) {
+  func recover(_ storm: NodeStorm) {
     storm.heal()
     // Replicas must agree even if nobody writes any more.
     guard storm.run(for: .seconds(30), until: { storm.producers.allSatisfy(\.isIdle) && storm.isWhole }) else {

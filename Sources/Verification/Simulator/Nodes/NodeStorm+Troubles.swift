@@ -17,7 +17,7 @@ extension NodeStorm {
   private func disturb(_ kind: NodeDisturbance, _ mean: TimeSpan) {
     guard !isCalm else { return }
     schedule(kind, mean: mean)
-    let index = Int.random(in: 0..<NodeCluster.nodeCount, using: &chance)
+    let index = anyPresent()
     switch kind {
     case .produce: producers.randomElement(using: &chance)?.produce()
     case .kill: kill(index)
@@ -33,7 +33,7 @@ extension NodeStorm {
     case .reset:
       invariants.counters.resets += 1
       let names = cluster.hosts.map(\.name) + ["client"]
-      cluster.world.network.reset(names[index], names[Int.random(in: 0..<4, using: &chance)])
+      cluster.world.network.reset(names[index], names[Int.random(in: names.indices, using: &chance)])
     case .pause:
       guard let process = cluster.hosts[index].process else { return }
       invariants.counters.pauses += 1
@@ -47,18 +47,21 @@ extension NodeStorm {
     case .changeQuotas: changeQuotas()
     case .startTransactor: transactions?.disturb()
     case .startConsumer: groups?.disturb()
+    case .changeNodes: growth?.disturb()
     }
   }
+
+  func anyPresent() -> Int { present[Int.random(in: present.indices, using: &chance)] }
 
   // MARK: deaths
 
   /// KIP-966 allows one loss of a page cache at a time (min ISR − 1), and no other unclean shutdown until the broker is
   /// in sync again.
-  private func mayDie(_ index: Int) -> Bool { cluster.hosts[index].process != nil && areOthersSound(index) }
+  func mayDie(_ index: Int) -> Bool { cluster.hosts[index].process != nil && areOthersSound(index) }
 
   private func areOthersSound(_ index: Int) -> Bool {
     settleDebts()
-    return cluster.hosts.indices.allSatisfy {
+    return present.allSatisfy {
       let disk = cluster.hosts[$0].disk
       // A disk that will fail soon also counts, because its node will end.
       return $0 == index || debts[$0] == .none && disk.capacity == nil && !disk.failNextSync
@@ -70,9 +73,9 @@ extension NodeStorm {
   private func settleDebts() {
     for index in debts.indices where debts[index] != .none {
       let id = BrokerID(Int32(index + 1))
-      guard cluster.hosts[index].process != nil, let node = cluster.nodes[index], node.brokerEpoch != .none,
-        node.isRunning,
-        invariants.image.broker(id)?.epoch == node.brokerEpoch
+      guard cluster.hosts[index].process != nil, let node = cluster.nodes[index], node.isRunning,
+        invariants.image.broker(id)?.epoch == node.brokerEpoch || cluster.roles[index] == "controller",
+        growth == nil || !node.isIncomplete
       else { continue }
       let isInSync = invariants.image.topics.values.allSatisfy {
         $0.partitions.allSatisfy { $0.isr.contains(id) || !$0.replicas.contains(id) }
@@ -81,7 +84,7 @@ extension NodeStorm {
     }
   }
 
-  private func die(_ index: Int, _ debt: Debt, restartWithin longest: Int64 = 800) {
+  func die(_ index: Int, _ debt: Debt, restartWithin longest: Int64 = 800) {
     cluster.hosts[index].kill()
     cluster.forget(index)
     if debts[index] != .lossy { debts[index] = debt }
@@ -105,12 +108,10 @@ extension NodeStorm {
 
   /// No node had a clean shutdown, but all page caches survive.
   private func killAll() {
-    guard cluster.hosts.allSatisfy({ $0.process != nil }), cluster.hosts.indices.allSatisfy(areOthersSound) else {
-      return
-    }
+    guard present.allSatisfy(mayDie) else { return }
     invariants.counters.killsOfAll += 1
     cluster.narrate("all nodes are killed")
-    for index in cluster.hosts.indices { die(index, .killed) }
+    for index in present { die(index, .killed) }
   }
 
   /// Call it when a node has done something that a power failure can partly undo.
@@ -128,7 +129,7 @@ extension NodeStorm {
   }
 
   /// Whether some partition has all its records only on this node.
-  private func isOnlyCopy(_ index: Int) -> Bool {
+  func isOnlyCopy(_ index: Int) -> Bool {
     let id = BrokerID(Int32(index + 1))
     return invariants.image.topics.values.contains {
       $0.partitions.contains { ($0.isr + $0.elr).allSatisfy { $0 == id } }
@@ -158,7 +159,7 @@ extension NodeStorm {
   private func befall(_ index: Int) {
     guard mayDie(index), debts[index] == .none else { return }
     let life = lives[index]
-    cutOff(index, from: Bool.random(using: &chance) ? [0, 1, 2, 3] : [0, 1, 2])
+    cutOff(index, from: Array(Bool.random(using: &chance) ? places.indices : cluster.hosts.indices))
     after(20...800) { [weak self] in
       guard let self, !self.isCalm, self.lives[index] == life, self.mayDie(index), self.debts[index] == .none else {
         return
@@ -257,8 +258,8 @@ extension NodeStorm {
 
   private func divide() {
     invariants.counters.cuts += 1
-    let lonely = Int.random(in: 0..<NodeCluster.nodeCount, using: &chance)
-    let others = [[0, 1, 2, 3], [0, 1, 2], [(lonely + 1) % 3]].randomElement(using: &chance) ?? []
+    let (lonely, all) = (anyPresent(), cluster.hosts.indices)
+    let others = [Array(places.indices), Array(all), [(lonely + 1) % all.count]].randomElement(using: &chance) ?? []
     cutOff(lonely, from: others, isOneWay: chance.chance(0.3))
   }
 
@@ -287,7 +288,8 @@ extension NodeStorm {
   }
 
   private func slowDown() {
-    slowDown(places[Int.random(in: 0...3, using: &chance)], places[Int.random(in: 0...3, using: &chance)])
+    let all = 0...cluster.hosts.count
+    slowDown(places[Int.random(in: all, using: &chance)], places[Int.random(in: all, using: &chance)])
   }
 
   private func slowDown(

@@ -18,13 +18,18 @@ final class NodeStorm {
   private(set) var groups: GroupWorkload?
   let admin: ClientChannels
   var chance: RandomSource
-  var debts = [Debt.none, .none, .none]
+  /// The nodes that belong to the cluster, running or not.
+  var present = Array(0..<NodeCluster.nodeCount) {
+    didSet { clients.brokers = present.filter { cluster.roles[$0] != "controller" } }
+  }
+  weak var growth: GrowthWorkload?
+  var debts: [Debt]
   /// Increases with every process.
-  var lives = [0, 0, 0]
+  var lives: [Int]
   var isCalm = false
   /// At the next event of one of these kinds, the machine loses power.
   var awaitedMoments: Set<NodeDisturbance> = []
-  private var quorumLeaderships: [LeaderEpoch?] = [nil, nil, nil]
+  private var quorumLeaderships: [LeaderEpoch?]
   private var progress = NodeProgress()
   private(set) var traceHash = ContentHash()
 
@@ -35,13 +40,18 @@ final class NodeStorm {
     self.world = world
     let source = RandomSource(seed: seed)
     chance = source.stream("chance")
-    cluster = try NodeCluster(seed: seed, narrates: narrates, settings: world.settings.joined(separator: "\n"))
+    cluster = try NodeCluster(
+      seed: seed, narrates: narrates, settings: world.settings.joined(separator: "\n"), joiners: world.joiners,
+      racks: world.racks)
+    debts = cluster.hosts.map { _ in .none }
+    lives = cluster.hosts.map { _ in 0 }
+    quorumLeaderships = cluster.hosts.map { _ in nil }
     clients = SimulatedClients(cluster, invariants, random: source.stream("clients"), world)
     invariants.topicCodec = world.topicCodec
     admin = ClientChannels(cluster)
     for (index, host) in cluster.hosts.enumerated() {
-      host.clockRate = world.clockRates[index]
-      host.wallClockSkew = world.wallClockSkews[index]
+      host.clockRate = world.clockRates[index % 3]
+      host.wallClockSkew = world.wallClockSkews[index % 3]
       host.turnEnded = { [unowned self] isData in self.turnEnded(index, isData: isData) }
     }
     cluster.nodeEnded = { [unowned self] index, end in self.ended(index, end) }
@@ -98,10 +108,11 @@ final class NodeStorm {
 
   /// All nodes run, and all reach one another.
   private var isSound: Bool {
-    cluster.hosts.indices.allSatisfy { index in
+    present.allSatisfy { index in
       let host = cluster.hosts[index]
       guard let process = host.process, process.pausedUntil <= now, host.disk.capacity == nil, !host.disk.failNextSync,
-        cluster.nodes[index]?.isRunning == true, invariants.image.isActive(BrokerID(Int32(index + 1)))
+        cluster.nodes[index]?.isRunning == true,
+        invariants.image.isActive(BrokerID(Int32(index + 1))) || cluster.roles[index] == "controller"
       else { return false }
       return cluster.hosts.allSatisfy { other in
         let way = cluster.world.network[host.name, other.name]
@@ -121,7 +132,7 @@ final class NodeStorm {
   // MARK: the beginning
 
   func start(_ index: Int) {
-    guard cluster.hosts[index].process == nil else { return }
+    guard cluster.hosts[index].process == nil, growth?.mayStart(index) != false else { return }
     lives[index] += 1
     let disk = cluster.hosts[index].disk
     disk.capacity = nil
@@ -197,7 +208,7 @@ final class NodeStorm {
   /// The first thing that is missing for a healthy cluster. Nil if there is none.
   var unfinished: String? {
     let image = invariants.image
-    for index in cluster.nodes.indices {
+    for index in present {
       guard let node = cluster.nodes[index], cluster.hosts[index].process != nil else {
         return "node \(index + 1) is down"
       }
@@ -238,8 +249,8 @@ final class NodeStorm {
   }
 
   var state: String {
-    cluster.nodes.enumerated().map { index, node in
-      guard let node, cluster.hosts[index].process != nil else { return "node \(index + 1) is down" }
+    present.map { index in
+      guard let node = cluster.nodes[index], cluster.hosts[index].process != nil else { return "node \(index + 1) is down" }
       return "node \(index + 1) \(node.isRunning ? "runs" : "does not run"), \(node.quorumState)"
     }.joined(separator: "; ")
   }

@@ -27,6 +27,9 @@ package struct NodeWorld: Sendable {
   package var disksWriteReplacements = false
   /// The probability that a starting node finds a producer snapshot missing or damaged.
   package var snapshotDamage = 0.0
+  /// The `process.roles` of the nodes that may join, and the number of racks.
+  package var joiners: [String] = []
+  package var racks = 0
   /// The length of the phase with faults.
   package var safetyPhase = TimeSpan.seconds(4)
 
@@ -66,6 +69,8 @@ package enum NodeDisturbance: Sendable, CaseIterable {
   case startTransactor
   /// A member of either protocol joins a group.
   case startConsumer
+  /// An administrator adds, removes or restarts a node, or changes the voters.
+  case changeNodes
 }
 
 /// Counts events, to check that all kinds happen in a series of runs.

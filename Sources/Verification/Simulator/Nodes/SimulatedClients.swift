@@ -31,7 +31,9 @@ final class SimulatedClients {
 
   func after(_ span: TimeSpan, _ work: @escaping () -> Void) { cluster.client.data.plan(after: span, work) }
 
-  var anyNode: Int { Int.random(in: 0..<NodeCluster.nodeCount, using: &random) }
+  /// The brokers that clients turn to.
+  var brokers = Array(0..<NodeCluster.nodeCount)
+  var anyNode: Int { brokers[Int.random(in: brokers.indices, using: &random)] }
 
   /// The leader of a partition. Nil if no broker has named one.
   func leader(of topic: String, _ partition: Int32) -> Int? { leaders[topic]?[partition] }

@@ -1,0 +1,96 @@
+import Primitives
+
+/// One history of a cluster whose nodes join, restart, lose their votes and leave, between four and nine in all. It has
+/// the clients, faults and invariants of `NodeSimulation`, and those of `GrowthInvariants`.
+package struct GrowthSimulation: FlawedSimulation {
+  package let seed: UInt64
+  package var world: NodeWorld
+  package var narrates = false
+
+  /// Bytes a second. It is low, so that moves are under way when faults happen.
+  static let throttle = 40_000
+
+  package init(seed: UInt64) {
+    self.seed = seed
+    var draw = RandomSource(seed: seed).stream("growth")
+    world = NodeSimulation(seed: seed).world
+    // The first two assume three nodes, and the others add nothing here.
+    let unused: [NodeDisturbance] = [.reassign, .powerLossOfJoiner, .changeQuotas, .startTransactor, .startConsumer]
+    world.disturbances.removeAll { unused.contains($0.kind) }
+    (world.codecs, world.topicCodec, world.safetyPhase) = ([], nil, .seconds(10))
+    world.disturbances = world.disturbances.map { ($0.kind, $0.mean * 2) }
+    world.add(.changeNodes, every: Int64.random(in: 100...500, using: &draw))
+    let roles = ["broker", "broker,controller", "broker,controller", "controller"]
+    // The last one joins when the faults have ended.
+    world.joiners = (0..<Int.random(in: 0...5, using: &draw)).compactMap { _ in roles.randomElement(using: &draw) }
+    world.joiners.append("broker")
+    world.racks = [0, 2, 3, 4].randomElement(using: &draw) ?? 0
+    world.settings += [
+      "streamsocial.balance.interval.ms=700", "leader.replication.throttled.rate=\(Self.throttle)",
+      "follower.replication.throttled.rate=\(Self.throttle)",
+    ]
+  }
+
+  package func run() -> SimulationOutcome<GrowthCounters> {
+    do {
+      let storm = try NodeStorm(world, seed: seed, narrates: narrates)
+      defer { storm.end() }
+      let growth = GrowthWorkload(storm)
+      var base = NodeSimulation(seed: seed)
+      base.world = world
+      base.begin(storm)
+      if storm.invariants.violation == nil {
+        storm.create([("spread", 6, [])])
+        for disturbance in world.disturbances { storm.schedule(disturbance.kind, mean: disturbance.mean) }
+        storm.run(for: world.safetyPhase)
+      }
+      if storm.invariants.violation == nil { growth.finish() }
+      if storm.invariants.violation == nil { base.recover(storm) }
+      growth.counters.acknowledged = storm.invariants.counters.acknowledged
+      growth.counters.emptyDisks = storm.invariants.counters.emptyDisks
+      return SimulationOutcome(
+        seed: seed, traceHash: storm.traceHash.value, violation: storm.invariants.violation, counters: growth.counters,
+        story: storm.cluster.story)
+    } catch {
+      return SimulationOutcome(
+        seed: seed, traceHash: 0, violation: "S1: cannot start: \(error)", counters: GrowthCounters(), story: [])
+    }
+  }
+
+  package static let flaws = [
+    NodeFlaw("a move drops a replica", noticedBy: ["N1"]),
+    NodeFlaw("moves ignore racks", noticedBy: ["N1"]) { $0.racks = 3 },
+    NodeFlaw("a node is removed before it is empty", noticedBy: ["N2"]),
+    NodeFlaw("removed nodes register", noticedBy: ["N2"]),
+    NodeFlaw("moves need no gain", noticedBy: ["N3"]),
+    NodeFlaw("hopeless moves stay", noticedBy: ["N3"]) { $0.replace(.changeNodes, every: 100) },
+    NodeFlaw("moves are not throttled", noticedBy: ["N4"]) { $0.replace(.produce, every: 5) },
+    NodeFlaw("an id is admitted twice", noticedBy: ["N5"]),
+    NodeFlaw("a node restarts although it is needed", noticedBy: ["N6"]) { $0.replace(.kill, every: 500) },
+    NodeFlaw("snapshots lack the voters", noticedBy: ["N7", "N3", "R1", "S1"]) { $0.replace(.kill, every: 500) },
+  ]
+}
+
+/// Counts events, to check that all kinds happen in a series of runs.
+package struct GrowthCounters: SimulationCounters {
+  package var joins = 0
+  package var removals = 0
+  package var removalsOfDead = 0
+  package var removalsTakenBack = 0
+  package var returnsOfRemoved = 0
+  package var votersAdded = 0
+  package var votersRemoved = 0
+  package var restarts = 0
+  package var moves = 0
+  package var acknowledged = 0
+  package var emptyDisks = 0
+
+  package init() {}
+
+  package static var paths: [WritableKeyPath<GrowthCounters, Int>] {
+    [
+      \.joins, \.removals, \.removalsOfDead, \.removalsTakenBack, \.returnsOfRemoved, \.votersAdded, \.votersRemoved,
+      \.restarts, \.moves, \.acknowledged, \.emptyDisks,
+    ]
+  }
+}

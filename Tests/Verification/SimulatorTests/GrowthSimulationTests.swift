@@ -1,0 +1,9 @@
+import Simulator
+import Testing
+
+private let batch = SimulationBatch<GrowthSimulation>(
+  variable: "GROWTH_SEED", test: "aGrowingClusterKeepsItsPromises", seeds: 40)
+
+/// Goal: nodes join, restart, lose their votes and leave in the middle of faults, and no promise is broken. Method: random
+/// histories of four to nine nodes; `GrowthInvariants` lists what is checked beside the promises of three nodes.
+@Test func aGrowingClusterKeepsItsPromises() { batch.keepsItsPromises() }
