@@ -4,7 +4,6 @@ import json
 import os
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 import time
@@ -13,7 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from conftest import ROOT
-from support.cluster import BROKERS, clean_environment
+from support.apache_kafka import started_on_copy
+from support.cluster import BROKERS
 from support.commands import ok, run
 from support.groups import Group
 from support.transactions import ManualProducer, read_committed
@@ -204,43 +204,22 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
     mixed.settle(shared, 1, 2)
     members = {member["id"] for member in mixed.described()["members"]}
     cluster.down()
-    brokers = []
+    place = ("-b", cluster.bootstrap)
     try:
-        shutil.copytree(cluster.directory, tmp_path / "copy", ignore=shutil.ignore_patterns("*.sock"))
-        environment = clean_environment(KAFKA_HEAP_OPTS="-Xmx256M", LOG_DIR=str(tmp_path / "logs"))
-        for broker in BROKERS:
-            text = (tmp_path / "copy" / f"broker-{broker}" / "server.properties").read_text()
-            text = "".join(line for line in text.splitlines(True) if not line.startswith(("streamsocial.", "cluster.id")))
-            file = tmp_path / f"{broker}.properties"
-            file.write_text(text.replace(str(cluster.directory), str(tmp_path / "copy")))
-            words = [kafka_tools.home / "bin" / "kafka-server-start.sh", file]
-            with open(tmp_path / f"{broker}.log", "w") as log:
-                brokers.append(subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment))
-        place = ("-b", cluster.bootstrap)
-
-        def serves():
-            assert not any(broker.poll() for broker in brokers), f"exit codes: {[broker.poll() for broker in brokers]}"
-            return run(cluster.program, "status", *place).code == 0
-
-        until(serves, 120, "Apache Kafka serves all of it", every=1)
-        read = ok(cluster.program, "consume", topic, "-e", "--values", *place).text.split()
-        assert sorted(map(int, read)) == list(range(100))
-        described = json.loads(ok(cluster.program, "groups", "describe", f"{topic}-g", "-o", "json", *place).text)
-        assert sum(entry["committed"] for entry in described["offsets"]) == 100
-        assert going.end(True) == 0
-        going.await_state("CompleteCommit")
-        abandoned.await_state("CompleteAbort")
-        assert read_committed(cluster.bootstrap, f"{topic}-t") == [b"0", b"2"]
-        assert {member["id"] for member in mixed.described()["members"]} == members
-        mixed.add(shared)
-        mixed.settle(shared, 1, 1, 1)
+        with started_on_copy(cluster, BROKERS, cluster.bootstrap, kafka_tools.home, tmp_path):
+            read = ok(cluster.program, "consume", topic, "-e", "--values", *place).text.split()
+            assert sorted(map(int, read)) == list(range(100))
+            described = json.loads(ok(cluster.program, "groups", "describe", f"{topic}-g", "-o", "json", *place).text)
+            assert sum(entry["committed"] for entry in described["offsets"]) == 100
+            assert going.end(True) == 0
+            going.await_state("CompleteCommit")
+            abandoned.await_state("CompleteAbort")
+            assert read_committed(cluster.bootstrap, f"{topic}-t") == [b"0", b"2"]
+            assert {member["id"] for member in mixed.described()["members"]} == members
+            mixed.add(shared)
+            mixed.settle(shared, 1, 1, 1)
     finally:
         mixed.close()
-        # In a controlled shutdown, the last broker can wait for minutes for a quorum that has already ended.
-        for broker in brokers:
-            broker.kill()
-        for broker in brokers:
-            broker.wait(60)
         cluster.up()
 
 

@@ -165,7 +165,11 @@ final class GrowthWorkload {
     guard comesToRest() else { return }
     let last = storm.cluster.hosts.count - 1
     var copying: Instant?
-    join(last)
+    // A connection may still lead to a process that has ended.
+    for _ in 0..<5 where !storm.present.contains(last) {
+      join(last)
+      _ = storm.run(for: .seconds(4)) { storm.present.contains(last) }
+    }
     let hasShare = storm.run(for: .seconds(60)) {
       let replicas = storm.cluster.nodes[last]?.replicas.filter { !InternalTopics.contains($0.name.topic) } ?? []
       if !replicas.isEmpty { copying = copying ?? storm.now }

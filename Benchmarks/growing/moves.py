@@ -1,0 +1,111 @@
+"""Replicas and votes that move, and reads of old data."""
+
+import argparse
+import json
+import pathlib
+import subprocess
+import time
+
+from comparison.brokers import ApacheKafka, environment
+from comparison.failure import Failure
+from comparison.generator import Generator
+from confluent_kafka.admin import AdminClient
+
+from .cluster import Cluster, running, wait_for
+from .writer import Writer
+
+PARTITIONS, EVENT_BYTES = 24, 10_000
+ENGINES = {"embedded": "StreamSocial", "kafka": "Apache Kafka"}
+
+
+def fill(cluster: Cluster, gigabytes: float) -> tuple[Generator, int]:
+    generator, events = Generator(cluster.directory.parent), int(gigabytes * 1e9 / EVENT_BYTES)
+    generator.run("write", cluster.servers, "old", events, EVENT_BYTES, 0)
+    return generator, events
+
+
+def create_topics(cluster: Cluster) -> Writer:
+    for topic in ("old", "events"):
+        cluster.run("topics", "create", topic, "--partitions", PARTITIONS)
+    return Writer(cluster.servers, "events", PARTITIONS)
+
+
+def replicas(admin: AdminClient) -> dict[int, set[int]]:
+    return {number: set(one.replicas) for number, one in admin.list_topics("old", 30).topics["old"].partitions.items()}
+
+
+def grow(options: argparse.Namespace) -> dict[str, float]:
+    with running(options.port, 3) as cluster:
+        writer = create_topics(cluster)
+        fill(cluster, options.moved_gigabytes)
+        with writer.writing():
+            figures, began = {"p99 before, ms": writer.quiet_p99()}, time.monotonic()
+            cluster.run("nodes", "add", "--count", 3)
+            cluster.run("balance", "--wait")
+            figures["seconds until it is balanced"] = time.monotonic() - began
+            figures["p99 meanwhile, ms"] = writer.milliseconds(began, 0.99)
+            sizes = [node["bytes"] for node in cluster.ask("nodes", "list")]
+            figures["% of the furthest broker from the mean"] = max(abs(6 * one / sum(sizes) - 1) for one in sizes) * 100
+            copied = sum(map(written_bytes, (cluster.process_ids()[node] for node in (4, 5, 6))))
+            figures["bytes that the new brokers wrote, by half of all bytes"] = copied / (sum(sizes) / 2)
+            began = time.monotonic()
+            for old in (1, 2, 3):
+                cluster.run("voters", "replace", old, old + 3)
+            time.sleep(1)
+            figures["longest write while all voters are replaced, ms"] = writer.milliseconds(began, 1)
+        return figures
+
+
+def written_bytes(process: int) -> int:
+    lines = pathlib.Path(f"/proc/{process}/io").read_text().splitlines()
+    return int(dict(line.split(": ") for line in lines)["write_bytes"])
+
+
+def reassign(options: argparse.Namespace) -> dict[str, float]:
+    """Both engines get the same plans from Kafka's tool: all replicas on three brokers, and then half on three others."""
+    figures = {}
+    for engine, name in ENGINES.items():
+        with running(options.port, 6, engine) as cluster:
+            if engine == "embedded":
+                cluster.run("balance", "off", "--throttle", 100_000)
+            cluster.run("topics", "create", "old", "--partitions", PARTITIONS)
+            plan = {number: [(number + index) % 3 + 1 for index in range(3)] for number in range(PARTITIONS)}
+            carry_out(cluster, plan)
+            fill(cluster, options.moved_gigabytes)
+            moved = {number: [node + 3 * ((number + node) % 2) for node in nodes] for number, nodes in plan.items()}
+            figures[f"seconds, {name}"] = carry_out(cluster, moved)
+    return figures
+
+
+def carry_out(cluster: Cluster, plan: dict[int, list[int]]) -> float:
+    """The seconds from the first change of the metadata to the last. The start of the tool does not count."""
+    admin, file = AdminClient({"bootstrap.servers": cluster.servers}), cluster.directory.parent / "plan.json"
+    entries = [{"topic": "old", "partition": number, "replicas": nodes} for number, nodes in plan.items()]
+    file.write_text(json.dumps({"version": 1, "partitions": entries}))
+    words = [str(ApacheKafka().home / "bin/kafka-reassign-partitions.sh"), "--bootstrap-server", cluster.servers]
+    words += ["--execute", "--reassignment-json-file", str(file)]
+    before, goal = replicas(admin), {number: set(nodes) for number, nodes in plan.items()}
+    with subprocess.Popen(words, stdout=subprocess.DEVNULL, env=environment(file.parent)) as tool:
+        wait_for("the moves to begin", lambda: tool.poll() or replicas(admin) != before, every=0.02)
+        began = time.monotonic()
+        wait_for("the moves to end", lambda: tool.poll() or replicas(admin) == goal, every=0.05)
+        seconds = time.monotonic() - began
+    if tool.returncode != 0:
+        raise Failure("kafka-reassign-partitions.sh failed; see its message above")
+    return seconds
+
+
+def read_old_data(options: argparse.Namespace) -> dict[str, float]:
+    figures = {}
+    for engine, name in ENGINES.items():
+        with running(options.port, 3, engine) as cluster:
+            writer = create_topics(cluster)
+            generator, events = fill(cluster, options.read_gigabytes)
+            cluster.evict("old")
+            with writer.writing():
+                figures[f"p99 before, ms, {name}"] = writer.quiet_p99()
+                began = time.monotonic()
+                generator.run("read", cluster.servers, "old", events, EVENT_BYTES)
+                figures[f"MB read a second, {name}"] = events * EVENT_BYTES / 1e6 / (time.monotonic() - began)
+                figures[f"p99 meanwhile, ms, {name}"] = writer.milliseconds(began, 0.99)
+    return figures

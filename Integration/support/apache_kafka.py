@@ -1,0 +1,41 @@
+"""Apache Kafka on the directories that our nodes have left."""
+
+import contextlib
+import shutil
+import subprocess
+
+from .cluster import clean_environment
+from .commands import run
+from .waiting import until
+
+
+@contextlib.contextmanager
+def started_on_copy(cluster, nodes, servers, home, folder):
+    """`cluster` must be down. Apache Kafka serves all partitions during the block, on the same ports."""
+    shutil.copytree(cluster.directory, folder / "copy", ignore=shutil.ignore_patterns("*.sock"))
+    environment = clean_environment(KAFKA_HEAP_OPTS="-Xmx256M", LOG_DIR=str(folder / "logs"))
+    processes = []
+
+    def serves():
+        assert not any(process.poll() for process in processes), f"exit codes: {[one.poll() for one in processes]}"
+        return run(cluster.program, "status", "-b", servers).code == 0
+
+    try:
+        for node in nodes:
+            lines = (folder / "copy" / f"broker-{node}" / "server.properties").read_text().splitlines(True)
+            text = "".join(line for line in lines if not line.startswith(("streamsocial.", "cluster.id")))
+            file = folder / f"{node}.properties"
+            file.write_text(text.replace(str(cluster.directory), str(folder / "copy")))
+            words = [home / "bin" / "kafka-server-start.sh", file]
+            with open(folder / f"{node}.log", "w") as log:
+                processes.append(
+                    subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
+                )
+        until(serves, 120, "Apache Kafka serves all of it", every=1)
+        yield
+    finally:
+        # In a controlled shutdown, the last broker can wait for minutes for a quorum that has already ended.
+        for process in processes:
+            process.kill()
+        for process in processes:
+            process.wait(60)

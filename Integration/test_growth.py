@@ -1,0 +1,217 @@
+"""Nodes join, restart, lose their votes and leave, while a client writes."""
+
+import contextlib
+import json
+import os
+import subprocess
+import time
+
+import pytest
+
+from conftest import ROOT
+from support.apache_kafka import started_on_copy
+from support.cluster import Cluster
+from support.commands import ok, run
+from support.traffic import Traffic, check_history, read_everything
+from support.waiting import until
+
+pytestmark = pytest.mark.embedded_only
+PROGRAM = ROOT / "streamsocial"
+
+
+class Growing(Cluster):
+    def ask(self, *words):
+        return json.loads(self.command(*words, "--data-dir", self.directory, "-o", "json").stdout)
+
+    def refusal(self, *words):
+        return self.command(*words, "--data-dir", self.directory, expected=range(1, 64)).stderr
+
+    def nodes(self):
+        return {node["id"]: node for node in self.ask("nodes", "list") if node["state"] != "removed"}
+
+    def voters(self):
+        return [number for number, node in self.nodes().items() if node["voter"]]
+
+    def servers(self, *nodes):
+        return ",".join(f"127.0.0.1:{self.port + node - 1}" for node in nodes)
+
+    def await_share(self, node):
+        until(lambda: (seen := self.nodes().get(node)) and seen["state"] == "active" and seen["live"], 60, "it joined")
+        self.ask("balance", "--wait")
+        return self.nodes()[node]
+
+    @contextlib.contextmanager
+    def under_load(self, readers):
+        """Afterwards the brokers `readers` must have every record, once and in order."""
+        self.create_topic("load")
+        traffic = Traffic(self.bootstrap, "load")
+        traffic.start()
+        try:
+            until(lambda: traffic.acknowledges_since(0), 30, "writes are acknowledged")
+            yield
+            moment = time.monotonic()
+            until(lambda: traffic.acknowledges_since(moment), 30, "writes are still acknowledged")
+        except BaseException:
+            traffic.abandon()
+            raise
+        traffic.stop()
+        check_history(traffic, read_everything(self.servers(*readers), "load"))
+
+
+@pytest.fixture
+def start(engine, port, scratch, request):
+    with contextlib.ExitStack() as stack:
+
+        def start(*options):
+            cluster = Growing(PROGRAM, engine, port, scratch / request.node.name, options=("--dashboard-port", 0, *options))
+            stack.callback(cluster.down)
+            cluster.up()
+            return cluster
+
+        yield start
+
+
+@contextlib.contextmanager
+def running(log, *words):
+    with open(log, "a") as output:
+        process = subprocess.Popen([PROGRAM, *map(str, words)], stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+    try:
+        yield process
+    finally:
+        process.terminate()
+        process.wait(60)
+
+
+@pytest.mark.kafka_tools
+def test_all_founders_are_replaced_and_apache_kafka_starts_on_the_rest(start, kafka_tools, tmp_path):
+    cluster = start()
+    cluster.create_topic("wide", partitions=21)
+    with cluster.under_load(readers=(4, 5, 6)):
+        assert cluster.ask("nodes", "add", "--count", 3) == {"added": [4, 5, 6]}
+        for node in (4, 5, 6):
+            cluster.await_share(node)
+        assert all(11 <= node["replicas"] <= 13 for node in cluster.nodes().values()), cluster.nodes()
+        for old in (1, 2, 3):
+            cluster.ask("voters", "replace", old, old + 3)
+        assert cluster.voters() == [4, 5, 6]
+        cluster.kill(2)
+        cluster.ask("nodes", "remove", 1, 2, 3)
+        assert list(cluster.nodes()) == [4, 5, 6]
+        assert sorted(cluster.ask("nodes", "restart")["restarted"]) == [4, 5, 6]
+    servers = cluster.servers(4, 5, 6)
+    written = read_everything(servers, "load")
+    cluster.down()
+    with started_on_copy(cluster, (4, 5, 6), servers, kafka_tools.home, tmp_path):
+        assert read_everything(servers, "load") == written
+        ok(PROGRAM, "produce", "wide", "-b", servers, given="after\n")
+    cluster.up()
+    assert cluster.voters() == [4, 5, 6]
+    assert read_everything(servers, "load") == written
+
+
+def test_a_machine_joins_comes_back_and_is_removed_for_good(start, tmp_path):
+    cluster = start()
+    cluster.create_topic("wide", partitions=9)
+    log = tmp_path / "log"
+    join = ("join", cluster.servers(2), "--data-dir", tmp_path / "node", "--port", cluster.port + 60)
+    with cluster.under_load(readers=(1, 2, 3)):
+        with running(log, *join):
+            node = cluster.await_share(4)
+            assert node["replicas"] >= 7 and node["leaders"] >= 2 and not node["controller"], node
+        with running(log, *join) as process:
+            cluster.await_share(4)
+            assert list(cluster.nodes()) == [1, 2, 3, 4]
+            cluster.ask("nodes", "remove", 4)
+            assert process.wait(30) == 0
+    again = run(PROGRAM, *join)
+    assert again.code != 0 and "removed" in again.error, again.error
+    taken = run(PROGRAM, "join", cluster.servers(1), "--data-dir", tmp_path / "other", "--node-id", 4)
+    assert taken.code != 0 and "4" in taken.error and not (tmp_path / "other" / "server.properties").exists()
+
+
+def test_a_removal_that_cannot_work_is_refused_at_once(start):
+    cluster = start("--racks", 3)
+    cluster.create_topic("posts")
+    assert "posts" in cluster.refusal("nodes", "remove", 2)
+    assert "9" in cluster.refusal("nodes", "remove", 9)
+    cluster.ask("nodes", "add", "--rack", "a")
+    cluster.await_share(4)
+    assert "--allow-fewer-racks" in cluster.refusal("nodes", "remove", 2)
+    assert {node["state"] for node in cluster.nodes().values()} == {"active"}
+    for partition in cluster.partitions("posts").values():
+        assert {2, 3} <= set(partition["replicas"])
+
+
+def test_only_an_administrator_lets_a_node_into_a_secure_cluster(start, tmp_path):
+    cluster = start("--secure")
+    ok(PROGRAM, "topics", "create", "posts", "--partitions", 8, "--data-dir", cluster.directory)
+    ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="kept\n")
+    join = ("join", cluster.servers(1), "--data-dir", tmp_path / "node", "--port", cluster.port + 60)
+    assert run(PROGRAM, *join, "--timeout", 2).code != 0
+    assert list(cluster.nodes()) == [1, 2, 3]
+    with running(tmp_path / "log", *join, "--command-config", cluster.directory / "client.properties"):
+        assert cluster.await_share(4)["replicas"] >= 5
+        cluster.ask("nodes", "add")
+        cluster.await_share(5)
+        cluster.ask("voters", "replace", 1, 5)
+        cluster.ask("nodes", "remove", 1, 4)
+    assert ok(PROGRAM, "consume", "posts", "-e", "--values", "--data-dir", cluster.directory).text == "kept\n"
+
+
+@pytest.mark.kafka_tools
+def test_kafkas_tools_change_voters_and_throttle_a_move(start, kafka_tools, tmp_path):
+    cluster = start()
+    cluster.ask("balance", "off")
+    cluster.create_topic("moved", partitions=1, replication_factor=1)
+    ok(PROGRAM, "produce", "moved", "-b", cluster.bootstrap, given="".join(os.urandom(500).hex() + "\n" for _ in range(8000)))
+    cluster.ask("nodes", "add", "--roles", "broker,controller")
+    place = ("--bootstrap-server", cluster.bootstrap)
+    settings = cluster.directory / "broker-4" / "server.properties"
+    kafka_tools.run("kafka-metadata-quorum", *place, "--command-config", settings, "add-controller")
+    assert cluster.voters() == [1, 2, 3, 4]
+    rows = [row.split() for row in kafka_tools.run("kafka-metadata-quorum", *place, "describe", "--replication").splitlines()]
+    directory = next(row[1] for row in rows if row and row[0] == "1")
+    kafka_tools.run("kafka-metadata-quorum", *place, "remove-controller", "-i", 1, f"--controller-directory-id={directory}")
+    assert cluster.voters() == [2, 3, 4]
+
+    plan = tmp_path / "plan.json"
+    plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "moved", "partition": 0, "replicas": [4]}]}))
+    reassign = ("kafka-reassign-partitions", *place, "--reassignment-json-file", plan)
+    kafka_tools.run(*reassign, "--execute", "--throttle", 10_000)
+    assert "still in progress" in kafka_tools.run(*reassign, "--verify")
+    kafka_tools.run(*reassign, "--execute", "--additional", "--throttle", 100_000_000)
+    until(lambda: cluster.partitions("moved")[0]["replicas"] == [4], 30, "the move is complete")
+    assert "Clearing broker-level throttles" in kafka_tools.run(*reassign, "--verify")
+
+
+def test_controllers_and_brokers_that_are_set_up_by_hand(port, tmp_path):
+    """The files are those that one writes for Apache Kafka, plus the cluster's id."""
+    common = [
+        "cluster.id=c2V0IHVwIGJ5IGhhbmQuLg", "controller.listener.names=CONTROLLER",
+        "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+        f"controller.quorum.voters=1@127.0.0.1:{port + 10}",
+    ]
+    own = {1: ["process.roles=controller", f"listeners=CONTROLLER://127.0.0.1:{port + 10}"]}
+    for node in (2, 3):
+        own[node] = ["process.roles=broker", f"listeners=PLAINTEXT://127.0.0.1:{port + node}"]
+    with contextlib.ExitStack() as stack:
+        for node, lines in own.items():
+            file = tmp_path / f"{node}.properties"
+            file.write_text("\n".join([*common, *lines, f"node.id={node}", f"log.dirs={tmp_path}/{node}"]))
+            stack.enter_context(running(tmp_path / "log", "broker", "--config", file))
+        place = ("-b", f"127.0.0.1:{port + 2}")
+
+        def roles():
+            listed = run(PROGRAM, "nodes", "list", "-o", "json", *place)
+            return listed.code == 0 and [(one["broker"], one["voter"], one["live"]) for one in json.loads(listed.text)]
+
+        until(lambda: roles() == [(False, True, True), (True, False, True), (True, False, True)], 30, "all have their roles")
+        ok(PROGRAM, "topics", "create", "posts", "--replication-factor", 2, *place)
+        ok(PROGRAM, "produce", "posts", *place, given="hello\n")
+        assert ok(PROGRAM, "consume", "posts", "-e", "--values", *place).text == "hello\n"
+
+
+def test_the_demo_grows_and_shrinks(port, tmp_path):
+    small = ("--duration", 20, "--rate", 1000, "--no-consumers", "--dashboard-port", 0)
+    ended = ok(PROGRAM, "demo", "--grow", *small, "--port", port, "--data-dir", tmp_path / "demo", limit=240)
+    assert ended.text.startswith("PASS") and "told to leave to removed" in ended.text, ended.text

@@ -1,0 +1,65 @@
+import Primitives
+import Testing
+
+@testable import Controller
+
+/// Brokers in the given racks, of which the first three hold all partitions.
+private func crowded(racks: [Int], sizes: [Double], retiring: Int? = nil, isPinned: Bool = false) -> Placement {
+  var placement = Placement(
+    racks.enumerated().map { index, rack in
+      Placement.Broker(
+        id: BrokerID(Int32(index + 1)), rack: rack, isRetiring: index == retiring, takesReplicas: index != retiring,
+        diskBytes: 0, usedBytes: 0)
+    })
+  placement.partitions = sizes.enumerated().map { index, bytes in
+    let replicas = (0..<3).map { ($0 + index) % 3 }
+    return Placement.Partition(
+      id: TopicIDPartition(TopicID(high: 1, low: 2), PartitionID(Int32(index))), bytes: bytes,
+      weight: Weight(1, bytes, 0), original: replicas, replicas: replicas, canMove: true, isPinned: isPinned,
+      lot: UInt64(index))
+  }
+  return placement
+}
+
+private func planned(_ placement: Placement) -> BalancePlanner {
+  var planner = BalancePlanner(placement, upTo: .leaders)
+  while planner.step != .done { planner.advance() }
+  return planner
+}
+
+private func copies(in placement: Placement) -> Int {
+  placement.partitions.reduce(0) { $0 + Set($1.replicas).subtracting($1.original).count }
+}
+
+@Suite struct BalancePlannerTests {
+  private let equal = [Double](repeating: 1e9, count: 24)
+
+  @Test func threeNewBrokersGetHalfAndNothingElseMoves() {
+    let result = planned(crowded(racks: Array(0..<6), sizes: equal)).placement
+    #expect(result.brokers.map(\.partitions.count) == [12, 12, 12, 12, 12, 12])
+    #expect((0..<6).map { broker in result.partitions.count { $0.replicas[0] == broker } } == [4, 4, 4, 4, 4, 4])
+    #expect(copies(in: result) == 36)
+  }
+
+  @Test func unequalPartitionsEndWithinATenthOfTheMeanAndInAllRacks() {
+    let sizes = (1...200).map { Double($0 * $0 % 97 + 1) * 1e8 }
+    let racks = (0..<12).map { $0 % 3 }
+    let result = planned(crowded(racks: racks, sizes: sizes)).placement
+    let mean = sizes.reduce(0, +) * 3 / 12
+    for broker in result.brokers {
+      #expect(abs(broker.partitions.reduce(0) { $0 + result.partitions[$1].bytes } / mean - 1) < 0.1)
+    }
+    #expect(result.partitions.allSatisfy { Set($0.replicas.map { racks[$0] }).count == 3 })
+  }
+
+  @Test func pinnedPartitionsMoveOnlyForADrain() {
+    #expect(copies(in: planned(crowded(racks: Array(0..<6), sizes: equal, isPinned: true)).placement) == 0)
+    let drained = planned(crowded(racks: Array(0..<6), sizes: equal, retiring: 1, isPinned: true)).placement
+    #expect(drained.brokers[1].partitions.isEmpty && copies(in: drained) == 24)
+  }
+
+  @Test func aDrainWithoutATargetNamesThePartition() {
+    let planner = planned(crowded(racks: [0, 1, 2], sizes: equal, retiring: 0))
+    #expect(planner.stranded != nil && copies(in: planner.placement) == 0)
+  }
+}

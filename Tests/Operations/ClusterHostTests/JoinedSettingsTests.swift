@@ -1,0 +1,42 @@
+import Testing
+
+@testable import ClusterHost
+
+@Suite struct JoinedSettingsTests {
+  private var settings: JoinedSettings
+
+  init() {
+    settings = JoinedSettings(model: [
+      "node.id": "1", "broker.rack": "a", "controller.listener.names": "CONTROLLER", "min.insync.replicas": "2",
+      "listeners": "CLIENTS://0.0.0.0:9092,NODES://kafka-1:9112,CONTROLLER://kafka-1:9102",
+      "listener.security.protocol.map": "CLIENTS:SASL_SSL,NODES:SSL,CONTROLLER:SSL",
+      "inter.broker.listener.name": "NODES", "ssl.keystore.location": "/etc/node-1.pem",
+    ])
+    (settings.id, settings.host, settings.directory) = (4, "kafka-4", "/data")
+    settings.isTaken = { _ in false }
+  }
+
+  private func lines() throws -> Set<String> { Set(try settings.text().split(separator: "\n").map(String.init)) }
+
+  @Test func aNodeSharesTheSettingsButNotTheIdentity() throws {
+    let expected = [
+      "node.id=4", "process.roles=broker", "min.insync.replicas=2", "ssl.keystore.location=/data/node.pem",
+      "listeners=CLIENTS://0.0.0.0:9092,NODES://kafka-4:9112",
+      "advertised.listeners=CLIENTS://kafka-4:9092,NODES://kafka-4:9112",
+    ]
+    #expect(try lines().isSuperset(of: expected))
+    #expect(try !lines().contains { $0.contains("kafka-1") || $0.contains("node-1") || $0.hasPrefix("broker.rack") })
+  }
+
+  @Test mutating func aControllerListensOnlyAsOne() throws {
+    settings.roles = .controller
+    #expect(try lines().contains("listeners=CONTROLLER://kafka-4:9102"))
+  }
+
+  @Test mutating func aSecretMustBeGiven() throws {
+    settings.model.updateValue(nil, forKey: "delegation.token.secret.key")
+    #expect(throws: ClusterError.self) { try settings.text() }
+    settings.overrides = [BrokerProperty("delegation.token.secret.key", "given")]
+    #expect(try lines().contains("delegation.token.secret.key=given"))
+  }
+}
