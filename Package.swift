@@ -91,7 +91,7 @@ let cluster: [Target] = part(
   [
     library("Metadata", ["Primitives", "Wire", "Settings", "Security"], settings: testable),
     library("Consensus", ["Primitives"]),
-    library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata"]),
+    library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata"], settings: testable),
     library("Replication", ["Primitives"]),
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),

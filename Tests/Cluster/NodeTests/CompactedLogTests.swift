@@ -83,7 +83,7 @@ extension NodeClusters {
     }
     do {
       let logs = cluster.nodes.compactMap { node in
-        node?.broker.partitions.all.first { $0.name.topic == topic && $0.id.partition == PartitionID(0) }?.log
+        node?.broker?.partitions.all.first { $0.name.topic == topic && $0.id.partition == PartitionID(0) }?.log
       }
       #expect(logs.count == 3)
       try untilDone(cluster, "compact the logs") { logs.allSatisfy { $0.cleanedUpTo > Offset(30) } }

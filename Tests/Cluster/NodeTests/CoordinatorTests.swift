@@ -116,7 +116,7 @@ extension NodeClusters {
     }
     try untilDone(cluster, "commit an offset") { commit(1) == 0 }
     let node = try #require(cluster.nodes[coordinator])
-    let partition = try #require(node.broker.partitions.all.first { InternalTopics.contains($0.name.topic) })
+    let partition = try #require(node.broker!.partitions.all.first { InternalTopics.contains($0.name.topic) })
     let disk = cluster.hosts[coordinator].disk
     func loseDescriptors() throws {
       // The log has to open its file again.
@@ -128,8 +128,8 @@ extension NodeClusters {
     disk.maxOpenFiles = nil
     #expect(commit(3) == 0)
     try loseDescriptors()
-    node.broker.handlers.groupHost.coordinator.partitionGone(partition)
-    node.broker.handlers.groupHost.coordinator.partitionChanged(partition)
+    node.broker!.handlers.groupHost.coordinator.partitionGone(partition)
+    node.broker!.handlers.groupHost.coordinator.partitionChanged(partition)
     cluster.world.run(for: .milliseconds(100))
     disk.maxOpenFiles = nil
     try untilDone(cluster, "load the groups") { commit(4) == 0 }

@@ -35,7 +35,7 @@ extension NodeClusters {
     let channel = cluster.makeChannel(1)
     channel.send(creation, version: 7, timeout: .seconds(10)) { _ in }
     let isKnown = cluster.world.run(for: .seconds(10)) {
-      node.broker.data.cluster.image.topic(named: topic)?.partitions.count == Int(partitions)
+      node.broker!.data.cluster.image.topic(named: topic)?.partitions.count == Int(partitions)
     }
     #expect(isKnown)
     channel.close()
@@ -46,7 +46,7 @@ extension NodeClusters {
   /// has written the first one. It compresses one after the other.
   private func beginWriting(_ cluster: NodeCluster) throws -> (node: Node, client: PeerChannel) {
     let node = try makeCompressedTopic(cluster, partitions: 100)
-    try untilDone(cluster, "have all logs") { node.broker.partitions.all.count == 100 }
+    try untilDone(cluster, "have all logs") { node.broker!.partitions.all.count == 100 }
     var batch = RecordBatchBuilder(codec: .gzip)
     batch.append(key: nil, value: [1], timestamp: 1_700_000_000_000)
     let bytes = try batch.build()
@@ -65,7 +65,7 @@ extension NodeClusters {
   }
 
   private func writtenPartitions(_ node: Node) -> Int {
-    node.broker.partitions.all.filter { $0.log.logEndOffset > .zero }.count
+    node.broker!.partitions.all.filter { $0.log.logEndOffset > .zero }.count
   }
 
   /// Goal: a node that stops writes nothing into logs that it has closed. Method: it stops while it compresses batches.
@@ -119,7 +119,7 @@ extension NodeClusters {
       }
     }
     cluster.world.run(for: .milliseconds(4))
-    #expect(offsets.isEmpty && node.broker.partitions.all.count < 500)
+    #expect(offsets.isEmpty && node.broker!.partitions.all.count < 500)
     cluster.world.run(for: .seconds(12)) { offsets.count == 2 }
     #expect(offsets == [0, 1])
     channel.close()

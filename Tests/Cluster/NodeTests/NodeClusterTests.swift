@@ -271,10 +271,10 @@ import Wire
       let cluster = try startCluster()
       #expect(try write(cluster, "a", to: 0) == 0)
       for node in cluster.nodes {
-        let parts: [AnyObject?] = [node, node?.controller, node?.controller.server, node?.quorum, node?.broker]
-          + [node?.broker.server, node?.broker.partitions, node?.broker.data, node?.broker.handlers.groupHost]
+        let parts: [AnyObject?] = [node, node?.controller, node?.controller?.server, node?.quorum, node?.broker]
+          + [node?.broker?.server, node?.broker?.partitions, node?.broker?.data, node?.broker?.handlers.groupHost]
         left += parts.map { Weak($0) }
-        for partition in node.map({ Array($0.broker.partitions.all) }) ?? [] {
+        for partition in node.map({ Array($0.broker!.partitions.all) }) ?? [] {
           left += [Weak(partition), Weak(partition.log)]
         }
       }

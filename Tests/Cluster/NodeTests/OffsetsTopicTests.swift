@@ -39,7 +39,7 @@ extension NodeClusters {
     deleteOffsetsTopic(cluster, at: 0)
     try untilDone(cluster, "remove the topic's logs") {
       cluster.nodes.allSatisfy { node in
-        node?.broker.partitions.all.contains { InternalTopics.contains($0.name.topic) } == false
+        node?.broker?.partitions.all.contains { InternalTopics.contains($0.name.topic) } == false
       }
     }
     try untilDone(cluster, "have no offsets") {
@@ -64,7 +64,7 @@ extension NodeClusters {
       try untilDone(cluster, "load the groups") { cluster.ask(coordinator, allOffsets, version: 7)?.errorCode == 0 }
     }
     try loadGroups()
-    let partitions = try #require(cluster.nodes[coordinator]).broker.partitions
+    let partitions = try #require(cluster.nodes[coordinator]).broker!.partitions
     let old = try #require(partitions.all.first { InternalTopics.contains($0.name.topic) })
     let controller = try #require(cluster.nodes.firstIndex { $0?.isActiveController == true })
     // Each of these takes a turn of the loop, and all together more than two seconds.

@@ -27,7 +27,7 @@ extension NodeClusters {
   @Test func anUnregisteredNodeLearnsWhatWasDeleted() throws {
     let cluster = try startCluster()
     defer { cluster.end() }
-    try untilDone(cluster, "open the logs") { cluster.nodes[2]?.broker.partitions.all.count == 3 }
+    try untilDone(cluster, "open the logs") { cluster.nodes[2]?.broker?.partitions.all.count == 3 }
     cluster.hosts[2].process?.pause(for: .seconds(600))
     var removal = UnregisterBrokerRequest()
     removal.brokerId = 3
@@ -37,7 +37,7 @@ extension NodeClusters {
     deletion.timeoutMs = 5000
     #expect(cluster.ask(0, deletion, version: 1)?.responses.first?.errorCode == 0)
     cluster.hosts[2].process?.pause(for: .zero)
-    try untilDone(cluster, "remove the topic's logs") { cluster.nodes[2]?.broker.partitions.all.count == 0 }
+    try untilDone(cluster, "remove the topic's logs") { cluster.nodes[2]?.broker?.partitions.all.count == 0 }
     #expect(cluster.endings.isEmpty)
   }
 
@@ -97,7 +97,7 @@ extension NodeClusters {
     cluster.world.run(for: .seconds(3))
     try makeTopic(cluster)
     let name = TopicPartition(topic, PartitionID(0))
-    let copy = cluster.nodes[other]?.broker.partitions.all.first { $0.name == name }
+    let copy = cluster.nodes[other]?.broker?.partitions.all.first { $0.name == name }
     #expect(copy?.logStartOffset == Offset(2) && copy?.log.logEndOffset == Offset(3))
   }
 

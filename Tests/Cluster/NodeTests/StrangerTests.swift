@@ -107,7 +107,7 @@ extension NodeClusters {
     creation.timeoutMs = 5000
     #expect(cluster.ask(0, creation, version: 7)?.topics.first?.errorCode == 0)
     let isThere = cluster.world.run(for: .seconds(20)) {
-      cluster.nodes.allSatisfy { node in (node?.broker.partitions.all.count ?? 0) >= 3 + Int(partitions) }
+      cluster.nodes.allSatisfy { node in (node?.broker?.partitions.all.count ?? 0) >= 3 + Int(partitions) }
     }
     #expect(isThere)
   }
@@ -147,7 +147,7 @@ extension NodeClusters {
     try withstands { cluster in
       makeTopic("many", partitions: 2500, cluster)
       func allHave(inSync count: Int) -> Bool {
-        cluster.nodes[0]?.broker.data.cluster.image.topic(named: "many")?.partitions.allSatisfy {
+        cluster.nodes[0]?.broker?.data.cluster.image.topic(named: "many")?.partitions.allSatisfy {
           $0.isr.count == count
         } == true
       }
@@ -268,7 +268,7 @@ extension NodeClusters {
       cluster.world.run(for: .seconds(3))
       #expect(connection != nil)
       let node = try #require(cluster.nodes[Int(leader) - 1])
-      #expect(node.broker.data.loop.outgoingBytes < 4 << 20)
+      #expect(node.broker!.data.loop.outgoingBytes < 4 << 20)
     }
   }
 
