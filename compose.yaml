@@ -2,6 +2,7 @@
 #
 #   docker compose up                         the first time, this builds the image
 #   docker compose --profile monitoring up    also Prometheus and Grafana
+#   docker compose --profile grow up          also a fourth broker
 #
 # Social platform  http://127.0.0.1:8081     Prometheus  http://127.0.0.1:9090
 # Dashboard        http://127.0.0.1:8080     Grafana     http://127.0.0.1:3000
@@ -34,20 +35,23 @@ x-cluster: &cluster
   # For commands in the containers: docker compose exec platform streamsocial status
   STREAMSOCIAL_CLUSTER: broker-1:19092,broker-2:19092,broker-3:19092
 
-x-settings: &settings
+x-common-settings: &common-settings
   <<: *cluster
   CLUSTER_ID: zs_OPuowQV646xy5vBa1wg
-  KAFKA_PROCESS_ROLES: broker,controller
-  KAFKA_CONTROLLER_QUORUM_VOTERS: 1@broker-1:9102,2@broker-2:9102,3@broker-3:9102
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   # Containers use INTERNAL, and clients on this machine use HOST. Each gets addresses that it can reach.
-  KAFKA_LISTENERS: INTERNAL://0.0.0.0:19092,HOST://0.0.0.0:9092,CONTROLLER://0.0.0.0:9102
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
   KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
   # A record is acknowledged when at least two of its three copies exist. So the loss of one broker does no harm.
   KAFKA_DEFAULT_REPLICATION_FACTOR: '3'
   KAFKA_MIN_INSYNC_REPLICAS: '2'
   KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3'
+
+x-settings: &settings
+  <<: *common-settings
+  KAFKA_PROCESS_ROLES: broker,controller
+  KAFKA_CONTROLLER_QUORUM_VOTERS: 1@broker-1:9102,2@broker-2:9102,3@broker-3:9102
+  KAFKA_LISTENERS: INTERNAL://0.0.0.0:19092,HOST://0.0.0.0:9092,CONTROLLER://0.0.0.0:9102
 
 services:
   broker-1:
@@ -80,6 +84,22 @@ services:
     ports: ['127.0.0.1:${BROKER_3_PORT:-9094}:9092']
     volumes: ['broker-3:/var/lib/streamsocial']
 
+  # Only a broker. It joins the running cluster, which then moves a share of the replicas to it.
+  broker-4:
+    <<: *broker
+    profiles: [grow]
+    # After `nodes remove` it ends, and must not be started again.
+    restart: on-failure
+    environment:
+      <<: *common-settings
+      KAFKA_NODE_ID: '4'
+      KAFKA_PROCESS_ROLES: broker
+      KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: broker-1:9102,broker-2:9102,broker-3:9102
+      KAFKA_LISTENERS: INTERNAL://0.0.0.0:19092,HOST://0.0.0.0:9092
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-4:19092,HOST://127.0.0.1:${BROKER_4_PORT:-9095}
+    ports: ['127.0.0.1:${BROKER_4_PORT:-9095}:9092']
+    volumes: ['broker-4:/var/lib/streamsocial']
+
   platform:
     <<: *program
     # `--tokens public`: a request needs a token if a proxy has forwarded it, or if it is for a public host name.
@@ -106,6 +126,7 @@ services:
       --metrics-url 1=http://broker-1:9404/metrics
       --metrics-url 2=http://broker-2:9404/metrics
       --metrics-url 3=http://broker-3:9404/metrics
+      --metrics-url 4=http://broker-4:9404/metrics
     environment: *cluster
     ports: ['127.0.0.1:${DASHBOARD_PORT:-8080}:8080']
     depends_on: *brokers-healthy
@@ -156,6 +177,7 @@ volumes:
   broker-1:
   broker-2:
   broker-3:
+  broker-4:
   platform:
   prometheus:
   grafana:

@@ -40,11 +40,11 @@ def test_the_context_has_all_that_the_image_needs(tmp_path):
 
 
 def test_one_command_starts_everything_on_loopback():
-    listed = run(*compose_command(), "--profile", "monitoring", "config", directory=ROOT)
+    listed = run(*compose_command(), "--profile", "monitoring", "--profile", "grow", "config", directory=ROOT)
     assert listed.returncode == 0, listed.stderr
     services = yaml.safe_load(listed.stdout)["services"]
-    assert {name for name in services if "profiles" in services[name]} == {"prometheus", "grafana"}
-    assert set(services) == {"broker-1", "broker-2", "broker-3", "platform", "dashboard", "prometheus", "grafana"}
+    assert {name for name in services if "profiles" in services[name]} == {"broker-4", "prometheus", "grafana"}
+    assert set(services) == {"broker-1", "broker-2", "broker-3", "broker-4", "platform", "dashboard", "prometheus", "grafana"}
     assert [name for name in services if "build" in services[name]] == ["broker-1"]
     for name, service in services.items():
         assert service["healthcheck"]["test"] and "secrets" not in service, name

@@ -7,7 +7,7 @@ global:
 rule_files: [alerts.yml]
 
 scrape_configs:
-  # The expected number of brokers is the number of these targets.
+  # Add a line for each broker that joins.
   - job_name: kafka
     static_configs:
       - {targets: ['broker-1:9404'], labels: {node: '1'}}

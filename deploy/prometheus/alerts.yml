@@ -1,4 +1,4 @@
-# Alert rules for a Kafka cluster of three brokers (replication factor 3, min.insync.replicas 2).
+# Alert rules for a Kafka cluster of three brokers or more (replication factor 3, min.insync.replicas 2).
 #
 # severity=page: users are affected, or certainly will be. Wake somebody.
 # severity=warn: a possible cause. Look at it during the day, or together with a page.
@@ -9,9 +9,26 @@
 groups:
   - name: cluster
     rules:
-      # The number of brokers is the number of targets in prometheus.yml.
+      # The targets in prometheus.yml, without the nodes that were removed from the cluster.
+      - record: kafka:node_up
+        expr: >-
+          up{job="kafka"} unless on(node)
+          label_replace(streamsocial_node_removed{job="kafka"}, "node", "$1", "id", "(.*)")
+      # The targets without those that are only controllers, or the registered brokers if they are more.
       - record: kafka:brokers_expected
-        expr: count(up{job="kafka"})
+        expr: >-
+          max(
+            count(kafka:node_up unless on(instance) (kafka_server_raftmetrics_number_of_voters{job="kafka"}
+              unless on(instance) kafka_server_kafkaserver_brokerstate{job="kafka"}))
+            or
+            count by(job) (kafka_controller_kafkacontroller_brokerregistrationstate{job="kafka"}
+              and on(instance) kafka_controller_kafkacontroller_activecontrollercount{job="kafka"} == 1))
+      # The voters that answer, minus a majority of all voters. So every voter must be a target.
+      - record: kafka:voters_to_spare
+        expr: >-
+          (sum(kafka:node_up unless on(instance) kafka_server_raftmetrics_current_state{job="kafka",state="observer"})
+          or 0 * count(kafka:node_up))
+          - floor((max(kafka_server_raftmetrics_number_of_voters{job="kafka"}) or count(kafka:node_up)) / 2) - 1
       # Only the active controller's value is correct. A controller that is cut off reports old values.
       - record: kafka:brokers_active
         expr: >-
@@ -30,8 +47,7 @@ groups:
       - record: kafka:failures_tolerated
         expr: >-
           clamp_min(min(
-            label_replace(
-              sum(up{job="kafka"}) - floor(count(up{job="kafka"}) / 2) - 1, "of", "quorum", "", "")
+            label_replace(kafka:voters_to_spare, "of", "quorum", "", "")
             or
             label_replace(
               1
@@ -45,11 +61,11 @@ groups:
   - name: symptoms
     rules:
       - alert: QuorumLost
-        expr: sum(up{job="kafka"}) < floor(count(up{job="kafka"}) / 2) + 1
+        expr: kafka:voters_to_spare < 0
         for: 10s
         labels: {severity: page}
         annotations:
-          summary: 'Only {{ $value }} broker(s) answer, less than a majority'
+          summary: 'Less than a majority of the voters answer'
           description: >-
             Without a majority of controllers no leader can be elected, and writes with acks=all stop. Find the missing
             brokers with streamsocial status, and start each with streamsocial start ID. The end of its broker.log says
@@ -145,7 +161,7 @@ groups:
     rules:
       # The broker is not scraped, and the controller does not report all brokers as active. Unknown counts as down.
       - alert: BrokerDown
-        expr: up{job="kafka"} == 0 unless on() (kafka:brokers_active >= kafka:brokers_expected)
+        expr: kafka:node_up == 0 unless on() (kafka:brokers_active >= kafka:brokers_expected)
         for: 5s
         labels: {severity: warn}
         annotations:
@@ -156,7 +172,7 @@ groups:
             this one is in sync again.
 
       - alert: BrokerNotScraped
-        expr: up{job="kafka"} == 0 and on() (kafka:brokers_active >= kafka:brokers_expected)
+        expr: kafka:node_up == 0 and on() (kafka:brokers_active >= kafka:brokers_expected)
         for: 30s
         labels: {severity: warn}
         annotations:
@@ -169,7 +185,7 @@ groups:
       - alert: BrokerFenced
         expr: >-
           kafka:brokers_active < kafka:brokers_expected
-          and on() (sum(up{job="kafka"}) == count(up{job="kafka"}))
+          and on() (sum(kafka:node_up) == count(kafka:node_up))
         for: 30s
         labels: {severity: warn}
         annotations:
@@ -212,6 +228,7 @@ groups:
         expr: >-
           sum(increase(kafka_server_replicamanager_isrshrinks_total{job="kafka"}[15m]))
           - sum(increase(kafka_server_replicamanager_isrexpands_total{job="kafka"}[15m])) > 0.5
+          unless sum(kafka_server_replicamanager_underreplicatedpartitions{job="kafka"}) == 0
         for: 5m
         labels: {severity: warn}
         annotations:
@@ -220,8 +237,11 @@ groups:
             A follower is too slow or stuck. streamsocial status lists the partitions. Compare the disk, the CPU and the
             replica lag of their followers.
 
+      # A replica that a move is adding begins far behind.
       - alert: ReplicaLag
-        expr: kafka_server_replicafetchermanager_maxlag{job="kafka"} > 10000
+        expr: >-
+          kafka_server_replicafetchermanager_maxlag{job="kafka"} > 10000
+          unless on() sum(kafka_server_replicamanager_reassigningpartitions{job="kafka"}) > 0
         for: 1m
         labels: {severity: warn}
         annotations:

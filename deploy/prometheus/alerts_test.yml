@@ -219,6 +219,45 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="BrokerDown",alertstate="firing"})'
         exp_samples: []
 
+  # Nodes 1 and 2 are voters and brokers, node 3 is only a voter, and nodes 4 to 6 are only brokers. Node 6 is drained,
+  # and removed at 80 s. Nodes 2 and 3 die at 150 s.
+  - name: A cluster that has grown shrinks
+    interval: 10s
+    input_series:
+      - {series: 'up{job="kafka",instance="n1",node="1"}', values: '1x20'}
+      - {series: 'up{job="kafka",instance="n2",node="2"}', values: '1x14 0x5'}
+      - {series: 'up{job="kafka",instance="n3",node="3"}', values: '1x14 0x5'}
+      - {series: 'up{job="kafka",instance="n4",node="4"}', values: '1x20'}
+      - {series: 'up{job="kafka",instance="n5",node="5"}', values: '1x20'}
+      - {series: 'up{job="kafka",instance="n6",node="6"}', values: '1x7 0x12'}
+      - {series: 'kafka_server_raftmetrics_number_of_voters{job="kafka",instance="n1",node="1"}', values: '3x20'}
+      - {series: 'kafka_server_raftmetrics_number_of_voters{job="kafka",instance="n3",node="3"}', values: '3x14 stale'}
+      - {series: 'kafka_server_kafkaserver_brokerstate{job="kafka",instance="n1",node="1"}', values: '3x20'}
+      - {series: 'kafka_server_raftmetrics_current_state{job="kafka",instance="n4",node="4",state="observer"}', values: '1x20'}
+      - {series: 'kafka_server_raftmetrics_current_state{job="kafka",instance="n5",node="5",state="observer"}', values: '1x20'}
+      - {series: 'kafka_server_raftmetrics_current_state{job="kafka",instance="n6",node="6",state="observer"}', values: '1x7 stale'}
+      - {series: 'kafka_controller_kafkacontroller_activecontrollercount{job="kafka",instance="n1",node="1"}', values: '1x14 0x5'}
+      - {series: 'kafka_controller_kafkacontroller_activebrokercount{job="kafka",instance="n1",node="1"}', values: '5x7 4x12'}
+      - {series: 'streamsocial_node_removed{job="kafka",instance="n1",node="1",id="6"}', values: '_x8 1x12'}
+      - {series: 'kafka_server_replicamanager_reassigningpartitions{job="kafka",instance="n1",node="1"}', values: '2x7 0x12'}
+      - {series: 'kafka_server_replicafetchermanager_maxlag{job="kafka",instance="n4",node="4"}', values: '900000x7 0x12'}
+    promql_expr_test:
+      - eval_time: 70s
+        expr: 'ALERTS'
+        exp_samples: []
+      - eval_time: 70s
+        expr: 'kafka:brokers_expected'
+        exp_samples: [{labels: 'kafka:brokers_expected{}', value: 5}]
+      - eval_time: 140s
+        expr: 'ALERTS'
+        exp_samples: []
+      - eval_time: 140s
+        expr: 'kafka:voters_to_spare'
+        exp_samples: [{labels: 'kafka:voters_to_spare{}', value: 1}]
+      - eval_time: 180s
+        expr: 'count by (alertname, node) (ALERTS{alertname=~"QuorumLost|BrokerDown",alertstate="firing"})'
+        exp_samples: [{labels: '{alertname="QuorumLost"}', value: 1}, {labels: '{alertname="BrokerDown",node="2"}', value: 1}, {labels: '{alertname="BrokerDown",node="3"}', value: 1}]
+
   # The targets appear at 120 s.
   - name: Nothing is scraped
     interval: 10s

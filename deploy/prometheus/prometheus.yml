@@ -25,7 +25,7 @@ rule_files:
 #         - targets: ['127.0.0.1:9193']
 
 scrape_configs:
-  # List every broker here, because the expected number of brokers is the number of these targets.
+  # List every node here, with its id as the label `node`. The rules ignore targets that `nodes remove` has removed.
   - job_name: kafka
     static_configs:
       - targets: ['127.0.0.1:9404']

@@ -140,6 +140,7 @@ final class MetricsServer: @unchecked Sendable {
       self.open -= 1
       var facts = MetricsPage.Facts()
       facts.nodeID = self.configuration.nodeID
+      facts.hasBroker = self.configuration.roles.isBroker
       facts.state = self.state
       facts.stateSince = self.stateSince
       facts.logDirectory = self.configuration.logDirectory

@@ -6,6 +6,7 @@ package struct PartitionFigures: Sendable {
   package var isLeader: Bool
   /// −1 if it follows no leader.
   package var follows: BrokerID
+  /// As in Kafka, without those that a reassignment is adding.
   package var replicas: Int
   /// Only a leader knows this.
   package var inSync: Int
@@ -27,10 +28,12 @@ package struct PartitionFigures: Sendable {
 extension HostedPartition {
   package var figures: PartitionFigures {
     let stableLag = max(0, highWatermark - log.lastStableOffset(highWatermark: highWatermark))
+    let registration = data.cluster.image.partition(id)
     return PartitionFigures(
-      name: name, isLeader: isLeader, follows: follows ?? .none, replicas: replica.metadata?.replicas.count ?? 0,
+      name: name, isLeader: isLeader, follows: follows ?? .none,
+      replicas: registration.map { $0.replicas.count - $0.addingReplicas.count } ?? 0,
       inSync: isr.count, minInSync: replica.effectiveMinInSyncReplicas,
-      isReassigning: data.cluster.image.partition(id)?.isReassigning ?? false, logStart: logStartOffset.rawValue,
+      isReassigning: registration?.isReassigning ?? false, logStart: logStartOffset.rawValue,
       logEnd: log.logEndOffset.rawValue,
       stableLag: stableLag, hasLateTransaction: stableLag > 0 && isLeader && hasLateTransaction, lag: lag,
       bytes: log.sizeInBytes, segments: log.segmentCount, producers: log.producers.count)

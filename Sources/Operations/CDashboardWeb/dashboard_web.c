@@ -37,6 +37,9 @@ static const unsigned char format_js[] = {
 static const unsigned char groups_js[] = {
 #embed "../Dashboard/Web/groups.js"
 };
+static const unsigned char growth_js[] = {
+#embed "../Dashboard/Web/growth.js"
+};
 static const unsigned char index_html[] = {
 #embed "../Dashboard/Web/index.html"
 };
@@ -104,6 +107,7 @@ static const struct dashboard_web_file files[] = {
     {"/favicon.svg", "image/svg+xml", favicon_svg, sizeof favicon_svg},
     {"/format.js", "text/javascript; charset=utf-8", format_js, sizeof format_js},
     {"/groups.js", "text/javascript; charset=utf-8", groups_js, sizeof groups_js},
+    {"/growth.js", "text/javascript; charset=utf-8", growth_js, sizeof growth_js},
     {"/", "text/html; charset=utf-8", index_html, sizeof index_html},
     {"/machine.js", "text/javascript; charset=utf-8", machine_js, sizeof machine_js},
     {"/main.js", "text/javascript; charset=utf-8", main_js, sizeof main_js},

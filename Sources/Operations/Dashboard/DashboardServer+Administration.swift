@@ -7,13 +7,13 @@ extension DashboardServer {
   private static let patience = Duration.seconds(10)
 
   func addAdministrationRoutes(_ server: HTTPServer) {
-    let servers = options.bootstrapServers
+    let servers = servers
     server.route(.post, "/api/v1/topics") { [weak self] request, responder in
       self?.guardedAction(responder) {
         let topic = try APIJSON.decode(NewTopic.self, from: request.body)
         try Self.check(topic.settings)
         try await Self.refusals {
-          try await Self.admin(servers).createTopic(
+          try await Self.admin(servers()).createTopic(
             topic.name, partitions: topic.partitions ?? -1, replicationFactor: topic.replicationFactor ?? -1,
             settings: (topic.settings ?? [:]).sorted { $0.key < $1.key }.compactMap { name, value in
               value.map { (name, $0) }
@@ -28,7 +28,7 @@ extension DashboardServer {
         let change = try APIJSON.decode(TopicChange.self, from: request.body)
         try Self.check(change.settings)
         try await Self.refusals {
-          let admin = try await Self.admin(servers)
+          let admin = try await Self.admin(servers())
           if let settings = change.settings, !settings.isEmpty {
             try await admin.alterTopic(
               name, settings: settings.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }, timeout: Self.patience)
@@ -45,7 +45,7 @@ extension DashboardServer {
       self?.guardedAction(responder) {
         let reset = try APIJSON.decode(OffsetReset.self, from: request.body)
         let spec = try reset.spec
-        return .encoding(try await Self.refusals { try await Self.reset(name, reset.topic, to: spec, servers) })
+        return .encoding(try await Self.refusals { try await Self.reset(name, reset.topic, to: spec, servers()) })
       }
     }
   }

@@ -7,17 +7,17 @@ extension DashboardServer {
   private static let clientID = "streamsocial-dashboard"
 
   func addTopicRoutes(_ server: HTTPServer) {
-    let servers = options.bootstrapServers
+    let servers = servers
     server.route(.get, "/api/v1/topics/{name}") { [weak self] request, responder in
       let name = request.parameters["name"] ?? ""
-      self?.read(responder) { .encoding(try await TopicAnswer(Self.checked(name), servers)) }
+      self?.read(responder) { .encoding(try await TopicAnswer(Self.checked(name), servers())) }
     }
     server.route(.get, "/api/v1/topics/{name}/messages") { [weak self] request, responder in
       let name = request.parameters["name"] ?? ""
       self?.read(responder) {
         let search = try MessageSearch(request)
         var reader = try await TopicReader(
-          Self.checked(name), servers: servers, clientID: Self.clientID, patience: Self.patience)
+          Self.checked(name), servers: servers(), clientID: Self.clientID, patience: Self.patience)
         return .encoding(try await search.run(&reader))
       }
     }
@@ -26,7 +26,7 @@ extension DashboardServer {
       let name = request.parameters["name"] ?? ""
       guardedAction(responder) {
         let message = try APIJSON.decode(NewMessage.self, from: request.body)
-        return .encoding(try await Self.produce(message, to: name, servers))
+        return .encoding(try await Self.produce(message, to: name, servers()))
       }
     }
   }

@@ -22,6 +22,11 @@ public final class DashboardServer: Sendable {
   private let subscription = Mutex<MonitorSubscription?>(nil)
   private let readsUnderWay = Mutex(0)
 
+  /// Returns the brokers to connect to. Those that the dashboard started with may have left the cluster.
+  var servers: @Sendable () -> String {
+    { [source, options] in (source.latest?.model.currentServers.map { "\($0)," } ?? "") + options.bootstrapServers }
+  }
+
   /// Data that only the loop's thread uses.
   private final class Parts: @unchecked Sendable {
     let server: HTTPServer

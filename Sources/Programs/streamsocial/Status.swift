@@ -70,7 +70,8 @@ enum Status {
     options.patience = 2_000
     options.commands.isStatus = true
     guard let look = await ClusterCheck.look(options) else { throw wrongServers }
-    return (StatusReport(look.model, metadata: look.metadata, local: await options.processes?() ?? []), look)
+    let local = (await options.processes?() ?? []).filter { !look.outsiders.contains($0.broker) }
+    return (StatusReport(look.model, metadata: look.metadata, local: local, added: look.added), look)
   }
 
   private static let wrongServers = ClusterError(.notPossible, "--bootstrap-servers must have the form host:port,host:port,…")
@@ -166,6 +167,7 @@ enum Status {
       "partitions": model.partitions.total.json, "offline": model.partitions.offline.json,
       "under_min_isr": model.partitions.underMinISR.json,
       "under_replicated": model.partitions.underReplicated.json, "produce_p99_ms": .null,
+      "rack_failures_tolerated": model.tolerance.racks.json, "moves_left": (model.moves?.left).json,
       "alerts": .array(alerts.firing.map(json)),
       "brokers": .array(
         model.brokers.map { ["id": .integer(Int($0.id)), "state": .string($0.state.rawValue)] }),

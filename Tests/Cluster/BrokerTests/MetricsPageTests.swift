@@ -216,6 +216,16 @@ private func facts(_ partitions: [PartitionFigures]) -> MetricsPage.Facts {
   #expect(page.value(of: "kafka_controller_kafkacontroller_activecontrollercount") == 0)
 }
 
+@Test func aNodeWithoutABrokerHasNoDataLoopThatCouldBeStuck() throws {
+  var standby = facts([])
+  (standby.hasBroker, standby.data) = (false, nil)
+  standby.control?.isObserver = true
+  let page = try PrometheusPage(parsing: MetricsPage.render(standby))
+  #expect(page.samples(named: "streamsocial_loop_answered").map(\.value) == [1])
+  #expect(page.value(of: "kafka_server_kafkaserver_brokerstate") == nil)
+  #expect(page.value(of: "kafka_server_raftmetrics_current_state", [.init("state", "observer")]) == 1)
+}
+
 @Test func singleMetricsCanBeAskedFor() throws {
   let all = try PrometheusPage(parsing: MetricsPage.render(facts([partition("posts", 0), partition("posts", 1)])))
   let names: Set = ["kafka_log_log_size", "kafka_server_kafkaserver_brokerstate", "unknown"]

@@ -19,6 +19,8 @@ package struct ControlSnapshot: Sendable {
   var leader = BrokerID.none
   var votedFor = BrokerID.none
   var role = RaftRole.unattached
+  /// It follows the quorum without a vote.
+  var isObserver = false
   var highWatermark: Int64 = 0
   var logStart: Int64 = 0
   var logEnd: Int64 = 0
@@ -55,6 +57,7 @@ extension Node {
     result.leader = raft.leaderID ?? .none
     result.votedFor = raft.votedFor?.id ?? .none
     result.role = raft.role
+    result.isObserver = raft.role != .leader && !raft.voters.contains { $0.matches(raft.identity) }
     result.highWatermark = raft.highWatermark.rawValue
     result.logStart = log.startOffset.rawValue
     result.logEnd = log.endOffset.rawValue

@@ -20,7 +20,7 @@ extension MetricsPage {
         prefix + "current_vote", Int(control.votedFor.rawValue),
         "The node that got this node's vote in this epoch, or -1.")
       page.metric(prefix + "current_state", .gauge, "The node's role in the quorum.")
-      page.sample(1, PrometheusLabels("state", control.role.rawValue.lowercased()))
+      page.sample(1, PrometheusLabels("state", control.isObserver ? "observer" : control.role.rawValue.lowercased()))
       gauge(
         prefix + "high_watermark", control.highWatermark, "Records of the metadata below this offset are committed.")
       gauge(prefix + "log_end_offset", control.logEnd, "The end of this node's metadata log.")
@@ -68,6 +68,10 @@ extension MetricsPage {
     page.metric(controller + "brokerregistrationstate", .gauge, "10: fenced, 20: in a controlled shutdown, 30: active.")
     for broker in brokers {
       page.sample(broker.fenced ? 10 : broker.isActive ? 30 : 20, PrometheusLabels("broker", "\(broker.id)"))
+    }
+    page.metric("streamsocial_node_removed", .gauge, "1 for each node that was removed from the cluster.")
+    for id in image.standings.filter({ $0.value == .removed }).keys.sorted() {
+      page.sample(1, PrometheusLabels("id", "\(id)"))
     }
     var (partitions, offline, imbalanced) = (0, 0, 0)
     for topic in image.topics.values {

@@ -12,6 +12,8 @@ package struct MetricsPage {
   /// The contents of a page.
   package struct Facts: Sendable {
     package var nodeID = BrokerID.none
+    /// False for a node that is only a controller. It has no data loop.
+    package var hasBroker = true
     package var state = BrokerState.starting
     /// Milliseconds since 1970.
     package var stateSince: Int64 = 0
@@ -80,7 +82,7 @@ package struct MetricsPage {
     case .failed: number = 7
     }
     gauge(
-      "kafka_server_kafkaserver_brokerstate", number,
+      "kafka_server_kafkaserver_brokerstate", facts.hasBroker ? number : nil,
       "1: starting, 2: recovering, 3: running, 6: in a controlled shutdown.")
     page.metric("streamsocial_broker_state", .gauge, "1 for the current state of the broker, 0 for the others.")
     for state in [BrokerState.starting, .recovering, .running, .shutdown, .failed] {
@@ -91,7 +93,7 @@ package struct MetricsPage {
       "When the broker entered its state, in seconds since 1970.")
     page.metric("streamsocial_loop_answered", .gauge, "1 if a loop delivered its metrics in time for this page.")
     page.sample(facts.control == nil ? 0 : 1, PrometheusLabels("loop", "control"))
-    page.sample(facts.data == nil ? 0 : 1, PrometheusLabels("loop", "data"))
+    if facts.hasBroker { page.sample(facts.data == nil ? 0 : 1, PrometheusLabels("loop", "data")) }
   }
 
   private mutating func writeLoops() {

@@ -8,6 +8,8 @@ extension MonitorMetrics {
     var labels: PrometheusLabels
     var partition: TopicDescription.Partition
     var extent: ClusterObservation.Extent?
+    /// The number of replicas that a move is still copying.
+    var added: Int
   }
 
   private struct Key: Hashable {
@@ -35,7 +37,8 @@ extension MonitorMetrics {
         rows.append(
           Row(
             labels: labels.adding("partition", "\(partition.id)"), partition: partition,
-            extent: extents[Key(topic: topic.name, partition: partition.id)]))
+            extent: extents[Key(topic: topic.name, partition: partition.id)],
+            added: report.partitions.added.of(topic.name, partition.id).count))
       }
     }
     let prefix = "kafka_topic_partition_"
@@ -52,7 +55,7 @@ extension MonitorMetrics {
       $0.partition.replicas.first == $0.partition.leader ? 1 : 0
     }
     write(rows, &page, prefix + "under_replicated_partition", "1 if a replica of the partition is not in sync.") {
-      $0.partition.inSync.count < $0.partition.replicas.count ? 1 : 0
+      $0.partition.inSync.count + $0.added < $0.partition.replicas.count ? 1 : 0
     }
     return leftOut
   }

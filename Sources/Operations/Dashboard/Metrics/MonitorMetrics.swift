@@ -67,6 +67,10 @@ struct MonitorMetrics {
     } else if let failures = model.tolerance.failures {
       page.sample(failures)
     }
+    page.metric("streamsocial_rack_failures_tolerated", .gauge, "How many racks can fail before acks=all writes are refused.")
+    if let racks = model.tolerance.racks { page.sample(racks) }
+    page.metric("streamsocial_moves_left", .gauge, "Moves of replicas that are under way or planned.")
+    if let moves = model.moves { page.sample(moves.left) }
     page.metric("streamsocial_controller_id", .gauge, "The broker that is the active controller.")
     if let id = model.controller.id { page.sample(Int64(id)) }
     page.metric("streamsocial_partitions", .gauge, "Number of partitions, including internal topics.")

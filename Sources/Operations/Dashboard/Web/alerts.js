@@ -5,6 +5,7 @@ import { byId, element, icon, keep, notice, setAttribute, setHidden, setPill, se
 import { clockOrDate, cut, plural, span } from "./format.js";
 
 const firingMax = 100;
+const alikeMax = 3;
 const announcedMax = 3;
 const historyMax = 200;
 
@@ -46,7 +47,13 @@ export function showAlerts(about, now) {
   if (silenced) words.push(`${silenced} silenced`);
   setText(byId("alerts-summary"), words.join(", "));
   setHidden(byId("alerts-empty"), firing.length > 0);
-  keep(byId("alerts-firing"), firing.slice(0, firingMax), (alert) => alert.id, makeFiring, (item, alert) => showFiring(item, alert, about, now));
+  // When a rack fails, the first of its brokers stand for all.
+  const alike = (alert) => firing.filter((other) => other.name === alert.name && /^broker \d+$/.test(other.subject ?? ""));
+  const folded = firing.filter((alert) => alike(alert).indexOf(alert) >= alikeMax);
+  const names = [...new Set(folded.map((alert) => alert.name))];
+  setHidden(byId("alerts-alike"), folded.length === 0);
+  setText(byId("alerts-alike"), names.map((name) => `${cut(name, 80)} also for broker ${folded.filter((alert) => alert.name === name).map((alert) => alert.subject.slice("broker ".length)).sort((a, b) => a - b).join(", ")}.`).join(" "));
+  keep(byId("alerts-firing"), firing.filter((alert) => !folded.includes(alert)).slice(0, firingMax), (alert) => alert.id, makeFiring, (item, alert) => showFiring(item, alert, about, now));
 
   setHidden(byId("alerts-past"), history.length === 0);
   setText(byId("alerts-past-count"), String(history.length));

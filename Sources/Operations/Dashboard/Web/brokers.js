@@ -4,6 +4,7 @@ import { path, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { byId, element, icon, keep, notice, setAttribute, setHidden, setPill, setText, tableHead, tableRow } from "./dom.js";
 import { bytes, clock, count, cut, isKnown, latency, rate, span, unknown } from "./format.js";
+import { fewBrokersMax, notableBrokers } from "./growth.js";
 import { showMachine, stateOf, states } from "./machine.js";
 import { takesPart } from "./tiles.js";
 
@@ -30,7 +31,11 @@ export function showBrokers(model, about, now) {
   setAttribute(byId("brokers-table"), "data-actions", mayAct ? "yes" : "no");
   setText(byId("brokers-summary"), summary(model));
   showMachine(model.brokers, now);
-  keep(byId("brokers-rows"), model.brokers.slice(0, shownMax), (broker) => broker.id, makeRow, (row, broker) => {
+  const areMany = model.brokers.length > fewBrokersMax;
+  setHidden(byId("brokers-choice"), !areMany);
+  byId("brokers-all").onchange = () => showBrokers(model, about, now);
+  const listed = areMany && !byId("brokers-all").checked ? notableBrokers(model).slice(0, fewBrokersMax) : model.brokers;
+  keep(byId("brokers-rows"), listed.slice(0, shownMax), (broker) => broker.id, makeRow, (row, broker) => {
     const { named } = row;
     setText(named.id, String(broker.id));
     setRole(named.role, broker);
@@ -84,10 +89,11 @@ function makeRow() {
 }
 
 function setRole(cell, broker) {
-  const role = broker.isController ? "controller" : broker.isVoter === undefined ? unknown : broker.isVoter ? "voter" : "observer";
-  if (cell.role === role) return;
-  cell.role = role;
-  cell.replaceChildren(...(role === "controller" ? [icon("crown"), " "] : []), role);
+  const role = broker.isController ? "controller" : broker.isVoter === undefined ? unknown : broker.isVoter ? "voter" : broker.isStandby ? "standby" : "observer";
+  const text = broker.standing ? `${role}, ${cut(broker.standing, 20)}` : role;
+  if (cell.role === text) return;
+  cell.role = text;
+  cell.replaceChildren(...(role === "controller" ? [icon("crown"), " "] : []), text);
 }
 
 const actions = {

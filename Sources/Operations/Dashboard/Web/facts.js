@@ -8,7 +8,7 @@ const listedMax = 12;
 const facts = [
   ["tolerance", "Tolerance", "How many more brokers can fail before writes are refused or there is no controller, and why", tolerance],
   ["quorum", "Quorum", "The voters, and how many records each is behind the leader", quorum],
-  ["canary", "Test events", "Written with acks=all and read back once a second through every broker", canary],
+  ["canary", "Test events", "Written with acks=all and read back through every broker", canary],
   ["errors", "Errors now", "Errors per second, by Kafka's error code", errors],
 ];
 
@@ -23,9 +23,10 @@ export function showFacts(model) {
   });
 }
 
-function tolerance({ tolerance: { failures, writesBlocked, reason } }) {
+function tolerance({ tolerance: { failures, writesBlocked, reason, racks } }) {
   const most = writesBlocked === true ? "writes are refused" : isKnown(failures) ? `${plural(failures, "more failure")}` : "unknown";
-  return { text: `${most}: ${cut(reason, 400)}`, tone: writesBlocked === true || failures === 0 ? "warn" : undefined };
+  const ofRacks = isKnown(racks) ? `; ${racks === 0 ? "no rack" : plural(racks, "rack")} may fail` : "";
+  return { text: `${most}: ${cut(reason, 400)}${ofRacks}`, tone: writesBlocked === true || failures === 0 ? "warn" : undefined };
 }
 
 function quorum({ controller }) {
@@ -40,12 +41,15 @@ function quorum({ controller }) {
 
 function canary({ canary: { brokers, endToEndPercentile99 } }) {
   if (brokers.length === 0) return { text: "unknown" };
-  const each = brokers.slice(0, listedMax).map((broker) => {
+  // Of many brokers, those that fail come first, and then the slowest.
+  const badness = (broker) => (broker.ok === false ? Number.MAX_SAFE_INTEGER : broker.ok ? broker.produceMilliseconds ?? 0 : -1);
+  const listed = brokers.length > listedMax ? [...brokers].sort((a, b) => badness(b) - badness(a)).slice(0, 3) : brokers;
+  const each = listed.map((broker) => {
     if (broker.ok === undefined) return `broker ${broker.id}: unknown`;
     if (!broker.ok) return `broker ${broker.id}: fails${broker.error === undefined ? "" : ` (${cut(broker.error, 80)})`}`;
     return `broker ${broker.id}: ${latency(broker.produceMilliseconds)} / ${latency(broker.endToEndMilliseconds)}`;
   });
-  return { text: `acknowledged / read back after: ${each.join("; ")}; p99 read back ${latency(endToEndPercentile99)}`, tone: brokers.some((broker) => broker.ok === false) ? "warn" : undefined };
+  return { text: `${listed === brokers ? "" : `the worst of ${brokers.length}, `}acknowledged / read back after: ${each.join("; ")}; p99 read back ${latency(endToEndPercentile99)}`, tone: brokers.some((broker) => broker.ok === false) ? "warn" : undefined };
 }
 
 function errors({ traffic, canary: { brokers } }) {

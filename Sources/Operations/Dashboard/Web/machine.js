@@ -87,12 +87,13 @@ export function showMachine(brokers, now) {
     const here = inState[state] ?? [];
     setAttribute(node.group, "class", here.length ? `state occupied tone-${states[state].tone}` : "state");
     if (state === "UNKNOWN") setAttribute(node.group, "visibility", here.length ? "visible" : "hidden");
-    setText(node.more, here.length > dotsMax ? `+${here.length - dotsMax}` : "");
+    const fitting = here.length > dotsMax ? dotsMax - 1 : dotsMax; // the number of the others needs room
+    setText(node.more, here.length > dotsMax ? `+${here.length - fitting}` : "");
     const [x, y] = layout.places[state];
-    const shown = here.slice(0, dotsMax);
+    const shown = here.slice(0, fitting);
     const step = dotRadius * 2 + 5;
     shown.forEach((broker, index) => place(broker, x + layout.width / 2 + (index - (shown.length - 1) / 2) * step, y + 35));
-    for (const broker of here.slice(dotsMax)) remove(broker.id);
+    for (const broker of here.slice(fitting)) remove(broker.id);
   }
   const known = new Set(brokers.map((broker) => broker.id));
   for (const id of dots.keys()) if (!known.has(id)) remove(id);

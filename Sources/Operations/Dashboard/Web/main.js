@@ -8,6 +8,7 @@ import { byId, setText } from "./dom.js";
 import { showFacts } from "./facts.js";
 import { cut } from "./format.js";
 import { showGroups } from "./groups.js";
+import { showMoves, showRacks } from "./growth.js";
 import { startMachine } from "./machine.js";
 import { partitionsThemeChanged, showPartitions, showPartitionsAge, startPartitions } from "./partitions.js";
 import { showRemedy } from "./remedy.js";
@@ -82,6 +83,8 @@ function showAll() {
     () => showFirstAid(model, about),
     () => showTiles(model),
     () => showBrokers(model, about, now),
+    () => showRacks(model),
+    () => showMoves(model),
     () => showFacts(model),
     () => showPartitionsAge(model),
     () => showConsumers(model),
@@ -102,7 +105,7 @@ function showAll() {
 
 function showFoot() {
   const { bootstrapServers, blindSpots } = state.model;
-  setText(byId("cluster-name"), cut(bootstrapServers, 80));
+  setText(byId("cluster-name"), cut(state.model.currentServers ?? bootstrapServers, 80));
   setText(byId("blind-spots"), blindSpots.length ? `Currently unknown: ${cut(blindSpots.slice(0, 5).join("; "), 500)}` : "");
 }
 

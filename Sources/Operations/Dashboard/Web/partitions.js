@@ -90,11 +90,11 @@ function redraw() {
   context.textAlign = "right";
   context.textBaseline = "middle";
   for (const y of plan.lines) {
-    plan.brokers.forEach((id, row) => context.fillText(String(id), left - 7, y + row * cell + cell / 2));
+    plan.rows.forEach((one, row) => context.fillText(one.label, left - 7, y + row * cell + cell / 2));
   }
   context.textAlign = "left";
   context.textBaseline = "alphabetic";
-  drawnRoles = new Uint8Array(plan.places.length * plan.brokers.length).fill(255);
+  drawnRoles = new Uint8Array(plan.places.length * plan.rows.length).fill(255);
   drawCells(context);
   describe();
 }
@@ -117,8 +117,8 @@ function drawChanges() {
 function drawCells(context) {
   let index = 0;
   for (const { partition, x, y } of plan.places) {
-    for (let row = 0; row < plan.brokers.length; row += 1, index += 1) {
-      const role = roleOf(partition, plan.brokers[row]);
+    for (let row = 0; row < plan.rows.length; row += 1, index += 1) {
+      const role = roleOf(partition, plan.rows[row].broker(partition));
       if (drawnRoles[index] === role) continue;
       drawnRoles[index] = role;
       context.clearRect(x, y + row * cell, cell, cell);
@@ -182,7 +182,7 @@ function at(x, y) {
   if (!plan) return undefined;
   x /= plan.scale;
   y /= plan.scale;
-  const rows = plan.brokers.length * cell;
+  const rows = plan.rows.length * cell;
   const found = plan.places.findIndex((place) => x >= place.x && x < place.x + cell && y >= place.y && y < place.y + rows);
   return found < 0 ? undefined : found;
 }
@@ -212,7 +212,7 @@ function say(text, value = text) {
 }
 
 function description({ topic, partition }) {
-  const by = plan.brokers.filter((id) => partition.replicas.includes(id)).map((id) => `broker ${id} ${words[roleOf(partition, id)]}`);
+  const by = [...partition.replicas].sort((a, b) => a - b).map((id) => `broker ${id} ${partition.adding?.includes(id) ? "is copying it" : words[roleOf(partition, id)]}`);
   const leader = livingLeader(partition);
   return `${cut(topic.name, 120)}-${partition.id}: ${leader < 0 ? "no leader" : `leader ${leader} (epoch ${partition.leaderEpoch})`}; in sync ${livingISR(partition).join(", ") || "none"} of ${partition.replicas.join(", ")}${topic.minISR === undefined ? "" : `, needs ${topic.minISR}`}; ${by.join(", ")}`;
 }
@@ -242,7 +242,7 @@ function frame(place) {
   setHidden(box, !place);
   if (!place) return;
   box.style.transform = `scale(${plan.scale}) translate(${place.x - 1}px, ${place.y - 1}px)`;
-  box.style.height = `${plan.brokers.length * cell + 2}px`;
+  box.style.height = `${plan.rows.length * cell + 2}px`;
 }
 
 /** Scrolls to the selected partition. */

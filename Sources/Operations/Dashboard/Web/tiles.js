@@ -36,7 +36,9 @@ const tiles = [
     if (!isKnown(failures)) return absent(cut(model.tolerance.reason.split("; ")[0], 200));
     // Topics that never had a spare replica do not reduce the number. The note mentions them.
     const bare = model.topics.filter((topic) => topic.replicationFactor <= topic.minISR).length;
-    const most = failures === 0 ? "one more stops writes" : failures === 1 ? "any one broker" : `any ${failures} brokers`;
+    const { racks } = model.tolerance;
+    const ofRacks = !isKnown(racks) ? "" : racks === 0 ? ", but no whole rack" : `, or ${racks === 1 ? "one rack" : `${racks} racks`}`;
+    const most = failures === 0 ? "one more stops writes" : (failures === 1 ? "any one broker" : `any ${failures} brokers`) + ofRacks;
     return { value: count(failures), note: bare ? `${most}; ${plural(bare, "topic")} without spare` : most, title: reason, tone: failures === 0 ? "warn" : "good" };
   }],
   ["offline", "Offline", "Partitions without a leader", (model) => {
@@ -78,7 +80,7 @@ function unwell(brokers, gone) {
   const inState = (state) => brokers.filter((broker) => broker.state === state);
   return [["down", gone], ["recovering", inState("RECOVERING")], ["electing", inState("LEADER_ELECTION")]]
     .filter(([, those]) => those.length > 0)
-    .map(([word, those]) => `${word}: ${those.slice(0, 8).map((broker) => broker.id).join(", ")}`).join("; ");
+    .map(([word, those]) => `${word}: ${those.slice(0, 8).map((broker) => broker.id).join(", ")}${those.length > 8 ? ", …" : ""}`).join("; ");
 }
 
 const absent = (note) => ({ value: unknown, note, tone: "unknown" });

@@ -15,8 +15,8 @@ extension AlertRule {
       .bad(
         nil,
         model.verdict.word == .unknown
-          ? "the state of the cluster at \(model.bootstrapServers) is unknown: \(why)"
-          : "the cluster at \(model.bootstrapServers) is down: \(why)",
+          ? "the state of the cluster at \(model.servers) is unknown: \(why)"
+          : "the cluster at \(model.servers) is down: \(why)",
         "check that the brokers run and that this machine can reach them: "
           + context.command("status"))
     ]
@@ -32,6 +32,19 @@ extension AlertRule {
         nil, "\(reason.text): topics cannot be created, and partitions cannot get a new leader",
         "start controllers until a majority runs; to see which of them answer: " + context.command("status"))
     ]
+  }
+
+  /// Only for nodes that are no brokers. The others have the alerts of brokers.
+  static func controllerDown(_ context: Context) -> [Finding]? {
+    if context.model.verdict.word == .unknown { return nil }
+    return (context.model.controllers ?? []).map { node in
+      let subject = "controller \(node.id)"
+      guard node.isLive == false else { return node.isLive == nil ? .unknown(subject) : .well(subject) }
+      let host = node.host.map { " (\(Phrase.clean($0)))" } ?? ""
+      return .bad(
+        subject, "\(subject)\(host), a \(node.role), does not follow the quorum",
+        "\(context.commands.log(of: node.id)) says why it stopped; \(context.commands.starting(node.id))")
+    }
   }
 
   static func offlinePartitions(_ context: Context) -> [Finding]? {

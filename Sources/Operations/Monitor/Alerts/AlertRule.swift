@@ -27,7 +27,7 @@ struct AlertRule: Sendable {
     var controllerChanges: Int
 
     /// A command for the model's cluster, in backquotes.
-    func command(_ words: String) -> String { "`\(commands.asking(model.bootstrapServers, words))`" }
+    func command(_ words: String) -> String { "`\(commands.asking(model.servers, words))`" }
 
     func reason(_ code: String) -> Verdict.Reason? { model.verdict.reasons.first { $0.code == code } }
   }
@@ -62,6 +62,7 @@ struct AlertRule: Sendable {
     AlertRule("OfflinePartitions", .critical, firesAfter: 0, clearsAfter: 3_000, offlinePartitions),
     AlertRule("UnderMinISR", .critical, firesAfter: 0, clearsAfter: 3_000, underMinISR),
     AlertRule("BrokerDown", .warning, firesAfter: 0, clearsAfter: 5_000, brokerDown),
+    AlertRule("ControllerDown", .warning, firesAfter: 0, clearsAfter: 5_000, controllerDown),
     AlertRule("CanaryFailing", .critical, firesAfter: 2_000, clearsAfter: 5_000, canaryFailing),
     AlertRule("LogDirectoryOffline", .warning, firesAfter: 0, clearsAfter: 5_000, logDirectoryOffline),
     AlertRule("NoFailureTolerated", .warning, firesAfter: 0, clearsAfter: 5_000, noFailureTolerated),

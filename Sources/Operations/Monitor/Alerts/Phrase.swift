@@ -24,6 +24,14 @@ enum Phrase {
     number.isFinite ? Text.bytes(number) : "an unknown number of bytes"
   }
 
+  /// "a, b, c and 7 more".
+  static func list(_ items: [String], most: Int, separator: String = ", ") -> String {
+    items.prefix(most).joined(separator: separator) + (items.count > most ? " and \(items.count - most) more" : "")
+  }
+
+  /// The first ids of nodes: "2, 5, 8, 11, 14, 17 and 11 more".
+  static func ids(_ ids: [Int32]) -> String { list(ids.map { "\($0)" }, most: 6) }
+
   /// A word for a shell command, quoted if necessary.
   static func word(_ text: String) -> String { Shell.word(text) }
 

@@ -1,6 +1,7 @@
 import KafkaClient
 import Primitives
 import Synchronization
+import Wire
 
 /// Writes one record a second through every broker and reads it back, to measure what users experience.
 ///
@@ -50,6 +51,12 @@ public final class Canary: Sendable {
       }
     }
     handle(.metadata(metadata))
+  }
+
+  /// Brokers that are `leaving` get no new replicas. Call it before the metadata of the same round.
+  func update(leaving: Set<Int32>, hasBalancer: Bool) {
+    state.withLock { state in state.connections = state.connections.filter { state.core.lanes[$0.key.lane ?? $0.key.broker] != nil } }
+    handle(.nodes(leaving: leaving, hasBalancer: hasBalancer))
   }
 
   /// The current results. A write without an answer counts with its age. Takes microseconds.
@@ -137,6 +144,21 @@ public final class Canary: Sendable {
       administer(via) { [topic = settings.topic] admin throws(BrokerError) in
         try await admin.growTopic(topic, to: Int32(clamping: count), assignments: assignments, timeout: .seconds(5))
       }
+    case .pin(let via):
+      administer(via) { [self] admin throws(BrokerError) in
+        try await admin.alterTopic(settings.topic, settings: [("streamsocial.balance", "false")], timeout: .seconds(5))
+        handle(.pinned)
+      }
+    case .reassign(let replicas, let via):
+      var request = AlterPartitionReassignmentsRequest()
+      request.topics = [.init()]
+      request.topics[0].name = settings.topic
+      request.topics[0].partitions = replicas.map { index, brokers in
+        var partition = AlterPartitionReassignmentsRequest.ReassignablePartition()
+        (partition.partitionIndex, partition.replicas) = (index, brokers)
+        return partition
+      }
+      administer(via) { [request] admin throws(BrokerError) in _ = try await admin.broker.send(request, timeout: .seconds(5)) }
     case .electPreferred(let partitions, let via):
       administer(via) { [topic = settings.topic] admin throws(BrokerError) in
         try await admin.electPreferredLeaders(of: topic, partitions, timeout: .seconds(5))

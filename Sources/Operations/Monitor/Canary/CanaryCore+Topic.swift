@@ -1,22 +1,31 @@
 import KafkaClient
 import Primitives
 
-/// Creates the canary's topic, adds partitions for new brokers, and restores preferred leaders.
+/// Creates the canary's topic, pins it, adds partitions for new brokers, and restores preferred leaders.
 extension CanaryCore {
   mutating func learn(_ metadata: ClusterState, at now: Instant, into effects: inout [Effect]) {
-    let ids = metadata.brokers.map(\.id).sorted()
+    let staying = metadata.brokers.filter { !leaving.contains($0.id) }
+    racks = Dictionary(staying.compactMap { broker in broker.rack.map { (broker.id, $0) } }) { first, _ in first }
+    let turns = Dictionary(grouping: staying.map(\.id).sorted()) { racks[$0] }.values.flatMap { $0.enumerated() }
+    let ids = turns.sorted { ($0.offset, racks[$0.element] ?? "") < ($1.offset, racks[$1.element] ?? "") }.map(\.element)
     if ids != brokers {
       brokers = ids
       brokersSince = now
     }
-    guard let topic = metadata.topics.first(where: { $0.name == settings.topic }) else {
+    let topic = metadata.topics.first { $0.name == settings.topic }
+    if topic?.id != topicID { (topicID, pinAt) = (topic?.id, .zero) }
+    guard let topic else {
       lanes = [:]
       if let via = administrator(at: now) {
-        effects.append(.create(assignments: ids.indices.map { Self.assignment(ids, preferring: $0) }, via: via))
+        effects.append(.create(assignments: ids.map { assignment(preferring: $0, count: 3) }, via: via))
       }
       return
     }
     learnLanes(topic, at: now, into: &effects)
+    if hasBalancer, now >= pinAt, !brokers.isEmpty {
+      pinAt = now + Self.repairInterval
+      effects.append(.pin(via: brokers[administrations % brokers.count]))
+    }
     administer(topic, at: now, into: &effects)
   }
 
@@ -29,7 +38,7 @@ extension CanaryCore {
         lanes[broker]
         ?? Lane(
           broker: broker, partition: partition.id, replicas: partition.replicas, leader: partition.leader,
-          next: now + .milliseconds(settings.interval * Int64(known.count - 1) / Int64(max(1, topic.partitions.count))))
+          next: now + .milliseconds(interval * Int64(known.count - 1) / Int64(max(1, topic.partitions.count))))
       if lane.partition != partition.id {
         lane.partition = partition.id
         lane.round = nil
@@ -53,10 +62,16 @@ extension CanaryCore {
   }
 
   private mutating func administer(_ topic: TopicDescription, at now: Instant, into effects: inout [Effect]) {
-    let without = brokers.indices.filter { lanes[brokers[$0]] == nil }
+    if now >= reassignAt, case let better = betterReplicas(topic), !better.isEmpty {
+      guard let via = administrator(at: now) else { return }
+      reassignAt = now + Self.repairInterval
+      return effects.append(.reassign(better, via: via))
+    }
+    let without = brokers.filter { lanes[$0] == nil }
     if !without.isEmpty {
       guard let via = administrator(at: now) else { return }
-      let assignments = without.map { Self.assignment(brokers, preferring: $0, like: topic) }
+      // All partitions of a topic have the same number of replicas.
+      let assignments = without.map { assignment(preferring: $0, count: topic.partitions.first?.replicas.count ?? 3) }
       effects.append(.grow(to: topic.partitions.count + without.count, assignments: assignments, via: via))
       return
     }
@@ -81,10 +96,28 @@ extension CanaryCore {
     return brokers[administrations % brokers.count]
   }
 
-  /// The replicas of a partition that prefers one broker: this broker and the next ones.
-  static func assignment(_ brokers: [Int32], preferring index: Int, like topic: TopicDescription? = nil) -> [Int32] {
-    // All partitions of a topic have the same number of replicas.
-    let count = min(brokers.count, topic?.partitions.first?.replicas.count ?? 3)
-    return (0..<count).map { brokers[(index + $0) % brokers.count] }
+  /// Replicas for partitions that were made for fewer brokers or racks. The balancer leaves them alone, and they would
+  /// tolerate fewer failures than the users' partitions. Empty while a replica is missing or has to move anyway.
+  private func betterReplicas(_ topic: TopicDescription) -> [Int32: [Int32]] {
+    func spread(_ replicas: [Int32]) -> Int { Set(replicas.compactMap { racks[$0] }).count }
+    var better: [Int32: [Int32]] = [:]
+    for partition in topic.partitions {
+      let now = partition.replicas
+      guard let first = now.first, partition.inSync.count == now.count, now.allSatisfy(brokers.contains) else { return [:] }
+      let best = assignment(preferring: first, count: max(3, now.count))
+      if best.count > now.count || spread(best) > spread(now) { better[partition.id] = best }
+    }
+    return better
+  }
+
+  /// The replicas of a partition that prefers one broker: this broker and the next ones, in other racks if possible.
+  private func assignment(preferring broker: Int32, count: Int) -> [Int32] {
+    let index = brokers.firstIndex(of: broker) ?? 0
+    var (chosen, others) = ([broker], Array(brokers[(index + 1)...] + brokers[..<index]))
+    while chosen.count < count, !others.isEmpty {
+      let elsewhere = others.firstIndex { other in !chosen.contains { racks[$0] == racks[other] } }
+      chosen.append(others.remove(at: elsewhere ?? 0))
+    }
+    return chosen
   }
 }

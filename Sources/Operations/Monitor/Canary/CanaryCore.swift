@@ -22,11 +22,14 @@ import Primitives
 struct CanaryCore: Sendable {
   enum Event: Sendable {
     case metadata(ClusterState)
+    /// What the controller's report says. Without a report, there is no balancer.
+    case nodes(leaving: Set<Int32>, hasBalancer: Bool)
     case tick
     case wrote(Attempt, Result<Int64, CanaryError>)
     case read(Attempt, CanaryError?)
     /// An administration request ended. The metadata will show whether it worked.
     case administered
+    case pinned
   }
 
   enum Effect: Sendable, Equatable {
@@ -39,6 +42,10 @@ struct CanaryCore: Sendable {
     case create(assignments: [[Int32]], via: Int32)
     case grow(to: Int, assignments: [[Int32]], via: Int32)
     case electPreferred(partitions: [Int32], via: Int32)
+    /// Tell the balancer to leave the topic alone.
+    case pin(via: Int32)
+    /// New replicas by partition.
+    case reassign([Int32: [Int32]], via: Int32)
   }
 
   /// One request of a lane. Answers to earlier requests are ignored.
@@ -109,6 +116,8 @@ struct CanaryCore: Sendable {
   static let settlingOfFew = TimeSpan.seconds(10)
   /// The pause between two administration requests for the same thing.
   static let administrationInterval = TimeSpan.seconds(5)
+  /// The same for requests that the canary can do without, and that it may have no right to make.
+  static let repairInterval = TimeSpan.seconds(60)
   /// The period for medians and for the slowest write.
   static let window = TimeSpan.seconds(10)
   /// The period for the 99th percentile, because ten seconds have too few events for it.
@@ -119,7 +128,14 @@ struct CanaryCore: Sendable {
   var lanes: [Int32: Lane] = [:]
   /// A failed round counts with the time that it lasted.
   var samples: [Sample] = []
+  /// The brokers that may get replicas. Their racks take turns.
   var brokers: [Int32] = []
+  var racks: [Int32: String] = [:]
+  var leaving: Set<Int32> = []
+  var hasBalancer = false
+  var topicID: TopicID?
+  /// The earliest times for these requests.
+  var (pinAt, reassignAt) = (Instant.zero, Instant.zero)
   var brokersSince = Instant.zero
   var administeredAt: Instant?
   var administrations = 0
@@ -134,7 +150,9 @@ struct CanaryCore: Sendable {
     case .tick: for id in lanes.keys.sorted() { tick(id, at: now, wall: wall, into: &effects) }
     case .wrote(let attempt, let result): wrote(attempt, result, at: now, wall: wall, into: &effects)
     case .read(let attempt, let error): read(attempt, error, at: now, wall: wall, into: &effects)
+    case .nodes(let leaving, let hasBalancer): (self.leaving, self.hasBalancer) = (leaving, hasBalancer)
     case .administered: break
+    case .pinned: pinAt = .distantFuture
     }
     // The oldest come first.
     if let first = samples.first, now - first.ended > Self.longWindow {
@@ -144,15 +162,18 @@ struct CanaryCore: Sendable {
 
   // MARK: - Rounds
 
+  /// The time between two rounds of a lane that works. Milliseconds.
+  var interval: Int64 { settings.interval * Int64(Pace(brokers: brokers.count).stride) }
+
   private mutating func tick(_ id: Int32, at now: Instant, wall: Int64, into effects: inout [Effect]) {
     guard var lane = lanes[id] else { return }
     defer { lanes[id] = lane }
     guard let round = lane.round else {
       guard now >= lane.next else { return }
       lane.round = Round(began: now, beganAt: wall, token: wall &* 1_000 &+ Int64(id))
-      lane.next = lane.next + .milliseconds(settings.interval)
+      lane.next = lane.next + .milliseconds(interval)
       // Skip missed rounds.
-      if lane.next <= now { lane.next = now + .milliseconds(settings.interval) }
+      if lane.next <= now { lane.next = now + .milliseconds(interval) }
       return start(&lane, at: now, into: &effects)
     }
     if now - round.began >= .milliseconds(settings.requestTimeout) {
@@ -229,6 +250,8 @@ struct CanaryCore: Sendable {
       ended: now, at: wall, produce: round.acknowledged, endToEnd: error == nil ? took : nil,
       throughOwnBroker: !round.wentElsewhere, error: error)
     if error == nil { lane.isKnownLate = false }
+    // Otherwise one late event in a large cluster would look like a failure that lasts.
+    if error != nil || took > .milliseconds(settings.patience), interval > settings.interval { lane.next = now }
     lane.round = nil
   }
 }

@@ -110,11 +110,15 @@ extension BrokerProbe {
     return found
   }
 
-  /// Fenced brokers (KIP-1073, version 2). Earlier versions do not return them.
-  private func fenced(by deadline: ContinuousClock.Instant) async throws(BrokerError) -> [ClusterState.Broker] {
+  /// Fenced brokers (KIP-1073, version 2). Nil from earlier versions, which do not return them.
+  private func fenced(by deadline: ContinuousClock.Instant) async throws(BrokerError) -> [ClusterState.Broker]? {
     var request = DescribeClusterRequest()
     request.includeFencedBrokers = true
-    let response = try await send(request, timeout: Self.left(until: deadline))
+    let answer = try await ask(within: Self.left(until: deadline)) { connection, left async throws(BrokerError) in
+      guard connection.version(for: DescribeClusterRequest.self) ?? 0 >= 2 else { return DescribeClusterResponse?.none }
+      return try await connection.send(request, timeout: left)
+    }
+    guard let response = answer, response.errorCode == 0 else { return nil }
     return response.brokers.filter(\.isFenced).compactMap { broker in
       UInt16(exactly: broker.port).map {
         .init(id: broker.brokerId, address: ServerAddress(host: broker.host, port: $0), rack: broker.rack)

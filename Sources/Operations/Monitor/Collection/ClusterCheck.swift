@@ -15,6 +15,9 @@ public enum ClusterCheck {
     public var platformCommands: [NextCommand]
     /// The brokers and topics in the cluster's metadata. Nil if no broker answered.
     public var metadata: ClusterState?
+    public var added: AddedReplicas
+    /// The nodes that have left on purpose, or have not joined yet.
+    public var outsiders: Set<Int32>
   }
 
   /// Nil if the bootstrap servers are not a list of addresses. Takes slightly longer than `options.patience` at most,
@@ -34,6 +37,6 @@ public enum ClusterCheck {
     var alerts = AlertBook(settings: options.alerts, commands: options.commands)
     return Look(
       model: model, alerts: alerts.judge(model, at: model.at), platformCommands: health.platformCommands(model),
-      metadata: observation.metadata)
+      metadata: observation.metadata, added: observation.added, outsiders: observation.outsiders)
   }
 }

@@ -25,7 +25,7 @@ actor ClusterCollector {
 
   private let options: MonitorOptions
   private let strangers: [BrokerProbe]
-  /// One for every broker that was ever seen.
+  /// One for every broker that was ever seen and has not left.
   private var probes: [Int32: BrokerProbe] = [:]
   /// The broker that answered last. It is asked first.
   private var lastAnswering: BrokerProbe?
@@ -51,7 +51,13 @@ actor ClusterCollector {
   private let farewells: FarewellWatch
   private let platform: PlatformCollector
   private let transactions = TransactionWatch()
+  private let growth = GrowthWatch()
   private var replicationFactors: [String: Int] = [:]
+  private var pace: Pace { Pace(brokers: probes.count) }
+  /// Brokers that coordinated no group when they were last asked. No leader has changed since.
+  private var withoutGroups: Set<Int32> = []
+  /// Brokers whose metrics page failed. They do not wait for their turn.
+  private var failingPages: Set<Int32> = []
 
   /// `onFarewell` is called when a broker hands over a partition, so that the change is shown at once.
   init(
@@ -78,6 +84,15 @@ actor ClusterCollector {
     wantsAnother = false
     if let metadata = await metadata(&observation, by: deadline) { await take(metadata, &observation) }
     let better = await askAll(&observation, since: began, isOnlyLook: confirms, by: deadline)
+    let answering = observation.answers.filter(\.answered).map(\.broker)
+    let forwarder = better ?? (answering.first { $0 == source } ?? answering.first).flatMap { probes[$0] }
+    let extra = ContinuousClock.now + .milliseconds(Self.secondShare)
+    if let forwarder, await growth.ask(after: observation, through: forwarder, by: max(deadline, extra)),
+      case .success(let state) = await Self.askMetadata(forwarder, by: .now + .milliseconds(Self.secondShare))
+    {
+      wantsAnother = true
+      await take(await metadata(state, by: forwarder, deadline: deadline, at: observation.at), &observation)
+    }
     if let better {
       wantsAnother = true
       await replaceMetadata(&observation, by: better)
@@ -91,6 +106,8 @@ actor ClusterCollector {
     observation.platform = await users.value
     let gone = observation.answers.filter { $0.wasRefused || $0.wasCutOff }.map(\.broker)
     observation.farewells = await farewells.take(gone: gone, by: deadline)
+    observation = await growth.complete(observation)
+    for id in observation.outsiders where probes.removeValue(forKey: id) === lastAnswering { lastAnswering = nil }
     if let metadata = observation.metadata { await farewells.update(metadata, observation.extents ?? []) }
     observation.at = now()
     return observation
@@ -98,9 +115,11 @@ actor ClusterCollector {
 
   private func take(_ metadata: ClusterState, _ observation: inout ClusterObservation) async {
     await meet(metadata.brokers)
+    await growth.note(metadata)
+    if !withoutGroups.isEmpty, lastTopics != metadata.topics { withoutGroups = [] }
     lastTopics = metadata.topics
     observation.metadata = metadata
-    let named = Set(metadata.topics.lazy.flatMap(\.partitions).flatMap(\.replicas)).union(probes.keys)
+    let named = metadata.replicaHolders.union(probes.keys)
     isWhole = named.isSubset(of: metadata.brokers.map(\.id))
   }
 
@@ -240,6 +259,11 @@ actor ClusterCollector {
       for await reply in group { replies.append(reply) }
     }
     replies.sort { $0.answer.broker < $1.answer.broker }
+    for (index, reply) in replies.enumerated() where reply.answer.answered {
+      let id = reply.answer.broker
+      if questions[id]?.wantsGroups == false { replies[index].groups = [] }
+      if replies[index].groups?.isEmpty == true { withoutGroups.insert(id) } else { withoutGroups.remove(id) }
+    }
     observation.answers = replies.map(\.answer)
     observation.failures += replies.flatMap(\.failures)
     let epoch = replies.compactMap(\.quorum?.leaderEpoch).max()
@@ -310,9 +334,10 @@ actor ClusterCollector {
         var question = BrokerProbe.Question()
         question.wantsStarts = wantsStarts
         question.wantsStableOffsets = isOnlyLook || round % Self.roundsBetweenTransactions == 2
-        question.wantsGroups = true
-        if reluctance.asks(id, round: round) {
-          question.logDirectories = round % Self.roundsBetweenSizes == 1 ? .stateAndSizes : .state
+        let isTurn = isOnlyLook || pace.isTurn(of: id, in: round)
+        question.wantsGroups = isTurn || !withoutGroups.contains(id)
+        if isTurn, reluctance.asks(id, round: round) {
+          question.logDirectories = pace.stride > 1 || round % Self.roundsBetweenSizes == 1 ? .stateAndSizes : .state
         }
         question.wantsQuorum = witnesses.contains(id)
         question.wantsReplicationFactors = question.wantsQuorum && round % Self.roundsBetweenStarts == 1
@@ -345,7 +370,10 @@ actor ClusterCollector {
   ) async -> ([ClusterObservation.BrokerMetrics], [Int32: String]) {
     var urls = options.metricsURLs
     for process in processes ?? [] { urls[process.broker] = process.state == "running" ? process.metricsURL : nil }
-    let isQuiet = round % 5 != 0
+    // A URL may belong to a broker that has left, or has not joined yet.
+    if !probes.isEmpty { urls = urls.filter { id, _ in probes[id] != nil || processes?.contains { $0.broker == id } == true } }
+    urls = urls.filter { id, _ in pace.isTurn(of: id, in: round) || failingPages.contains(id) }
+    let isQuiet = round % 5 != 0 && pace.stride == 1
     let scrapes = urls.sorted { $0.key < $1.key }.compactMap { MetricsScrape(broker: $0.key, url: $0.value) }
     var found: [ClusterObservation.BrokerMetrics] = []
     var failures: [Int32: String] = [:]
@@ -373,6 +401,7 @@ actor ClusterCollector {
         }
       }
     }
+    failingPages = Set(failures.keys)
     return (found.sorted { $0.broker < $1.broker }, failures)
   }
 

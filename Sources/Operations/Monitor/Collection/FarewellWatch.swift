@@ -39,6 +39,8 @@ actor FarewellWatch {
   private var polls: [Int32: Task<Void, Never>] = [:]
   private var connections: [Int32: BrokerConnection] = [:]
   private var spoken: Set<Int32> = []
+  /// Longer in a large cluster, whose polls would otherwise keep this process busy.
+  private var wait = FarewellWatch.wait
   private var restUntil: [Int32: ContinuousClock.Instant] = [:]
   /// The last pause after an error.
   private var errorRests: [Int32: Duration] = [:]
@@ -51,6 +53,9 @@ actor FarewellWatch {
   /// Updates the leaders. Call it after each round. Returns at once.
   func update(_ metadata: ClusterState, _ extents: [ClusterObservation.Extent]) {
     posts = Self.posts(metadata, extents, keeping: posts)
+    let stride = Pace(brokers: metadata.brokers.count).stride
+    wait = stride > 1 ? .seconds(stride) : Self.wait
+    connections = connections.filter { posts[$0.key] != nil || polls[$0.key] != nil }
     for id in posts.keys.sorted() where polls[id] == nil && (restUntil[id].map { $0 <= .now } ?? true) {
       polls[id] = Task { [weak self] in
         while !Task.isCancelled, await self?.poll(id) == true {}
@@ -107,8 +112,8 @@ actor FarewellWatch {
       let position = FetchPosition(
         partition: post.partition, offset: post.offset, leaderEpoch: post.leaderEpoch, maxBytes: 1)
       let answer = try await connection.fetch(
-        post.topic, [position], minBytes: .max, wait: Self.wait, isolation: .readUncommitted,
-        timeout: Self.wait + .seconds(5)
+        post.topic, [position], minBytes: .max, wait: wait, isolation: .readUncommitted,
+        timeout: wait + .seconds(5)
       ).first
       switch answer.map({ Self.word($0.error, leader: $0.leader, from: broker) }) ?? .unclear {
       case .leads: errorRests[broker] = nil

@@ -82,7 +82,11 @@ public final class MonitorService: MonitorSource {
   private func round(_ collector: ClusterCollector) async -> Int64 {
     var observation = await collector.observe(now: { WallClock.milliseconds })
     if let canary {
-      if let metadata = observation.metadata { canary.update(metadata) }
+      if let metadata = observation.metadata {
+        let leaving = observation.report.map { Set($0.nodes.filter(\.isLeaving).map(\.id)) }
+        canary.update(leaving: leaving ?? [], hasBalancer: leaving != nil)
+        canary.update(observation.added.leftOut(of: metadata))
+      }
       observation.canary = canary.view()
     }
     let (report, changes, subscribers) = state.withLock { state in

@@ -20,11 +20,22 @@ extension ClusterHealth {
     var expected = members.union(counts.keys).union(fenced).union((observation.processes ?? []).map(\.broker))
     // If every broker is also a voter, all voters are brokers. Otherwise they may be only controllers.
     let voters = Set(knownVoters ?? [])
-    if !members.isEmpty, members.isSubset(of: voters) { expected.formUnion(voters) }
+    let nodes = observation.report?.nodes ?? []
+    let controllers = Set(nodes.filter(\.isOnlyController).map(\.id))
+    if !members.isEmpty, members.isSubset(of: voters) { expected.formUnion(voters.subtracting(controllers)) }
+    for id in observation.outsiders.union(controllers.subtracting(expected)) {
+      expected.remove(id)
+      if brokers.removeValue(forKey: id) != nil { hasLostBrokers = true }
+    }
     for id in expected.sorted() {
       var memory = brokers[id] ?? BrokerMemory(id: id, at: at)
       memory.lastNamedAt = at
       brokers[id] = memory
+    }
+    for node in nodes where node.isBroker {
+      brokers[node.id]?.view.rack = node.rack
+      brokers[node.id]?.view.standing = node.isJoining || node.isLeaving ? node.standing : nil
+      brokers[node.id]?.view.isStandby = node.isController && !voters.contains(node.id) ? true : nil
     }
     for member in knownMembers {
       brokers[member.id]?.view.host = member.address.host
@@ -132,7 +143,7 @@ extension ClusterHealth {
           : .init(command: self.commands.here("start \(broker.id)"), reason: "starts broker \(broker.id) again"))
     }
     commands += platformCommands(model)
-    let servers = model.bootstrapServers
+    let servers = model.servers
     // If no broker answers, `topics describe` does not work, either.
     if let topic = model.troubledPartitions.first?.topic, observation.metadata != nil {
       let words = "topics describe \(Phrase.word(Phrase.clean(topic)))"

@@ -21,6 +21,7 @@ public struct ClusterHealth: Sendable {
   var groupProgress = GroupProgress()
   private var heldReaders = HeldReaders()
   var traffic: Traffic
+  /// Without the replicas that moves are still copying.
   private var metadata: ClusterState?
   private var map = PartitionMap(version: 0, at: 0, topics: [])
   private var sequence = 0
@@ -33,6 +34,11 @@ public struct ClusterHealth: Sendable {
   private var quorumSeenAt: Int64?
   private var quorumSilentSince: Int64?
   private var isMajorityLost = false
+  /// When each node that is only a controller last followed the quorum.
+  var controllersSeenAt: [Int32: Int64] = [:]
+  /// A broker has left on purpose, so the bootstrap servers may be outdated.
+  var hasLostBrokers = false
+  var currentServers: String?
 
   struct TopicPartition: Hashable, Sendable {
     var topic: String
@@ -60,7 +66,7 @@ public struct ClusterHealth: Sendable {
     let at = observation.at
     sequence += 1
     if let seen = observation.metadata {
-      metadata = seen
+      metadata = observation.added.leftOut(of: seen)
       roundsWithoutMetadata = 0
     } else {
       roundsWithoutMetadata += 1
@@ -77,7 +83,7 @@ public struct ClusterHealth: Sendable {
     } else {
       partitionHealth.forget()
     }
-    observeMap(dead: dead, at: at)
+    observeMap(observation, dead: dead)
 
     var model = ClusterModel(at: at, sequence: sequence, bootstrapServers: bootstrapServers)
     model.clusterID = metadata?.clusterID
@@ -100,6 +106,8 @@ public struct ClusterHealth: Sendable {
     model.tolerance = FailureTolerance.judge(
       topics: isKnown ? metadata?.topics : nil, dead: dead, refusing: partitionHealth.refusing,
       quorum: quorumWithVoters, needsQuorum: !observation.quorumIsUnsupported, alive: alive, at: at)
+    fillGrowth(&model, observation)
+    model.tolerance.racks = racksTolerated(model, dead: dead)
     judge(&model, observation)
     model.nextCommands = nextCommands(model, observation)
     return (model, map)
@@ -124,12 +132,27 @@ public struct ClusterHealth: Sendable {
 
   private var alive: Set<Int32> { Set(brokers.values.filter(\.isAlive).map(\.view.id)) }
 
-  private mutating func observeMap(dead: Set<Int32>, at: Int64) {
-    guard let metadata else { return }
+  private mutating func observeMap(_ observation: ClusterObservation, dead: Set<Int32>) {
+    guard var metadata else { return }
     let living = Set(metadata.brokers.map(\.id)).subtracting(dead)
-    let offline = Set(metadata.topics.lazy.flatMap(\.partitions).flatMap(\.replicas)).subtracting(living)
-    guard metadata.topics != map.topics || offline != map.offlineBrokers || map.version == 0 else { return }
-    map = PartitionMap(version: map.version + 1, at: at, topics: metadata.topics, offlineBrokers: offline)
+    metadata.topics = observation.metadata?.topics ?? map.topics
+    let (offline, added) = (metadata.replicaHolders.subtracting(living), observation.added)
+    guard metadata.topics != map.topics || offline != map.offlineBrokers || added != map.added || map.version == 0
+    else { return }
+    map = PartitionMap(
+      version: map.version + 1, at: observation.at, topics: metadata.topics, offlineBrokers: offline, added: added)
+  }
+
+  private func racksTolerated(_ model: ClusterModel, dead: Set<Int32>) -> Int? {
+    guard model.racks != nil, let failures = model.tolerance.failures else { return nil }
+    guard failures > 0 else { return 0 }
+    let alive = alive
+    let voters = quorumWithVoters.map { quorum in
+      let living = quorum.voters.filter { FailureTolerance.isAlive($0, of: quorum, alive: alive, dead: dead, at: model.at) }
+      return (living.map(\.id), quorum.voters.count)
+    }
+    return FailureTolerance.racks(
+      topics: knownTopics, dead: dead, voters: voters, racks: brokers.compactMapValues(\.view.rack))
   }
 
   // MARK: - Controller
@@ -194,7 +217,8 @@ public struct ClusterHealth: Sendable {
             FailureTolerance.isAlive($0, of: quorum, alive: alive, dead: dead, at: observation.at)
           }, total: quorum.voters.count
         )
-      }, limits: limits, platform: PlatformProblem.all(in: model, commands))
+      }, limits: limits, platform: PlatformProblem.all(in: model, commands), racks: model.racks ?? [],
+      controllers: model.controllers ?? [], moves: model.moves)
     let findings = Judgement.findings(facts)
     var word = Judgement.word(findings, facts)
     // Without metadata, the round cannot improve the verdict, so keep the old one.

@@ -1,4 +1,5 @@
 import KafkaClient
+import Wire
 
 /// The answers of one round: facts without judgement, the input of the pure `ClusterHealth`.
 ///
@@ -119,8 +120,16 @@ public struct ClusterObservation: Sendable, Equatable {
   public var quorum: ControllerView?
   /// The cluster has no quorum (a Kafka with ZooKeeper), so Metadata names the controller.
   public var quorumIsUnsupported = false
-  /// Registered brokers that the controller has fenced. Nil if not requested, because all expected brokers are members.
+  /// Registered brokers that the controller has fenced. Nil if not requested, because all expected brokers are members,
+  /// or if the brokers are too old to tell.
   public var fencedBrokers: [Int32]?
+  /// The controller's latest report. Nil from Apache Kafka.
+  var report: ClusterReport?
+  /// The reassignments under way. Nil if unknown.
+  var moves: [MovesView.Move]?
+  var added = AddedReplicas()
+  /// The nodes that have left on purpose, or have not joined yet.
+  var outsiders: Set<Int32> = []
   /// Brokers that have reported since the last round that they no longer lead a partition.
   public var farewells: Set<Int32> = []
   /// Brokers without a metrics page in this round, with the reason.

@@ -48,8 +48,11 @@ extension Judgement {
       ("shut down", { $0.view.state == .shutdown }),
       ("coming back", { $0.isComingBack }),
     ]
-    return kinds.compactMap { state, isIn in
-      let ids = facts.brokers.filter(isIn).map { "\($0.view.id)" }
+    let lost = lostRacks(facts)
+    let racks = lost.map { "Rack \(Phrase.clean($0.name ?? "")) is down." }
+    let others = facts.brokers.filter { broker in !lost.contains { $0.brokers.contains(broker.view.id) } }
+    return racks + kinds.compactMap { state, isIn in
+      let ids = others.filter(isIn).map { "\($0.view.id)" }
       switch ids.count {
       case 0: return nil
       case facts.brokers.count where ids.count > 1: return "All brokers are \(state)."
@@ -78,6 +81,9 @@ extension Judgement {
 
   private static func reserve(_ word: Verdict.Word, _ facts: Facts) -> String {
     guard facts.tolerance.writesBlocked == false, let failures = facts.tolerance.failures else { return "" }
+    if word == .healthy, let racks = facts.tolerance.racks, racks > 0 {
+      return racks == 1 ? "One rack may fail." : "\(racks) racks may fail."
+    }
     switch failures {
     case 0: return word == .healthy ? "" : "One more failure stops them."
     case 1: return word == .healthy ? "One failure is tolerated." : "One more failure is tolerated."

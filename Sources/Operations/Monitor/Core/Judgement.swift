@@ -32,6 +32,9 @@ struct Judgement {
     var limits: AlertSettings
     /// What the platform's users notice. All findings of `findings(_:)` are about the cluster.
     var platform: [PlatformProblem]
+    var racks: [RackView] = []
+    var controllers: [ControllerNodeView] = []
+    var moves: MovesView?
   }
 
   /// A reason without its start time.
@@ -49,6 +52,12 @@ struct Judgement {
     var found: [Finding] = []
     found += reachability(facts)
     found += brokers(facts)
+    for node in facts.controllers where node.isLive == false {
+      found.append(
+        Finding(
+          code: "controller-down", subject: "\(node.id)", severity: .warning,
+          text: "\(node.isVoter ? "" : "standby ")controller \(node.id) is down", word: node.isVoter ? .degraded : .healthy))
+    }
     found += partitions(facts)
     found += canary(facts)
     found += disks(facts)
@@ -204,7 +213,7 @@ struct Judgement {
     var found: [Finding] = []
     let (failing, known) = lanes(facts)
     if !failing.isEmpty {
-      let what = failing.map { "broker \($0.id): \($0.error ?? "no answer")" }.joined(separator: ", ")
+      let what = Phrase.list(failing.map { "broker \($0.id): \($0.error ?? "no answer")" }, most: 4)
       // If the monitor may not write, or got no processor time, failed test events say nothing about the brokers.
       let provesNothing = facts.observation.wasStarved || failing.contains(where: \.isForbidden)
       found.append(
@@ -275,11 +284,15 @@ struct Judgement {
     let waiting = facts.brokers.contains(where: \.isDead) ? facts.brokers.filter { $0.isAlive && !$0.isComingBack } : []
     // If no broker serves, do not list single brokers.
     let causes = findings.filter { !facts.isDown || $0.code == "unreachable" }
-      .filter { $0.code.hasPrefix("broker-") || $0.word != .healthy && $0.subject.isEmpty }
+      .filter { $0.code.hasPrefix("broker-") || $0.word != .healthy && ($0.subject.isEmpty || $0.code == "controller-down") }
       .filter { !["offline-partitions", "under-min-isr", "under-replicated", "at-min-isr"].contains($0.code) }
       .filter { cause in cause.code != "broker-starting" || !waiting.contains { "\($0.view.id)" == cause.subject } }
-    parts += causes.prefix(3).map(\.text)
-    if causes.count > 3 { parts.append(count(causes.count - 3, "more reason")) }
+    let lost = facts.isDown ? [] : lostRacks(facts)
+    parts += lost.map { "rack \(Phrase.clean($0.name ?? "")) is down (brokers \(Phrase.ids($0.brokers)))" }
+    let inLostRacks = Set(lost.flatMap(\.brokers).map { "\($0)" })
+    let others = causes.filter { $0.code != "broker-down" || !inLostRacks.contains($0.subject) }
+    parts += others.prefix(3).map(\.text)
+    if others.count > 3 { parts.append(count(others.count - 3, "more reason")) }
     if word != .unknown, let total = facts.totals.total, let behind = facts.totals.underReplicated,
       let offline = facts.totals.offline
     {
@@ -293,6 +306,7 @@ struct Judgement {
         parts.append("\(behind) of \(count(total, "partition")) under-replicated, \(offline) offline")
       }
     }
+    if word != .unknown, let left = facts.moves?.left, left > 0 { parts.append("\(count(left, "move")) to go") }
     if word != .unknown { parts.append(writes(facts)) }
     parts += findings.filter { $0.code == "replication-factor" }.map(\.text)
     parts += findings.filter { $0.code == "long-transaction" }.prefix(1).map(\.text)
@@ -300,9 +314,18 @@ struct Judgement {
     case nil: break
     case 0?:
       if word != .unknown, !facts.isDown, facts.refusing ?? 0 == 0 { parts.append("no further failure tolerated") }
-    case let number?: parts.append("\(count(number, "failure")) tolerated")
+    case let number?:
+      parts.append("\(count(number, "failure")) tolerated")
+      if let racks = facts.tolerance.racks { parts.append("\(racks == 0 ? "no rack" : count(racks, "rack")) may fail") }
     }
     return "\(word.rawValue.uppercased())\(lasted): \(parts.filter { !$0.isEmpty }.joined(separator: "; "))"
+  }
+
+  /// The racks of several brokers that are all down, unless no other rack is left.
+  static func lostRacks(_ facts: Facts) -> [RackView] {
+    let down = Set(facts.brokers.filter { $0.view.state == .failed || $0.view.state == .shutdown }.map(\.view.id))
+    let lost = facts.racks.filter { $0.name != nil && $0.brokers.count > 1 && down.isSuperset(of: $0.brokers) }
+    return lost.count < facts.racks.count ? lost : []
   }
 
   private static func writes(_ facts: Facts) -> String {

@@ -92,7 +92,7 @@ struct TimelineChanges: Sendable {
     }
     let named = Set(moved.keys).union(lost.keys).union(found.keys)
     return [
-      Change(kind: .leaderChange, broker: named.count == 1 ? named.first : nil, text: parts.joined(separator: "; "))
+      Change(kind: .leaderChange, broker: named.count == 1 ? named.first : nil, text: Phrase.list(parts, most: 6, separator: "; "))
     ]
   }
 

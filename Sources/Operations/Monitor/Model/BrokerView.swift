@@ -48,9 +48,14 @@ public struct BrokerView: Codable, Sendable, Equatable {
   public var history: [Transition] = []
   public var isController = false
   public var isVoter: Bool?
+  /// It is also a controller, but has no vote. Absent for other brokers, and with Apache Kafka.
+  public var isStandby: Bool?
+  /// `joining` until it has its share of the replicas, and `draining` while it is being removed. Otherwise absent.
+  public var standing: String?
   /// Registered and not fenced, so clients get its address. Absent if not known yet.
   public var isMember: Bool?
   public var leaders = 0
+  /// Without those that a move is still copying.
   public var replicas = 0
   public var inSyncReplicas = 0
   /// From the metrics page, if there is one.
@@ -84,6 +89,12 @@ public struct BrokerView: Codable, Sendable, Equatable {
   var shownAddress: String? {
     guard let host, let port else { return nil }
     return Phrase.clean("\(ServerAddress(host: host, port: UInt16(clamping: port)))")
+  }
+
+  /// Its part in the quorum and its standing, for tables. Empty for most brokers of a large cluster.
+  var role: String {
+    let vote = isController ? "controller" : isVoter == true ? "voter" : isStandby == true ? "standby" : nil
+    return [vote, standing].compactMap { $0 }.joined(separator: ", ")
   }
 
   /// Whether clients get its address and get answers from it.

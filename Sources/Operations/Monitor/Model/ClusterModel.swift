@@ -11,11 +11,18 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var sequence: Int
   public var clusterID: String?
   public var bootstrapServers: String
+  /// A few brokers that serve. Present if brokers have left, or if `bootstrapServers` is too long for a command.
+  public var currentServers: String?
   public var verdict: Verdict
   public var tolerance = FailureTolerance(failures: nil, writesBlocked: nil, reason: "not known yet")
   public var controller = ControllerView()
-  /// All expected brokers by id: living ones, and those in replica lists or seen before.
+  /// All expected brokers by id: living ones, and those in replica lists or seen before. Not the removed ones.
   public var brokers: [BrokerView] = []
+  /// Absent if no broker has a rack.
+  public var racks: [RackView]?
+  /// The nodes that are controllers and no brokers, by id. Absent if there are none.
+  public var controllers: [ControllerNodeView]?
+  public var moves: MovesView?
   public var partitions = PartitionTotals()
   /// Partitions with problems, the worst first, at most `ClusterModel.troubledPartitionsMax`.
   public var troubledPartitions: [TroubledPartition] = []
@@ -45,6 +52,9 @@ public struct ClusterModel: Codable, Sendable, Equatable {
     self.bootstrapServers = bootstrapServers
     verdict = Verdict(word: .unknown, sentence: "UNKNOWN: the cluster has not been checked yet", since: at, reasons: [])
   }
+
+  /// The addresses for commands.
+  var servers: String { currentServers ?? bootstrapServers }
 
   /// Events that groups have not committed. Nil if the lag of a group is unknown, or if there are no groups.
   var totalLag: Int64? {

@@ -10,6 +10,7 @@ public struct PartitionTotals: Codable, Sendable, Equatable {
   public var underMinISR: Int?
   /// Exactly as many in-sync replicas as `min.insync.replicas`: the next failure stops writes.
   public var atMinISR: Int?
+  /// A replica is not in sync. One that a move is still copying does not count.
   public var underReplicated: Int?
   /// The leader is not the first replica.
   public var notPreferred: Int?
@@ -24,6 +25,7 @@ public struct PartitionMap: Sendable, Equatable {
   public var topics: [TopicDescription]
   /// The brokers that have replicas, but are dead or not in the metadata.
   public var offlineBrokers: Set<Int32> = []
+  public var added = AddedReplicas()
 }
 
 extension PartitionMap: Encodable {
@@ -50,6 +52,8 @@ extension PartitionMap: Encodable {
     var isr: [Int32]
     /// The replicas on dead brokers.
     var offline: [Int32]
+    /// The replicas that a move is still copying. Absent if there are none.
+    var adding: [Int32]?
   }
 
   public func encode(to encoder: any Encoder) throws {
@@ -57,9 +61,10 @@ extension PartitionMap: Encodable {
       TopicFields(
         name: topic.name, isInternal: topic.isInternal, minISR: topic.minISR,
         partitions: topic.partitions.map {
-          PartitionFields(
+          let adding = added.of(topic.name, $0.id)
+          return PartitionFields(
             id: $0.id, leader: $0.leader, leaderEpoch: $0.leaderEpoch, replicas: $0.replicas, isr: $0.inSync,
-            offline: $0.replicas.filter(offlineBrokers.contains))
+            offline: $0.replicas.filter(offlineBrokers.contains), adding: adding.isEmpty ? nil : adding)
         })
     }
     try Fields(version: version, at: at, topics: topics).encode(to: encoder)

@@ -29,7 +29,7 @@ public struct Verdict: Codable, Sendable, Equatable {
     /// Stable, for scripts: `broker-down`, `broker-starting`, `no-controller`, `offline-partitions`,
     /// `under-min-isr`, `at-min-isr`, `under-replicated`, `canary-failing`, `canary-slow`, `unreachable`,
     /// `stale-metrics`, `disk-space`, `log-directory-offline`, `group-stalled`, `broker-address`,
-    /// `replication-factor`, `long-transaction`, and those of `PlatformProblem.Kind`.
+    /// `controller-down`, `replication-factor`, `long-transaction`, and those of `PlatformProblem.Kind`.
     public var code: String
     public var severity: Severity
     public var text: String
@@ -60,4 +60,6 @@ public struct FailureTolerance: Codable, Sendable, Equatable {
   public var writesBlocked: Bool?
   /// For example: "7 partitions have 2 in-sync replicas and need 2", "the quorum has 2 of 3 voters and needs 2".
   public var reason: String
+  /// The number of whole racks that can fail, whichever they are. Absent if unknown, or if no broker has a rack.
+  public var racks: Int?
 }

@@ -28,7 +28,7 @@ struct PlatformProblem: Equatable {
   /// The worst kinds first.
   static func all(in model: ClusterModel, _ commands: LocalCommands) -> [PlatformProblem] {
     guard let platform = model.platform else { return [] }
-    let servers = model.bootstrapServers
+    let servers = model.servers
     return platform.gateways.compactMap { of($0, among: platform.gateways, commands, servers) }
       + (model.consumers ?? []).compactMap { of($0, commands) }
       + [platform.setAside].compactMap { $0.map { of($0, commands, servers) } }

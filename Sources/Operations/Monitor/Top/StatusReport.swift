@@ -11,12 +11,15 @@ public struct StatusReport: Sendable {
   public let brokers: [Broker]
   private let model: ClusterModel
   private let topics: [TopicDescription]
+  /// The same without the replicas that moves are still copying.
+  private let settledTopics: [TopicDescription]
   private static let shownTopics = 12
 
   /// `metadata` is nil if no broker answered. `local` is empty for a cluster that runs elsewhere.
-  public init(_ model: ClusterModel, metadata: ClusterState?, local: [Broker]) {
+  public init(_ model: ClusterModel, metadata: ClusterState?, local: [Broker], added: AddedReplicas = AddedReplicas()) {
     self.model = model
     topics = metadata?.topics ?? []
+    settledTopics = metadata.map(added.leftOut)?.topics ?? []
     var brokers = local
     for index in brokers.indices where brokers[index].state == "running" {
       if let metadata, metadata.address(of: brokers[index].broker) == nil { brokers[index].state = "starting" }
@@ -26,7 +29,7 @@ public struct StatusReport: Sendable {
       brokers.append(Broker(broker: id, processID: nil, state: state, metricsURL: nil, address: address))
     }
     for member in metadata?.brokers ?? [] { add(member.id, "running", at: member.address) }
-    for id in topics.flatMap(\.partitions).flatMap(\.replicas) { add(id, "stopped", at: nil) }
+    for id in metadata?.replicaHolders ?? [] { add(id, "stopped", at: nil) }
     self.brokers = brokers.sorted { $0.broker < $1.broker }
   }
 
@@ -37,10 +40,12 @@ public struct StatusReport: Sendable {
   /// The members of the JSON object, for programs.
   public func members(dashboardURL: String?) -> [(String, JSON)] {
     let brokers = brokers.map { broker -> JSON in
-      [
+      let view = model.brokers.first { $0.id == broker.broker }
+      return [
         "id": broker.broker.json, "pid": broker.processID.json, "state": broker.state.json,
         "host": .string(broker.address?.host ?? ""), "port": .integer(Int(broker.address?.port ?? 0)),
         "leaders": leaders(broker).json, "replicas": replicas(broker).json, "metrics_url": broker.metricsURL.json,
+        "rack": (view?.rack).json, "standing": (view?.standing).json,
       ]
     }
     let topics = topics.map { topic -> JSON in
@@ -58,23 +63,19 @@ public struct StatusReport: Sendable {
       ("sentence", model.verdict.sentence.json), ("failures_tolerated", model.tolerance.failures.json),
       ("controller", (model.controller.id ?? -1).json), ("dashboard_url", dashboardURL.json),
       ("brokers", brokers.json), ("topics", topics.json),
-    ]
+    ] + Self.growthMembers(model)
   }
 
   /// Text for people: the verdict, then brokers and topics with problems. `listing` is the command that lists topics.
   public func text(coloured: Bool, listing: String) -> String {
     let verdict = model.verdict
     let word = Terminal.styled(verdict.word.rawValue.uppercased(), TopScreen.look(verdict.word).style, when: coloured)
-    var table = Table(["BROKER", "STATE", "ADDRESS", ">PID", ">LEADERS", ">REPLICAS"])
-    for broker in brokers {
-      table.add([
-        "\(broker.broker)" + (broker.broker == model.controller.id ? " (controller)" : ""), broker.state,
-        broker.address?.description ?? "-", broker.processID.map { "\($0)" } ?? "-", "\(leaders(broker))",
-        "\(replicas(broker))",
-      ])
-    }
-    var lines = [word + verdict.sentence.drop { $0 != ":" }, "", table.rendered()]
+    let tables = [GrowthTable.racks(model, withRates: false)?.text, brokerTable(), GrowthTable.controllers(model)?.text]
+    var lines = [word + verdict.sentence.drop { $0 != ":" }] + tables.compactMap { $0 }.flatMap { ["", $0] }
     lines += ["", "\(topics.count) topics, \(partitions.count) partitions"]
+    if let moves = model.moves, moves.isUnderWay {
+      lines += ["", moves.sentence] + (GrowthTable.moves(moves).map { [$0.text] } ?? [])
+    }
     let ailing = troubledTopics()
     if !ailing.rows.isEmpty {
       // With too many topics, the verdict would scroll off the screen.
@@ -85,18 +86,42 @@ public struct StatusReport: Sendable {
     return lines.joined(separator: "\n")
   }
 
+  /// Of many brokers, only those that differ from the rest. Nil if there are none.
+  private func brokerTable() -> String? {
+    let most = ClusterModel.fewBrokersMax
+    let listed =
+      model.hasManyBrokers ? model.listedBrokers.compactMap { view in brokers.first { $0.broker == view.id } } : brokers
+    let shown = model.hasManyBrokers ? Array(listed.prefix(most)) : listed
+    let hasRacks = model.racks != nil
+    let areAllVoters = model.controllers == nil && model.brokers.allSatisfy { $0.isVoter != false }
+    var table = Table(["BROKER", "STATE"] + (hasRacks ? ["RACK"] : []) + ["ADDRESS", ">PID", ">LEADERS", ">REPLICAS"])
+    for broker in shown {
+      let view = model.brokers.first { $0.id == broker.broker }
+      let role = view.map { areAllVoters && $0.role == "voter" ? "" : $0.role } ?? ""
+      let rack = hasRacks ? [Phrase.clean(view?.rack ?? "-")] : []
+      let rest = [
+        broker.address?.description ?? "-", broker.processID.map { "\($0)" } ?? "-", "\(leaders(broker))",
+        "\(replicas(broker))",
+      ]
+      table.add(["\(broker.broker)" + (role.isEmpty ? "" : " (\(role))"), broker.state] + rack + rest)
+    }
+    guard model.hasManyBrokers else { return table.rendered() }
+    let more = "and \(Phrase.count(brokers.count - shown.count, "more broker")); --output json lists all"
+    return shown.isEmpty ? nil : table.rendered() + "\n" + more
+  }
+
   /// Topics with missing leaders or replicas. Internal topics come last.
   private func troubledTopics() -> Table {
     var table = Table(["TOPIC", ">PARTITIONS", ">WITHOUT LEADER", ">NOT IN SYNC", "MISSING ON BROKER"])
     let isOwn = { (topic: TopicDescription) in topic.name.hasPrefix("__") || topic.name.hasPrefix("streamsocial-") }
-    for topic in topics.filter({ !isOwn($0) }) + topics.filter(isOwn) {
+    for topic in settledTopics.filter({ !isOwn($0) }) + settledTopics.filter(isOwn) {
       let behind = topic.partitions.filter { $0.inSync.count < $0.replicas.count }
       let leaderless = topic.partitions.count { $0.leader < 0 }
       guard leaderless > 0 || !behind.isEmpty else { continue }
       let missing = Set(behind.flatMap { partition in partition.replicas.filter { !partition.inSync.contains($0) } })
       table.add([
         topic.name, "\(topic.partitions.count)", "\(leaderless)", "\(behind.count)",
-        missing.sorted().map { "\($0)" }.joined(separator: ", "),
+        Phrase.ids(missing.sorted()),
       ])
     }
     return table

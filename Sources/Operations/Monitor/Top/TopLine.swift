@@ -17,6 +17,8 @@ extension TopScreen {
       "produce_max_ms=\(number(model.canary.produceMax))",
       "lag=\(model.totalLag.map { "\($0)" } ?? "?")",
     ]
+    if model.racks != nil { words.append("tolerates_racks=\(number(model.tolerance.racks))") }
+    if let moves = model.moves, moves.isUnderWay { words.append("moves_left=\(moves.left)") }
     let alerts = report.alerts.firing.map { alert in
       alert.subject.map { "\(alert.name)(\(Phrase.clean($0).split(separator: " ").joined(separator: "_")))" }
         ?? alert.name

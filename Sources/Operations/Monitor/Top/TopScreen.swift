@@ -37,7 +37,14 @@ public struct TopScreen: Sendable {
     lines += tiles(model)
     lines += TopSparkline.lines(report.timeline, width: width)
     lines.append(TopText())
-    lines += brokers(model)
+    if let racks = GrowthTable.racks(model, withRates: true) { lines += racks.lines(width: width) + [TopText()] }
+    // Many brokers leave half of the remaining lines to alerts and groups.
+    lines += brokers(model, most: model.hasManyBrokers ? max(1, min(ClusterModel.fewBrokersMax, (height - lines.count) / 2 - 2)) : .max)
+    if let controllers = GrowthTable.controllers(model) { lines += [TopText()] + controllers.lines(width: width) }
+    if let moves = model.moves, moves.isUnderWay {
+      lines += [TopText()] + TopText.wrapped(moves.sentence, width: width, lines: 2).map { TopText($0) }
+      if height - lines.count > 14, let table = GrowthTable.moves(moves) { lines += table.lines(width: width) }
+    }
     let alerts = alerts(report.alerts, at: model.at)
     let groups = groups(model)
     let left = height - lines.count
@@ -87,7 +94,7 @@ public struct TopScreen: Sendable {
   private func tiles(_ model: ClusterModel) -> [TopText] {
     let serving = model.brokers.count(where: \.serves)
     let target = model.traffic.targetPerSecond.map { " of \(Self.figure($0))" } ?? ""
-    let tiles: [(text: String, style: Terminal.Style?)] = [
+    var tiles: [(text: String, style: Terminal.Style?)] = [
       ("brokers \(serving)/\(model.brokers.count)", serving < model.brokers.count ? .red : nil),
       ("controller \(model.controller.id.map { "\($0)" } ?? "?")", model.controller.id == nil ? .red : nil),
       (
@@ -106,6 +113,9 @@ public struct TopScreen: Sendable {
       ("events/s \(Self.figure(model.traffic.eventsInPerSecond))\(target)", nil),
       ("produce \(model.canary.producePercentile50.map { Phrase.time($0) } ?? "?")", nil),
     ]
+    if model.racks != nil {
+      tiles.insert(("\(Self.count(model.tolerance.racks, "rack")) may fail", model.tolerance.racks == 0 ? .yellow : nil), at: 3)
+    }
     var lines: [TopText] = [TopText()]
     var used = 0
     for tile in tiles {
@@ -121,12 +131,14 @@ public struct TopScreen: Sendable {
     return lines
   }
 
-  private func brokers(_ model: ClusterModel) -> [TopText] {
+  private func brokers(_ model: ClusterModel, most: Int) -> [TopText] {
+    let hasRacks = model.racks != nil
     var table = TopTable(
-      ["BROKER", "STATE", ">SINCE", "ROLE", ">LEADERS", ">IN SYNC", ">EVENTS/S", ">PRODUCE", ">MEMORY", ">DISK FREE"])
-    for broker in model.brokers {
+      ["BROKER"] + (hasRacks ? ["RACK"] : [])
+        + ["STATE", ">SINCE", "ROLE", ">LEADERS", ">IN SYNC", ">EVENTS/S", ">PRODUCE", ">MEMORY", ">DISK FREE"])
+    let shown = model.listedBrokers.prefix(most)
+    for broker in shown {
       let probe = model.canary.brokers.first { $0.id == broker.id }
-      let role = broker.isController ? "controller" : broker.isVoter == true ? "voter" : ""
       // If the round used another broker, it says nothing about this one.
       let time = probe?.ok == nil ? nil : probe?.produceMilliseconds
       let produce = probe?.ok == false ? probe?.error ?? "fails" : time.map { Phrase.time($0) } ?? "?"
@@ -136,21 +148,28 @@ public struct TopScreen: Sendable {
         case .failed: .red
         default: .yellow
         }
+      let name = ["\(broker.id)"] + (hasRacks ? [broker.rack ?? "-"] : [])
       // Whole seconds, so that the columns keep their widths.
       let lasted = Phrase.time(Double(max(0, model.at - broker.stateSince) / 1_000 * 1_000))
       table.add(
-        [
-          "\(broker.id)", broker.state.rawValue, broker.wasSeenToBegin ? lasted : "> \(lasted)", role,
+        name + [
+          broker.state.rawValue, broker.wasSeenToBegin ? lasted : "> \(lasted)", broker.role,
           "\(broker.leaders)", "\(broker.inSyncReplicas)/\(broker.replicas)", Self.figure(broker.eventsInPerSecond),
           produce, broker.residentBytes.map { Phrase.bytes(Double($0)) } ?? "?",
           broker.diskFreeBytes.map { Phrase.bytes(Double($0)) } ?? "?",
         ], style)
     }
-    return table.lines(width: width)
+    guard shown.count < model.brokers.count else { return table.lines(width: width) }
+    let more = TopText("  … and \(Phrase.count(model.brokers.count - shown.count, "more broker"))", .dim)
+    return shown.isEmpty ? [] : table.lines(width: width) + [more]
   }
 
   private func alerts(_ alerts: AlertList, at: Int64) -> [TopText] {
-    alerts.firing.flatMap { alert in
+    alerts.firing.flatMap { alert -> [TopText] in
+      // When a rack fails, the first of its brokers stands for all.
+      let alike = alerts.firing.filter { $0.name == alert.name && $0.state == alert.state && $0.subject?.hasPrefix("broker ") == true }
+      let others = alike.count > 3 ? alike.dropFirst() : []
+      if others.contains(where: { $0.id == alert.id }) { return [] }
       let severity = alert.state == .recovered ? .info : alert.severity
       let style: Terminal.Style? = severity == .critical ? .red : severity == .warning ? .yellow : nil
       var line = TopText(severity == .critical ? "✖ " : severity == .warning ? "▲ " : "· ", style)
@@ -160,7 +179,8 @@ public struct TopScreen: Sendable {
       if let who = alert.acknowledgedBy { line.add(" (acknowledged by \(who))", .dim) }
       if alert.silencedUntil != nil { line.add(" (silenced)", .dim) }
       line.isNeverCut = isSnapshot
-      return [line] + advice(alert.action)
+      let ids = others.compactMap { $0.subject.flatMap { Int32($0.dropFirst("broker ".count)) } }.sorted()
+      return [line] + advice(alert.action) + (ids.isEmpty ? [] : [TopText("  the same for brokers \(Phrase.ids(ids))", style)])
     }
   }
 

@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
+import Monitor
 import Settings
 import Wire
 
@@ -88,7 +89,9 @@ struct NodeRestart {
   /// Why the node must wait. Nil if it may restart; unless `onlyChecks`, it then does.
   private func obstacle(to node: ClusterReport.Node, onlyChecks: Bool) async throws -> String? {
     do throws(BrokerError) {
-      try await commands.admin.restart(node, allowsOutage: allowsOutage, onlyChecks: onlyChecks)
+      try await commands.admin.despiteCanary { () throws(BrokerError) in
+        try await commands.admin.restart(node, allowsOutage: allowsOutage, onlyChecks: onlyChecks)
+      }
       return nil
     } catch {
       switch error {

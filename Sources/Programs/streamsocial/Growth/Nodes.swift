@@ -80,7 +80,11 @@ enum Nodes {
     let before = try await commands.admin.report()
     let ids = Set(try commands.named(in: before).map(\.id)).sorted()
     if !arguments[fewerRacks] { try await checkRacks(without: ids, before, commands) }
-    try await commands.refusing { () throws(BrokerError) in try await commands.admin.set(.draining, of: ids) }
+    try await commands.refusing { () throws(BrokerError) in
+      try await commands.admin.despiteCanary { () throws(BrokerError) in
+        try await commands.admin.set(.draining, of: ids)
+      }
+    }
     let names = "\(ids.count == 1 ? "Node" : "Nodes") \(NodeCommands.list(ids))"
     guard !arguments[noWait] else {
       commands.show(["draining": ids.json], or: "\(names): draining. Next: \(commands.place.command("balance"))")
@@ -109,7 +113,7 @@ enum Nodes {
     let staying = report.nodes.filter { $0.isBroker && !ids.contains($0.id) && $0.standing != "draining" }
     let topics = try await commands.admin.call { broker throws(BrokerError) in try await broker.clusterState().topics }
     // If brokers are missing, the controller says so.
-    for topic in topics {
+    for topic in topics where topic.name != CanarySettings().topic {
       for partition in topic.partitions where partition.replicas.count <= staying.count {
         let now = racks(report.nodes.filter { partition.replicas.contains($0.id) })
         guard now > racks(staying), let id = ids.first(where: partition.replicas.contains) else { continue }

@@ -87,6 +87,9 @@ enum Models {
     } unknown: {
       $0.platform = platform(.starting)
     },
+    Trouble("ControllerDown", "controller 4", says: "does not follow the quorum") {
+      $0.controllers = [ControllerNodeView(id: 4, isActive: false, isVoter: true, isLive: false)]
+    },
     Trouble("ResultsStale", "consumer timeline", says: "its consumer is stopped") {
       $0.platform = platform(.ready)
       $0.consumers = [ConsumerView(name: "timeline", state: "stopped")]

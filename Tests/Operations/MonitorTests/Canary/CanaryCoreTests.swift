@@ -153,6 +153,33 @@ struct CanaryCoreTests {
     #expect(world.view.brokers.map(\.ok) == [true, true, true, true])
   }
 
+  @Test func brokersThatLeaveGetNoReplica() {
+    var world = World()
+    world.brokers = [1, 2, 3, 4, 5]
+    world.give(.nodes(leaving: [1, 5], hasBalancer: true))
+    world.run(milliseconds: 4_500)
+    #expect(world.grown == [[4, 2, 3]])
+  }
+
+  @Test func theTopicIsPinnedOnceAndOnlyAgainstABalancer() {
+    var world = World()
+    world.run(milliseconds: 5_000)
+    #expect(world.pins == 0)
+    world.give(.nodes(leaving: [], hasBalancer: true))
+    world.run(milliseconds: 5_000)
+    world.give(.pinned)
+    world.run(milliseconds: 61_000)
+    #expect(world.pins == 1)
+  }
+
+  @Test func partitionsOfASmallerClusterGetMoreReplicasAndRacks() {
+    var world = World()
+    (world.brokers, world.racks) = ([1, 2, 3, 4], [1: "a", 2: "a", 3: "b", 4: "c"])
+    world.replicas = [[1], [2, 3, 1], [3, 4, 1]]
+    world.run(milliseconds: 4_500)
+    #expect(world.reassignments == [[0: [1, 3, 4], 1: [2, 3, 4]]])
+  }
+
   @Test func aWrongRecordIsAnError() {
     var world = World()
     world.run(milliseconds: 5_000)

@@ -17,6 +17,7 @@ extension CanaryCoreTests {
     var core = CanaryCore(settings: CanarySettings())
     var now = Instant.milliseconds(0)
     var hasTopic = true
+    var racks: [Int32: String] = [:]
     var brokers: [Int32] = [1, 2, 3]
     var replicas: [[Int32]] = [[1, 2, 3], [2, 3, 1], [3, 1, 2]]
     var leaders: [Int32] = [1, 2, 3]
@@ -32,6 +33,8 @@ extension CanaryCoreTests {
     var growths: [Int] = []
     var grown: [[Int32]] = []
     var elections: [[Int32]] = []
+    var pins = 0
+    var reassignments: [[Int32: [Int32]]] = []
     /// The times when the canary reported a late test event.
     var tellings: [Instant] = []
 
@@ -57,7 +60,7 @@ extension CanaryCoreTests {
       }
       let topic = TopicDescription(name: "streamsocial-canary", isInternal: false, minISR: 2, partitions: partitions)
       return ClusterState(
-        clusterID: nil, brokers: brokers.map { .init(id: $0, address: .init(host: "h", port: 1)) },
+        clusterID: nil, brokers: brokers.map { .init(id: $0, address: .init(host: "h", port: 1), rack: racks[$0]) },
         topics: hasTopic ? [topic] : [], namedController: 1)
     }
 
@@ -79,7 +82,7 @@ extension CanaryCoreTests {
       }
     }
 
-    private mutating func give(_ event: CanaryCore.Event) {
+    mutating func give(_ event: CanaryCore.Event) {
       var effects: [CanaryCore.Effect] = []
       core.handle(event, at: now, wall: now.nanoseconds / 1_000_000, into: &effects)
       for effect in effects {
@@ -95,6 +98,8 @@ extension CanaryCoreTests {
           growths.append(count)
           grown += assignments
         case .electPreferred(let partitions, _): elections.append(partitions)
+        case .pin: pins += 1
+        case .reassign(let replicas, _): reassignments.append(replicas)
         }
       }
     }

@@ -23,18 +23,19 @@ struct StatusReportTests {
       broker: 1, processID: 100, state: "running", metricsURL: "http://m", address: .init("127.0.0.1:9092"))
     let members = report(local: [first]).members(dashboardURL: nil)
     let names = "verdict reasons sentence failures_tolerated controller dashboard_url brokers topics"
-    #expect(members.map(\.0).joined(separator: " ") == names)
+    let later = " racks rack_failures_tolerated voters controllers moves"
+    #expect(members.map(\.0).joined(separator: " ") == names + later)
     let json = JSON.object(members)
     #expect(json["verdict"] == "degraded" && json["sentence"]?.string?.hasPrefix("DEGRADED") == true)
     #expect(json["reasons"]?.array?.first?.string?.contains("broker 2") == true)
     #expect(json["failures_tolerated"] == 0 && json["controller"] == 1)
     let brokers = """
       [{"id": 1, "pid": 100, "state": "running", "host": "127.0.0.1", "port": 9092, "leaders": 1, "replicas": 3, \
-      "metrics_url": "http://m"}, \
+      "metrics_url": "http://m", "rack": null, "standing": null}, \
       {"id": 2, "pid": null, "state": "stopped", "host": "", "port": 0, "leaders": 0, "replicas": 3, \
-      "metrics_url": null}, \
+      "metrics_url": null, "rack": null, "standing": null}, \
       {"id": 3, "pid": null, "state": "running", "host": "127.0.0.1", "port": 9094, "leaders": 2, "replicas": 3, \
-      "metrics_url": null}]
+      "metrics_url": null, "rack": null, "standing": null}]
       """
     #expect(json["brokers"]?.text() == brokers)
     let topic = json["topics"]?.array?.first

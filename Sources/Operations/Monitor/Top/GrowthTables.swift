@@ -1,0 +1,89 @@
+import CommandLineTool
+import JSON
+
+/// The tables of racks, controllers and moves, for `status` and `top`. A heading that starts with `>` is right-aligned.
+struct GrowthTable {
+  var headings: [String]
+  var rows: [(cells: [String], style: Terminal.Style?)]
+
+  /// Nil for a few brokers, which have a line each.
+  static func racks(_ model: ClusterModel, withRates: Bool) -> GrowthTable? {
+    guard model.hasManyBrokers else { return nil }
+    let rows = (model.racks ?? RackView.all(of: model.brokers)).map { rack -> ([String], Terminal.Style?) in
+      let missing = model.brokers.filter { $0.rack == rack.name && !$0.serves }.map(\.id)
+      let loads = [Text.grouped(rack.leaders), "\(rack.inSyncReplicas)/\(rack.replicas)"]
+      let rate = withRates ? [TopScreen.figure(rack.eventsInPerSecond)] : []
+      return (
+        [rack.name ?? "(none)", "\(rack.serving)/\(rack.brokers.count)"] + loads + rate + [Phrase.ids(missing)],
+        !missing.isEmpty ? .red : rack.inSyncReplicas < rack.replicas ? .yellow : nil
+      )
+    }
+    return GrowthTable(
+      headings: ["RACK", ">BROKERS", ">LEADERS", ">IN SYNC"] + (withRates ? [">EVENTS/S"] : []) + ["MISSING"],
+      rows: rows)
+  }
+
+  static func controllers(_ model: ClusterModel) -> GrowthTable? {
+    model.controllers.map { nodes in
+      GrowthTable(
+        headings: ["CONTROLLER", "STATE", "ROLE", "HOST"],
+        rows: nodes.map {
+          (["\($0.id)", $0.state, $0.isActive ? "active" : $0.role, $0.host ?? "-"], $0.isLive == false ? .red : nil)
+        })
+    }
+  }
+
+  /// The first few moves. Nil if there are none.
+  static func moves(_ moves: MovesView) -> GrowthTable? {
+    guard !moves.partitions.isEmpty else { return nil }
+    let rows = moves.partitions.prefix(5).map { move -> ([String], Terminal.Style?) in
+      let sizes = [move.bytesCopied, move.bytes].map { $0.map { Phrase.bytes(Double($0)) } ?? "?" }
+      return (["\(move.topic)-\(move.partition)", Phrase.ids(move.from), Phrase.ids(move.to)] + sizes, nil)
+    }
+    return GrowthTable(headings: ["MOVING", "FROM", "TO", ">COPIED", ">SIZE"], rows: rows)
+  }
+
+  var text: String {
+    var table = Table(headings)
+    for row in rows { table.add(row.cells.map(Phrase.clean)) }
+    return table.rendered()
+  }
+
+  func lines(width: Int) -> [TopText] {
+    var table = TopTable(headings)
+    for row in rows { table.add(row.cells, row.style) }
+    return table.lines(width: width)
+  }
+}
+
+extension StatusReport {
+  /// The members of the JSON object about racks, controllers and moves.
+  static func growthMembers(_ model: ClusterModel) -> [(String, JSON)] {
+    let racks = (model.racks ?? []).map { rack -> JSON in
+      [
+        "name": rack.name.json, "brokers": rack.brokers.json, "serving": rack.serving.json,
+        "leaders": rack.leaders.json, "replicas": rack.replicas.json,
+      ]
+    }
+    let controllers = (model.controllers ?? []).map { node -> JSON in
+      ["id": node.id.json, "state": node.state.json, "voter": node.isVoter.json, "host": node.host.json]
+    }
+    let moves = model.moves.map { moves -> JSON in
+      let partitions = moves.partitions.map { move -> JSON in
+        [
+          "topic": move.topic.json, "partition": move.partition.json, "from": move.from.json, "to": move.to.json,
+          "bytes": move.bytes.json, "bytes_copied": move.bytesCopied.json,
+        ]
+      }
+      return [
+        "sentence": moves.sentence.json, "moves_done": moves.done.json, "moves_left": moves.left.json,
+        "bytes_left": moves.bytesLeft.json, "seconds_left": moves.timeLeft.map { $0 / 1_000 }.json,
+        "moves": partitions.json,
+      ]
+    }
+    return [
+      ("racks", racks.json), ("rack_failures_tolerated", model.tolerance.racks.json),
+      ("voters", model.controller.voters.map(\.id).json), ("controllers", controllers.json), ("moves", moves ?? .null),
+    ]
+  }
+}
