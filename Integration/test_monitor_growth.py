@@ -44,10 +44,11 @@ def test_a_running_dashboard_stays_quiet_while_all_its_brokers_are_replaced(port
         browser.page(dashboard.address) as page,
     ):
         cluster.create_topic("posts", partitions=6)
-        lines = ("x" * 999 + "\n") * 6000
-        subprocess.run([cluster.program, "produce", "posts", "-b", cluster.bootstrap], input=lines, text=True, check=True)
+        lines = ("x" * 20_000 + "\n") * 3000
+        words = [cluster.program, "produce", "posts", "-b", cluster.bootstrap]
+        subprocess.run(words, input=lines, text=True, check=True, capture_output=True)
         until(lambda: lanes(dashboard) == [1, 2, 3], 30, "the canary works")
-        run("balance", "--throttle", 0.01)
+        run("balance", "--throttle", 1)
         run("nodes", "add", "--count", 3, "--roles", "broker,controller")
 
         expect(live(page).locator("#moves-rows")).to_contain_text("posts-", timeout=30_000)
@@ -65,8 +66,8 @@ def test_a_running_dashboard_stays_quiet_while_all_its_brokers_are_replaced(port
             run("voters", "add", voter)
         run("nodes", "remove", 1, 2, 3)
         until(lambda: lanes(dashboard) == [4, 5, 6], 30, "the canary has followed")
-        model = dashboard.get("api/v1/model")
-        assert [broker["id"] for broker in model["brokers"]] == [4, 5, 6] and model["verdict"]["word"] == "healthy"
+        expect(page.locator("#racks .pill")).to_have_text(["4", "5", "6"])
+        expect(page.locator("#verdict-word")).to_have_text("Healthy")
         assert len(dashboard.get("api/v1/topics/posts")["partitions"]) == 6
         assert {"name": "streamsocial.balance", "value": "false", "source": "topic"} in dashboard.get(
             f"api/v1/topics/{CANARY}"

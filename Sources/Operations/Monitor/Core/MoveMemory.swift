@@ -32,8 +32,8 @@ struct MoveMemory: Sendable {
 
   private(set) var added = AddedReplicas()
   private var topics: [TopicDescription] = []
-  /// Partitions that seemed to move, and were not in the last list.
-  private var unlisted: Set<Place> = []
+  /// The replicas that seemed to be added, and were not in the last list.
+  private var unlisted = AddedReplicas()
 
   mutating func note(_ topics: [TopicDescription]) {
     let before = Dictionary(self.topics.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
@@ -48,10 +48,13 @@ struct MoveMemory: Sendable {
   /// The controller's list is newer than the metadata. So a move counts as over only when two lists lack it.
   mutating func note(listed moves: [MovesView.Move]) {
     let listed = Dictionary(moves.map { (Place(topic: $0.topic, partition: $0.partition), $0.to) }) { $0 + $1 }
-    added = outOfSync { place, _, broker in
-      listed[place]?.contains(broker) ?? (added.brokers[place]?.contains(broker) == true && !unlisted.contains(place))
+    func has(_ replicas: [Place: [Int32]], _ place: Place, _ broker: Int32) -> Bool {
+      replicas[place]?.contains(broker) ?? false
     }
-    unlisted = Set(added.brokers.keys.filter { listed[$0] == nil })
+    added = outOfSync { place, _, broker in
+      has(listed, place, broker) || has(added.brokers, place, broker) && !has(unlisted.brokers, place, broker)
+    }
+    unlisted = outOfSync { place, _, broker in has(added.brokers, place, broker) && !has(listed, place, broker) }
   }
 
   /// Whether a replica is out of sync, and no move explains it.

@@ -27,6 +27,13 @@ struct GrowthTests {
     #expect(cluster.next().partitions.underReplicated == 1)
   }
 
+  @Test mutating func theNextMoveOfAPartitionMayBeListedBeforeTheMetadataShowsIt() {
+    cluster.next()
+    cluster.partitions[0].replicas = [4, 2, 3, 1]
+    cluster.moves = [.init(topic: "posts", partition: 0, from: [2], to: [5])]
+    #expect(cluster.next().partitions.underReplicated == 0)
+  }
+
   @Test mutating func aBrokerAppearsWhenItHasJoinedAndLeavesWithoutAnAlert() {
     cluster.nodes.append(GrownCluster.node(7, "joining"))
     cluster.dead = [7]
