@@ -44,7 +44,7 @@ def test_one_command_starts_everything_on_loopback():
     assert listed.returncode == 0, listed.stderr
     services = yaml.safe_load(listed.stdout)["services"]
     assert {name for name in services if "profiles" in services[name]} == {"broker-4", "prometheus", "grafana"}
-    assert set(services) == {"broker-1", "broker-2", "broker-3", "broker-4", "platform", "dashboard", "prometheus", "grafana"}
+    assert set(services) == {*(f"broker-{id}" for id in range(1, 5)), "platform", "dashboard", "prometheus", "grafana"}
     assert [name for name in services if "build" in services[name]] == ["broker-1"]
     for name, service in services.items():
         assert service["healthcheck"]["test"] and "secrets" not in service, name

@@ -95,11 +95,11 @@ def test_the_fourth_broker_of_the_composition_joins_and_leaves(port, scratch):
     first = {"19092": port + 100, "9092": port + 110, "9102": port + 120}
 
     def start(node):
-        def local(match):
-            return f"127.0.0.1:{first[match[2]] + int(match[1] or node)}"
+        def address(match):
+            return f"127.0.0.1:{first[match[2] or '9092'] + int(match[1] or node)}"
 
         environment = {
-            name: re.sub(r"(?:broker-(\d)|0\.0\.0\.0):(\d+)", local, re.sub(r"127\.0\.0\.1:\$\{.*\}", "0.0.0.0:9092", value))
+            name: re.sub(r"(?:broker-(\d)|0\.0\.0\.0):(\d+)|127\.0\.0\.1:\$\{.*\}", address, value)
             for name, value in services[f"broker-{node}"]["environment"].items()
         } | {"KAFKA_LOG_DIRS": str(scratch / f"composed-{node}")}
         log = stack.enter_context(open(scratch / f"composed-{node}.log", "wb"))

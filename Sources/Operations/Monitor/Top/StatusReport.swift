@@ -70,7 +70,9 @@ public struct StatusReport: Sendable {
   public func text(coloured: Bool, listing: String) -> String {
     let verdict = model.verdict
     let word = Terminal.styled(verdict.word.rawValue.uppercased(), TopScreen.look(verdict.word).style, when: coloured)
-    let tables = [GrowthTable.racks(model, withRates: false)?.text, brokerTable(), GrowthTable.controllers(model)?.text]
+    let tables = [
+      GrowthTable.racks(model, withRates: false)?.text, brokerTable(), GrowthTable.controllers(model)?.text,
+    ]
     var lines = [word + verdict.sentence.drop { $0 != ":" }] + tables.compactMap { $0 }.flatMap { ["", $0] }
     lines += ["", "\(topics.count) topics, \(partitions.count) partitions"]
     if let moves = model.moves, moves.isUnderWay {
