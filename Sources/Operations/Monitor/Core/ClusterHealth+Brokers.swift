@@ -134,7 +134,14 @@ extension ClusterHealth {
   func nextCommands(_ model: ClusterModel, _ observation: ClusterObservation) -> [NextCommand] {
     guard model.verdict.word != .healthy else { return [] }
     var commands: [NextCommand] = []
-    for broker in model.brokers where broker.state == .failed || broker.state == .shutdown {
+    var missing = model.brokers.filter { $0.state == .failed || $0.state == .shutdown }
+    let stopped = missing.map(\.id).filter { id in observation.processes?.first { $0.broker == id }?.state == "stopped" }
+    if stopped.count > 3 {
+      missing.removeAll { stopped.contains($0.id) }
+      let command = "for id in \(stopped.map { "\($0)" }.joined(separator: " ")); do \(self.commands.here("start $id")); done"
+      commands.append(.init(command: command, reason: "starts \(stopped.count) brokers again"))
+    }
+    for broker in missing {
       // Commands can only start processes on this machine.
       guard let process = observation.processes?.first(where: { $0.broker == broker.id }) else { continue }
       commands.append(
