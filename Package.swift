@@ -50,6 +50,7 @@ let systemLibraries: [Target] = [
   system("CUV", pkgConfig: "libuv", apt: "libuv1-dev", brew: "libuv"),
   system("CRDKafka", pkgConfig: "rdkafka", apt: "librdkafka-dev", brew: "librdkafka"),
   system("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev", brew: "sqlite"),
+  system("CPostgres", pkgConfig: "libpq", apt: "libpq-dev", brew: "libpq"),
   system("CICU", pkgConfig: "icu-i18n", apt: "libicu-dev", brew: "icu4c"),
   system("CMicroHTTPD", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev", brew: "libmicrohttpd"),
   system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev", brew: "zlib"),
@@ -141,14 +142,16 @@ let platform: [Target] = part(
   [
     library("Social", ["Primitives", "JSON"]),
     library("Language", ["ICU"]),
-    library("Sinks", ["Database", "PosixFiles", "Social", "Language", "Primitives"]),
+    library("Sinks", ["Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives"]),
     library("Importer", ["Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
-    library("Consumers", ["Sinks", "Social", "KafkaClient", "Primitives"]),
+    library(
+      "Consumers",
+      ["Sinks", "Database", "Postgres", "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives"]),
     library(
       "Gateway",
       [
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
-        "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb", "Language", "Records",
+        "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb", "Language", "Records", "Postgres",
       ],
       exclude: ["Web", "openapi.json"], settings: testable),
     .target(name: "CGatewayWeb"),
@@ -203,7 +206,8 @@ let verification: [Target] = part(
         "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings",
       ]),
     library(
-      "ConsumerSimulator", ["Simulator", "Sinks", "Database", "Social", "Checker", "CheckerInput", "Primitives"]),
+      "ConsumerSimulator",
+      ["Simulator", "Sinks", "Database", "Postgres", "Social", "Checker", "CheckerInput", "Primitives"]),
   ])
 
 /// The operating system and C libraries, each behind a thin Swift face.
@@ -217,6 +221,7 @@ let host: [Target] = part(
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),
+    library("Postgres", ["CPostgres", "Database"]),
     library("ICU", ["CICU"]),
     library("ProcessResources", ["BrokerMetrics", "Primitives"]),
     .target(name: "CCRC32C"),
@@ -232,7 +237,7 @@ let programs: [Target] = part(
       dependencies: [
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
-        "Importer", "Settings",
+        "Importer", "Settings", "Postgres", "Database",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -355,7 +360,7 @@ let testParts: [[Target]] = [
       tests("SocialTests", ["Social", "JSON", "Primitives"]),
       tests("LanguageTests", ["Language"]),
       tests("ImporterTests", ["Importer", "Social"]),
-      tests("SinksTests", ["Sinks", "Database", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
+      tests("SinksTests", ["Sinks", "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
       tests("ConsumersTests", ["Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
       tests(
         "GatewayTests",

@@ -3,6 +3,7 @@
 #   docker compose up                         the first time, this builds the image
 #   docker compose --profile monitoring up    also Prometheus and Grafana
 #   docker compose --profile grow up          also a fourth broker
+#   docker compose --profile failover up      also three platforms on PostgreSQL behind HAProxy, at :8082 and :8083
 #
 # Social platform  http://127.0.0.1:8081     Prometheus  http://127.0.0.1:9090
 # Dashboard        http://127.0.0.1:8080     Grafana     http://127.0.0.1:3000
@@ -52,6 +53,42 @@ x-settings: &settings
   KAFKA_PROCESS_ROLES: broker,controller
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@broker-1:9102,2@broker-2:9102,3@broker-3:9102
   KAFKA_LISTENERS: INTERNAL://0.0.0.0:19092,HOST://0.0.0.0:9092,CONTROLLER://0.0.0.0:9102
+
+x-failover: &failover
+  <<: *program
+  image: streamsocial-failover
+  profiles: [failover]
+
+x-databases: &databases
+  MACHINES: database-1,database-2,database-3
+  PASSWORD: ${DATABASE_PASSWORD:-social}
+  ADMIN_PASSWORD: ${DATABASE_ADMIN_PASSWORD:-admin}
+
+x-database: &database
+  <<: *failover
+  command: [bash, -c, 'start-etcd & exec start-database']
+  healthcheck:
+    <<: *health
+    test: [CMD, curl, -sf, 'http://127.0.0.1:8008/health']
+
+x-shared-platform: &shared-platform
+  <<: *program
+  profiles: [failover]
+  command: >-
+    streamsocial platform --address 0.0.0.0 --tokens public --token-key /var/lib/kafka/data/token-key
+    --host localhost --host 127.0.0.1
+    --host platform-1 --host platform-2 --host platform-3
+  environment:
+    <<: *cluster
+    STREAMSOCIAL_DATABASE: postgresql://social@database-1,database-2,database-3/social
+    PGPASSWORD: ${DATABASE_PASSWORD:-social}
+  volumes: ['token-key:/var/lib/kafka/data']
+  depends_on:
+    broker-1: {condition: service_healthy}
+    database-1: {condition: service_healthy}
+  healthcheck:
+    <<: *health
+    test: [CMD, health-check, '8081', /health/readable]
 
 services:
   broker-1:
@@ -173,7 +210,62 @@ services:
       <<: *health
       test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:3000/api/health']
 
+  database-1:
+    <<: *database
+    build: deploy/failover
+    environment: {<<: *databases, NAME: database-1}
+    volumes: ['database-1:/var/lib/postgresql']
+
+  database-2:
+    <<: *database
+    environment: {<<: *databases, NAME: database-2}
+    volumes: ['database-2:/var/lib/postgresql']
+
+  database-3:
+    <<: *database
+    environment: {<<: *databases, NAME: database-3}
+    volumes: ['database-3:/var/lib/postgresql']
+
+  platform-1:
+    <<: *shared-platform
+    hostname: platform-1
+
+  platform-2:
+    <<: *shared-platform
+    hostname: platform-2
+
+  platform-3:
+    <<: *shared-platform
+    hostname: platform-3
+
+  haproxy:
+    <<: *failover
+    command: [/usr/sbin/haproxy, -f, /usr/local/share/failover/haproxy.cfg]
+    environment:
+      {LISTEN: '0.0.0.0:8082', SITE: localhost, GATEWAY_1: 'platform-1:8081', GATEWAY_2: 'platform-2:8081', GATEWAY_3: 'platform-3:8081'}
+    ports: ['127.0.0.1:${FAILOVER_PORT:-8082}:8082']
+    healthcheck:
+      <<: *health
+      test: [CMD, curl, -sf, 'http://127.0.0.1:8082/health/live']
+
+  failover-dashboard:
+    <<: *program
+    profiles: [failover]
+    command: >-
+      streamsocial dashboard --dashboard-address 0.0.0.0 --tokens public --host localhost --host 127.0.0.1
+      --gateway http://platform-1:8081 --gateway http://platform-2:8081 --gateway http://platform-3:8081
+    environment: *cluster
+    ports: ['127.0.0.1:${FAILOVER_DASHBOARD_PORT:-8083}:8080']
+    depends_on: *brokers-healthy
+    healthcheck:
+      <<: *health
+      test: [CMD, health-check, '8080', /health/live]
+
 volumes:
+  database-1:
+  database-2:
+  database-3:
+  token-key:
   broker-1:
   broker-2:
   broker-3:

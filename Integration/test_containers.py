@@ -43,6 +43,7 @@ def test_one_command_starts_everything_on_loopback():
     listed = run(*compose_command(), "--profile", "monitoring", "--profile", "grow", "config", directory=ROOT)
     assert listed.returncode == 0, listed.stderr
     services = yaml.safe_load(listed.stdout)["services"]
+    services = {name: service for name, service in services.items() if service.get("profiles") != ["failover"]}
     assert {name for name in services if "profiles" in services[name]} == {"broker-4", "prometheus", "grafana"}
     assert set(services) == {*(f"broker-{id}" for id in range(1, 5)), "platform", "dashboard", "prometheus", "grafana"}
     assert [name for name in services if "build" in services[name]] == ["broker-1"]
@@ -50,6 +51,17 @@ def test_one_command_starts_everything_on_loopback():
         assert service["healthcheck"]["test"] and "secrets" not in service, name
         for port in service["ports"]:
             assert (port if isinstance(port, str) else port["host_ip"]).startswith("127.0.0.1"), name
+
+
+def test_the_failover_profile_has_three_of_each_and_stays_on_loopback():
+    listed = run(*compose_command(), "--profile", "failover", "config", directory=ROOT)
+    assert listed.returncode == 0, listed.stderr
+    services = yaml.safe_load(listed.stdout)["services"]
+    for part in ("broker", "database", "platform"):
+        assert {f"{part}-{number}" for number in (1, 2, 3)} <= set(services)
+    assert [services[f"database-{number}"]["environment"]["NAME"][-1] for number in (1, 2, 3)] == ["1", "2", "3"]
+    ports = [port for service in services.values() for port in service.get("ports", ())]
+    assert all((port if isinstance(port, str) else port["host_ip"]).startswith("127.0.0.1") for port in ports)
 
 
 def test_mounted_files_exist_and_prometheus_accepts_its_own():

@@ -150,29 +150,34 @@ public final class GroupMember: Sendable {
 
   /// The present offsets of the partition, from the first to the end. Blocks.
   public func range(of place: Partition, timeoutMilliseconds: Int32) throws(ClientError) -> Range<Int64> {
-    let topic = try queue.name(ofTopic: place.topic)
+    try ranges(of: [place], timeoutMilliseconds: timeoutMilliseconds)[place] ?? 0..<0
+  }
+
+  /// The same for several partitions, with two requests to each leader. Throws if any of them does not answer.
+  package func ranges(of places: [Partition], timeoutMilliseconds: Int32) throws(ClientError) -> [Partition: Range<Int64>] {
+    guard let first = places.first else { return [:] }
+    let name = "\(try queue.name(ofTopic: first.topic))-\(first.partition)" + (places.count > 1 ? " and others" : "")
     let deadline = MonotonicClock.nanoseconds + Int64(timeoutMilliseconds) * 1_000_000
-    let range = try queue.withClient { client throws(ClientError) -> Range<Int64> in
+    let ranges = try queue.withClient { client throws(ClientError) -> [Partition: Range<Int64>] in
       // Before version 2.3, rd_kafka_query_watermark_offsets ignores its timeout while the leader is silent.
-      func offset(at time: Int32) throws(ClientError) -> Int64 {
-        let list = rd_kafka_topic_partition_list_new(1)
+      func offsets(at time: Int32) throws(ClientError) -> [Partition: Int64] {
+        let list = try queue.list(Dictionary(places.map { ($0, Int64(time)) }) { $1 })
         defer { rd_kafka_topic_partition_list_destroy(list) }
-        rd_kafka_topic_partition_list_add(list, topic, place.partition).pointee.offset = Int64(time)
         let left = Int32(clamping: max(1, (deadline - MonotonicClock.nanoseconds) / 1_000_000))
         var error = rd_kafka_offsets_for_times(client, list, timeoutMilliseconds < 0 ? -1 : left)
-        let answer = list?.pointee.elems.pointee
-        if error == RD_KAFKA_RESP_ERR_NO_ERROR { error = answer?.err ?? error }
-        guard error == RD_KAFKA_RESP_ERR_NO_ERROR, let offset = answer?.offset, offset >= 0 else {
-          throw ClientError(error, doing: "ask for the offsets of \(topic)-\(place.partition)")
+        let answers = UnsafeBufferPointer(start: list?.pointee.elems, count: Int(list?.pointee.cnt ?? 0))
+        for answer in answers where error == RD_KAFKA_RESP_ERR_NO_ERROR { error = answer.err }
+        guard error == RD_KAFKA_RESP_ERR_NO_ERROR, answers.allSatisfy({ $0.offset >= 0 }) else {
+          throw ClientError(error, doing: "ask for the offsets of \(name)")
         }
-        return offset
+        return Dictionary(zip(queue.places(list), answers.map(\.offset))) { $1 }
       }
-      let low = try offset(at: RD_KAFKA_OFFSET_BEGINNING)
-      let high = try offset(at: RD_KAFKA_OFFSET_END)
-      return min(low, high)..<high
+      let lows = try offsets(at: RD_KAFKA_OFFSET_BEGINNING)
+      let highs = try offsets(at: RD_KAFKA_OFFSET_END)
+      return Dictionary(highs.map { ($0.key, min(lows[$0.key] ?? 0, $0.value)..<$0.value) }) { $1 }
     }
-    guard let range else { throw .hasEnded }
-    return range
+    guard let ranges else { throw .hasEnded }
+    return ranges
   }
 
   /// The present number of partitions of a topic. Blocks.

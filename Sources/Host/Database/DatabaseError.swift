@@ -1,12 +1,20 @@
 import CSQLite
 
-/// An error of SQLite, and the statement or file that caused it.
+/// An error of SQLite or PostgreSQL, and the statement or file that caused it.
 public struct DatabaseError: Error, Equatable, CustomStringConvertible {
   /// SQLite's extended result code.
   public var code: Int32
   public var message: String
   /// The statement or the file.
   public var context: String
+  /// PostgreSQL's code (SQLSTATE). Nil for SQLite.
+  public var state: String?
+
+  /// An error of PostgreSQL.
+  public init(state: String, _ message: String) {
+    self.init(code: 0, message: message, context: "")
+    self.state = state
+  }
 
   public init(code: Int32, message: String, context: String) {
     self.code = code
@@ -33,5 +41,7 @@ public struct DatabaseError: Error, Equatable, CustomStringConvertible {
   /// The file is damaged, or is not a database.
   public var isCorrupt: Bool { primary == SQLITE_CORRUPT || primary == SQLITE_NOTADB }
 
-  public var description: String { "SQLite: \(message) (code \(code)), in: \(context)" }
+  public var description: String {
+    state == nil ? "SQLite: \(message) (code \(code)), in: \(context)" : "PostgreSQL: \(message)"
+  }
 }

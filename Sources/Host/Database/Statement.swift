@@ -111,12 +111,16 @@ extension Statement {
   public func description(of column: Int32) -> String {
     switch sqlite3_column_type(handle, column) {
     case SQLITE_NULL: return "NULL"
-    case SQLITE_BLOB:
-      let digits = Array("0123456789ABCDEF".utf8)
-      return withBytes(column) { bytes in
-        String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
-      }
+    case SQLITE_BLOB: return withBytes(column) { String(hexadecimal: $0) }
     default: return text(column)
     }
+  }
+}
+
+extension String {
+  /// Bytes as SQLite's `hex` shows them.
+  public init(hexadecimal bytes: UnsafeRawBufferPointer) {
+    let digits = Array("0123456789ABCDEF".utf8)
+    self.init(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
   }
 }

@@ -23,7 +23,7 @@ public enum ConsumerError: Error, CustomStringConvertible {
     case .otherPlatform(let sink, let member, let host):
       "another platform already runs on this cluster: \(member.debugDescription) from \(host.drop { $0 == "/" }) is in "
         + "the group \(sink.rawValue). A cluster has one platform, because two would take each other's partitions. "
-        + "Use that one, or stop it first"
+        + "Use that one, or stop it first. To run one platform on several machines: --database"
     case .topicMissing(let name):
       "there is no topic \(name). Create it with the number of partitions that you want, or use --create-topics"
     case .topicNotMade(let name, let reason): "the topic \(name) could not be created: \(reason)"

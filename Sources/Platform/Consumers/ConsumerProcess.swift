@@ -15,12 +15,29 @@ public struct ConsumerProcess: Sendable {
   /// Distinguishes the processes of one sink.
   public var instance: Int
   public var createsTopics: Bool
+  /// Nil if the results are files in `directory`.
+  public var database: PostgresStore?
+  /// Whether new results in the database may begin with a log that has lost its first records.
+  public var acceptsPartialLog = false
+
+  /// A place in a consumer group, and where its results go.
+  struct Membership: Sendable {
+    var group: String
+    var instanceID: String
+    var clientID: String
+    var counts: PartitionCounts
+    /// Nil for files.
+    var generation: PostgresGeneration?
+  }
 
   /// Under load, a fetch for each of the producers' batches would cost the brokers and this process more than the records.
-  private static let fewFetches = [
-    ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", "50"),
-    ClientSetting("topic.metadata.refresh.interval.ms", "300"),
-  ]
+  /// Each fetch and each refresh names all partitions.
+  private static func fewFetches(_ counts: PartitionCounts) -> [ClientSetting] {
+    [
+      ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", counts.areMany ? "70" : "30"),
+      ClientSetting("topic.metadata.refresh.interval.ms", counts.areMany ? "3000" : "300"),
+    ]
+  }
 
   public init(_ sink: Sink, bootstrapServers: String, directory: String, instance: Int = 1, createsTopics: Bool = false)
   {
@@ -36,37 +53,58 @@ public struct ConsumerProcess: Sendable {
     say: @escaping @Sendable (String) -> Void, until isStopped: @escaping @Sendable () -> Bool
   ) async throws(ConsumerError) {
     let counts = try await PlatformTopics.counts(on: bootstrapServers, creating: createsTopics)
-    do throws(SinkError) { try sink.prepare(directory, for: counts) } catch { throw .results(error) }
+    do throws(SinkError) { try sink.prepare(directory, for: database == nil ? counts : nil) } catch { throw .results(error) }
     let platform = PlatformIdentity(directory: directory)
     let mark = InstanceMark(sink, instance: instance, in: directory)
-    let training = sink == .recommendations ? ModelTraining(directory: directory, say: say) : nil
-    while true {
+    let place = database.map(ResultPlace.database) ?? .files(directory)
+    let training = sink == .recommendations ? ModelTraining(place, say: say) : nil
+    if let database {
+      let name = platform.name + (instance == 1 ? "" : "-\(instance)")
+      let generations = GenerationConsumers(self, database, counts, name: name, mark, training, say: say)
+      return try await generations.run(until: isStopped)
+    }
+    let membership = Membership(
+      group: sink.fileGroup, instanceID: PlatformIdentity.instanceID(of: sink, instance),
+      clientID: platform.clientID(of: sink), counts: counts)
+    repeat {
       try await platform.requireAlone(in: [sink], instance: instance, on: bootstrapServers, say: say, until: isStopped)
-      if isStopped() { return }
-      do throws(ConsumerError) {
-        return try await WorkerThread.run { () throws(ConsumerError) in
-          try consume(counts, clientID: platform.clientID(of: sink), training, say: say, until: isStopped)
-        }
-      } catch {
-        // After a session timeout, librdkafka may send a heartbeat without its member id. Brokers answer that it is
-        // fenced, and the client ends for good.
-        guard case .fenced = error, !mark.isReplaced else { throw error }
-        say("lost its place in the group; joining again")
-      }
+    } while try await consume(as: membership, mark, training, say: say, until: isStopped) == .lostPlace
+  }
+
+  enum End { case stopped, lostPlace }
+
+  /// One membership in the group.
+  func consume(
+    as membership: Membership, _ mark: InstanceMark, _ training: ModelTraining?, say: @escaping @Sendable (String) -> Void,
+    until isStopped: @escaping @Sendable () -> Bool
+  ) async throws(ConsumerError) -> End {
+    if isStopped() { return .stopped }
+    do throws(ConsumerError) {
+      try await WorkerThread.run { () throws(ConsumerError) in try work(as: membership, training, say: say, until: isStopped) }
+      return .stopped
+    } catch {
+      // After a session timeout, librdkafka may send a heartbeat without its member id. Brokers answer that it is
+      // fenced, and the client ends for good.
+      guard case .fenced = error, !mark.isReplaced else { throw error }
+      say("lost its place in the group; joining again")
+      return .lostPlace
     }
   }
 
-  /// One membership in the group. Blocks.
-  private func consume(
-    _ counts: PartitionCounts, clientID: String, _ training: ModelTraining?, say: @escaping (String) -> Void,
-    until isStopped: () -> Bool
+  /// Blocks.
+  private func work(
+    as membership: Membership, _ training: ModelTraining?, say: @escaping (String) -> Void, until isStopped: () -> Bool
   ) throws(ConsumerError) {
+    var writer: PostgresWriter?
+    if let database, let generation = membership.generation {
+      do { writer = try PostgresWriter(generation, in: database) } catch { throw .results(.database(error)) }
+    }
     let member: GroupMember
     do throws(ClientError) {
       member = try GroupMember(
-        bootstrapServers: bootstrapServers, group: sink.rawValue,
-        instanceID: PlatformIdentity.instanceID(of: sink, instance), topics: sink.topics.map(\.name), onlyValues: true,
-        settings: [ClientSetting("client.id", clientID)] + Self.fewFetches)
+        bootstrapServers: bootstrapServers, group: membership.group, instanceID: membership.instanceID,
+        topics: sink.topics.map(\.nameInCluster), onlyValues: true,
+        settings: [ClientSetting("client.id", membership.clientID)] + Self.fewFetches(membership.counts))
     } catch {
       throw .kafka(error)
     }
@@ -77,7 +115,7 @@ public struct ConsumerProcess: Sendable {
       _ = nice(sink == .searchIndex ? 2 : sink == .recommendations ? 8 : 5)
     #endif
     let consumer = SinkConsumer(
-      sink, counts: counts, directory: directory, instance: instance, source: member,
+      sink, counts: membership.counts, directory: directory, instance: instance, source: member, writer: writer,
       now: { MonotonicClock.nanoseconds }, say: say,
       eachSecond: { hasFirstPartition in if hasFirstPartition { training?.startIfDue() } })
     defer { consumer.finish() }

@@ -6,13 +6,13 @@ import Synchronization
 ///
 /// Nobody waits for this thread. If the process ends during a training, the old model stays.
 final class ModelTraining: Sendable {
-  private let directory: String
+  private let place: ResultPlace
   private let say: @Sendable (String) -> Void
   private let schedule = Mutex(TrainingSchedule())
 
-  /// `directory` has the sinks' folders. `say` gets messages for the operator.
-  init(directory: String, say: @escaping @Sendable (String) -> Void) {
-    self.directory = directory
+  /// `say` gets messages for the operator.
+  init(_ place: ResultPlace, say: @escaping @Sendable (String) -> Void) {
+    self.place = place
     self.say = say
   }
 
@@ -28,7 +28,7 @@ final class ModelTraining: Sendable {
   private func train() {
     let start = MonotonicClock.nanoseconds
     do {
-      guard let report = try SocialReader(directory: directory).buildModel() else { return }
+      guard let report = try SocialReader(place).buildModel() else { return }
       let milliseconds = (MonotonicClock.nanoseconds - start) / 1_000_000
       say("trained on \(report.people) people and \(report.authors) authors in \(milliseconds) ms")
     } catch {

@@ -5,13 +5,14 @@ import Sinks
 
 /// Tells one platform from another: by its machine and its folder of results. The consumers have it in their client id.
 ///
-/// Two platforms on one cluster would take each other's places in the groups, and neither would have whole results.
+/// Two platforms with files on one cluster would take each other's places in the groups, and neither would have whole results.
 public struct PlatformIdentity: Sendable, Equatable {
   /// A member that died stays in its group for a session of 6 s. One that stays longer is alive.
   private static let longestWait = Duration.seconds(8)
   private static let patience = Duration.seconds(1)
 
-  private let name: String
+  /// Such as `db1/5f3a09c2`.
+  public let name: String
 
   /// `directory` has the sinks' folders. It is created if it is missing.
   public init(directory: String) {
@@ -59,7 +60,7 @@ public struct PlatformIdentity: Sendable, Equatable {
       return nil
     }
     for sink in sinks {
-      guard let group = try? await admin.members(of: sink.rawValue, timeout: Self.patience) else { continue }
+      guard let group = try? await admin.members(of: sink.fileGroup, timeout: Self.patience) else { continue }
       let stranger = group.members.first { member in
         // Older releases name no platform, so only the wish for the same place shows a conflict.
         let isRival =

@@ -1,50 +1,66 @@
 import KafkaClient
 import Primitives
+import Sinks
 import Social
 
 /// The platform's topics in the cluster.
 public enum PlatformTopics {
   /// The number of partitions of each topic. `creating` creates missing topics, with the cluster's default replication.
-  public static func counts(on bootstrapServers: String, creating: Bool) async throws(ConsumerError) -> PartitionCounts
-  {
+  ///
+  /// - Parameter new: the numbers for topics that are created.
+  public static func counts(
+    on bootstrapServers: String, creating: Bool, prefix: String = TopicPrefix.ofThisProcess, new: PartitionCounts = .standard
+  ) async throws(ConsumerError) -> PartitionCounts {
     let admin: Admin
     var counts: [SocialTopic: Int32]
     do throws(BrokerError) {
       admin = try await Admin.connect(to: bootstrapServers)
-      counts = try await found(admin)
+      counts = try await found(admin, prefix)
     } catch {
       throw .unreachable(error)
     }
     for topic in SocialTopic.allCases where counts[topic] == nil {
-      guard creating else { throw .topicMissing(topic.name) }
-      do throws(BrokerError) { counts[topic] = try await create(topic, admin) } catch {
-        throw .topicNotMade(topic.name, reason: "\(error)")
+      guard creating else { throw .topicMissing(prefix + topic.name) }
+      do throws(BrokerError) { counts[topic] = try await create(topic, prefix, new[topic], admin) } catch {
+        throw .topicNotMade(prefix + topic.name, reason: "\(error)")
       }
-      if counts[topic] == nil { throw .topicNotMade(topic.name, reason: "the brokers do not list it") }
+      if counts[topic] == nil { throw .topicNotMade(prefix + topic.name, reason: "the brokers do not list it") }
     }
     return PartitionCounts(
       userActions: counts[.userActions] ?? 0, contentInteractions: counts[.contentInteractions] ?? 0,
       systemEvents: counts[.systemEvents] ?? 0)
   }
 
-  private static func found(_ admin: Admin) async throws(BrokerError) -> [SocialTopic: Int32] {
+  /// The cluster's id, and whether `user-actions` still has its first records.
+  static func origin(_ counts: PartitionCounts, on bootstrapServers: String) async throws(ConsumerError) -> (String, Bool) {
+    let places = (0..<counts[.userActions]).map { TopicPartition(SocialTopic.userActions.nameInCluster, PartitionID($0)) }
+    do throws(BrokerError) {
+      let admin = try await Admin.connect(to: bootstrapServers)
+      let starts = try await admin.offsets(of: places, at: .earliest, timeout: .seconds(2))
+      return (try await admin.broker.clusterState(ofTopics: []).clusterID ?? "", starts.values.allSatisfy { $0 == 0 })
+    } catch {
+      throw .unreachable(error)
+    }
+  }
+
+  private static func found(_ admin: Admin, _ prefix: String) async throws(BrokerError) -> [SocialTopic: Int32] {
     var counts: [SocialTopic: Int32] = [:]
-    for topic in try await admin.topics() where !topic.partitions.isEmpty {
-      if let known = SocialTopic(name: topic.name) { counts[known] = Int32(clamping: topic.partitions.count) }
+    for topic in try await admin.topics() where !topic.partitions.isEmpty && topic.name.hasPrefix(prefix) {
+      if let known = SocialTopic(name: topic.name.dropFirst(prefix.count)) { counts[known] = Int32(clamping: topic.partitions.count) }
     }
     return counts
   }
 
   /// Creates a topic and returns its number of partitions. This may differ, because another process may create the
   /// topic at the same time. Nil if the topic does not appear.
-  private static func create(_ topic: SocialTopic, _ admin: Admin) async throws(BrokerError) -> Int32? {
+  private static func create(_ topic: SocialTopic, _ prefix: String, _ partitions: Int32, _ admin: Admin) async throws(BrokerError) -> Int32? {
     do throws(BrokerError) {
       try await admin.createTopic(
-        topic.name, partitions: topic.partitionCount, replicationFactor: -1,
+        prefix + topic.name, partitions: partitions, replicationFactor: -1,
         settings: [("retention.ms", "\(topic.retentionMilliseconds)")])
     } catch {
       guard case .refused(code: .topicAlreadyExists, _) = error else { throw error }
     }
-    return try await found(admin)[topic]
+    return try await found(admin, prefix)[topic]
   }
 }

@@ -7,7 +7,8 @@ package protocol RecordSource: AnyObject {
   func stop() throws(ClientError)
   var hasLostPartitions: Bool { get }
   func commit(_ offsets: [GroupMember.Partition: Int64])
-  func range(of place: GroupMember.Partition, timeoutMilliseconds: Int32) throws(ClientError) -> Range<Int64>
+  func ranges(of places: [GroupMember.Partition], timeoutMilliseconds: Int32) throws(ClientError)
+    -> [GroupMember.Partition: Range<Int64>]
   func partitionCount(ofTopic topic: Int, timeoutMilliseconds: Int32) throws(ClientError) -> Int32
 }
 

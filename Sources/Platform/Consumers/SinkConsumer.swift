@@ -1,15 +1,15 @@
 import KafkaClient
+import Postgres
 import Primitives
 import Sinks
 import Social
 
-/// Reads the partitions that the group assigns to this process, and writes their results into the sink's files.
+/// Reads the partitions that the group assigns to this process, and writes their results.
 ///
-/// The files store their own offsets, so nothing depends on offsets committed to Kafka. After any error in a partition,
-/// the consumer does the same: it closes the file, claims it again later, and continues from the file's offset.
+/// The results have their own offsets, so nothing depends on offsets committed to Kafka. After any error in a partition,
+/// the consumer does the same: it lets go, claims it again later, and continues from the offset of the results.
 package final class SinkConsumer<Source: RecordSource> {
   private struct Holding {
-    var file: PartitionFile
     var records: [LogRecord] = []
     /// The last offset committed to Kafka.
     var committed: Int64 = -1
@@ -20,7 +20,7 @@ package final class SinkConsumer<Source: RecordSource> {
   private static var batchBytes: Int { 8 << 20 }
   /// When a smaller batch is written. A transaction writes each changed page once, so few large ones cost much less than
   /// many small ones. After a quiet time, a record waits only for those that arrive with it.
-  private var batchIsDue: Int64 { max(gatheredSince + 5_000_000, writtenAt + 150_000_000) }
+  private var batchIsDue: Int64 { max(gatheredSince + 5_000_000, writtenAt + 90_000_000) }
   private static var commitNanoseconds: Int64 { 1_000_000_000 }
   /// The pause after a failed claim or transaction, before the partition is tried again.
   private static var pause: Int64 { 1_000_000_000 }
@@ -29,19 +29,18 @@ package final class SinkConsumer<Source: RecordSource> {
   private static var pauseWhenFenced: Int64 { 2_000_000_000 }
 
   private let sink: Sink
-  private let directory: String
-  private let instance: Int
+  private let topics: [SocialTopic]
+  private let writer: any ResultWriter
   private let counts: PartitionCounts
   private let source: Source
   private let now: () -> Int64
-  private let say: (String) -> Void
   private let eachSecond: (_ hasFirstPartition: Bool) -> Void
-  private var errors: SinkErrors
+  private var complaints: Complaints
 
   private var held: [GroupMember.Partition: Holding] = [:]
   /// Assigned partitions that are not claimed yet, with the time for the next try.
   private var waiting: [GroupMember.Partition: Int64] = [:]
-  /// Partitions whose offsets the brokers did not return at the last try.
+  /// Partitions whose brokers or database did not answer at the last try.
   private var unreached: Set<GroupMember.Partition> = []
   /// Whether the numbers of partitions were checked since the last rebalance.
   private var countsAreFresh = false
@@ -52,31 +51,27 @@ package final class SinkConsumer<Source: RecordSource> {
   private var gatheredSince: Int64 = 0
   private var writtenAt: Int64 = 0
   private var committedAt: Int64 = 0
-  /// The last reported error of each partition, so that each is reported once.
-  private var complaints: [GroupMember.Partition?: String] = [:]
 
   /// - Parameters:
-  ///   - instance: distinguishes the processes of one sink.
+  ///   - directory: has the sinks' folders, with the errors of each `instance`.
+  ///   - writer: nil for files in this directory.
   ///   - now: a monotonic clock, in nanoseconds.
   ///   - say: gets messages for the operator.
   ///   - eachSecond: called each second, with true if this process has the sink's first partition. Only one process of the
   ///     group has it, and does work that is needed once.
   package init(
     _ sink: Sink, counts: PartitionCounts, directory: String, instance: Int = 1, source: Source,
-    now: @escaping () -> Int64, say: @escaping (String) -> Void,
+    writer: (any ResultWriter)? = nil, now: @escaping () -> Int64, say: @escaping (String) -> Void,
     eachSecond: @escaping (_ hasFirstPartition: Bool) -> Void = { _ in }
   ) {
     self.sink = sink
+    topics = sink.topics
     self.counts = counts
-    self.directory = directory
-    self.instance = instance
+    self.writer = writer ?? FileWriter(sink, counts: counts, directory: directory)
     self.source = source
     self.now = now
-    self.say = say
     self.eachSecond = eachSecond
-    errors = SinkErrors(of: sink, instance: instance, in: directory)
-    // Clear old errors of earlier processes. If they still exist, they will be reported again.
-    note()
+    complaints = Complaints(sink, instance: instance, directory: directory, say: say)
   }
 
   /// Handles the next event, records that have arrived with it, and all work that is due. Waits at most 100 ms.
@@ -99,12 +94,16 @@ package final class SinkConsumer<Source: RecordSource> {
     if mustStart { try start() }
   }
 
-  /// Writes all records that were read, and closes all files.
+  /// Writes all records that were read, and lets go of all partitions.
   package func finish() {
     write()
     commit()
-    held = [:]
-    waiting = [:]
+    releaseAll()
+  }
+
+  private func releaseAll() {
+    for place in held.keys { writer.release(name(place)) }
+    (held, waiting) = ([:], [:])
   }
 
   private var batchIsFull: Bool { gatheredRecords >= Self.batchRecords || gatheredBytes >= Self.batchBytes }
@@ -128,13 +127,13 @@ package final class SinkConsumer<Source: RecordSource> {
       countsAreFresh = false
       mustStart = true
       for place in places { waiting[place] = now() }
+      complaints.drop(PartitionNumbers(counts).names.filter { place(of: $0).map { waiting[$0] == nil } ?? false })
       try claimWhatIsDue()
     case .revoked:
       if source.hasLostPartitions {
         // Until the answer, librdkafka may send heartbeats without a member id, which would end this process. So do not
         // write first. The records will be read again.
-        held = [:]
-        waiting = [:]
+        releaseAll()
       } else {
         finish()
       }
@@ -147,11 +146,11 @@ package final class SinkConsumer<Source: RecordSource> {
   private func handle(_ failure: GroupMember.Failure) throws(ConsumerError) {
     switch failure.kind {
     case .offsetOutOfRange:
-      // The log was truncated or replaced. The next claim compares the file with the current log.
+      // The log was truncated or replaced. The next claim compares the results with the current log.
       if let place = failure.place, held[place] != nil { letGo(place, until: now() + Self.pause / 10) }
     case .fenced: throw .fenced(sink)
     case .final: throw .kafka(failure.error)
-    case .passing: complain("\(failure.error)", about: failure.place)
+    case .passing: complaints.add("\(failure.error)", about: failure.place.map(name))
     }
   }
 
@@ -163,40 +162,45 @@ package final class SinkConsumer<Source: RecordSource> {
     let due = waiting.filter { $0.value <= begun }.sorted {
       ($0.value, $0.key.topic, $0.key.partition) < ($1.value, $1.key.topic, $1.key.partition)
     }
-    for (place, _) in due {
-      // A partition without a leader must not delay the others for long.
-      if now() - begun >= Self.pause { break }
-      try claim(place)
+    guard !due.isEmpty else { return }
+    let logs = logs(of: due.map(\.key), until: begun + Self.pause)
+    if let changedCounts { throw .results(changedCounts) }
+    guard !logs.isEmpty else { return }
+    let failures = writer.claim(Dictionary(uniqueKeysWithValues: logs.map { (name($0.key), $0.value) }))
+    for place in logs.keys {
+      switch failures[name(place)] {
+      case .database(let reason):
+        if reason.state != nil { unreached.insert(place) }
+        putOff(place, "\(reason)")
+      case let error?: throw .results(error)
+      case nil:
+        (held[place], waiting[place], mustStart) = (Holding(), nil, true)
+        // Without new records, no write would notice that the trouble has ended.
+        if unreached.remove(place) != nil { complaints.end(name(place)) }
+      }
     }
   }
 
-  private func claim(_ place: GroupMember.Partition) throws(ConsumerError) {
-    let log: Range<Int64>
+  /// The present offsets of partitions. If one has no leader, the others are found by halves, until the deadline.
+  private func logs(of places: [GroupMember.Partition], until deadline: Int64) -> [GroupMember.Partition: Range<Int64>] {
     do throws(ClientError) {
       if !countsAreFresh { changedCounts = try findChangedCounts() }
-      log = try source.range(of: place, timeoutMilliseconds: 500)
+      return try source.ranges(of: places, timeoutMilliseconds: 500 + Int32(clamping: places.count))
     } catch {
-      unreached.insert(place)
-      return putOff(place, "\(error)")
-    }
-    if let changedCounts { throw .results(changedCounts) }
-    do throws(SinkError) {
-      let file = try PartitionFile.claim(sink, of: name(place), counts: counts, log: log, in: directory)
-      held[place] = Holding(file: file)
-      waiting[place] = nil
-      mustStart = true
-      // Without new records, no write would notice that the brokers are back.
-      if unreached.remove(place) != nil { recovered(place) }
-    } catch {
-      guard case .database(let reason) = error else { throw .results(error) }
-      putOff(place, "\(reason)")
+      guard places.count > 1, now() < deadline else {
+        unreached.formUnion(places)
+        for place in places { putOff(place, "\(error)") }
+        return [:]
+      }
+      let halves = [places[..<(places.count / 2)], places[(places.count / 2)...]]
+      return halves.reduce(into: [:]) { $0.merge(logs(of: Array($1), until: deadline)) { $1 } }
     }
   }
 
   /// Finds topics that got more partitions, which causes a rebalance. Users and posts have then moved to other
   /// partitions, so the consumer must stop.
   private func findChangedCounts() throws(ClientError) -> SinkError? {
-    for (index, topic) in sink.topics.enumerated() {
+    for (index, topic) in topics.enumerated() {
       let count = try source.partitionCount(ofTopic: index, timeoutMilliseconds: 500)
       if count != counts[topic] {
         return .partitionsChanged(topic: topic.name, was: Int64(counts[topic]), now: Int64(count))
@@ -208,21 +212,24 @@ package final class SinkConsumer<Source: RecordSource> {
 
   private func putOff(_ place: GroupMember.Partition, _ reason: String) {
     waiting[place] = now() + Self.pause
-    complain("\(reason); retrying every second", about: place)
+    complaints.add("\(reason); retrying every second", about: name(place))
   }
 
-  /// Closes the file and claims it again at `time`, unless the partition is revoked before.
+  /// Claims the partition again at `time`, unless it is revoked before.
   private func letGo(_ place: GroupMember.Partition, until time: Int64) {
     held[place] = nil
+    writer.release(name(place))
     waiting[place] = time
     mustStart = true
   }
 
-  /// Reads every partition from the offset of its file.
+  /// Reads every partition from the offset of its results.
   private func start() throws(ConsumerError) {
     write()
     mustStart = false
-    do throws(ClientError) { try source.start(at: held.mapValues { $0.file.position }) } catch { throw .kafka(error) }
+    var positions: [GroupMember.Partition: Int64] = [:]
+    for place in held.keys { positions[place] = writer.offsets(of: name(place))?.position }
+    do throws(ClientError) { try source.start(at: positions) } catch { throw .kafka(error) }
   }
 
   // MARK: - Results
@@ -232,18 +239,21 @@ package final class SinkConsumer<Source: RecordSource> {
     gatheredRecords = 0
     gatheredBytes = 0
     writtenAt = now()
-    for place in held.keys {
-      guard let holding = held[place], !holding.records.isEmpty else { continue }
-      held[place]?.records = []
-      do {
-        switch try holding.file.apply(holding.records) {
-        case .applied: recovered(place)
-        case .readAgain: mustStart = true
-        case .fenced: letGo(place, until: now() + Self.pauseWhenFenced)
-        }
-      } catch {
+    var records: [PartitionName: [LogRecord]] = [:]
+    for index in held.indices where !held.values[index].records.isEmpty {
+      records[name(held[index].key)] = held.values[index].records
+      held.values[index].records = []
+    }
+    for (partition, outcome) in writer.apply(records) {
+      guard let place = place(of: partition) else { continue }
+      switch outcome {
+      case .success(.applied): complaints.end(partition)
+      case .success(.readAgain): mustStart = true
+      case .success(.fenced): letGo(place, until: now() + Self.pauseWhenFenced)
+      case .failure(let error):
         letGo(place, until: now() + Self.pause)
-        complain("\(error); retrying every second", about: place)
+        if error.isAway { unreached.insert(place) }
+        complaints.add("\(error); retrying every second", about: partition)
       }
     }
   }
@@ -251,58 +261,31 @@ package final class SinkConsumer<Source: RecordSource> {
   private func commit() {
     committedAt = now()
     var offsets: [GroupMember.Partition: Int64] = [:]
-    for (place, holding) in held where holding.file.next != holding.committed {
-      offsets[place] = holding.file.next
-      held[place]?.committed = holding.file.next
+    for index in held.indices {
+      let place = held[index].key
+      guard let next = writer.offsets(of: name(place))?.next, next != held.values[index].committed else { continue }
+      offsets[place] = next
+      held.values[index].committed = next
     }
     if !offsets.isEmpty { source.commit(offsets) }
   }
 
-  /// Closes files that another process has claimed, for example to rebuild the results. Without new records, no write
-  /// would notice this.
+  /// Another process may have claimed partitions, for example to rebuild the results.
   private func letGoOfTheLost() {
-    for (place, holding) in held where (try? holding.file.isOwned()) == false {
-      letGo(place, until: now() + Self.pauseWhenFenced)
-    }
+    for place in writer.lost().compactMap(place(of:)) { letGo(place, until: now() + Self.pauseWhenFenced) }
   }
 
   /// Ends the complaint about an outage when a broker answers again, also without new records.
   private func lookForBrokers() {
-    guard complaints.keys.contains(nil), let place = held.keys.first,
-      (try? source.range(of: place, timeoutMilliseconds: 100)) != nil
+    guard complaints.concernBrokers, let place = held.keys.first,
+      (try? source.ranges(of: [place], timeoutMilliseconds: 100)) != nil
     else { return }
-    complaints.removeValue(forKey: nil)
-    say("reading works again")
-    note()
+    complaints.end(nil)
   }
 
-  // MARK: - Messages
+  private func name(_ place: GroupMember.Partition) -> PartitionName { PartitionName(topics[place.topic], place.partition) }
 
-  private func name(_ place: GroupMember.Partition) -> PartitionName {
-    PartitionName(sink.topics[place.topic], place.partition)
-  }
-
-  private func complain(_ text: String, about place: GroupMember.Partition?) {
-    guard complaints[place] != text else { return }
-    complaints[place] = text
-    errors.count += 1
-    say(words(place, text))
-    note()
-  }
-
-  private func words(_ place: GroupMember.Partition?, _ text: String) -> String {
-    (place.map { "\(name($0)): " } ?? "") + text
-  }
-
-  private func note() {
-    errors.present = complaints.min { words($0.key, "") < words($1.key, "") }.map(words)
-    errors.note(for: sink, instance: instance, in: directory)
-  }
-
-  private func recovered(_ place: GroupMember.Partition) {
-    guard !complaints.isEmpty else { return }
-    if complaints.removeValue(forKey: nil) != nil { say("reading works again") }
-    if complaints.removeValue(forKey: place) != nil { say("\(name(place)): works again") }
-    note()
+  private func place(of name: PartitionName) -> GroupMember.Partition? {
+    topics.firstIndex(of: name.topic).map { GroupMember.Partition(topic: $0, partition: name.partition) }
   }
 }

@@ -3,6 +3,7 @@ import EventLoop
 import HTTPServer
 import JSON
 import KafkaClient
+import Postgres
 import Primitives
 import Sinks
 import Social
@@ -68,18 +69,20 @@ final class Answers {
   private static let maximumPatients = 256
   private static let maximumUnseen = 128
   private static let patience: Int64 = 2_000_000_000
-  private static let interval = TimeSpan.milliseconds(5)
+  private static let interval = TimeSpan.milliseconds(10)
   /// How long to cache answers that are the same for all users. They need much work and change slowly.
   private static let cacheNanoseconds: Int64 = 1_000_000_000
 
   /// `reader` tells how far the results are, and answers a second question about a sink. The first gets a reader of that
   /// sink's own, because most questions also read the timeline, and would wait for each other.
   init(
-    _ loop: EventLoop, _ reader: SocialReader, directory: String, say: @escaping @Sendable (String) -> Void
+    _ loop: EventLoop, _ reader: SocialReader, say: @escaping @Sendable (String) -> Void
   ) throws(IOError) {
     self.loop = loop
     self.reader = reader
-    idle = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, [reader, SocialReader(directory: directory)]) })
+    // Queries to a database mostly wait.
+    let more = reader.place.database == nil ? 1 : 3
+    idle = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, [reader] + (0..<more).map { _ in SocialReader(reader.place) }) })
     self.say = say
     timer = try LoopTimer(loop) { [weak self] in self?.lookForEvents() }
   }
@@ -183,17 +186,18 @@ final class Answers {
   }
 
   private func refusal(_ sink: Sink, _ error: DatabaseError) -> HTTPResponse {
-    let complaint = "the results of \(sink.rawValue) cannot be read: \(error)"
+    let complaint = "the results\(error.isAway ? "" : " of \(sink.rawValue)") cannot be read: \(error)"
     if complaint != lastComplaint { say(complaint) }
     lastComplaint = complaint
-    var refusal = Refusal(503, "unreadable", "the results of \(sink.rawValue) cannot be read now")
+    let reason = error.isAway ? ", because the database is away" : ""
+    var refusal = Refusal(503, "unreadable", "the results of \(sink.rawValue) cannot be read now\(reason)")
     refusal.retryAfterSeconds = 1
     return refusal.response
   }
 
   func behind(_ sink: Sink, _ progress: [PartitionName: SocialReader.Progress]) -> Int64? {
     guard let counts else { return nil }
-    return freshness.behind(
+    return freshness.recentBehind(
       sink, counts, progress, now: MonotonicClock.nanoseconds / 1_000_000, wall: EventLoop.wallClockMilliseconds)
   }
 
@@ -213,7 +217,7 @@ final class Answers {
       asking.insert(sink)
       let (reader, partitions) = (reader, Set(waiting.map(\.place.partition)))
       loop.offload {
-        (try? reader.progress(of: sink, only: partitions)) ?? [:]
+        try? reader.progress(of: sink, only: partitions)
       } then: { [self] progress in
         asking.remove(sink)
         release(sink, progress)
@@ -226,15 +230,15 @@ final class Answers {
     progress[place.partition]?.next ?? 0 > place.offset
   }
 
-  private func release(_ sink: Sink, _ progress: [PartitionName: SocialReader.Progress]) {
+  private func release(_ sink: Sink, _ progress: [PartitionName: SocialReader.Progress]?) {
     let now = MonotonicClock.nanoseconds
     var rest: [Patient] = []
     var passedOn: [Patient] = []
     for patient in patients[sink] ?? [] {
-      // After the deadline, the answer says how old the results are.
-      if now >= patient.deadline {
+      // After the deadline, the answer says how old the results are. If they cannot be read, it says so at once.
+      if now >= patient.deadline || progress == nil {
         ask(patient.waiting)
-      } else if !Self.has(patient.place, progress) {
+      } else if !Self.has(patient.place, progress ?? [:]) {
         rest.append(patient)
       } else if sink == .timeline || sink == .analytics {
         ask(patient.waiting)

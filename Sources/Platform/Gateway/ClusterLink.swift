@@ -39,7 +39,7 @@ struct ClusterLink: Sendable {
     while !Task.isCancelled {
       try? await Task.sleep(for: .seconds(10))
       // Ignore errors, because nobody can write while the cluster is down.
-      guard let now = try? await topics(), let error = Self.difference(counts, now) else { continue }
+      guard let now = try? await topics(), let error = SinkError(change: counts, to: now) else { continue }
       return failed(.results(error))
     }
   }
@@ -53,7 +53,7 @@ struct ClusterLink: Sendable {
           failed(.results(error))
           return nil
         }
-        let producer = try makeProducer { tell(.delivered($0)) }
+        let producer = try makeProducer(counts) { tell(.delivered($0)) }
         if !told.isEmpty { say("found the platform's topics") }
         return (counts, producer)
       } catch {
@@ -67,12 +67,13 @@ struct ClusterLink: Sendable {
     return nil
   }
 
-  private func makeProducer(_ reports: @escaping @Sendable ([DeliveryReport]) -> Void) throws(ClientError) -> Producer {
+  private func makeProducer(_ counts: PartitionCounts, _ reports: @escaping @Sendable ([DeliveryReport]) -> Void) throws(ClientError) -> Producer {
     try Producer(
-      bootstrapServers: bootstrapServers, topics: SocialTopic.allCases.map(\.name), capacity: 0,
+      bootstrapServers: bootstrapServers, topics: SocialTopic.allCases.map(\.nameInCluster), capacity: 0,
       settings: [
         ClientSetting("message.timeout.ms", "\(Self.patience)"), ClientSetting("client.id", "streamsocial-gateway"),
         ClientSetting("linger.ms", "\(Self.linger)"),
+        ClientSetting("topic.metadata.refresh.interval.ms", counts.areMany ? "3000" : "100"),
       ], reports: reports)
   }
 
@@ -86,13 +87,6 @@ struct ClusterLink: Sendable {
           return .partitionsChanged(topic: partition.topic.name, was: progress.partitions, now: now)
         }
       }
-    }
-    return nil
-  }
-
-  private static func difference(_ before: PartitionCounts, _ now: PartitionCounts) -> SinkError? {
-    for topic in SocialTopic.allCases where before[topic] != now[topic] {
-      return .partitionsChanged(topic: topic.name, was: Int64(before[topic]), now: Int64(now[topic]))
     }
     return nil
   }

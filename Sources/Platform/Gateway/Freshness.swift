@@ -23,7 +23,10 @@ struct Freshness {
     }
   }
 
-  private var logs: [PartitionName: Log] = [:]
+  private var logs: [PartitionName: Log] = [:] { didSet { version &+= 1 } }
+  /// Increases with every change of `logs`.
+  private var version = 0
+  private var answers: [Sink: (progress: [PartitionName: SocialReader.Progress], version: Int, at: Int64, behind: Int64)] = [:]
   private static let interval: Int64 = 20
   private static let maximumMarks = 1024
 
@@ -43,6 +46,18 @@ struct Freshness {
 
   /// Whether this event has been read from the log.
   func hasSeen(_ place: LogPlace) -> Bool { logs[place.partition].map { place.offset < $0.end } ?? false }
+
+  /// Like `behind`, which visits every partition. While the results stay the same, so does their oldest missing event.
+  mutating func recentBehind(
+    _ sink: Sink, _ counts: PartitionCounts, _ progress: [PartitionName: SocialReader.Progress], now: Int64, wall: Int64
+  ) -> Int64? {
+    if let last = answers[sink], now - last.at < 1000, last.behind > 0 || last.version == version, last.progress == progress {
+      return last.behind == 0 ? 0 : last.behind + now - last.at
+    }
+    let behind = behind(sink, counts, progress, now: now, wall: wall)
+    answers[sink] = behind.map { (progress, version, now, $0) }
+    return behind
+  }
 
   /// How long ago the oldest event that is missing in a sink's results reached the log. 0 if none is missing. Nil if
   /// this is unknown, because the log was not read yet or there are no results.

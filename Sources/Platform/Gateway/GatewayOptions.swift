@@ -1,4 +1,5 @@
 import HTTPServer
+import Sinks
 
 /// Options of the gateway.
 public struct GatewayOptions: Sendable {
@@ -19,14 +20,15 @@ public struct GatewayOptions: Sendable {
   /// Which requests need a token. Nil for the usual rule of the address.
   public var tokenRule: TokenRule?
   public var bootstrapServers: String
-  /// The directory with the sinks' folders.
-  public var directory: String
+  public var results: ResultPlace
+  /// Tells this gateway from the others that use the database.
+  public var name = ""
 
   /// The rule that applies.
   public var effectiveTokenRule: TokenRule { tokenRule ?? .usual(on: address) }
 
-  public init(bootstrapServers: String, directory: String) {
+  public init(bootstrapServers: String, results: ResultPlace) {
     self.bootstrapServers = bootstrapServers
-    self.directory = directory
+    self.results = results
   }
 }

@@ -23,12 +23,12 @@ public final class GatewayServer: Sendable {
     _ options: GatewayOptions, topics: @escaping @Sendable () async throws -> PartitionCounts,
     say: @escaping @Sendable (String) -> Void, failed: @escaping @Sendable (GatewayError) -> Void
   ) throws(HTTPServerError) {
-    let reader = SocialReader(directory: options.directory)
+    let reader = SocialReader(options.results)
     let loop: EventLoop
     let answers: Answers
     do throws(IOError) {
       loop = try EventLoop()
-      answers = try Answers(loop, reader, directory: options.directory, say: say)
+      answers = try Answers(loop, reader, say: say)
     } catch { throw .cannotStart(error.description) }
     let server = try HTTPServer(
       loop: loop, address: options.address, port: options.port, limits: Self.limits, access: Self.access(options))
@@ -64,7 +64,7 @@ public final class GatewayServer: Sendable {
         return (own ?? login?.user(of: token, now: Double(now) / 1000).map(Caller.user))?.owner
       },
       tokenRule: options.effectiveTokenRule,
-      hosts: options.hosts, publicPaths: ["/health/live", "/health/ready"], ownPagesOnly: ["v1"],
+      hosts: options.hosts, publicPaths: ["/health/live", "/health/ready", "/health/readable"], ownPagesOnly: ["v1"],
       origins: options.origins)
   }
 

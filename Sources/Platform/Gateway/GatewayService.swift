@@ -17,7 +17,6 @@ final class GatewayService: @unchecked Sendable {
   private let probe: Probe
   private let facts: KnownFacts
   private let bootstrapServers: String
-  private let directory: String
   private let failed: @Sendable (GatewayError) -> Void
 
   /// Nil until the topics were found.
@@ -40,9 +39,12 @@ final class GatewayService: @unchecked Sendable {
     self.reader = reader
     self.failed = failed
     bootstrapServers = options.bootstrapServers
-    directory = options.directory
-    facts = KnownFacts(loop, directory: directory)
-    probe = Probe(loop, reader, answers, directory: directory, say: say) { failed(.kafka($0)) }
+    facts = KnownFacts(loop, options.results)
+    probe = Probe(loop, reader, answers, name: options.name, say: say) { failed(.kafka($0)) }
+    probe.eachSecond = { [unowned self] in
+      facts.loadDeletions()
+      streams?.resume()
+    }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
     for route in Self.routes {
       server.route(route.method, route.path) { [unowned self] request, responder in
@@ -61,10 +63,11 @@ final class GatewayService: @unchecked Sendable {
       probe.cluster = (producer, counts)
       let failed = failed
       intake = Intake(loop, producer, counts, facts) { failed(.kafka($0)) }
-      streams = Streams(loop, reader, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
+      streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
     case .delivered(let reports):
       intake?.take(reports)
       probe.take(reports)
+      streams?.take(reports)
     case .read(let events):
       guard let streams else { return }
       let now = MonotonicClock.nanoseconds / 1_000_000
@@ -118,6 +121,10 @@ final class GatewayService: @unchecked Sendable {
         responder.respond(.json(Array(#"{"live":true}"#.utf8)))
       },
       Route(method: .get, path: "/health/ready") { service, _, responder in service.tellReadiness(responder) },
+      Route(method: .get, path: "/health/readable") { service, _, responder in
+        let isReadable = service.probe.isReadable
+        responder.respond(.json(Array(#"{"readable":\#(isReadable)}"#.utf8), status: isReadable ? 200 : 503))
+      },
       Route(method: .get, path: "/metrics") { service, _, responder in service.tellMetrics(responder) },
     ]
     + Read.all.map { read in
@@ -164,10 +171,10 @@ final class GatewayService: @unchecked Sendable {
   }
 
   private func tellMetrics(_ responder: HTTPResponder) {
-    let (reader, directory) = (reader, directory)
+    let reader = reader
     loop.offload {
       let progress = Sink.allCases.map { ($0, (try? reader.progress(of: $0)) ?? [:]) }
-      let errors = Sink.allCases.map { ($0, SinkErrors(of: $0, in: directory).count) }
+      let errors = Sink.allCases.map { ($0, reader.errors(of: $0).count) }
       return (
         Dictionary(uniqueKeysWithValues: progress), Dictionary(uniqueKeysWithValues: errors), ProcessFigures.now()
       )

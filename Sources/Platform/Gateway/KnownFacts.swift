@@ -12,17 +12,26 @@ final class KnownFacts: @unchecked Sendable {
   private let reader: SocialReader
   /// Users who have deleted their accounts.
   private(set) var gone: Set<UserID> = []
+  private var needsDeletions = true
   /// The posts of the last shares that this gateway has accepted, in two generations.
   private var shared: [PostID: PostID] = [:]
   private var sharedBefore: [PostID: PostID] = [:]
 
-  init(_ loop: EventLoop, directory: String) {
+  init(_ loop: EventLoop, _ results: ResultPlace) {
     self.loop = loop
-    reader = SocialReader(directory: directory)
+    reader = SocialReader(results)
+    loadDeletions()
+  }
+
+  /// Call it regularly, because the results may be unreadable at the start.
+  func loadDeletions() {
+    guard needsDeletions else { return }
+    needsDeletions = false
     loop.offload { [reader] in
-      (try? reader.allGone()) ?? []
+      try? reader.allGone()
     } then: { [self] in
-      gone.formUnion($0)
+      needsDeletions = $0 == nil
+      gone.formUnion($0 ?? [])
     }
   }
 

@@ -29,7 +29,12 @@ public struct Entity: Equatable, Sendable {
   /// A tag's spelling for trends: in lower case, with its accents.
   public var shown: String { Spelling.shown(text) }
 
-  public static func key(of name: String) -> String { Spelling.folded(name) }
+  /// Folding can make a name many times longer. The key is cut, so that it fits into any index.
+  public static func key(of name: String) -> String {
+    var key = Spelling.folded(name).unicodeScalars
+    while String(key).utf8.count > 512 { key.removeLast() }
+    return String(key)
+  }
 
   /// A link's address. Text such as `www.example.org` has no scheme.
   public var address: String {

@@ -1,4 +1,3 @@
-import Database
 import Social
 
 /// Something that a user begins and can end again, such as a like.
@@ -41,22 +40,6 @@ public struct Bond: Hashable, Sendable {
     case .block(let user): bond(.block, .user(user), begins: true)
     case .unblock(let user): bond(.block, .user(user), begins: false)
     default: nil
-    }
-  }
-}
-
-extension Statement {
-  /// Sets the first three parameters: user, kind and target.
-  func bind(_ bond: Bond) {
-    bind(1, bond.user)
-    bind(2, bond.kind.rawValue)
-    bind(3, bond.target)
-  }
-
-  func bind(_ parameter: Int32, _ target: Bond.Target) {
-    switch target {
-    case .post(let post): bind(parameter, post)
-    case .user(let user): bind(parameter, user)
     }
   }
 }

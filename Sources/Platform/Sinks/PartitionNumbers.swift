@@ -21,3 +21,8 @@ public struct PartitionNumbers: Equatable, Sendable {
   public var count: Int { names.count }
   public func number(of name: PartitionName) -> Int { first[name.topic.rawValue] + Int(name.partition) }
 }
+
+extension PartitionCounts {
+  /// Whether requests that name every partition cost more than the records, so that clients should make fewer.
+  public var areMany: Bool { self[.userActions] > 200 }
+}

@@ -2,7 +2,7 @@ import Database
 import Primitives
 import Social
 
-/// The five consumers of the platform. Each is a consumer group, and has a file for each partition that it reads.
+/// The five consumers of the platform. Each is a consumer group, and has tables of its own.
 public enum Sink: String, CaseIterable, Sendable {
   case timeline, notifications
   case searchIndex = "search-index"
@@ -11,27 +11,36 @@ public enum Sink: String, CaseIterable, Sendable {
   /// The topics that it reads.
   public var topics: [SocialTopic] { self == .analytics ? SocialTopic.allCases : [.userActions] }
 
+  /// For SQLite.
   var schema: String {
     switch self {
     case .timeline: TimelineTables.schema
     case .notifications: NotificationTables.schema
-    case .searchIndex: SearchTables.schema
+    case .searchIndex: SearchFile.schema
     case .analytics: AnalyticsTables.schema
     case .recommendations: TasteTables.schema
     }
   }
 
-  /// Increase this when the schema or the meaning of a table changes, and extend `Migration`.
+  /// Increase this when a schema or the meaning of a table changes, and extend `Migration`.
   var version: Int64 { 3 }
 
-  func tables(_ connection: Connection) throws(DatabaseError) -> any SinkTables {
+  /// The two search indexes have no statement in common, so the store brings its own.
+  func tables(_ prepare: Prepare, search: () throws(DatabaseError) -> any SearchTables) throws(DatabaseError)
+    -> any SinkTables
+  {
     switch self {
-    case .timeline: try TimelineTables(connection)
-    case .notifications: try NotificationTables(connection)
-    case .searchIndex: try SearchTables(connection)
-    case .analytics: try AnalyticsTables(connection)
-    case .recommendations: try TasteTables(connection)
+    case .timeline: try TimelineTables(prepare)
+    case .notifications: try NotificationTables(prepare)
+    case .searchIndex: try search()
+    case .analytics: try AnalyticsTables(prepare)
+    case .recommendations: try TasteTables(prepare)
     }
+  }
+
+  /// The tables whose rows are deleted after some time. `now`: Unix milliseconds.
+  func expiries(now: Int64) -> [(table: String, column: String, oldest: Int64)] {
+    self == .analytics ? AnalyticsTables.expiries(now: now) : []
   }
 
   /// Whether this event can change the sink's tables.
@@ -68,7 +77,7 @@ struct Change {
 /// numbers.
 ///
 /// Rows about a user's actions have a column `user`. When an account is deleted, common code deletes its rows from all
-/// these tables. Triggers update the counts and indexes that depend on them.
+/// these tables. The store's SQL updates the counts and indexes that depend on them.
 ///
 /// An event can come again, because the ids of imported ones are not remembered. It must change nothing then. An event
 /// that ends a like, share, follow, mute or block must remove only rows whose stamp is not newer than its own.
@@ -77,14 +86,25 @@ protocol SinkTables {
   func apply(_ change: Change) throws(DatabaseError)
   /// Gets every event once, also an overruled one.
   func count(_ change: Change) throws(DatabaseError)
-  /// Deletes old rows. Called after each minute of the log's time. `now`: Unix milliseconds.
-  func expire(now: Int64) throws(DatabaseError)
   /// Writes what `apply` has held back, because writing many together is cheaper. Called before common code changes the
   /// tables, and before each commit.
   func flush() throws(DatabaseError)
   /// Forgets what `apply` has held back, after the transaction was rolled back.
   func discard()
 }
+
+/// A change of rows in the SQL of both stores.
+struct WriteSQL {
+  /// Changes one row. Triggers update the counts.
+  var sqlite: String
+  /// The names and types of the parameters, in their order. Each must be set before each run.
+  var columns: String
+  /// Changes many rows and their counts. It follows `WITH given AS (…)`, a table with these columns and a row for each run.
+  var postgres: String
+}
+
+/// Compiles a statement. Within one event, statements must run in the order in which they were compiled.
+typealias Prepare = (WriteSQL) throws(DatabaseError) -> any RowWrite
 
 extension SinkTables {
   func count(_ change: Change) {}

@@ -16,6 +16,7 @@ struct Simulate {
   static let quorum = Option<Bool>.flag("quorum", help: "Simulate only the metadata quorum, which is much faster")
   static let consumers = Option<Bool>.flag(
     "consumers", help: "Simulate only the platform's consumers and their result files")
+  static let database = Option<Bool>.flag("postgres", help: "The same with a PostgreSQL server, which it starts")
   static let growth = Option<Bool>.flag("growth", help: "Simulate up to nine nodes that join, leave and change votes")
   static let flaw = Option<String>.text(
     "flaw", "NAME", help: "Break this rule on purpose, and stop when the simulation finds it")
@@ -34,7 +35,7 @@ struct Simulate {
     summary: "Simulate three nodes in virtual time with crashes, network cuts and lost disks, and check all promises",
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
-      seeds.spec, from.spec, seed.spec, trace.spec, quorum.spec, consumers.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
+      seeds.spec, from.spec, seed.spec, trace.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
       jobs.spec, share.spec, shares.spec,
     ],
     examples: [
@@ -64,10 +65,11 @@ struct Simulate {
   }
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
-    guard [quorum, consumers, growth].count(where: { arguments[$0] }) < 2 else {
-      throw UsageError("use only one of --quorum, --consumers and --growth")
+    guard [quorum, consumers, database, growth].count(where: { arguments[$0] }) < 2 else {
+      throw UsageError("use only one of --quorum, --consumers, --postgres and --growth")
     }
     if arguments[growth] { return try run(GrowthSimulation.self, arguments) }
+    if arguments[database] { return try run(DatabaseSimulation.self, arguments) }
     if arguments[quorum] { return try run(RaftSimulation.self, arguments) }
     if arguments[consumers] { return try run(ConsumerSimulation.self, arguments) }
     return try run(NodeSimulation.self, arguments)
@@ -92,7 +94,8 @@ struct Simulate {
     if arguments[flaws], !Share.canPlant { throw Unbuilt() }
     let options =
       (arguments[flaws] ? ["--flaws"] : []) + (arguments[quorum] ? ["--quorum"] : [])
-      + (arguments[consumers] ? ["--consumers"] : []) + (arguments[growth] ? ["--growth"] : [])
+      + (arguments[consumers] ? ["--consumers"] : []) + (arguments[database] ? ["--postgres"] : [])
+      + (arguments[growth] ? ["--growth"] : [])
       + (arguments.has(troubles) ? ["--troubles-of", arguments[troubles]] : [])
     return Share.runAll(arguments[jobs], range, findsFlaws: arguments[flaws], options)
   }
@@ -101,8 +104,9 @@ struct Simulate {
   private static func simulations(_ arguments: Arguments) -> [any FlawedSimulation.Type] {
     if arguments[quorum] { return [RaftSimulation.self] }
     if arguments[consumers] { return [ConsumerSimulation.self] }
+    if arguments[database] { return [DatabaseSimulation.self] }
     if arguments[growth] { return [GrowthSimulation.self] }
-    return [RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, ConsumerSimulation.self]
+    return [RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self]
   }
 
   private struct Unbuilt: Error, CustomStringConvertible {
@@ -118,7 +122,8 @@ struct Simulate {
         "no such flaw; the flaws are:\(list(NodeSimulation.flaws.map(\.name)))\n"
           + "with --quorum:\(list(RaftSimulation.flaws.map(\.name)))\n"
           + "with --growth:\(list(GrowthSimulation.flaws.map(\.name)))\n"
-          + "and with --consumers:\(list(ConsumerSimulation.flaws.map(\.name)))")
+          + "with --consumers:\(list(ConsumerSimulation.flaws.map(\.name)))\n"
+          + "and with --postgres:\(list(DatabaseSimulation.flaws.map(\.name)))")
     }
     return flaw
   }

@@ -14,7 +14,7 @@ enum ConsumerCommand {
     "data-dir", "DIR", default: ".streamsocial", kind: .directory, help: "Store results in DIR/platform")
   static let instance = Option.integer(
     "instance", in: 1...10_000, default: 1,
-    help: "A different number for each process of a group; they share its partitions and must run on one machine")
+    help: "A different number for each process of a group; they share its partitions. With SQLite, they must run on one machine")
   static let createTopics = Option.flag(
     "create-topics", help: "Create missing topics of the platform; user-actions is kept forever, others for 7 days")
 
@@ -23,11 +23,12 @@ enum ConsumerCommand {
   static let command: Command = Command(
     "consumer", summary: "Keep one group's results up to date with the log",
     discussion: """
-      Reads the platform's topics, and saves results and offsets together in SQLite files. So each event counts once,
-      even after crashes. Ctrl-C and SIGTERM stop it cleanly. After a kill, it continues from the offsets in its files.
+      Reads the platform's topics, and saves results and offsets together, in SQLite files or in PostgreSQL. So each
+      event counts once, even after crashes. Ctrl-C and SIGTERM stop it cleanly. After a kill, it continues from these offsets.
       """,
     positionals: [Positional("GROUP", help: groups.joined(separator: ", "), kind: .choice(groups))],
-    options: [bootstrapServers.spec, dataDirectory.spec, instance.spec, createTopics.spec],
+    options: [bootstrapServers.spec, dataDirectory.spec, instance.spec, createTopics.spec, ResultOptions.partialLog.spec]
+      + ResultOptions.options,
     examples: [
       Example("streamsocial-platform consumer search-index", "for the cluster in ./.streamsocial"),
       Example(
@@ -41,9 +42,11 @@ enum ConsumerCommand {
         "there is no group “\(name)”, only \(groups.joined(separator: ", "))"
           + Suggestion.hint(for: name, among: groups), path: arguments.path)
     }
-    let process = ConsumerProcess(
+    let results = try ResultOptions.place(arguments, dataDirectory: arguments[dataDirectory])
+    var process = ConsumerProcess(
       sink, bootstrapServers: try servers(arguments), directory: arguments[dataDirectory] + "/platform",
       instance: arguments[instance], createsTopics: arguments[createTopics])
+    (process.database, process.acceptsPartialLog) = (results.database, arguments[ResultOptions.partialLog])
     // Each partition needs three open files.
     ProcessLimits.raiseOpenFiles()
     let stop = Signals.terminationFlag()

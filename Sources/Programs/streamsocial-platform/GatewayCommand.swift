@@ -2,7 +2,9 @@ import ClusterHost
 import CommandLineTool
 import Consumers
 import Gateway
+import Libc
 import ProcessResources
+import Sinks
 
 /// `streamsocial-platform gateway`: the page and the HTTP API, in the foreground.
 enum GatewayCommand {
@@ -13,12 +15,12 @@ enum GatewayCommand {
     "gateway", summary: "Serve the page and the HTTP API",
     discussion: """
       Accepts events by HTTP and writes them to the platform's topics. Answers queries from the consumers' results in
-      DIR/platform. It listens at once; /health/ready says when it accepts events. Ctrl-C and SIGTERM stop it cleanly.
+      DIR/platform or in the database. It listens at once; /health/ready says when it accepts events. Ctrl-C and SIGTERM stop it cleanly.
       """,
     options: [
       port.spec, ConsumerCommand.bootstrapServers.spec, ConsumerCommand.dataDirectory.spec,
       ConsumerCommand.createTopics.spec,
-    ] + GatewayAccess.options,
+    ] + ResultOptions.options + GatewayAccess.options,
     examples: [
       Example("streamsocial-platform gateway", "for the cluster in ./.streamsocial, on http://127.0.0.1:8081"),
       Example(
@@ -32,9 +34,12 @@ enum GatewayCommand {
     ]
   ) { arguments in
     let servers = try ConsumerCommand.servers(arguments)
-    var options = GatewayOptions(
-      bootstrapServers: servers, directory: arguments[ConsumerCommand.dataDirectory] + "/platform")
+    let directory = arguments[ConsumerCommand.dataDirectory]
+    var options = GatewayOptions(bootstrapServers: servers, results: try ResultOptions.place(arguments, dataDirectory: directory))
     options.port = UInt16(clamping: arguments[port])
+    if options.results.database != nil { options.name = PlatformIdentity(directory: directory + "/platform").name + ":\(options.port)" }
+    // A long query, or one that waits for the database, must not hold up those of other sinks.
+    setenv("UV_THREADPOOL_SIZE", "8", 0)
     try applyAccess(arguments, to: &options)
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
@@ -46,6 +51,7 @@ enum GatewayCommand {
     Signals.onTermination { end.yield(nil) }
     for await error in ends {
       await server.stop()
+      if error == nil { options.results.database?.leave(part: PlatformMember.gateway, name: options.name) }
       if let error { throw error }
       break
     }

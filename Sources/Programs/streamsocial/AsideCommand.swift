@@ -15,17 +15,16 @@ enum AsideCommand {
       A record is set aside if it is no valid event, or is in the wrong partition. Users never see it. Correct its
       producer, and send it again. Consumers keep the first 4 KiB of the newest 10,000 records of each partition.
       """,
-    options: [SharedOptions.dataDirectory.spec, limit.spec, SharedOptions.output.spec],
+    options: SharedOptions.platform + [limit.spec, SharedOptions.output.spec],
     examples: [
       Example("streamsocial aside", "the platform in ./.streamsocial"),
       Example("streamsocial aside -n 10000 -o json", "all of them, for programs"),
     ]
   ) { arguments in
-    let directory = SupervisorDirectory.ofPlatform(in: arguments[SharedOptions.dataDirectory]).path
-    let reader = SocialReader(directory: directory)
+    let reader = SocialReader(try SharedOptions.results(arguments))
     guard try Sink.allCases.contains(where: { try !reader.progress(of: $0).isEmpty }) else {
       throw ClusterError(
-        .notPossible, "there are no results in \(directory). Name the platform's folder with --data-dir")
+        .notPossible, "there are no results in \(reader.place). Name the platform with --data-dir or --database")
     }
     let rows = try rows(reader, limit: arguments[limit])
     let text = arguments[SharedOptions.output] == "json" ? JSON.array(rows.map(json)).text() : table(rows)

@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import Consumers
 import Sinks
 
 /// Commands that repair a consumer's results: `rebuild`, `skip`.
@@ -14,15 +15,22 @@ enum ConsumerRepair {
       The consumer begins within some seconds, or at its next start. Queries use the old results until the new ones
       have reached the current end of the log.
       """,
-    positionals: [consumer], options: [SharedOptions.dataDirectory.spec],
+    positionals: [consumer], options: SharedOptions.platform,
     examples: [Example("streamsocial rebuild search-index", "reads all posts again")]
   ) { arguments in
     let sink = try sink(arguments)
-    let partitions = try PartitionFile.rebuild(sink, in: directory(arguments))
-    guard !partitions.isEmpty else {
-      throw ClusterError(.notPossible, "\(sink.rawValue) has no results in \(directory(arguments)) yet")
+    let place = try SharedOptions.results(arguments)
+    var count = 0
+    switch place {
+    case .files(let directory): count = try PartitionFile.rebuild(sink, in: directory).count
+    case .database(let store):
+      guard let newest = try store.generations(of: sink).last else { break }
+      try store.rebuild(after: newest)
+      count = sink.topics.reduce(0) { $0 + Int(newest.counts[$1]) }
     }
-    Terminal.print("\(sink.rawValue) reads \(partitions.count) partitions again from their start.")
+    guard count > 0 else { throw ClusterError(.notPossible, "\(sink.rawValue) has no results in \(place) yet") }
+    Terminal.print("\(sink.rawValue) reads \(count) partitions again from their start.")
+    if place.database != nil { Terminal.print("To see its progress: " + Shell.command("results") + ResultOptions.words(arguments)) }
     return .success
   }
 
@@ -33,7 +41,7 @@ enum ConsumerRepair {
       topic, and a copy goes to the table `aside` of the results.
       """,
     positionals: [consumer, Positional("PARTITION", help: "Such as user-actions-1")],
-    options: [SharedOptions.dataDirectory.spec],
+    options: SharedOptions.platform,
     examples: [Example("streamsocial skip timeline user-actions-1", "timeline continues after the record that stops it")]
   ) { arguments in
     let sink = try sink(arguments)
@@ -43,13 +51,15 @@ enum ConsumerRepair {
         "PARTITION must be a topic of \(sink.rawValue) (\(sink.topics.map(\.name).joined(separator: ", "))) and a number, "
           + "such as user-actions-1; got “\(name)”", path: arguments.path)
     }
-    let offset = try PartitionFile.skip(sink, partition, in: directory(arguments))
+    let place = try SharedOptions.results(arguments)
+    let offset =
+      switch place {
+      case .files(let directory): try PartitionFile.skip(sink, partition, in: directory) as Int64?
+      case .database(let store): try store.skip(sink, partition)
+      }
+    guard let offset else { throw ClusterError(.notPossible, "\(sink.rawValue) has no results for \(partition) in \(place)") }
     Terminal.print("\(sink.rawValue) will skip offset \(offset) of \(partition).")
     return .success
-  }
-
-  private static func directory(_ arguments: Arguments) -> String {
-    SupervisorDirectory.ofPlatform(in: arguments[SharedOptions.dataDirectory]).path
   }
 
   private static func sink(_ arguments: Arguments) throws -> Sink {

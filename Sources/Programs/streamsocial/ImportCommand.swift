@@ -39,15 +39,15 @@ enum ImportCommand {
     positionals: [Positional("FILE", help: "JSON lines or CSV; - for standard input", kind: .path, repeats: true)],
     options: [
       type.spec, dates.spec, zone.spec, noWait.spec, SharedOptions.bootstrapServers.spec,
-      SharedOptions.dataDirectory.spec, SharedOptions.output.spec,
-    ],
+      SharedOptions.output.spec,
+    ] + SharedOptions.platform,
     examples: [
       Example("streamsocial import history.jsonl", "one file with rows of all types"),
       Example("streamsocial import users.csv posts.csv likes.csv", "a file for each table"),
       Example("streamsocial import export.csv --type post --dates dmy --time-zone Europe/Berlin", "from a spreadsheet"),
     ]
   ) { arguments in
-    let options = try options(arguments)
+    let (options, results) = (try options(arguments), try SharedOptions.results(arguments))
     let inputs = try arguments.positionals.map {
       (name: $0 == "-" ? "standard input" : $0, source: try InputSource($0))
     }
@@ -58,8 +58,8 @@ enum ImportCommand {
     let history = try HistoryImport(ledger: directory + "/import.db", options)
     var run = ImportRun(
       writer: try await TopicWriter(
-        SocialTopic.userActions.name, servers: servers, clientID: "streamsocial-import", codec: .lz4),
-      counts: counts, reader: arguments[noWait] ? nil : SocialReader(directory: directory))
+        SocialTopic.userActions.nameInCluster, servers: servers, clientID: "streamsocial-import", codec: .lz4),
+      counts: counts, reader: arguments[noWait] ? nil : SocialReader(results))
     defer { run.clearProgress() }
     for (name, source) in inputs {
       try history.open(name)

@@ -70,11 +70,12 @@ struct ImportRun {
   mutating func waitForSearch(lacking allowed: Int64 = 0) async throws -> Bool {
     var last = (missing: Int64.max, at: ContinuousClock.now)
     while let reader, ContinuousClock.now - last.at < Self.patience {
-      let progress = try reader.progress(of: .searchIndex)
-      let missing = missing(from: progress)
+      // The database may be away for a moment.
+      let progress = try? reader.progress(of: .searchIndex)
+      let missing = missing(from: progress ?? [:])
       if missing <= allowed { return true }
       // A platform that has just started needs a moment for its first files.
-      if progress.isEmpty, ContinuousClock.now - last.at > .seconds(5) { break }
+      if progress?.isEmpty == true, ContinuousClock.now - last.at > .seconds(5) { break }
       if missing != last.missing { last = (missing, .now) }
       if allowed == 0 {
         show("\(Text.grouped(stored)) events stored, \(Text.grouped(Int(missing))) not searchable yet")
@@ -89,7 +90,7 @@ struct ImportRun {
   mutating func waitForTimelines() async throws {
     let end = ContinuousClock.now + Self.patience
     while let reader {
-      let missing = Int(missing(from: try reader.progress(of: .timeline)))
+      let missing = Int(missing(from: (try? reader.progress(of: .timeline)) ?? [:]))
       timelinesLack = missing
       if missing == 0 || ContinuousClock.now >= end { return }
       show("\(Text.grouped(stored)) events searchable, \(Text.grouped(missing)) not in timelines yet")

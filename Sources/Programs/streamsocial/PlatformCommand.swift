@@ -3,7 +3,9 @@ import CommandLineTool
 import Consumers
 import KafkaClient
 import Monitor
+import Postgres
 import Sinks
+import Social
 
 /// `streamsocial platform`: runs gateway and consumers on any Kafka cluster, and restarts them like `up`.
 enum PlatformCommand {
@@ -19,19 +21,22 @@ enum PlatformCommand {
     "platform", summary: "Start the social platform on any Kafka cluster",
     discussion: """
       Starts a gateway and the consumers, creates missing topics, and restarts processes that die. Ctrl-C stops all of
-      them cleanly. `streamsocial up` does the same together with a cluster. Results are in DIR/platform.
+      them cleanly. `streamsocial up` does the same together with a cluster. Results are in DIR/platform. With
+      --database they are in PostgreSQL; then run the same command on several machines, which share the work.
       """,
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.dataDirectory.spec, ownPort.spec, Up.detach.spec,
-      Up.restart.spec,
-    ] + GatewayAccess.options,
+      Up.restart.spec, ResultOptions.partialLog.spec,
+    ] + ResultOptions.options + GatewayAccess.options,
     examples: [
       Example("streamsocial platform -b kafka-1:9092,kafka-2:9092", "the page is on http://127.0.0.1:8081"),
       Example("streamsocial platform", "for the cluster in ./.streamsocial, if it runs without a platform"),
+      Example("streamsocial platform -b kafka-1:9092 --database postgresql://social@db1,db2/social", "on each machine"),
       Example("streamsocial platform --host social.example --tokens always", "behind a proxy on this machine"),
     ]
   ) { arguments in
     try GatewayAccess.checkLogin(arguments)
+    let results = try SharedOptions.results(arguments)
     let servers = try SharedOptions.servers(arguments)
     let port = arguments[ownPort]
     let options = options(arguments, servers: servers, port: port)
@@ -39,15 +44,19 @@ enum PlatformCommand {
       let words = [
         "platform", "-b", servers, "--data-dir", options.dataDirectory, "--gateway-port", "\(port)",
         "--restart", arguments[Up.restart],
-      ] + options.gatewayWords
+      ] + options.gatewayWords + (arguments[ResultOptions.partialLog] ? ["--partial-log"] : [])
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
       announce(options)
       return .success
     }
     // Fail here if the cluster does not answer. Otherwise only the logs of the processes would say so.
+    if let database = results.database { _ = try await WorkerThread.run { try database.generations() } }
     _ = try await SharedOptions.connect(arguments)
-    try await PlatformIdentity(directory: options.directory.path).requireAlone(
-      in: Sink.allCases, on: servers, say: Up.say)
+    if let database = results.database {
+      try await prepare(database, on: servers, acceptsPartialLog: arguments[ResultOptions.partialLog])
+    } else {
+      try await PlatformIdentity(directory: options.directory.path).requireAlone(in: Sink.allCases, on: servers, say: Up.say)
+    }
     let platform = try platform(options)
     platform.supervise(Up.policy(arguments), say: Up.say)
     let step = Supervisor.Step(platform) { _ in
@@ -56,6 +65,19 @@ enum PlatformCommand {
     }
     try await Supervisor([step], say: Up.say).run()
     return .success
+  }
+
+  private static func prepare(_ database: PostgresStore, on servers: String, acceptsPartialLog: Bool) async throws {
+    // The number can only change by a copy, and a database has no cost for each partition.
+    let new = PartitionCounts(userActions: 48, contentInteractions: 3, systemEvents: 1)
+    let counts = try await PlatformTopics.counts(on: servers, creating: true, new: new)
+    do throws(ConsumerError) {
+      try await database.prepare(Sink.allCases, counts, on: servers, acceptsPartialLog: acceptsPartialLog)
+    } catch {
+      // During a failover, standbys serve reads, and the consumers wait for the primary.
+      guard case .results(.database(let reason)) = error, reason.isAway else { throw error }
+      Up.say("\(reason); results wait for a primary")
+    }
   }
 
   static func options(_ arguments: Arguments, servers: String, port: Int) -> PlatformOptions {

@@ -84,7 +84,7 @@ enum PlatformWatch {
       let errors = SinkErrors(of: sink, in: results)
       let progress = try? reader.progress(of: sink)
       return ConsumerView(
-        name: process.name, state: process.state, setAside: progress?.values.reduce(0) { $0 + $1.asides },
+        name: process.name, state: process.state, setAside: progress.flatMap { $0.isEmpty ? nil : $0.values.reduce(0) { $0 + $1.asides } },
         errors: errors.count + process.unaskedEnds, trouble: errors.present)
     }
   }

@@ -1,7 +1,9 @@
 import ClusterHost
 import CommandLineTool
+import Consumers
 import KafkaClient
 import Records
+import Sinks
 
 /// Options that several sub-commands share.
 enum SharedOptions {
@@ -87,6 +89,14 @@ enum SharedOptions {
       }
       return arguments[bootstrapServers]
     }
+  }
+
+  /// Options of commands that use the platform's results.
+  static let platform: [OptionSpec] = [dataDirectory.spec] + ResultOptions.options
+
+  /// Call it before anything uses the platform's topics.
+  static func results(_ arguments: Arguments) throws -> ResultPlace {
+    try ResultOptions.place(arguments, dataDirectory: arguments[dataDirectory])
   }
 
   /// All requests of this connection together must end within `--timeout`.

@@ -13,17 +13,16 @@ enum Verify {
     discussion: """
       Reads the platform's topics from their start, computes with separate code what each table should contain, and
       compares. Consumers and users can continue, because each result is compared with the log up to its own offset.
-      Needs memory for the largest partition, about 1 KB an event. Exit code 11: there are differences.
+      Needs memory for the largest partition, about 1 KB an event, and with a database for all counts. Exit code 11: there are differences.
       """,
-    options: [SharedOptions.bootstrapServers.spec, SharedOptions.dataDirectory.spec, SharedOptions.output.spec],
+    options: [SharedOptions.bootstrapServers.spec, SharedOptions.output.spec] + SharedOptions.platform,
     examples: [
       Example("streamsocial verify", "the platform of the cluster in ./.streamsocial"),
       Example("streamsocial verify -b kafka-1:9092 --data-dir /var/lib/streamsocial", "a platform on any Kafka cluster"),
     ]
   ) { arguments in
     let servers = try SharedOptions.servers(arguments)
-    let directory = SupervisorDirectory.ofPlatform(in: arguments[SharedOptions.dataDirectory]).path
-    let check = ResultsCheck(bootstrapServers: servers, directory: directory)
+    let check = ResultsCheck(bootstrapServers: servers, results: try SharedOptions.results(arguments))
     let line = Mutex(ProgressLine())
     let counts = try await PlatformTopics.counts(on: servers, creating: false)
     let outcome: Result<[ResultsCheck.Finding], any Error>
@@ -35,6 +34,7 @@ enum Verify {
     let findings = try outcome.get()
     let isRight = findings.allSatisfy { $0.difference == nil }
     let rebuild = ClusterPlace.directory(arguments[SharedOptions.dataDirectory]).command("rebuild CONSUMER")
+      + ResultOptions.words(arguments)
     Terminal.print(arguments[SharedOptions.output] == "json" ? json(findings).text() : text(findings, isRight, rebuild))
     return isRight ? .success : .invariantViolated
   }

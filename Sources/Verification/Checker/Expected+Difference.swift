@@ -3,8 +3,21 @@ extension Expected {
   ///
   /// `clock` is the log's own time in Unix milliseconds. The sink uses it to remove old rows.
   public func difference(of sink: String, _ tables: [String: Set<String>], clock: Int64) -> String? {
-    let seen = seen(by: sink)
-    var wanted = seen.tables(of: sink)
+    difference(seen(by: sink).tables(of: sink), tables, clock: clock)
+  }
+
+  /// The same for a store in which all partitions add to the same counts. `tables` lacks these. This partition's part of
+  /// them is returned, for `SharedCounts`.
+  public func compare(_ sink: String, _ tables: [String: Set<String>], clock: Int64) -> (
+    difference: String?, counts: [String: Set<String>]
+  ) {
+    let all = seen(by: sink).tables(of: sink)
+    let own = all.filter { !SharedCounts.tables.contains($0.key) }
+    return (difference(own, tables, clock: clock), all.filter { own[$0.key] == nil })
+  }
+
+  private func difference(_ wanted: [String: Set<String>], _ tables: [String: Set<String>], clock: Int64) -> String? {
+    var wanted = wanted
     // The sink keeps only the newest ones.
     wanted["aside"] = Set(asides.suffix(10_000).map { "\($0)" })
     wanted["unknown"] = Set(unknown.map { "\($0.key)|\($0.value)" })
@@ -17,6 +30,10 @@ extension Expected {
     found["unknown"] = found["unknown"].map { rows in
       Set(rows.map { "\(Self.columns($0, 0...0))|\(Self.columns($0, 2...2))" })
     }
+    return Self.difference(wanted, found: found, clock: clock)
+  }
+
+  static func difference(_ wanted: [String: Set<String>], found: [String: Set<String>], clock: Int64) -> String? {
     for table in Set(wanted.keys).union(found.keys).sorted() {
       guard let rows = found[table] else { return "\(table): the table is missing" }
       guard let expected = wanted[table] else { return "\(table): the checker does not know this table" }

@@ -2,13 +2,14 @@ import Primitives
 import Simulator
 import Sinks
 
-/// One history of a sink's consumers with the shipped files, controlled by a seed. First there are faults. Then all
+/// One history of a sink's consumers with one of the shipped stores, controlled by a seed. First there are faults. Then all
 /// faults end, one process reads every partition to its end, and these promises must hold:
 ///
-/// - C1: no operation on the files fails.
+/// - C1: no operation on the store fails.
 /// - C2: the results reach the end of the log.
 /// - C3: every table equals the one that the checker computes from the log.
 /// - C4: only records that were made invalid on purpose are invalid. This is a promise of the clients.
+/// - C5: after a claim, the former owner writes nothing.
 package struct ConsumerSimulation: SeededSimulation {
   package let seed: UInt64
   package var world: ConsumerWorld
@@ -20,10 +21,30 @@ package struct ConsumerSimulation: SeededSimulation {
   }
 
   package func run() -> SimulationOutcome<ConsumerCounters> {
-    let consumers = SimulatedConsumers(world, seed: seed, narrates: narrates)
+    let store: any SimulatedStore
+    do { store = world.usesDatabase ? try SimulatedDatabase(world.sink) : SimulatedFiles(world.sink, seed: seed) } catch {
+      return SimulationOutcome(seed: seed, traceHash: 0, violation: "C1: \(error)", counters: ConsumerCounters(), story: [])
+    }
+    let consumers = SimulatedConsumers(world, store, seed: seed, narrates: narrates)
     let violation = consumers.run()
     return SimulationOutcome(
       seed: seed, traceHash: consumers.trace.value, violation: violation, counters: consumers.counters,
       story: consumers.story)
   }
+}
+
+/// The same with PostgreSQL.
+package struct DatabaseSimulation: SeededSimulation {
+  private var simulation: ConsumerSimulation
+
+  package var seed: UInt64 { simulation.seed }
+  package var world: ConsumerWorld { get { simulation.world } set { simulation.world = newValue } }
+  package var narrates: Bool { get { simulation.narrates } set { simulation.narrates = newValue } }
+
+  package init(seed: UInt64) {
+    simulation = ConsumerSimulation(seed: seed)
+    world.usesDatabase = true
+  }
+
+  package func run() -> SimulationOutcome<ConsumerCounters> { simulation.run() }
 }

@@ -3,11 +3,13 @@ import Sinks
 
 /// The conditions for simulated consumers. `ConsumerSimulation` selects them according to the seed.
 package struct ConsumerWorld: Sendable {
-  /// Mistakes outside of the files.
+  /// Mistakes outside of the store.
   package enum Mistake: Sendable { case none, startAtKafkasOffset, retriesByRoundRobin }
 
   package var sink: Sink
   package var mistake = Mistake.none
+  /// Whether the results are in PostgreSQL, and not in files.
+  package var usesDatabase = false
 }
 
 /// Counts events, to check that all kinds happen in a series of runs.

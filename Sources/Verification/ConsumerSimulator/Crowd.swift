@@ -36,7 +36,9 @@ struct Crowd {
       return log.append(event.json, timestamp: timestamp, to: partition)
     }
     let isLate = !offline.isEmpty && random.chance(0.1)
-    let event = isLate ? offline.remove(at: Int(random.next() % UInt64(offline.count))) : newEvent()
+    var event = isLate ? offline.remove(at: Int(random.next() % UInt64(offline.count))) : newEvent()
+    // Most real events reach the log at once.
+    if !isLate, random.chance(0.3) { event.id = EventID(milliseconds: timestamp - 20, using: &random) }
     if !isLate, random.chance(0.05) { return appendRubbish(event, timestamp, &log) }
     if !isLate, [.post, .comment, .share].contains(event.type) { posts = posts.suffix(8) + [event.postID] }
     if !isLate, random.chance(0.15) { return offline.append(event) }

@@ -1,81 +1,79 @@
-import Database
 import Primitives
 import Sinks
 import Social
 
-#if canImport(FoundationEssentials)
-  import FoundationEssentials
-#else
-  import Foundation
-#endif
+/// The results of a simulation: SQLite files or PostgreSQL.
+protocol SimulatedStore: AnyObject {
+  /// For a new process.
+  func writer() throws -> any ResultWriter
+  /// A write crashes after so many steps. Nil for never.
+  func planCrash(after steps: Int?)
+  /// Whether this has happened. Then call `crash`.
+  var hasCrashed: Bool { get }
+  func crash(losesCommits: Bool, endProcesses: () -> Void) throws
+  /// True once after a new generation has begun, for which the processes need new writers.
+  var isReplaced: Bool { get }
+  func rebuild() throws
+  func upkeep() throws
+  func moveCursor(of partition: PartitionName, to offset: Int64) throws
+  func violation(_ partitions: [PartitionName], _ log: MemoryLog) throws -> String?
+}
 
-/// Two processes of one group use real files and a log in memory. A seed selects who reads when, rebalances, pauses,
-/// crashes between any two steps, power losses, and records that the client loses. In the end every table must match
+/// Two processes of one group use a real store and a log in memory. A seed selects who reads when, rebalances, pauses,
+/// crashes between any two steps, lost commits, and records that the client loses. In the end every table must match
 /// the log.
 final class SimulatedConsumers {
-  private struct Owner {
-    var file: PartitionFile
-    /// The next offset that the client reads.
-    var position: Int64
-    /// Records that were read before a pause and are written after it.
-    var held: [LogRecord]?
+  private struct Process {
+    var writer: any ResultWriter
+    /// The next offset that the client reads from each claimed partition.
+    var positions: [PartitionName: Int64] = [:]
+    /// Records that were read and are not written yet.
+    var held: [PartitionName: [LogRecord]] = [:]
   }
 
-  private let sink: Sink
-  private let mistake: ConsumerWorld.Mistake
+  private struct Broken: Error {
+    var promise: String
+  }
+
+  private let world: ConsumerWorld
+  private let store: any SimulatedStore
   private let narrates: Bool
-  private let root: String
-  private var directory: String
+  private let partitions: [PartitionName]
   private var random: RandomSource
   private var log = MemoryLog()
   private var crowd: Crowd
-  private var owners: [[PartitionName: Owner]] = [[:], [:]]
+  private var processes: [Process] = []
+  /// The process with the last claim of each partition, unless the store may have lost that claim.
+  private var owners: [PartitionName: Int] = [:]
   /// The offsets committed to Kafka.
   private var committed: [PartitionName: Int64] = [:]
   private var lostOffsets: [PartitionName: Set<Int64>] = [:]
-  /// The number of steps until the next crash. `snapshot` is the copy of the files from that moment.
-  private var fuse: Int?
-  private var snapshot: String?
-  private var snapshots = 0
   private var stepNumber = 0
   private(set) var counters = ConsumerCounters()
   private(set) var trace = ContentHash()
   /// A description of all events. Empty unless `narrates` is true.
   private(set) var story: [String] = []
 
-  private let partitions: [PartitionName]
-
-  init(_ world: ConsumerWorld, seed: UInt64, narrates: Bool) {
-    sink = world.sink
-    mistake = world.mistake
-    self.narrates = narrates
+  init(_ world: ConsumerWorld, _ store: any SimulatedStore, seed: UInt64, narrates: Bool) {
+    (self.world, self.store, self.narrates) = (world, store, narrates)
     random = RandomSource(seed: seed).stream("consumers")
     crowd = Crowd(seed: seed)
     crowd.retriesByRoundRobin = world.mistake == .retriesByRoundRobin
     partitions = world.sink.topics.flatMap { topic in (0..<2).map { PartitionName(topic, $0) } }
-    // Use memory if possible, because this does not test the disk.
-    let manager = FileManager.default
-    let base = manager.fileExists(atPath: "/dev/shm") ? "/dev/shm" : manager.temporaryDirectory.path
-    root = "\(base)/streamsocial-sinks-\(UUID().uuidString)"
-    directory = "\(root)/0"
   }
-
-  deinit { try? FileManager.default.removeItem(atPath: root) }
 
   /// Runs all steps. Returns the first broken promise, or nil.
   func run() -> String? {
+    defer { processes = [] }
     do {
       for _ in 0..<150 { try step() }
       narrate("all faults end")
-      owners = [[:], [:]]
-      fuse = nil
-      for partition in partitions {
-        guard try readToTheEnd(partition) else { return "C2: \(partition) does not come to its end" }
-        if let violation = try Verdict.violation(sink, partition, log, in: directory) { return violation }
-      }
-      return nil
+      store.planCrash(after: nil)
+      processes = []
+      try readToTheEnd()
+      return try store.violation(partitions, log)
     } catch {
-      return "C1: \(error)"
+      return (error as? Broken)?.promise ?? "C1: \(error)"
     }
   }
 
@@ -83,162 +81,136 @@ final class SimulatedConsumers {
     if narrates { story.append("[step \(stepNumber)] \(text())") }
   }
 
+  private func startProcesses() throws {
+    guard store.isReplaced || processes.isEmpty else { return }
+    processes = [Process(writer: try store.writer()), Process(writer: try store.writer())]
+    owners = [:]
+  }
+
   private func step() throws {
     stepNumber += 1
+    try startProcesses()
     let partition = partitions[Int(random.next() % UInt64(partitions.count))]
     let process = Int(random.next() % 2)
     switch random.next() % 100 {
-    case 0..<35: for _ in 0...(random.next() % 12) { crowd.act(on: &log) }
-    case 35..<85: try poll(process, partition)
+    case 0..<33: for _ in 0...(random.next() % 12) { crowd.act(on: &log) }
+    case 33..<83: try poll(process, partition)
+    case 83..<85: try store.upkeep()
+    case 85..<91 where random.chance(0.03): try store.rebuild()
     case 85..<91: try claim(process, partition)
-    case 91..<95: fuse = Int(random.next() % 25)
-    case 95..<97: try restart(cutsPower: random.chance(0.5))
+    case 91..<95: store.planCrash(after: Int(random.next() % 25))
+    case 95..<97: try crash(losesCommits: random.chance(0.5))
     case 97: try loseLog()
     default:
       // A former owner learns that it has lost the partition.
       narrate("process \(process + 1) no longer has \(partition)")
-      owners[process][partition] = nil
+      release(process, partition)
     }
+  }
+
+  private func release(_ process: Int, _ partition: PartitionName) {
+    processes[process].writer.release(partition)
+    (processes[process].positions[partition], processes[process].held[partition]) = (nil, nil)
   }
 
   private func claim(_ process: Int, _ partition: PartitionName) throws {
     counters.claims += 1
-    if mistake == .startAtKafkasOffset, let offset = committed[partition],
-      let path = try? Verdict.newestFile(sink, partition, in: directory), FileManager.default.fileExists(atPath: path)
-    {
-      let connection = try Connection(path: path, .write)
-      // After a power loss, there may be no tables yet.
-      if try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'cursor'") == 1 {
-        try connection.execute("UPDATE cursor SET next = \(offset), tail = NULL")
-      }
+    if world.mistake == .startAtKafkasOffset, let offset = committed[partition] {
+      try store.moveCursor(of: partition, to: offset)
     }
-    let file = try PartitionFile.claim(
-      sink, of: partition, counts: MemoryLog.counts, log: log.range(partition), in: directory,
-      rebuild: random.chance(0.03))
-    narrate("process \(process + 1) claims \(partition) and continues at offset \(file.next)")
-    file.onStep = { [unowned self] in crashMaybe() }
-    owners[process][partition] = Owner(file: file, position: file.position)
+    release(process, partition)
+    let failure = processes[process].writer.claim([partition: log.range(partition)])[partition]
+    if let failure, failure != .database(PostgresWriter.aheadOfLog) { throw failure }
+    let position = processes[process].writer.offsets(of: partition)?.position
+    narrate("process \(process + 1) claims \(partition), and \(position.map { "reads from \($0)" } ?? "must try again")")
+    (processes[process].positions[partition], owners[partition]) = (position, process)
   }
 
-  /// Reads some records and writes them, perhaps much later, when another process may own the partition.
+  /// Reads some records. They are written with those of other partitions, perhaps much later, when another process may
+  /// own the partition.
   private func poll(_ process: Int, _ partition: PartitionName) throws {
-    guard var owner = owners[process][partition] else {
+    guard let position = processes[process].positions[partition] else {
       // If nobody owns the partition, claim it.
-      if !owners.contains(where: { $0[partition] != nil }) { try claim(process, partition) }
+      if !processes.contains(where: { $0.positions[partition] != nil }) { try claim(process, partition) }
       return
     }
-    var records = owner.held ?? log.read(partition, from: owner.position, limit: 1 + Int(random.next() % 20))
-    if owner.held == nil {
-      owner.position = records.last.map { $0.offset + 1 } ?? owner.position
-      // A record that is lost twice cannot be told from a real gap.
-      if records.count > 2, random.chance(0.05), case let place = Int(random.next() % UInt64(records.count - 1)),
-        lostOffsets[partition, default: []].insert(records[place].offset).inserted
-      {
-        counters.lostRecords += 1
-        let lost = records.remove(at: place)
-        narrate("the client of process \(process + 1) loses the record of \(partition) at offset \(lost.offset)")
+    var records = log.read(partition, from: position, limit: 1 + Int(random.next() % 20))
+    processes[process].positions[partition] = records.last.map { $0.offset + 1 } ?? position
+    // A record that is lost twice cannot be told from a real gap.
+    if records.count > 2, random.chance(0.05), case let place = Int(random.next() % UInt64(records.count - 1)),
+      lostOffsets[partition, default: []].insert(records[place].offset).inserted
+    {
+      counters.lostRecords += 1
+      let lost = records.remove(at: place)
+      narrate("the client of process \(process + 1) loses the record of \(partition) at offset \(lost.offset)")
+    }
+    processes[process].held[partition, default: []] += records
+    guard random.chance(0.25) else { return try write(process) }
+    counters.pauses += 1
+    narrate("process \(process + 1) pauses with \(records.count) records of \(partition)")
+  }
+
+  private func write(_ process: Int) throws {
+    let (writer, held) = (processes[process].writer, processes[process].held)
+    processes[process].held = [:]
+    let before = partitions.map { writer.offsets(of: $0)?.next }
+    let outcomes = writer.apply(held)
+    if store.hasCrashed { return try crash(losesCommits: random.chance(0.4)) }
+    if store.isReplaced { return processes = [] }
+    for (partition, was) in zip(partitions, before) {
+      guard let outcome = try outcomes[partition]?.get(), let (position, next) = writer.offsets(of: partition) else { continue }
+      trace.add(random.state)
+      trace.add(UInt64(bitPattern: next))
+      narrate("process \(process + 1) writes \(held[partition]?.count ?? 0) records of \(partition): \(outcome) to \(next)")
+      if next != was, owners[partition] ?? process != process {
+        throw Broken(promise: "C5: a former owner of \(partition) has moved its offset to \(next)")
       }
-      if random.chance(0.15) {
-        counters.pauses += 1
-        narrate("process \(process + 1) pauses with \(records.count) records of \(partition)")
-        owner.held = records
-        owners[process][partition] = owner
-        return
+      switch outcome {
+      case .applied: if random.chance(0.3) { committed[partition] = next }
+      case .readAgain:
+        counters.repeatedReads += 1
+        processes[process].positions[partition] = position
+      case .fenced:
+        counters.fencedOwners += 1
+        release(process, partition)
       }
     }
-    owner.held = nil
-    let outcome = try owner.file.apply(records)
-    trace.add(random.state)
-    trace.add(UInt64(bitPattern: owner.file.next))
-    narrate("process \(process + 1) writes \(records.count) records of \(partition): \(outcome) to \(owner.file.next)")
-    switch outcome {
-    case .applied: break
-    case .readAgain:
-      counters.repeatedReads += 1
-      owner.position = owner.file.position
-    case .fenced:
-      counters.fencedOwners += 1
-      owners[process][partition] = nil
-      if snapshot != nil { try restart(cutsPower: false) }
-      return
-    }
-    if random.chance(0.3) { committed[partition] = owner.file.next }
-    owners[process][partition] = owner
-    if snapshot != nil { try restart(cutsPower: random.chance(0.4)) }
   }
 
-  /// Called between any two steps of the files.
-  private func crashMaybe() {
-    guard let left = fuse else { return }
-    fuse = left > 0 ? left - 1 : nil
-    if left == 0 { snapshot = copyFiles() }
+  private func crash(losesCommits: Bool) throws {
+    if losesCommits { counters.powerLosses += 1 } else { counters.crashes += 1 }
+    narrate("\(losesCommits ? "the store loses commits" : "both processes crash")\(store.hasCrashed ? " during a write" : "")")
+    owners = [:]
+    try store.crash(losesCommits: losesCommits) { processes = [] }
   }
 
-  /// Copies the databases and their logs in their present state. SQLite creates the log's index (`-shm`) again.
-  /// (Copying would release the locks of other processes, but there are none.)
-  private func copyFiles() -> String {
-    snapshots += 1
-    let target = "\(root)/\(snapshots)"
-    let manager = FileManager.default
-    try? manager.createDirectory(atPath: "\(target)/\(sink.rawValue)", withIntermediateDirectories: true)
-    for name in (try? manager.contentsOfDirectory(atPath: "\(directory)/\(sink.rawValue)")) ?? []
-    where !name.hasSuffix("-shm") {
-      try? manager.copyItem(
-        atPath: "\(directory)/\(sink.rawValue)/\(name)", toPath: "\(target)/\(sink.rawValue)/\(name)")
-    }
-    return target
-  }
-
-  /// Both processes crash. The files return to the snapshot, or stay as they are if there is none.
-  private func restart(cutsPower: Bool) throws {
-    if cutsPower { counters.powerLosses += 1 } else { counters.crashes += 1 }
-    narrate("both processes \(cutsPower ? "lose power" : "crash")\(snapshot == nil ? "" : " during a write")")
-    let files = snapshot ?? copyFiles()
-    snapshot = nil
-    fuse = nil
-    owners = [[:], [:]]
-    try? FileManager.default.removeItem(atPath: directory)
-    directory = files
-    if cutsPower { try damageLogs() }
-  }
-
-  /// After a power loss, only a part of the unsynced data may exist. So each database's log ends at any position, or
-  /// lacks a page.
-  private func damageLogs() throws {
-    let folder = "\(directory)/\(sink.rawValue)"
-    for name in try FileManager.default.contentsOfDirectory(atPath: folder).sorted() where name.hasSuffix("-wal") {
-      var data = try Data(contentsOf: URL(fileURLWithPath: "\(folder)/\(name)"))
-      if data.isEmpty { continue }
-      let place = Int(random.next() % UInt64(data.count))
-      if random.chance(0.5) {
-        data = data.prefix(place)
-      } else {
-        data.replaceSubrange(place..<min(data.count, place + 4096), with: Data(count: min(4096, data.count - place)))
-      }
-      try data.write(to: URL(fileURLWithPath: "\(folder)/\(name)"))
-    }
-  }
-
-  /// The brokers lose the log's end, so the files are ahead of the log. Then the log gets other records.
+  /// The brokers lose the log's end, so the results are ahead of the log. Then the log gets other records.
   private func loseLog() throws {
     counters.lostLogEnds += 1
     narrate("the brokers lose the log's end")
-    try restart(cutsPower: false)
+    try crash(losesCommits: false)
     for partition in partitions { log.cut(partition, keeping: 0.5 + Double(random.next() % 50) / 100) }
     for partition in committed.keys { committed[partition] = min(committed[partition] ?? 0, log.end(partition)) }
     for _ in 0...(random.next() % 200) { crowd.act(on: &log) }
   }
 
-  private func readToTheEnd(_ partition: PartitionName) throws -> Bool {
-    try claim(0, partition)
-    guard var owner = owners[0].removeValue(forKey: partition) else { return false }
+  private func readToTheEnd() throws {
     // More rounds would mean an endless loop.
-    for _ in 0..<10_000 {
-      let records = log.read(partition, from: owner.position, limit: 100)
-      if records.isEmpty { return owner.file.next == log.end(partition) }
-      owner.position = (records.last?.offset ?? 0) + 1
-      if try owner.file.apply(records) != .applied { owner.position = owner.file.position }
+    for _ in 0..<2000 {
+      try startProcesses()
+      let (writer, positions) = (processes[0].writer, processes[0].positions)
+      if let partition = partitions.first(where: { positions[$0] == nil }) {
+        try claim(0, partition)
+        continue
+      }
+      for (partition, position) in positions {
+        let records = log.read(partition, from: position, limit: 100)
+        guard let last = records.last else { continue }
+        (processes[0].held[partition], processes[0].positions[partition]) = (records, last.offset + 1)
+      }
+      if processes[0].held.isEmpty, partitions.allSatisfy({ writer.offsets(of: $0)?.next == log.end($0) }) { return }
+      try write(0)
     }
-    return false
+    throw Broken(promise: "C2: the results do not come to the log's end")
   }
 }

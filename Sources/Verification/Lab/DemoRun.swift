@@ -208,7 +208,7 @@ public final class DemoRun: Sendable {
       deliveries: deliveries, sent: sent, traffic: traffic, start: load.start, seconds: options.durationSeconds,
       kill: faults.kill, restart: faults.restart)
     if let consumers {
-      var check = ResultsCheck(bootstrapServers: servers, directory: consumers.directory.path, sinks: options.sinks)
+      var check = ResultsCheck(bootstrapServers: servers, results: .files(consumers.directory.path), sinks: options.sinks)
       check.limit = limit
       try await check.waitUntilCurrent(traffic.counts, limit: Self.limit) { left in
         show("waiting for the consumers, \(left) records to go", load, producer)

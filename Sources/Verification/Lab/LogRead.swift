@@ -11,7 +11,7 @@ enum LogRead {
   static func each(
     _ partitions: [PartitionName], bootstrapServers: String, _ body: (ConsumedRecord) -> Bool
   ) throws(ClientError) {
-    try each(named: partitions.map { ($0.topic.name, $0.partition) }, bootstrapServers: bootstrapServers, body)
+    try each(named: partitions.map { ($0.topic.nameInCluster, $0.partition) }, bootstrapServers: bootstrapServers, body)
   }
 
   /// The same for any topics.

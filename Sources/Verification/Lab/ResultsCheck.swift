@@ -1,5 +1,4 @@
 import Checker
-import CheckerInput
 import Database
 import KafkaClient
 import Sinks
@@ -29,15 +28,14 @@ public struct ResultsCheck: Sendable {
   }
 
   let bootstrapServers: String
-  /// The directory with the sinks' folders.
-  let directory: String
+  let results: ResultPlace
   let sinks: [Sink]
   /// Nil if the check may take as long as it needs.
   var limit: RunLimit?
 
-  public init(bootstrapServers: String, directory: String, sinks: [Sink] = Sink.allCases) {
+  public init(bootstrapServers: String, results: ResultPlace, sinks: [Sink] = Sink.allCases) {
     self.bootstrapServers = bootstrapServers
-    self.directory = directory
+    self.results = results
     self.sinks = sinks
   }
 
@@ -45,7 +43,7 @@ public struct ResultsCheck: Sendable {
   /// the slowest consumer still lacks.
   func waitUntilCurrent(_ counts: PartitionCounts, limit: Duration, report: (Int64) -> Void) async throws {
     let log = try await ranges(of: PartitionNumbers(counts).names)
-    let reader = SocialReader(directory: directory)
+    let reader = SocialReader(results)
     let deadline = ContinuousClock.now + limit
     while ContinuousClock.now < deadline {
       let left = try await WorkerThread.run { () throws(DatabaseError) in try missing(from: log, reader) }
@@ -70,34 +68,57 @@ public struct ResultsCheck: Sendable {
     return most
   }
 
-  /// Checks every partition, two at a time. `report` gets the number of finished partitions.
+  /// Checks every partition, on two threads. `report` gets the number of finished partitions.
   public func run(
     _ counts: PartitionCounts, report: @Sendable (_ done: Int, _ all: Int) -> Void = { _, _ in }
   ) async throws -> [Finding] {
     let partitions = PartitionNumbers(counts).names
     let logs = try await ranges(of: partitions)
-    return try await withThrowingTaskGroup(of: [Finding].self) { group in
-      var rest = partitions[...]
+    var snapshots: [Sink: PostgresSnapshot] = [:]
+    if let store = results.database {
+      for sink in sinks { snapshots[sink] = try await WorkerThread.run { try PostgresSnapshot(sink, in: store) } }
+    }
+    var (findings, sums) = ([Finding](), [Sink: SharedCounts]())
+    try await withThrowingTaskGroup(of: [PartitionCheck.Result].self) { [snapshots] group in
+      var rest = Self.groups(partitions, logs)[...]
       func startNext() {
-        guard let partition = rest.popFirst(), let log = logs[partition] else { return }
-        group.addTask { try await WorkerThread.run { try check(partition, counts, log) } }
+        guard let some = rest.popFirst() else { return }
+        group.addTask { try await WorkerThread.run { try check(some, counts, logs, snapshots) } }
       }
       for _ in 0..<2 { startNext() }
-      var findings: [Finding] = []
       var done = 0
-      while let found = try await group.next() {
-        findings += found
-        done += 1
+      while let results = try await group.next() {
+        findings += results.flatMap(\.findings)
+        for (sink, part) in results.flatMap(\.counts) { sums[sink, default: SharedCounts()].add(part) }
+        done += results.count
         report(done, partitions.count)
         startNext()
       }
-      return findings.sorted { ($0.sink.place, $0.partition) < ($1.sink.place, $1.partition) }
     }
+    findings.sort { ($0.sink.place, $0.partition) < ($1.sink.place, $1.partition) }
+    for (sink, snapshot) in snapshots where findings.allSatisfy({ $0.sink != sink || $0.isChecked }) {
+      guard let first = findings.firstIndex(where: { $0.sink == sink }), findings[first].difference == nil else { continue }
+      findings[first].difference = sums[sink]?.difference(from: snapshot.counts, clock: snapshot.clock)
+        .map { "the counts of all partitions, \($0)" }
+    }
+    return findings
+  }
+
+  /// Small partitions are read together, because a client takes longer to start than to read one.
+  private static func groups(_ partitions: [PartitionName], _ logs: [PartitionName: Range<Int64>]) -> [[PartitionName]] {
+    var (groups, size) = ([[PartitionName]](), Int.max / 2)
+    for partition in partitions {
+      let count = (logs[partition]?.count ?? 0) + 100
+      if size + count > 50_000 { (groups, size) = (groups + [[]], 0) }
+      groups[groups.count - 1].append(partition)
+      size += count
+    }
+    return groups
   }
 
   /// The present offsets of each partition's log.
   func ranges(of partitions: [PartitionName]) async throws(LabError) -> [PartitionName: Range<Int64>] {
-    let places = partitions.map { TopicPartition($0.topic.name, PartitionID($0.partition)) }
+    let places = partitions.map { TopicPartition($0.topic.nameInCluster, PartitionID($0.partition)) }
     let starts: [TopicPartition: Int64]
     let ends: [TopicPartition: Int64]
     do throws(BrokerError) {
@@ -117,64 +138,30 @@ public struct ResultsCheck: Sendable {
     return ranges
   }
 
-  /// Reads the log once, and compares each sink's tables when it reaches their offset. Blocks the thread.
+  /// Reads the log once. Blocks the thread.
   private func check(
-    _ partition: PartitionName, _ counts: PartitionCounts, _ log: Range<Int64>
-  ) throws -> [Finding] {
-    var findings: [Finding] = []
-    var waiting: [(sink: Sink, contents: PartitionContents)] = []
-    for sink in sinks where sink.topics.contains(partition.topic) {
-      let contents = try PartitionContents(sink, partition, in: directory)
-      let next = contents?.next ?? log.lowerBound
-      var finding = Finding(sink: sink, partition: partition, next: next, missing: max(0, log.upperBound - next))
-      finding.logStartIsGone = log.lowerBound > 0 && contents != nil
-      finding.isOutdated = contents?.isOutdated ?? false
-      findings.append(finding)
-      if let contents, finding.isChecked { waiting.append((sink, contents)) }
-    }
-    waiting.sort { $0.contents.next < $1.contents.next }
-    // An operator may have told one consumer to skip a record that the others have processed.
-    var folds: [Set<String>: Expected] = [:]
-    for (_, contents) in waiting {
-      folds[contents.skipped] = Expected(
-        topic: partition.topic.name, partition: partition.partition, partitions: counts[partition.topic],
-        grammar: .platform)
-    }
-    // A loop over the dictionary's own keys would make each change copy all events.
-    let skips = Array(folds.keys)
-    func compare(upTo offset: Int64) {
-      while let (sink, contents) = waiting.first, contents.next <= offset {
-        waiting.removeFirst()
-        guard let index = findings.firstIndex(where: { $0.sink == sink }) else { continue }
-        findings[index].difference = folds[contents.skipped]?.difference(
-          of: sink.rawValue, contents.tables, clock: contents.clock)
+    _ partitions: [PartitionName], _ counts: PartitionCounts, _ logs: [PartitionName: Range<Int64>],
+    _ snapshots: [Sink: PostgresSnapshot]
+  ) throws -> [PartitionCheck.Result] {
+    var checks: [PartitionName: PartitionCheck] = [:]
+    for partition in partitions {
+      let contents = try sinks.filter { $0.topics.contains(partition.topic) }.map { sink in
+        guard case .files(let directory) = results else { return (sink, try snapshots[sink]?.contents(of: partition)) }
+        return (sink, try PartitionContents(sink, partition, in: directory))
       }
+      checks[partition] = PartitionCheck(
+        partition, counts, log: logs[partition] ?? 0..<0, contents, sharesCounts: results.database != nil)
     }
-    var lastRecord: Int64 = -1
-    try LogRead.each([partition], bootstrapServers: bootstrapServers) { record in
-      lastRecord = record.offset
-      compare(upTo: record.offset)
-      if waiting.isEmpty || limit?.hasPassed ?? false { return false }
-      let fields = record.value.flatMap { RecordFields.of($0) }
-      for skipped in skips {
-        folds[skipped]?.read(
-          offset: record.offset, timestamp: record.timestamp,
-          fields: skipped.contains("\(record.offset)") ? nil : fields)
-      }
-      return true
+    let topics = Dictionary(uniqueKeysWithValues: SocialTopic.allCases.map { ($0.nameInCluster, $0) })
+    var open = Set(partitions)
+    try LogRead.each(partitions, bootstrapServers: bootstrapServers) { record in
+      let partition = PartitionName(topics[record.topic] ?? .userActions, record.partition)
+      if checks[partition]?.read(record) != true { open.remove(partition) }
+      return !open.isEmpty && !(limit?.hasPassed ?? false)
     }
     try limit?.check()
-    compare(upTo: .max)
-    // Only markers and records of open or aborted transactions follow.
-    for index in findings.indices where findings[index].isChecked && findings[index].next > lastRecord {
-      findings[index].missing = 0
-    }
-    return findings
+    return checks.values.map { $0.finish() }
   }
-}
-
-extension PartitionContents {
-  fileprivate var skipped: Set<String> { tables["skip"] ?? [] }
 }
 
 extension Sink {

@@ -60,9 +60,11 @@ final class MemorySource: RecordSource {
 
   func commit(_ offsets: [GroupMember.Partition: Int64]) { committed = offsets[Self.place] }
 
-  func range(of place: GroupMember.Partition, timeoutMilliseconds: Int32) throws(ClientError) -> Range<Int64> {
+  func ranges(of places: [GroupMember.Partition], timeoutMilliseconds: Int32) throws(ClientError)
+    -> [GroupMember.Partition: Range<Int64>]
+  {
     guard isReachable else { throw ClientError(code: -185, "no leader") }
-    return 0..<Int64(log.count)
+    return [Self.place: 0..<Int64(log.count)]
   }
 
   func partitionCount(ofTopic topic: Int, timeoutMilliseconds: Int32) -> Int32 { partitions }

@@ -42,8 +42,8 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
     let position = try #require(StreamPosition("120.118-400-88", partitions))
     #expect(position.next == [120, 118, 400, 88])
     var line: [UInt8] = []
-    position.writeID(partitions, to: &line)
-    #expect(String(decoding: line, as: UTF8.self) == "id: 120.118-400-88\n")
+    position.write(partitions, to: &line)
+    #expect(String(decoding: line, as: UTF8.self) == "120.118-400-88")
     for text in [
       "", "-", "1-2-3", "1.2.3-4-5", "1.2-3-4-5", "1.-2-3-4", "1.x-2-3", "1.+2-3-4", "9999999999999999999.1-2-3",
     ] {

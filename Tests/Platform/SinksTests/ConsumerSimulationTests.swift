@@ -34,3 +34,14 @@ func aMistakeOutsideOfTheFilesIsFound(_ mistake: ConsumerWorld.Mistake) {
   }
   Issue.record("80 seeds did not find \(mistake)")
 }
+
+/// `scripts/simulate --postgres` runs more seeds.
+@Test(arguments: 0..<2 as Range<UInt64>) func everyTableMatchesTheLogInPostgres(_ part: UInt64) {
+  var total = ConsumerCounters()
+  for seed in part * 15..<(part + 1) * 15 {
+    let outcome = DatabaseSimulation(seed: seed).run()
+    #expect(outcome.violation == nil, "seed \(seed)")
+    total += outcome.counters
+  }
+  for (name, value) in total.all { #expect(value > 0, "\(name) never happened") }
+}

@@ -2,8 +2,8 @@ import Sinks
 import Social
 import Testing
 
-@Test func aLateEventDoesNotUndoANewerOne() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func aLateEventDoesNotUndoANewerOne(_ store: Store) throws {
+  let world = try World(store)
   let post = try world.add(2, .post(text: "hello"))
   let pairs: [(Event.Action, Event.Action)] = [
     (.like(post), .unlike(post)), (.share(post), .unshare(post)), (.follow(2), .unfollow(2)), (.mute(3), .unmute(3)),
@@ -31,8 +31,8 @@ import Testing
 }
 
 /// The first release gave the events of one request random ids of the same millisecond.
-@Test func withEqualTimesOrAFastClockTheLogDecides() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func withEqualTimesOrAFastClockTheLogDecides(_ store: Store) throws {
+  let world = try World(store)
   try world.send(Event(id: EventID(milliseconds: world.now, random: (9, 9)), user: 1, .follow(2)))
   try world.send(Event(id: EventID(milliseconds: world.now, random: (1, 1)), user: 1, .unfollow(2)))
   try world.send(Event(id: EventID(milliseconds: world.now + 90_000, random: (1, 1)), user: 1, .follow(3)))
@@ -40,8 +40,8 @@ import Testing
   #expect(try world.reader.followed(by: 1) == [])
 }
 
-@Test func aRetryCountsOnceAfterDays() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func aRetryCountsOnceAfterDays(_ store: Store) throws {
+  let world = try World(store)
   let post = world.event(1, .post(text: "once"))
   let view = world.event(2, .view(post.postID, milliseconds: 5))
   for _ in 0..<3 {
@@ -54,8 +54,8 @@ import Testing
   #expect(try world.timeline(1) == ["once"] && counts["post"] == 1 && counts["view"] == 1)
 }
 
-@Test func deletionsAndEditsHoldIfTheyArriveFirst() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func deletionsAndEditsHoldIfTheyArriveFirst(_ store: Store) throws {
+  let world = try World(store)
   let first = try world.add(2, .post(text: "first"))
   let (deleted, comment) = (
     world.event(1, .post(text: "secret @2 #oops")), world.event(1, .comment(first, text: "secret"))
@@ -71,8 +71,8 @@ import Testing
   #expect(try world.differences() == [])
 }
 
-@Test func anImportNotifiesNobodyAndUndoesNothing() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func anImportNotifiesNobodyAndUndoesNothing(_ store: Store) throws {
+  let world = try World(store)
   var past = users(1...6).map { world.event($0, .post(text: "old #news @9")) }
   past += [
     world.event(2, .like(past[0].postID)), world.event(2, .follow(1)),

@@ -3,8 +3,9 @@ import Social
 import Testing
 
 /// Ada and Bob follow and answer each other, and Eve shares what they write. Then Ada does something about Bob.
-@Test(arguments: [Bond.Kind.block, .mute]) func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind) throws {
-  let world = World()
+@Test(arguments: [Bond.Kind.block, .mute], Store.allCases)
+func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
+  let world = try World(store)
   let (ada, bob, eve) = (user("ada"), user("bob"), user("eve"))
   let posts = try [ada, bob, eve].map { try world.add($0, .post(text: "by \($0)")) }
   for (one, other, post) in [(ada, bob, posts[1]), (bob, ada, posts[0])] {
@@ -39,8 +40,8 @@ import Testing
   #expect(try traces(of: bob, for: ada) == before && world.differences() == [])
 }
 
-@Test func aProfileCountsAndChangesInParts() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func aProfileCountsAndChangesInParts(_ store: Store) throws {
+  let world = try World(store)
   try world.add(1, .profile([.name: "Ada", .handle: "ada", .picture: "https://example.org/a.png"]))
   try world.add(1, .profile([.name: "Ada L.", .picture: ""]))
   let post = try world.add(1, .post(text: "one"))
@@ -56,8 +57,8 @@ import Testing
   #expect(try world.reader.profile(of: 3) == nil)
 }
 
-@Test func aMentionNotifiesItsUserOnce() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func aMentionNotifiesItsUserOnce(_ store: Store) throws {
+  let world = try World(store)
   try world.add(1, .profile([.handle: "Ada"]))
   for (copycat, handle) in [(2, "ada"), (3, "1")] as [(UserID, String)] {
     try world.add(copycat, .profile([.handle: handle]))
@@ -76,8 +77,8 @@ import Testing
   #expect(try world.inbox(user("grace")) == [] && world.differences() == [])
 }
 
-@Test func anEditChangesTheTextEverywhere() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func anEditChangesTheTextEverywhere(_ store: Store) throws {
+  let world = try World(store)
   for person in users(1...5) {
     var event = world.event(person, .post(text: "a tpyo #wrong"))
     event.attachments = Array(#"[ {"w": 1.50} ]"#.utf8)
@@ -89,8 +90,8 @@ import Testing
   #expect(try world.reader.trends(minutes: 5, now: world.now).map(\.tag) == ["right"])
 }
 
-@Test func sharesCountPeopleAndCanBeUndone() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func sharesCountPeopleAndCanBeUndone(_ store: Store) throws {
+  let world = try World(store)
   let post = try world.add(1, .post(text: "original"))
   let shares = try (0..<3).map { _ in try world.add(2, .share(post)) }
   try world.add(4, .follow(3))
@@ -101,15 +102,16 @@ import Testing
   #expect(try world.post(post)?.shares == 0 && world.timeline(2) == [] && world.inbox(1) == [])
 }
 
-@Test func reactionsToAPostThatNeverExistedNotifyNobody() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func reactionsToAPostThatNeverExistedNotifyNobody(_ store: Store) throws {
+  let world = try World(store)
   try world.add(1, .post(text: "real"))
   try world.add(2, .like(world.event(1, .post(text: "never sent")).postID))
   #expect(try world.inbox(1) == [])
 }
 
-@Test(arguments: [1, 2, 5]) func pagesAreFullAndHaveNothingTwice(_ limit: Int) throws {
-  let world = World()
+@Test(arguments: [1, 2, 5], Store.allCases)
+func pagesAreFullAndHaveNothingTwice(_ limit: Int, _ store: Store) throws {
+  let world = try World(store)
   for friend: UserID in [2, 3] { try world.add(1, .follow(friend)) }
   try world.add(1, .mute(9))
   let mine = try (0..<6).map { try world.add(1, .post(text: "word \($0)")) }

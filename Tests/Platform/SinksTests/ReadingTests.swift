@@ -3,8 +3,8 @@ import Sinks
 import Social
 import Testing
 
-@Test func aTimelineHasPostsAndSharesOfFollowedUsers() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func aTimelineHasPostsAndSharesOfFollowedUsers(_ store: Store) throws {
+  let world = try World(store)
   let old = try world.add(2, .post(text: "old"))
   let stranger = try world.add(9, .post(text: "stranger"))
   let mine = try world.add(1, .post(text: "mine"))
@@ -29,8 +29,8 @@ import Testing
 }
 
 /// Posts that have not arrived yet are not deleted.
-@Test func theResultsKnowWhatWasDeleted() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func theResultsKnowWhatWasDeleted(_ store: Store) throws {
+  let world = try World(store)
   let posts = try (0..<3).map { _ in try world.add(2, .post(text: "x")) }
   try world.add(2, .delete(posts[1]))
   let later = PostID(author: 2, id: EventID(milliseconds: world.now + 1, random: (0, 0)))
@@ -41,8 +41,8 @@ import Testing
   #expect(try world.reader.gone([2, 3]) == [2])
 }
 
-@Test func aDeletedAccountIsNeitherFollowedNorNotified() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func aDeletedAccountIsNeitherFollowedNorNotified(_ store: Store) throws {
+  let world = try World(store)
   for friend: UserID in [2, 3, 4, 5] { try world.add(1, .follow(friend)) }
   try world.add(1, .mute(4))
   #expect(try world.reader.notifications(of: 3, limit: 5).items.count == 1)
@@ -51,8 +51,8 @@ import Testing
   #expect(try world.reader.notifications(of: 3, limit: 5).items.isEmpty)
 }
 
-@Test func usersSeeTheirOwnLikesAndShares() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func usersSeeTheirOwnLikesAndShares(_ store: Store) throws {
+  let world = try World(store)
   let posts = try users(2...5).map { try world.add($0, .post(text: "by \($0)")) }
   try world.add(1, .like(posts[0]))
   try world.add(1, .like(posts[1]))
@@ -65,8 +65,8 @@ import Testing
   #expect(try world.post(posts[0])?.marks == nil)
 }
 
-@Test func pagesOfATimelineShowEverythingOnce() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func pagesOfATimelineShowEverythingOnce(_ store: Store) throws {
+  let world = try World(store)
   var posts: [PostID] = []
   for friend in users(2...6) { try world.add(1, .follow(friend)) }
   for number: Int64 in 0..<40 { posts.append(try world.add(UserID(number: 2 + number * number % 5), .post(text: "\(number)"))) }
@@ -80,8 +80,8 @@ import Testing
   #expect(shown == posts.reversed())
 }
 
-@Test func searchAcceptsAnyText() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func searchAcceptsAnyText(_ store: Store) throws {
+  let world = try World(store)
   let rain = try world.add(7, .post(text: "Rain in the city #Weather"))
   let sun = try world.add(8, .post(text: "\"sun\" AND rain* NOT 7 #weather"))
   let umlaut = try world.add(8, .post(text: "Größe OR nothing"))
@@ -105,8 +105,8 @@ import Testing
   #expect(try found("").count == 3)
 }
 
-@Test func pagesOfASearchShowEverythingOnce() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func pagesOfASearchShowEverythingOnce(_ store: Store) throws {
+  let world = try World(store)
   var posts: [PostID] = []
   for number: Int64 in 1...30 { posts.append(try world.add(UserID(number: number * number % 7 + 1), .post(text: "rain \(number)"))) }
   var shown: [PostID] = []
@@ -121,8 +121,8 @@ import Testing
   for text in ["", "1", "1-", "a-b", "1-2.", "99999999999-1"] { #expect(SearchPosition(text) == nil) }
 }
 
-@Test func anInboxCountsPeople() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func anInboxCountsPeople(_ store: Store) throws {
+  let world = try World(store)
   let post = try world.add(1, .post(text: "mine"))
   let gone = try world.add(1, .post(text: "gone"))
   for fan: UserID in [2, 3, 4, 5, 6] { try world.add(fan, .like(post)) }
@@ -142,7 +142,7 @@ import Testing
 /// The timeline's consumer may be late or dead. A new post must not count as deleted then, and a deleted one must not
 /// return.
 @Test func anInboxNeedsNoOtherConsumer() throws {
-  let world = World()
+  let world = try World(.files)
   let post = try world.add(1, .post(text: "mine"))
   let gone = try world.add(1, .post(text: "gone"))
   try world.add(2, .like(post))
@@ -156,8 +156,8 @@ import Testing
   #expect(try world.reader.notifications(of: 3, limit: 10).items.isEmpty)
 }
 
-@Test func trendsAreTagsAboveTheirUsualRate() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func trendsAreTagsAboveTheirUsualRate(_ store: Store) throws {
+  let world = try World(store)
   for user in users(1...6) { try world.add(user, .post(text: "#rain and #sun")) }
   for user in users(7...9) { try world.add(user, .post(text: "#rain #rare")) }
   // A tag that only one person uses is not a trend.
@@ -171,8 +171,8 @@ import Testing
   #expect(try world.reader.trends(minutes: 5, now: world.now).map(\.tag) == ["rain", "sun"])
 }
 
-@Test func recommendationsComeFromPeopleWithTheSameTaste() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func recommendationsComeFromPeopleWithTheSameTaste(_ store: Store) throws {
+  let world = try World(store)
   // Two groups: people 100… follow authors 1 to 5, and others follow five other authors.
   for person: Int64 in 0..<12 {
     for author: Int64 in 1...5 where (person + author) % 4 > 0 {

@@ -3,8 +3,8 @@ import Sinks
 import Social
 import Testing
 
-@Test func aSearchFindsTheWordInEveryScriptAndSpelling() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func aSearchFindsTheWordInEveryScriptAndSpelling(_ store: Store) throws {
+  let world = try World(store)
   let cases: [(text: String, queries: [String])] = [
     ("来週は大阪で新しいMacを買います", ["大阪", "阪", "mac", "新しいmac", "ます"]), ("我在咖啡馆看书", ["咖啡馆", "书"]),
     ("เช้านี้กินข้าวเหนียว", ["ข้าว", "เหนียว", "ก"]), ("내일 학교에서 만나요", ["학교", "교"]), ("ខ្ញុំចូលចិត្តកាហ្វេ", ["កាហ្វេ"]),
@@ -29,15 +29,15 @@ import Testing
   ("pet 🐈", "pet 🐕", "pet 🐈"), ("🐈", "🐈‍⬛", "🐈"), ("🇩🇪", "🇮🇩🇪🇸", "🇩🇪"), ("#york", "#new_york york #yorkshire", "#york"),
   ("#road_trip", "#road #trip", "#road_trip"), ("#東京", "#東京都 東京", "#東京"),
   ("#setup", "https://a.example/#setup", "#setup"),
-])
-func aSearchFindsNoOtherWord(_ text: String, _ other: String, _ query: String) throws {
-  let world = World()
+], Store.allCases)
+func aSearchFindsNoOtherWord(_ texts: (String, String, String), _ store: Store) throws {
+  let (world, (text, other, query)) = (try World(store), texts)
   for text in [text, other] { try world.add(1, .post(text: text)) }
   #expect(try world.search(query) == [text])
 }
 
-@Test func commentsAreFoundByTheirWords() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func commentsAreFoundByTheirWords(_ store: Store) throws {
+  let world = try World(store)
   let post = try world.add(1, .post(text: "Where shall we eat?"))
   let comment = try world.add(2, .comment(post, text: "In the park #picnic"))
   #expect(try world.reader.search("#picnic", limit: 5).items.map(\.about) == [post])
@@ -46,16 +46,16 @@ func aSearchFindsNoOtherWord(_ text: String, _ other: String, _ query: String) t
   #expect(try world.search("#picnic") == [])
 }
 
-@Test func authorsAreFoundByIDOrHandle() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func authorsAreFoundByIDOrHandle(_ store: Store) throws {
+  let world = try World(store)
   for name in ["ada", "Ada", "ada.l", "007", "7", "did:plc:x"] { try world.add(user(name), .post(text: "by \(name)")) }
   for name in ["ada", "Ada", "007", "7", "did:plc:x"] { #expect(try world.search("from:\(name)") == ["by \(name)"]) }
   try world.add(7, .profile([.handle: "Seven"]))
   #expect(try world.search("from:@seven") == ["by 7"] && world.search("from:7 *") == [])
 }
 
-@Test func latePostsStandAtTheirOwnTime() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func latePostsStandAtTheirOwnTime(_ store: Store) throws {
+  let world = try World(store)
   let late = world.event(1, .post(text: "rain one"))
   world.wait(hours: 5)
   try world.add(1, .post(text: "rain two"))
@@ -64,7 +64,7 @@ func aSearchFindsNoOtherWord(_ text: String, _ other: String, _ query: String) t
 }
 
 @Test func anotherVersionOfICUHidesNoPost() throws {
-  let world = World()
+  let world = try World(.files)
   let post = try world.add(2, .post(text: "雨の日"))
   let partition = PartitionName(.userActions, 0)
   try Connection(path: world.folder.path + "/search-index/user-actions-0.1.db", .write)
@@ -79,8 +79,8 @@ func aSearchFindsNoOtherWord(_ text: String, _ other: String, _ query: String) t
   #expect(try file.apply([deletion]) == .applied && world.search("雨") == [])
 }
 
-@Test func spellingsOfATagAreOneTrend() throws {
-  let world = World()
+@Test(arguments: Store.allCases) func spellingsOfATagAreOneTrend(_ store: Store) throws {
+  let world = try World(store)
   for (person, tag) in zip(users(1...6), ["#İzmir", "#izmir", "#IZMIR", "＃ｉｚｍｉｒ", "#Izmír", "#izmi\u{301}r"]) {
     try world.add(person, .post(text: tag))
     try world.add(9, .post(text: tag + "2"))

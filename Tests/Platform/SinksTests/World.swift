@@ -3,14 +3,34 @@ import Sinks
 import Social
 import Testing
 
+enum Store: CaseIterable { case files, database }
+
 /// A small platform: every event goes through all sinks, over two partitions, and the reader then answers queries.
 final class World {
   let folder = TemporaryFolder()
+  let database: PostgresStore?
   let start: Int64 = 1_750_000_000_000
-  lazy var reader = SocialReader(directory: folder.path)
+  lazy var reader = SocialReader(database.map(ResultPlace.database) ?? .files(folder.path))
   private(set) var log = MemoryLog()
   private var count: Int64 = 0
-  private var files: [Sink: [PartitionName: PartitionFile]] = [:]
+  private var writers: [Sink: any ResultWriter] = [:]
+
+  init(_ store: Store) throws {
+    database = store == .database ? try TemporaryPostgres.newStore() : nil
+    for sink in Sink.allCases {
+      try database?.prepare(sink, counts: MemoryLog.counts, cluster: "test", mayBegin: true)
+      let writer: any ResultWriter =
+        try database.map { try PostgresWriter($0.generations(of: sink)[0], in: $0) }
+        ?? FileWriter(sink, counts: MemoryLog.counts, directory: folder.path)
+      #expect(writer.claim(Dictionary(uniqueKeysWithValues: Self.partitions(of: sink).map { ($0, 0..<0) })).isEmpty)
+      if let database { try database.advance(database.generations(of: sink)) }
+      writers[sink] = writer
+    }
+  }
+
+  private static func partitions(of sink: Sink) -> [PartitionName] {
+    PartitionNumbers(MemoryLog.counts).names.filter { sink.topics.contains($0.topic) }
+  }
 
   var now: Int64 { start + count * 1000 }
 
@@ -30,13 +50,9 @@ final class World {
     let route = event.route(MemoryLog.counts)
     let name = PartitionName(route.topic, route.partition)
     log.append(event.json, timestamp: now, to: name)
-    for sink in Sink.allCases where sink.topics.contains(route.topic) {
-      let file =
-        try files[sink]?[name]
-        ?? PartitionFile.claim(sink, of: name, counts: MemoryLog.counts, log: 0..<0, in: folder.path)
-      files[sink, default: [:]][name] = file
-      let outcome = try file.apply(log.read(name, from: file.position, limit: 1))
-      #expect(outcome == .applied && file.asideCount == 0)
+    for (sink, writer) in writers where sink.topics.contains(route.topic) {
+      let records = log.read(name, from: writer.offsets(of: name)?.position ?? 0, limit: 1)
+      #expect(try writer.apply([name: records])[name]?.get() == .applied)
     }
     return event.postID
   }
@@ -54,8 +70,9 @@ final class World {
 
   /// Where the checker disagrees with the tables.
   func differences() throws -> [String] {
-    try files.flatMap { sink, files in
-      try files.keys.compactMap { try Verdict.violation(sink, $0, log, in: folder.path) }
+    try Sink.allCases.flatMap { sink in
+      if let database { return try [Verdict.violation(sink, log, in: database)].compactMap(\.self) }
+      return try Self.partitions(of: sink).compactMap { try Verdict.violation(sink, $0, log, in: folder.path) }
     }
   }
 }

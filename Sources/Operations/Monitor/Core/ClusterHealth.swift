@@ -99,7 +99,7 @@ public struct ClusterHealth: Sendable {
       observation.groups ?? [], isComplete: observation.groupsAreComplete, extents: observation.extents, at: at)
     model.transactions = heldReaders.observe(observation.transactions, at: at)
     model.platform = observation.platform.view
-    model.consumers = observation.platform.consumers?.map { one in one.adding(model.groups.first { $0.name == one.name }) }
+    model.consumers = observation.platform.consumers?.map { one in one.adding(model.groups.first { $0.name == one.group ?? one.name }) }
     model.traffic.eventsOutPerSecond = groupProgress.consumedPerSecond
     model.brokers = brokerViews(observation)
     fillBytes(&model)

@@ -65,7 +65,7 @@ public struct ClusterModel: Codable, Sendable, Equatable {
 
   /// Without groups that read something and left. Their lag grows forever, and would hide that of the others.
   var readingGroups: [GroupView] {
-    groups.filter { group in group.progress != .ended || (consumers ?? []).contains { $0.name == group.name } }
+    groups.filter { group in group.progress != .ended || (consumers ?? []).contains { $0.group ?? $0.name == group.name } }
   }
 
   /// Whether the lag of a group is unknown, so that the total is unknown, too.

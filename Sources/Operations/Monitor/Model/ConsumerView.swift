@@ -6,8 +6,9 @@ public struct ConsumerView: Codable, Sendable, Equatable {
   /// The `state` of a consumer on another machine.
   public static let elsewhere = "unknown"
 
-  /// Also the name of its group.
   public var name: String
+  /// Its consumer group. Absent if no gateway has named it.
+  public var group: String?
   /// The state of its process: running, starting, paused, stopped, unknown.
   public var state: String
   /// According to a gateway's probe. Absent if no gateway answers.

@@ -4,6 +4,32 @@ public struct PlatformView: Codable, Sendable, Equatable {
   /// Absent unless consumers have set records aside in the last minutes.
   public var setAside: SetAside?
 
+  /// Absent if the results are in SQLite files.
+  public var database: Database?
+
+  /// PostgreSQL and the processes that use it, as one gateway sees them.
+  public struct Database: Codable, Sendable, Equatable {
+    public var servers: [Server]
+    /// Empty while there is no primary.
+    public var members: [Member]
+
+    public struct Server: Codable, Sendable, Equatable {
+      public var address: String
+      /// primary, standby or away.
+      public var role: String
+    }
+
+    public struct Member: Codable, Sendable, Equatable {
+      /// `gateway`, or a consumer's name.
+      public var part: String
+      /// Begins with its machine.
+      public var name: String
+      /// It has not reported for some seconds.
+      public var isSilent: Bool
+      public var errors: Int
+    }
+  }
+
   public struct Gateway: Codable, Sendable, Equatable {
     public enum State: String, Codable, Sendable, CaseIterable {
       /// It answers, and its probes are stored.

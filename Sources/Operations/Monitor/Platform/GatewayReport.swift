@@ -10,6 +10,7 @@ struct GatewayReport: Sendable, Equatable {
   var gateway: PlatformView.Gateway
   var consumers: [ConsumerView] = []
   var setAside: PlatformView.SetAside?
+  var database: PlatformView.Database?
   /// Nothing listens at its address.
   var wasRefused = false
 
@@ -43,6 +44,7 @@ struct GatewayReport: Sendable, Equatable {
     self.init(down: url, "")
     gateway = .init(url: url, state: state, trouble: isReady ? nil : Self.text(json["reason"]))
     consumers = (json["results"]?.array ?? []).map(Self.consumer)
+    database = json["database"].map(Self.database)
     if let aside = json["set_aside"], let count = aside["count"]?.integer, let partition = aside["partition"]?.integer,
       let offset = aside["offset"]?.integer, (0..<Int.max).contains(offset)
     {
@@ -52,10 +54,21 @@ struct GatewayReport: Sendable, Equatable {
     }
   }
 
+  private static func database(_ json: JSON) -> PlatformView.Database {
+    PlatformView.Database(
+      servers: (json["servers"]?.array ?? []).prefix(20).map { .init(address: text($0["address"]), role: text($0["role"])) },
+      members: (json["members"]?.array ?? []).prefix(500).map {
+        .init(
+          part: text($0["part"]), name: text($0["name"]), isSilent: $0["silent"]?.bool ?? false,
+          errors: $0["errors_total"]?.integer ?? 0)
+      })
+  }
+
   private static func consumer(_ json: JSON) -> ConsumerView {
     var consumer = ConsumerView(
       name: text(json["consumer"]), state: ConsumerView.elsewhere,
       setAside: json["set_aside_total"]?.integer.map(Int64.init), errors: json["errors_total"]?.integer ?? 0)
+    consumer.group = json["group"]?.string == nil ? nil : text(json["group"])
     consumer.behindMilliseconds = json["behind_ms"]?.double
     consumer.results = json["readable"]?.bool == false ? .unreadable : json["stale"]?.bool == true ? .stale : .current
     return consumer

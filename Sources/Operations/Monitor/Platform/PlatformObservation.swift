@@ -26,7 +26,9 @@ public struct PlatformObservation: Sendable, Equatable {
   /// Nil if no gateway is watched. Then the platform has no users, and no part in the verdict.
   var view: PlatformView? {
     guard !gateways.isEmpty else { return nil }
-    return PlatformView(gateways: gateways.map(\.gateway), setAside: gateways.compactMap(\.setAside).first)
+    // A gateway that is cut off knows less than the others.
+    let database = gateways.compactMap(\.database).max { $0.members.count < $1.members.count }
+    return PlatformView(gateways: gateways.map(\.gateway), setAside: gateways.compactMap(\.setAside).first, database: database)
   }
 
   /// The local consumers and those that gateways report. Of several reports about a consumer, the worst counts.
@@ -38,6 +40,8 @@ public struct PlatformObservation: Sendable, Equatable {
         continue
       }
       let known = all[index]
+      all[index].group = known.group ?? reported.group
+      all[index].setAside = known.setAside ?? reported.setAside
       all[index].behindMilliseconds = [known.behindMilliseconds, reported.behindMilliseconds].compactMap { $0 }.max()
       if known.results == nil || reported.results != .current { all[index].results = reported.results }
     }

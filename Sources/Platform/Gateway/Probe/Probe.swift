@@ -27,7 +27,7 @@ final class Probe {
   private let loop: EventLoop
   private let reader: SocialReader
   private let answers: Answers
-  private let directory: String
+  private var database: DatabaseWatch?
   private let say: @Sendable (String) -> Void
   private let failed: (ClientError) -> Void
   private var timer: (any Timer)?
@@ -38,15 +38,20 @@ final class Probe {
   /// Nil until the topics were found.
   var cluster: (producer: Producer, counts: PartitionCounts)?
 
-  /// `failed` is called when the producer has a permanent error.
+  var eachSecond: () -> Void = {}
+
+  /// Whether the gateway can answer reads, for load balancers.
+  var isReadable: Bool { database?.isAway != true && Sink.allCases.allSatisfy { core.results(of: $0).isReadable } }
+
+  /// `name` tells the gateway from others. `failed` is called when the producer has a permanent error.
   init(
-    _ loop: EventLoop, _ reader: SocialReader, _ answers: Answers, directory: String,
+    _ loop: EventLoop, _ reader: SocialReader, _ answers: Answers, name: String,
     say: @escaping @Sendable (String) -> Void, failed: @escaping (ClientError) -> Void
   ) {
     self.loop = loop
     self.reader = reader
     self.answers = answers
-    self.directory = directory
+    database = reader.place.database.map { DatabaseWatch($0, name: name) }
     self.say = say
     self.failed = failed
     timer = loop.timer { [weak self] in self?.tick() }
@@ -66,6 +71,7 @@ final class Probe {
   private func tick() {
     if let partition = core.tick(partitions: cluster?.counts[.userActions]) { write(to: partition) }
     readResults()
+    eachSecond()
   }
 
   private func write(to partition: PartitionName) {
@@ -94,16 +100,18 @@ final class Probe {
   private func readResults() {
     guard !isReading else { return }
     isReading = true
-    let (reader, directory, totals) = (reader, directory, asides.totals)
+    let (reader, database, totals) = (reader, database, asides.totals)
     loop.offload {
-      Sink.allCases.map { sink in
+      let readings = Sink.allCases.map { sink in
         let progress = try? reader.progress(of: sink)
         let grown = progress?.first { $0.value.asides > totals[sink]?[$0.key] ?? 0 }?.key
         return Reading(
           sink: sink, progress: progress, aside: grown.flatMap { try? reader.newestAside(of: sink, in: $0) },
-          errors: SinkErrors(of: sink, in: directory).count)
+          errors: reader.errors(of: sink).count)
       }
-    } then: { [self] readings in
+      return (readings, database?.renewed())
+    } then: { [self] readings, database in
+      self.database = database
       isReading = false
       for reading in readings { take(reading) }
     }
@@ -123,10 +131,11 @@ final class Probe {
 
   // MARK: - Report
 
-  /// Writes the members `results` and `set_aside` of `/health/ready`.
+  /// Writes the members `results`, `database` and `set_aside` of `/health/ready`.
   func report(to json: inout JSONWriter) {
     json.name("results")
     json.list(Sink.allCases) { report($1, to: &$0) }
+    database?.report(to: &json)
     json.name("set_aside")
     guard let (count, newest) = asides.recent(at: core.seconds) else { return json.value(.null) }
     json.open("{")
@@ -142,6 +151,7 @@ final class Probe {
     let results = core.results(of: sink)
     json.open("{")
     json.member("consumer", sink.rawValue)
+    json.member("group", database == nil ? sink.fileGroup : database?.groups[sink])
     json.member("behind_ms", results.behindMilliseconds)
     json.member("stale", results.isStale)
     json.member("readable", results.isReadable)

@@ -14,6 +14,12 @@ final class Listener {
   /// The number of events that were sent.
   private(set) var events = 0
 
+  /// Nil if ids are the positions themselves. It returns nil until the position has an id.
+  var shortID: ((StreamPosition) -> String?)?
+  /// The lines that wait for the id of the present position, and the entries that came after them.
+  private var unnamed: [UInt8]?
+  private var backlog: [StreamEntry] = []
+
   init(_ filter: StreamFilter, _ partitions: PartitionNumbers, at position: StreamPosition) {
     self.filter = filter
     self.partitions = partitions
@@ -21,6 +27,8 @@ final class Listener {
   }
 
   var waitingBytes: Int { waiting.count - sent }
+  /// Whether it waits for an id. Then call `resume` later.
+  var isStalled: Bool { unnamed != nil }
 
   /// Continues in the ring. False if the ring lacks records that this stream needs.
   func enter(_ ring: EventRing) -> Bool {
@@ -33,7 +41,7 @@ final class Listener {
   func hasNews(_ ring: inout EventRing) -> Bool {
     if waitingBytes > 0 { return true }
     guard var number else { return false }
-    while number < ring.end {
+    while number < ring.end, !isStalled {
       guard number >= ring.first else { return true }
       self.number = number + 1
       if take(ring[number]) { return true }
@@ -44,21 +52,44 @@ final class Listener {
 
   /// Processes the next entry, from the ring or the log. Returns whether to send it.
   func take(_ entry: StreamEntry) -> Bool {
+    guard !isStalled else {
+      backlog.append(entry)
+      return false
+    }
     // The stream has already seen it, perhaps at another gateway, where the order of partitions was different.
     guard entry.next > position.next[entry.partition] else { return false }
     position.next[entry.partition] = entry.next
     guard filter.takes(entry) else { return false }
     events += 1
-    position.writeID(partitions, to: &waiting)
-    waiting.append(contentsOf: entry.lines)
+    return send(entry.lines)
+  }
+
+  func resume() {
+    guard let lines = unnamed, send(lines) else { return }
+    let entries = backlog
+    backlog = []
+    for entry in entries { _ = take(entry) }
+  }
+
+  /// Puts the id of the present position before the lines. False if there is none yet.
+  private func send(_ lines: [UInt8]) -> Bool {
+    let id = shortID?(position)
+    unnamed = shortID != nil && id == nil ? lines : nil
+    guard !isStalled else { return false }
+    waiting.append(contentsOf: "id: ".utf8)
+    if let id { waiting.append(contentsOf: id.utf8) } else { position.write(partitions, to: &waiting) }
+    waiting.append(0x0a)
+    waiting.append(contentsOf: lines)
     return true
   }
+
+  /// Tells the client that it has missed events, and nobody knows which.
+  func sayGap() { _ = send(Array("event: gap\ndata: {}\n\n".utf8)) }
 
   /// Sends the position to a stream without events, so that the browser can continue from there. Browsers store an id
   /// even without data.
   func sayPosition() {
-    position.writeID(partitions, to: &waiting)
-    waiting.append(0x0a)
+    if !isStalled { _ = send([0x0a]) }
   }
 
   /// Writes as much as fits. Returns false if the ring has lost the next entry.

@@ -24,6 +24,10 @@ final class LogReader {
   private var nextTry: Int64 = 0
 
   private static let pause: Int64 = 500_000_000
+  private static let fewRequests = [
+    ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", "70"),
+    ClientSetting("topic.metadata.refresh.interval.ms", "3000"),
+  ]
 
   /// - Parameter position: the next offsets. If nil, `begin` asks for them.
   init(
@@ -31,8 +35,8 @@ final class LogReader {
     settings: [ClientSetting]
   ) throws(ClientError) {
     client = try GroupMember(
-      bootstrapServers: bootstrapServers, readingAlone: SocialTopic.allCases.map(\.name), onlyValues: true,
-      settings: settings)
+      bootstrapServers: bootstrapServers, readingAlone: SocialTopic.allCases.map(\.nameInCluster), onlyValues: true,
+      settings: settings + (partitions.counts.areMany ? Self.fewRequests : []))
     self.partitions = partitions
     waiting = partitions.names.map { .init(topic: $0.topic.rawValue, partition: $0.partition) }
     for (place, offset) in zip(waiting, position?.next ?? []) { positions[place] = offset }
@@ -45,8 +49,12 @@ final class LogReader {
   func begin(_ first: (PartitionName, Range<Int64>) -> Int64 = { _, log in log.upperBound }) -> [Start] {
     guard !waiting.isEmpty, MonotonicClock.nanoseconds >= nextTry else { return [] }
     var starts: [Start] = []
+    let all = try? client.ranges(of: waiting, timeoutMilliseconds: 1500)
+    let deadline = MonotonicClock.nanoseconds + Self.pause
     for place in waiting {
-      guard let log = try? client.range(of: place, timeoutMilliseconds: 500) else { break }
+      guard all != nil || MonotonicClock.nanoseconds < deadline,
+        let log = all?[place] ?? (try? client.range(of: place, timeoutMilliseconds: 500))
+      else { break }
       let (name, number) = find(place)
       if let old = positions[place] {
         let offset = min(max(old, log.lowerBound), log.upperBound)

@@ -25,9 +25,7 @@ struct StreamPosition: Equatable, Sendable {
     }
   }
 
-  /// Writes the line `id: …` of an event.
-  func writeID(_ partitions: PartitionNumbers, to bytes: inout [UInt8]) {
-    bytes.append(contentsOf: "id: ".utf8)
+  func write(_ partitions: PartitionNumbers, to bytes: inout [UInt8]) {
     for (number, offset) in next.enumerated() {
       if number > 0 {
         let isSameTopic = partitions.names[number].partition > 0
@@ -35,6 +33,5 @@ struct StreamPosition: Equatable, Sendable {
       }
       JSONWriter.write(offset, to: &bytes)
     }
-    bytes.append(0x0a)
   }
 }

@@ -14,6 +14,7 @@ final class Streams: @unchecked Sendable {
   private let loop: EventLoop
   private let reader: SocialReader
   private let bootstrapServers: String
+  private let marks: StreamMarks
   let partitions: PartitionNumbers
 
   private(set) var ring: EventRing
@@ -38,12 +39,13 @@ final class Streams: @unchecked Sendable {
   /// from another gateway.
   private static let maximumLead: Int64 = 100_000
 
-  init(_ loop: EventLoop, _ reader: SocialReader, bootstrapServers: String, _ partitions: PartitionNumbers) {
+  init(_ loop: EventLoop, _ reader: SocialReader, _ producer: Producer, bootstrapServers: String, _ partitions: PartitionNumbers) {
     self.loop = loop
     self.reader = reader
     self.bootstrapServers = bootstrapServers
     self.partitions = partitions
     ring = EventRing(partitions: partitions.count)
+    marks = StreamMarks(loop, producer, bootstrapServers: bootstrapServers, partitions)
   }
 
   /// Whether every partition has been read, so that streams can have a position.
@@ -56,37 +58,41 @@ final class Streams: @unchecked Sendable {
 
   // MARK: - Opening
 
+  /// Begins at the client's last position, or at the current end of the log.
   func answer(_ request: HTTPRequest, _ caller: Caller, _ responder: HTTPResponder) {
     do throws(Refusal) {
       let filter = try StreamFilter(request, caller)
-      let position = try position(request)
-      guard let viewer = filter.viewer else { return begin(filter, position, responder) }
-      let reader = reader
-      loop.offload {
-        Result { () throws(DatabaseError) in
-          let progress = try reader.progress(of: .timeline)
-          return (try reader.relations(of: viewer), progress)
+      guard let end = ring.position else { throw .notReady("some partitions of the log have not been read yet") }
+      guard let text = request.lastEventID, !text.isEmpty else { return prepare(filter, end, responder) }
+      if let position = StreamPosition(text, partitions) { return prepare(filter, position, responder) }
+      marks.read(text) { [self] reading in
+        switch reading {
+        case .position(let position): prepare(filter, position, responder)
+        case .expired: prepare(filter, end, hasGap: true, responder)
+        case .invalid: responder.respond(Refusal.invalid("Last-Event-ID", "must be the id of an event of this stream").response)
+        case .unreachable: responder.respond(Refusal.notReady("the stream's position cannot be read now").response)
         }
-      } then: { [self] result in
-        guard case .success(let (relations, progress)) = result else {
-          return responder.respond(Refusal.notReady("the user's blocks cannot be read now").response)
-        }
-        var filter = filter
-        filter.relations = relations
-        catchUp(&filter, progress)
-        begin(filter, position, responder)
       }
     } catch { responder.respond(error.response) }
   }
 
-  /// The client's last position, or the current end of the log.
-  private func position(_ request: HTTPRequest) throws(Refusal) -> StreamPosition {
-    guard let end = ring.position else { throw .notReady("some partitions of the log have not been read yet") }
-    guard let text = request.lastEventID, !text.isEmpty else { return end }
-    guard let position = StreamPosition(text, partitions) else {
-      throw .invalid("Last-Event-ID", "must be the id of an event of this stream")
+  private func prepare(_ filter: StreamFilter, _ position: StreamPosition, hasGap: Bool = false, _ responder: HTTPResponder) {
+    guard let viewer = filter.viewer else { return begin(filter, position, hasGap: hasGap, responder) }
+    let reader = reader
+    loop.offload {
+      Result { () throws(DatabaseError) in
+        let progress = try reader.progress(of: .timeline)
+        return (try reader.relations(of: viewer), progress)
+      }
+    } then: { [self] result in
+      guard case .success(let (relations, progress)) = result else {
+        return responder.respond(Refusal.notReady("the user's blocks cannot be read now").response)
+      }
+      var filter = filter
+      filter.relations = relations
+      catchUp(&filter, progress)
+      begin(filter, position, hasGap: hasGap, responder)
     }
-    return position
   }
 
   /// Adds the follows, mutes and blocks that are newer than the results.
@@ -98,13 +104,15 @@ final class Streams: @unchecked Sendable {
     }
   }
 
-  private func begin(_ filter: StreamFilter, _ position: StreamPosition, _ responder: HTTPResponder) {
+  private func begin(_ filter: StreamFilter, _ position: StreamPosition, hasGap: Bool, _ responder: HTTPResponder) {
     guard let stream = responder.pulledStream(retryMilliseconds: 1000) else { return }
     let listener = Listener(filter, partitions, at: position)
+    if partitions.count > StreamMarks.plainCount { listener.shortID = { [marks] in marks.id(of: $0) } }
     let id = ObjectIdentifier(listener)
     for (partition, offset) in position.next.enumerated() {
       if let end = ring.next[partition], offset > end + Self.maximumLead { listener.moveBack(partition, to: end) }
     }
+    if hasGap { listener.sayGap() }
     open[id] = (listener, stream)
     stream.next = { [unowned self, unowned listener] space in write(listener, to: space) }
     stream.rested = { [unowned listener] in listener.sayPosition() }
@@ -134,6 +142,16 @@ final class Streams: @unchecked Sendable {
     for (listener, stream) in open.values where stream.isResting && listener.hasNews(&ring) { stream.wake() }
   }
 
+  func take(_ reports: [DeliveryReport]) { if marks.take(reports) { resume() } }
+
+  /// Continues the streams that wait for a mark.
+  func resume() {
+    for (listener, stream) in open.values where listener.isStalled {
+      listener.resume()
+      if listener.waitingBytes > 0 { stream.wake() }
+    }
+  }
+
   private func write(_ listener: Listener, to space: UnsafeMutableRawBufferPointer) -> Int {
     var filled = 0
     let isInRing = listener.write(from: &ring, to: space, &filled)
@@ -152,7 +170,7 @@ final class Streams: @unchecked Sendable {
   /// Few streams can read from the log at once. Those whose clients are slow give up their places, and get one again
   /// when the client has read.
   private func replay(_ id: ObjectIdentifier) {
-    guard let (listener, stream) = open[id], replays[id] == nil, !waiting.contains(id),
+    guard let (listener, stream) = open[id], replays[id] == nil, !waiting.contains(id), !listener.isStalled,
       listener.waitingBytes < Self.replayBytes
     else { return }
     if replays.count == Self.maximumReplays, let slow = replays.first(where: { !$0.value.isReading }) {
@@ -171,7 +189,7 @@ final class Streams: @unchecked Sendable {
   }
 
   private func readMore(_ id: ObjectIdentifier) {
-    guard let replay = replays[id], !replay.isReading, let listener = open[id]?.listener,
+    guard let replay = replays[id], !replay.isReading, let listener = open[id]?.listener, !listener.isStalled,
       listener.waitingBytes < Self.replayBytes
     else { return }
     replays[id]?.isReading = true

@@ -22,29 +22,19 @@ extension SocialReader {
   /// period, so call it every few seconds and not for every visitor.
   public func trends(minutes: Int, now: Int64, limit: Int = 10) throws(DatabaseError) -> [Trend] {
     let minutes = Int64(min(max(1, minutes), 120))
-    return try read(.analytics) { files throws(DatabaseError) in
-      var people: [String: Int64] = [:]
-      var before: [String: Int64] = [:]
-      var shown: [String: String] = [:]
-      let first = now / AnalyticsTables.minute - minutes + 1
-      let hour = now / AnalyticsTables.hour
-      for file in files where file.partition.topic == .userActions {
-        // All events of a user are in one file, so we can add the numbers of people.
-        let uses = try file.statement(
-          "SELECT tag, count(DISTINCT user), min(shown) FROM tag_use WHERE minute >= ? AND minute < ? GROUP BY tag")
-        uses.bind(1, first)
-        uses.bind(2, first + minutes)
-        try uses.eachRow {
-          let key = uses.text(0)
-          people[key, default: 0] += uses.integer(1)
-          shown[key] = min(shown[key] ?? uses.text(2), uses.text(2))
-        }
-        let hours = try file.statement("SELECT tag, sum(n) FROM tag_hour WHERE hour >= ? AND hour < ? GROUP BY tag")
-        hours.bind(1, hour - 24)
-        hours.bind(2, hour)
-        try hours.eachRow { () throws(DatabaseError) in before[hours.text(0), default: 0] += hours.integer(1) }
-      }
-      return Self.trends(people, before, minutes: minutes, limit: limit).map {
+    let (first, hour) = (now / AnalyticsTables.minute - minutes + 1, now / AnalyticsTables.hour)
+    return try store.read(.analytics) { rows throws(DatabaseError) in
+      // All events of a user are in one partition, so we can add the numbers of people.
+      let uses = try rows.all(
+        "SELECT tag, count(DISTINCT user), min(shown) FROM tag_use WHERE minute >= ?1 AND minute < ?2 GROUP BY tag",
+        first, first + minutes
+      ) { (tag: $0.text(0), people: $0.integer(1), shown: $0.text(2)) }
+      let people = Dictionary(uses.map { ($0.tag, $0.people) }, uniquingKeysWith: +)
+      let shown = Dictionary(uses.map { ($0.tag, $0.shown) }, uniquingKeysWith: min)
+      let before = try rows.all(
+        "SELECT tag, CAST(sum(n) AS bigint) FROM tag_hour WHERE hour >= ?1 AND hour < ?2 GROUP BY tag", hour - 24, hour
+      ) { ($0.text(0), $0.integer(1)) }
+      return Self.trends(people, Dictionary(before, uniquingKeysWith: +), minutes: minutes, limit: limit).map {
         Trend(tag: shown[$0.tag] ?? $0.tag, people: $0.people, usual: $0.usual)
       }
     }
@@ -60,15 +50,13 @@ extension SocialReader {
 
   /// How often each type of event happened in the last minutes, including the current one.
   public func counts(minutes: Int, now: Int64) throws(DatabaseError) -> [String: Int64] {
-    try read(.analytics) { files throws(DatabaseError) in
-      var counts: [String: Int64] = [:]
-      for file in files {
-        let rows = try file.statement("SELECT type, sum(n) FROM amount WHERE minute > ? AND minute <= ? GROUP BY type")
-        rows.bind(1, now / AnalyticsTables.minute - Int64(min(max(1, minutes), 10_080)))
-        rows.bind(2, now / AnalyticsTables.minute)
-        try rows.eachRow { () throws(DatabaseError) in counts[rows.text(0), default: 0] += rows.integer(1) }
-      }
-      return counts
+    let last = now / AnalyticsTables.minute
+    return try store.read(.analytics) { rows throws(DatabaseError) in
+      let sums = try rows.all(
+        "SELECT type, CAST(sum(n) AS bigint) FROM amount WHERE minute > ?1 AND minute <= ?2 GROUP BY type",
+        last - Int64(min(max(1, minutes), 10_080)), last
+      ) { ($0.text(0), $0.integer(1)) }
+      return Dictionary(sums, uniquingKeysWith: +)
     }
   }
 }

@@ -98,7 +98,7 @@ struct Generation {
       cursor = Cursor(
         next: log.lowerBound, isReady: log.isEmpty, target: log.upperBound, partitions: Int64(partitions))
     }
-    if sink == .searchIndex { try SearchTables.renewTerms(connection) }
+    if sink == .searchIndex { try SearchFile.renewTerms(connection) }
     try cursor.write(connection)
     return cursor
   }

@@ -17,15 +17,6 @@ import Social
 ///
 /// Use it from one thread only. Release the object to release the partition.
 public final class PartitionFile {
-  public enum Outcome: Sendable, Equatable {
-    case applied
-    /// Continue to read at `position`, because offsets were missing or the results are being rebuilt.
-    case readAgain
-    case fenced
-  }
-
-  static let carefulCount = 1000
-
   public let sink: Sink
   public let partition: PartitionName
   private let folder: SinkDirectory
@@ -36,22 +27,18 @@ public final class PartitionFile {
   private var tables: PartitionTables
   private var admit: Statement
   private var finish: Statement
-  /// Whether the record before `next` was compared with the log.
-  private var isProven: Bool
-  /// Offsets that were missing in the last read.
-  private var hole: Range<Int64>?
+  private var continuity: Continuity
   /// Whether `tables` has data in memory from a transaction that was rolled back.
   private var isStale = false
-  /// How many records to write one at a time, because one may crash the process. Then `next` shows which one.
+  /// How many records to write one at a time.
   private var careful: Int
   /// Called between any two steps, so that tests can simulate a crash there.
   package var onStep: (() -> Void)?
   /// For tests of a full disk.
   package var connection: Connection { generation.connection }
 
-  /// The offset to read next. After a claim, this is one record before the first new one. This extra record proves that
-  /// the file was made from this log.
-  public var position: Int64 { isProven ? next : next - 1 }
+  /// The offset to read next.
+  public var position: Int64 { continuity.position(next: next) }
   /// The offset of the first record that is not in the tables. Commit it to Kafka, so that tools can show the lag.
   public var next: Int64 { generation.cursor.next }
   /// The number of records in this file that were set aside, because they are not valid events of this partition.
@@ -99,8 +86,8 @@ public final class PartitionFile {
     self.counts = counts
     self.log = log
     self.generation = generation
-    isProven = generation.cursor.tail == nil || flaw("results are not compared with their log")
-    careful = generation.isSuspicious ? Self.carefulCount : 0
+    continuity = Continuity(tail: generation.cursor.tail)
+    careful = generation.isSuspicious ? Continuity.carefulCount : 0
     let connection = generation.connection
     tables = try PartitionTables(connection, sink, partition, counts, generation.cursor)
     admit = try Self.admission(connection)
@@ -158,28 +145,10 @@ public final class PartitionFile {
 
   /// Adds records to the tables, in the order of the log. Records that are already in them are skipped. If this throws,
   /// nothing was added; call it again later with the same records.
-  public func apply(_ records: [LogRecord]) throws(DatabaseError) -> Outcome {
-    var rest = records.drop { $0.offset < position }
-    guard let first = rest.first else { return .applied }
-    if !isProven {
-      if first.offset != position, !isMissingAgain(position..<first.offset) { return .readAgain }
-      guard first.offset == position, first.fingerprint == generation.cursor.tail else { return try beginAgain() }
-      isProven = true
-      rest = rest.dropFirst()
+  public func apply(_ records: [LogRecord]) throws(DatabaseError) -> WriteOutcome {
+    guard case .write(var rest, let outcome) = continuity.take(records, next: next, tail: generation.cursor.tail) else {
+      return try beginAgain()
     }
-    var expected = next
-    var outcome = Outcome.applied
-    var end = rest.startIndex
-    while end < rest.endIndex {
-      let offset = rest[end].offset
-      if offset != expected, offset < expected || !isMissingAgain(expected..<offset) {
-        outcome = .readAgain
-        break
-      }
-      expected = offset &+ 1
-      end += 1
-    }
-    rest = rest[..<end]
     while careful > 0, let first = rest.popFirst() {
       if try !write([first], last: first) { return .fenced }
       careful -= 1
@@ -188,23 +157,15 @@ public final class PartitionFile {
     return outcome
   }
 
-  /// Client libraries can lose records. So a gap is accepted as real only if a second read shows the same gap.
-  private func isMissingAgain(_ offsets: Range<Int64>) -> Bool {
-    if hole == offsets || flaw("lost records are taken for gaps") { return true }
-    hole = offsets
-    return false
-  }
-
   /// The file was made from another log, so rebuild the results from this one.
-  private func beginAgain() throws(DatabaseError) -> Outcome {
+  private func beginAgain() throws(DatabaseError) -> WriteOutcome {
     guard let next = try generation.next(sink, partition, counts, log, folder) else { return .fenced }
     let tables = try PartitionTables(next.connection, sink, partition, counts, next.cursor)
     admit = try Self.admission(next.connection)
     finish = try Self.completion(next.connection)
     self.tables = tables
     generation = next
-    isProven = next.cursor.tail == nil
-    hole = nil
+    continuity = Continuity(tail: next.cursor.tail)
     return .readAgain
   }
 

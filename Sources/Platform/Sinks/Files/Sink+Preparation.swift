@@ -5,12 +5,14 @@ import Social
 extension Sink {
   /// Creates the sink's folder. Throws if it cannot be written, or if its files were made with other partition counts.
   /// Call it when a consumer starts. Otherwise a process that only gets new partitions would not notice the change.
-  public func prepare(_ directory: String, for counts: PartitionCounts) throws(SinkError) {
+  /// `counts` is nil if the results are in a database.
+  public func prepare(_ directory: String, for counts: PartitionCounts?) throws(SinkError) {
     let folder = SinkDirectory(directory, self)
     folder.create()
     guard access(folder.path, W_OK | X_OK) == 0 else {
       throw .database(.unreadable(folder.path, reason: errorText()))
     }
+    guard let counts else { return }
     let files: [PartitionName: [Int]]
     do throws(DatabaseError) { files = try folder.generations() } catch { throw .database(error) }
     for (partition, generations) in files {

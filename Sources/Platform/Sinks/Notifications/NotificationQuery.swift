@@ -1,5 +1,4 @@
 import Database
-import Primitives
 import Social
 
 /// One notification: "7, 12 and 40 others liked your post".
@@ -22,10 +21,10 @@ extension SocialReader {
   public func notifications(of user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError)
     -> Page<Notice, EventID>
   {
-    try read(.notifications) { files throws(DatabaseError) in
-      if try files.isGone(user) { return Page() }
+    try store.read(.notifications) { rows throws(DatabaseError) in
+      if try rows.isGone(user) { return Page() }
       return try view(as: user) { view throws(DatabaseError) in
-        try Inbox(user: user, files: files, view: view).page(limit: limit, before: before ?? .afterAll)
+        try Inbox(user: user, rows: rows, view: view).page(limit: limit, before: before ?? .afterAll)
       }
     }
   }
@@ -33,7 +32,7 @@ extension SocialReader {
 
 private struct Inbox {
   let user: UserID
-  let files: [ResultFile]
+  let rows: any SinkRows
   let view: TimelineView
 
   private struct Entry: Comparable {
@@ -47,149 +46,142 @@ private struct Inbox {
     var slot: Int64
     var kind: NotificationTables.Kind
     var about: Bond.Target
+
+    /// Selects its rows in `told`.
+    var key: [any QueryValue] {
+      let start = slot * NotificationTables.slotMilliseconds
+      return [about, kind.rawValue, EventID(atLeast: start), EventID(atLeast: start + NotificationTables.slotMilliseconds)]
+    }
   }
+
+  private typealias Sum = (people: Int64, newest: EventID)
 
   func page(limit: Int, before: EventID) throws(DatabaseError) -> Page<Notice, EventID> {
-    let keys = Array(try view.mentionKeys(of: user))
-    var entries = try Merge<Entry>(lists: 1 + files.count * keys.count) { list, last throws(DatabaseError) in
+    let keys = try view.mentionKeys(of: user).sorted()
+    let list = Merge<Entry>(lists: 1 + keys.count, count: limit + 5) { list, last, count throws(DatabaseError) in
       let before = last?.notice.newest ?? before
-      guard list > 0 else { return try reactions(before: before, count: limit + 1) }
-      return try mentions(keys[(list - 1) % keys.count], in: files[(list - 1) / keys.count], before, count: limit + 1)
+      return list == 0 ? try reactions(before: before, count: count) : try mentions(keys[list - 1], before, count: count)
     }
     var mentioning: Set<PostID?> = []
-    return try .filled(to: limit) { () throws(DatabaseError) in
-      guard let notice = try entries.next()?.notice else { return nil }
+    return try .filled(to: limit, from: list, position: \.notice.newest) { entries throws(DatabaseError) in
       // A post may have the user's handle and id.
-      let isNew = notice.kind != .mention || mentioning.insert(notice.post).inserted
-      return (notice.newest, isNew ? try visible(notice) : nil)
+      try visible(entries.map(\.notice)).map { notice in
+        notice.flatMap { $0.kind != .mention || mentioning.insert($0.post).inserted ? $0 : nil }
+      }
     }
   }
 
-  private func visible(_ notice: Notice) throws(DatabaseError) -> Notice? {
-    guard let id = notice.post else { return notice }
-    if notice.kind == .mention, id.author == user || view.hidden.contains(id.author) { return nil }
-    guard let post = try view.stored(id) else { return try isMissing(id, at: notice.newest) ? nil : notice }
-    // The author of a post already hears of each comment.
-    return notice.kind == .mention && (post.about?.author == user || view.hides(post)) ? nil : notice
+  private func visible(_ notices: [Notice]) throws(DatabaseError) -> [Notice?] {
+    let ids = notices.compactMap(\.post)
+    let (posts, timeline) = try view.storedWithProgress(ids)
+    let missing = ids.filter { posts[$0] == nil }
+    let own = try rows.progress(around: Set(missing.map(\.author)))
+    let deleted = try rows.own(
+      "SELECT 1 FROM amend WHERE user = ?1 AND id = ?2 AND text IS NULL", each: missing, { [$0.author, $0.id] }
+    ) { post, _ in post }
+    return notices.map { notice in
+      guard let id = notice.post else { return notice }
+      if notice.kind == .mention, id.author == user || view.hidden.contains(id.author) { return nil }
+      if let post = posts[id] {
+        // The author of a post already hears of each comment.
+        return notice.kind == .mention && (post.about?.author == user || view.hides(post)) ? nil : notice
+      }
+      // It was deleted, it never existed, or the timeline's consumer is late.
+      if deleted.contains(id) { return nil }
+      guard let own = own[id.author], let timeline = timeline[id.author] else { return notice }
+      return timeline.next >= own.next || timeline.time > notice.newest.milliseconds + 1000 ? nil : notice
+    }
   }
 
-  /// Whether a post that the timeline lacks was deleted or never existed. The timeline's consumer may only be late.
-  private func isMissing(_ post: PostID, at reaction: EventID) throws(DatabaseError) -> Bool {
-    guard let file = files.file(ofUser: post.author), let own = try file.cursor() else { return false }
-    let deletion = try file.statement("SELECT 1 FROM amend WHERE user = ? AND id = ? AND text IS NULL")
-    deletion.bind(keyOf: post)
-    if try deletion.hasRow() { return true }
-    guard let timeline = try view.files.file(ofUser: post.author)?.cursor() else { return false }
-    return timeline.next >= own.next || timeline.time > reaction.milliseconds + 1000
-  }
-
-  private func mentions(_ key: String, in file: ResultFile, _ before: EventID, count: Int) throws(DatabaseError)
-    -> [Entry]
-  {
-    let rows = try file.statement("SELECT user, post, id FROM mention WHERE key = ? AND id < ? ORDER BY id DESC LIMIT ?")
-    rows.bind(1, key)
-    rows.bind(2, before)
-    rows.bind(3, Int64(count))
-    return try rows.all { row in
-      guard let post = row.eventID(1), let id = row.eventID(2) else { return nil }
-      let author = row.user(0)
-      return Entry(notice: Notice(kind: .mention, post: PostID(author: author, id: post), people: 1, names: [author], newest: id))
+  private func mentions(_ key: String, _ before: EventID, count: Int) throws(DatabaseError) -> [Entry] {
+    try rows.all("SELECT user, post, id FROM mention WHERE key = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3", key, before, count) {
+      guard let post = $0.entry(0), let id = $0.eventID(2) else { return nil }
+      return Entry(notice: Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id))
     }
   }
 
   // MARK: - Reactions
 
-  /// The next notices about reactions, from the first half day that has some.
+  /// At least the next `count` notices about reactions.
   private func reactions(before: EventID, count: Int) throws(DatabaseError) -> [Entry] {
+    var found: [Entry] = []
     var end = NotificationTables.slot(before) + 1
-    while let slot = try slot(before: end) {
-      var found: [Entry] = []
-      for (group, sum) in try groups(in: slot).sorted(by: { $0.value.newest > $1.value.newest }) {
-        // Without its hidden people, a group can only be older.
-        if sum.newest >= before, view.hidden.isEmpty { continue }
-        if found.count >= count, found[count - 1].notice.newest > sum.newest { break }
-        guard let notice = try notice(group, people: sum.people), notice.newest < before else { continue }
-        found.insert(Entry(notice: notice), at: found.binarySearch { $0.notice.newest < notice.newest })
+    while found.count < count, let first = try slot(ofGroup: count, before: end) {
+      // Without its hidden people, a group can only be older.
+      var rest = try groups(in: first..<end).filter { $0.value.newest < before || !view.hidden.isEmpty }
+        .sorted { $0.value.newest > $1.value.newest }[...]
+      while let next = rest.first, found.count < count || found[count - 1].notice.newest < next.value.newest {
+        found += try notices(Array(rest.prefix(count))).filter { $0.newest < before }.map(Entry.init)
+        found.sort(by: >)
+        rest = rest.dropFirst(count)
       }
-      if !found.isEmpty { return Array(found.prefix(count)) }
-      end = slot
+      end = first
     }
-    return []
+    return found
   }
 
-  private func slot(before end: Int64) throws(DatabaseError) -> Int64? {
-    var slots: [Int64] = []
-    for file in files {
-      let row = try file.statement("SELECT slot FROM notice WHERE recipient = ? AND slot < ? ORDER BY slot DESC LIMIT 1")
-      row.bind(1, user)
-      row.bind(2, end)
-      slots += try row.all { $0.integer(0) }
-    }
-    return slots.max()
+  /// The half day in which about so many groups are reached, or the last one with a group.
+  private func slot(ofGroup count: Int, before end: Int64) throws(DatabaseError) -> Int64? {
+    try rows.all("SELECT slot FROM notice WHERE recipient = ?1 AND slot < ?2 ORDER BY slot DESC LIMIT ?3", user, end, count) {
+      $0.integer(0)
+    }.sorted(by: >).prefix(count).last
   }
 
-  /// Each file only has the actions of its own users, so their numbers can be added.
-  private func groups(in slot: Int64) throws(DatabaseError) -> [Group: (people: Int64, newest: EventID)] {
-    var groups: [Group: (people: Int64, newest: EventID)] = [:]
-    for file in files {
-      let rows = try file.statement("SELECT kind, about, people, newest FROM notice WHERE recipient = ? AND slot = ?")
-      rows.bind(1, user)
-      rows.bind(2, slot)
-      try rows.eachRow {
-        guard let kind = NotificationTables.Kind(rawValue: rows.integer(0)), let newest = rows.eventID(3) else { return }
-        let about = kind == .follow ? nil : rows.postID(1)
-        let group = Group(slot: slot, kind: kind, about: about.map { .post($0) } ?? .user(user))
-        let sum = groups[group] ?? (0, newest)
-        groups[group] = (sum.people + rows.integer(2), max(sum.newest, newest))
-      }
+  /// Each partition only has the actions of its own users, so their numbers can be added.
+  private func groups(in slots: Range<Int64>) throws(DatabaseError) -> [Group: Sum] {
+    let sums = try rows.all(
+      "SELECT kind, about, people, newest, slot FROM notice WHERE recipient = ?1 AND slot >= ?2 AND slot < ?3", user,
+      slots.lowerBound, slots.upperBound
+    ) { row -> (Group, Sum)? in
+      guard let kind = NotificationTables.Kind(rawValue: row.integer(0)), let newest = row.eventID(3) else { return nil }
+      let about = kind == .follow ? nil : row.postID(1)
+      return (Group(slot: row.integer(4), kind: kind, about: about.map { .post($0) } ?? .user(user)), (row.integer(2), newest))
     }
-    return groups
+    return Dictionary(sums) { ($0.people + $1.people, max($0.newest, $1.newest)) }
   }
 
-  /// Nil if all of its people are hidden.
-  private func notice(_ group: Group, people: Int64) throws(DatabaseError) -> Notice? {
-    // A small group is read whole. In a large one, each hidden person is looked up.
-    let isSmall = people <= 2 * view.hidden.count
-    var met: Set<UserID> = []
-    var newest: [(id: EventID, user: UserID)] = []
-    for file in files {
-      let rows = try reactions(of: group, in: file, "ORDER BY id DESC")
-      defer { rows.reset() }
-      let enough = newest.count + 3
-      while isSmall || newest.count < enough, try rows.step() {
-        let person = rows.user(1)
-        if met.insert(person).inserted, !view.hidden.contains(person), let id = rows.eventID(0) {
-          newest.append((id, person))
-        }
+  /// Without the groups whose people are all hidden.
+  private func notices(_ groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> [Notice] {
+    var notices: [Notice] = []
+    var (open, depth) = (groups, 4)
+    // Someone may have reacted many times, or be hidden. So read deeper until three people are found.
+    while !open.isEmpty {
+      let reactions = try rows.all(
+        "SELECT user, id FROM told WHERE about = ?1 AND kind = ?2 AND id >= ?3 AND id < ?4 ORDER BY id DESC LIMIT ?5",
+        each: open.map(\.key), { $0.key + [depth] }
+      ) { group, row in row.entry(0).map { (group, [$0]) } }
+      let lists = Dictionary(reactions, uniquingKeysWith: +)
+      var large: [(group: Group, notice: Notice)] = []
+      open = open.filter { group, sum in
+        let list = (lists[group] ?? []).sorted(by: >).prefix(depth)
+        var met: Set<UserID> = []
+        let people = list.filter { met.insert($0.author).inserted && !view.hidden.contains($0.author) }
+        let isWhole = list.count < depth || met.count == sum.people
+        guard isWhole || people.count >= 3 && sum.people > 2 * view.hidden.count else { return true }
+        guard var notice = Self.notice(group, people) else { return false }
+        if !isWhole { notice.people = sum.people }
+        if isWhole { notices.append(notice) } else { large.append((group, notice)) }
+        return false
       }
+      // A small group was read whole. In a large one, each hidden person is looked up.
+      let hidden = try rows.own(
+        "SELECT 1 FROM told WHERE user = ?1 AND about = ?2 AND kind = ?3 AND id >= ?4 AND id < ?5 LIMIT 1",
+        each: large.indices.flatMap { place in view.hidden.map { ($0, place) } }, { [$0.0] + large[$0.1].group.key }
+      ) { pair, _ in pair.1 }
+      for place in hidden { large[place].notice.people -= 1 }
+      notices += large.map(\.notice)
+      depth *= 8
     }
-    newest.sort { $0.id > $1.id }
-    guard let last = newest.first else { return nil }
+    return notices
+  }
+
+  /// `people` has the last reaction of each person, the newest first.
+  private static func notice(_ group: Group, _ people: [PostID]) -> Notice? {
+    guard let last = people.first else { return nil }
     let kinds: [NotificationTables.Kind: Notice.Kind] = [.like: .like, .comment: .comment, .share: .share]
     var notice = Notice(
-      kind: kinds[group.kind] ?? .follow, people: isSmall ? Int64(newest.count) : people - (try hiddenPeople(in: group)),
-      names: newest.prefix(3).map(\.user), newest: last.id)
+      kind: kinds[group.kind] ?? .follow, people: Int64(people.count), names: people.prefix(3).map(\.author), newest: last.id)
     if case .post(let post) = group.about { notice.post = post }
     return notice
-  }
-
-  private func hiddenPeople(in group: Group) throws(DatabaseError) -> Int64 {
-    var count: Int64 = 0
-    for person in view.hidden {
-      guard let file = files.file(ofUser: person) else { continue }
-      let row = try reactions(of: group, in: file, "AND user = ?5")
-      row.bind(5, person)
-      if try row.hasRow() { count += 1 }
-    }
-    return count
-  }
-
-  private func reactions(of group: Group, in file: ResultFile, _ rest: String) throws(DatabaseError) -> Statement {
-    let rows = try file.statement("SELECT id, user FROM told WHERE about = ? AND kind = ? AND id >= ? AND id < ? " + rest)
-    rows.bind(1, group.about)
-    rows.bind(2, group.kind.rawValue)
-    rows.bind(3, EventID(atLeast: group.slot * NotificationTables.slotMilliseconds))
-    rows.bind(4, EventID(atLeast: (group.slot + 1) * NotificationTables.slotMilliseconds))
-    return rows
   }
 }

@@ -18,55 +18,18 @@ struct NotificationTables: SinkTables {
   /// The most users that one post notifies by mentions.
   static let maximumMentions = 20
 
-  /// `about` is a post, or the recipient for `follow`. `people` counts users, not events. Reactions to a deleted post
-  /// are in other files, and stay there. `mention` has the key of a name, because only readers can find its owner, who
-  /// may be in another partition; `id` is the event that brought the name into the post.
-  static let schema = """
-    CREATE TABLE told(
-      user, kind INTEGER, about, id BLOB, recipient NOT NULL, slot INTEGER NOT NULL, stamp INTEGER NOT NULL,
-      PRIMARY KEY (user, kind, about, id)
-    ) WITHOUT ROWID;
-    CREATE INDEX told_about ON told(about, kind, id);
-    CREATE TABLE notice(
-      recipient, slot INTEGER, kind INTEGER, about, people INTEGER NOT NULL, newest BLOB NOT NULL,
-      PRIMARY KEY (recipient, slot, kind, about)
-    ) WITHOUT ROWID;
-    CREATE TABLE mention(user, post BLOB, key TEXT, id BLOB NOT NULL, PRIMARY KEY (user, post, key)) WITHOUT ROWID;
-    CREATE INDEX mention_key ON mention(key, id);
-    CREATE TRIGGER told_insert AFTER INSERT ON told BEGIN
-      INSERT INTO notice VALUES (new.recipient, new.slot, new.kind, new.about, 1, new.id)
-        ON CONFLICT DO UPDATE SET newest = max(newest, excluded.newest), people = people + NOT EXISTS (
-          SELECT 1 FROM told
-          WHERE user = new.user AND kind = new.kind AND about = new.about AND slot = new.slot AND id <> new.id);
-    END;
-    CREATE TRIGGER told_delete AFTER DELETE ON told BEGIN
-      UPDATE notice SET people = people - NOT EXISTS (
-          SELECT 1 FROM told WHERE user = old.user AND kind = old.kind AND about = old.about AND slot = old.slot)
-        WHERE recipient = old.recipient AND slot = old.slot AND kind = old.kind AND about = old.about;
-      DELETE FROM notice
-        WHERE recipient = old.recipient AND slot = old.slot AND kind = old.kind AND about = old.about AND people = 0;
-      UPDATE notice SET newest = (
-          SELECT id FROM told
-          WHERE about = old.about AND kind = old.kind AND slot = old.slot AND id <= old.id ORDER BY id DESC LIMIT 1)
-        WHERE recipient = old.recipient AND slot = old.slot AND kind = old.kind AND about = old.about
-          AND newest = old.id;
-    END;
-    """
+  private let insert: any RowWrite
+  private let takeBack: any RowWrite
+  private let delete: any RowWrite
+  private let unmention: any RowWrite
+  private let mention: any RowWrite
 
-  private let insert: Statement
-  private let takeBack: Statement
-  private let delete: Statement
-  private let mention: Statement
-  private let findMentions: Statement
-  private let unmention: Statement
-
-  init(_ connection: Connection) throws(DatabaseError) {
-    insert = try connection.prepare("INSERT INTO told VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING")
-    takeBack = try connection.prepare("DELETE FROM told WHERE user = ? AND kind = ? AND about = ? AND stamp <= ?")
-    delete = try connection.prepare("DELETE FROM told WHERE user = ? AND kind IN (2, 3) AND id = ?")
-    mention = try connection.prepare("INSERT OR IGNORE INTO mention VALUES (?, ?, ?, ?)")
-    findMentions = try connection.prepare("SELECT key FROM mention WHERE user = ? AND post = ?")
-    unmention = try connection.prepare("DELETE FROM mention WHERE user = ? AND post = ? AND key = ?")
+  init(_ prepare: Prepare) throws(DatabaseError) {
+    insert = try prepare(.tell)
+    takeBack = try prepare(.takeBack)
+    delete = try prepare(.deleteTold)
+    unmention = try prepare(.unmention)
+    mention = try prepare(.mention)
   }
 
   func apply(_ change: Change) throws(DatabaseError) {
@@ -118,13 +81,8 @@ struct NotificationTables: SinkTables {
 
   /// Those who stay in an edited post are not notified again.
   private func removeMentions(of post: PostID, except kept: [String]) throws(DatabaseError) {
-    findMentions.bind(keyOf: post)
-    for key in try findMentions.all({ $0.text(0) }) where !kept.contains(key) {
-      unmention.bind(keyOf: post)
-      unmention.bind(3, key)
-      try unmention.run()
-    }
+    unmention.bind(keyOf: post)
+    unmention.bind(3, kept.map { "\n\($0)\n" }.joined())
+    try unmention.run()
   }
-
-  func expire(now: Int64) {}
 }

@@ -1,58 +1,45 @@
 import Database
 import Primitives
-import Social
 
 /// Reads several sorted lists as one, the largest entry first. Each list is read only as far as it is needed.
 struct Merge<Entry: Comparable> {
-  /// Returns the next entries of a list after this one, or its first ones, the largest first. Empty at its end.
-  typealias Read = (_ list: Int, _ after: Entry?) throws(DatabaseError) -> [Entry]
+  /// Returns at least the next `count` entries of a list after this one, in any order. Fewer mean the list's end.
+  typealias Read = (_ list: Int, _ after: Entry?, _ count: Int) throws(DatabaseError) -> [Entry]
 
   private struct Head: Comparable {
     var entry: Entry
-    var list: Int
-    var isLastRead: Bool
+    /// The list that must be read on after this entry.
+    var list: Int?
 
     static func < (a: Head, b: Head) -> Bool { a.entry > b.entry }
   }
 
   private let read: Read
   private var heads = Heap<Head>()
+  private var due: [(list: Int, after: Entry?)]
+  private var count: Int
 
-  init(lists: Int, _ read: @escaping Read) throws(DatabaseError) {
+  /// `count`: how many entries to read at first.
+  init(lists: Int = 1, count: Int, _ read: @escaping Read) {
     self.read = read
-    for list in 0..<lists { try refill(list, after: nil) }
+    self.count = count
+    due = (0..<lists).map { ($0, nil) }
   }
 
-  mutating func next() throws(DatabaseError) -> Entry? {
-    guard let head = heads.popFirst() else { return nil }
-    if head.isLastRead { try refill(head.list, after: head.entry) }
-    return head.entry
-  }
-
-  private mutating func refill(_ list: Int, after last: Entry?) throws(DatabaseError) {
-    let entries = try read(list, last)
-    for (place, entry) in entries.enumerated() {
-      heads.insert(Head(entry: entry, list: list, isLastRead: place == entries.count - 1))
+  /// The next entries, at most `most`. It reads only if it has none. Empty at the end.
+  mutating func next(_ most: Int) throws(DatabaseError) -> [Entry] {
+    while let (list, last) = due.popLast() {
+      if last != nil { count = min(2 * count, 1000) }
+      let entries = try read(list, last, count).sorted(by: >).prefix(count)
+      for (place, entry) in entries.enumerated() {
+        heads.insert(Head(entry: entry, list: place == count - 1 ? list : nil))
+      }
     }
-  }
-}
-
-extension Merge<PostID> {
-  /// Merges the rows of a query in all files. It selects a user and an id, below the id `?1` and at most `?2` of them,
-  /// the newest first. `bind` sets its other parameters.
-  static func rows(
-    _ sql: String, in files: [ResultFile], before: EventID?, count: Int, bind: @escaping (Statement) -> Void
-  ) throws(DatabaseError) -> Merge {
-    try Merge(lists: files.count) { list, last throws(DatabaseError) in
-      let rows = try files[list].statement(sql)
-      rows.bind(1, last?.id ?? before ?? .afterAll)
-      rows.bind(2, Int64(count))
-      bind(rows)
-      return try rows.all { row in row.eventID(1).map { PostID(author: row.user(0), id: $0) } }
+    var entries: [Entry] = []
+    while entries.count < most, due.isEmpty, let head = heads.popFirst() {
+      entries.append(head.entry)
+      if let list = head.list { due.append((list, head.entry)) }
     }
+    return entries
   }
-}
-
-extension EventID {
-  static let afterAll = EventID(milliseconds: .max, random: (.max, .max))
 }

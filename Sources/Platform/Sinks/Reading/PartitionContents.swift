@@ -11,7 +11,9 @@ public struct PartitionContents: Sendable {
   public let isOutdated: Bool
   /// The rows of each table, columns joined by `|`, ids as hexadecimal digits.
   public let tables: [String: Set<String>]
+}
 
+extension PartitionContents {
   /// Tables that are not results: recent ids, the offset, and the version of the search terms.
   private static let uncompared: Set<String> = ["cursor", "seen", "spelling"]
 

@@ -1,9 +1,8 @@
 import Database
 import Social
-import Synchronization
 
-/// Answers queries from the consumers' files, merged over all partitions. You can call it from any thread that may
-/// block. If files are missing, answers are incomplete but not wrong.
+/// Answers queries from the consumers' results. You can call it from any thread that may block. If results are
+/// missing, answers are incomplete but not wrong.
 public final class SocialReader: Sendable {
   /// The progress of a partition's results.
   public struct Progress: Sendable, Equatable {
@@ -24,39 +23,63 @@ public final class SocialReader: Sendable {
     }
   }
 
-  private final class Locked: Sendable {
-    let files: Mutex<ResultFiles>
-    init(_ directory: String, _ sink: Sink) { files = Mutex(ResultFiles(directory, sink)) }
+  /// A record that a consumer has set aside.
+  public struct Aside: Sendable, Equatable {
+    public var partition: PartitionName
+    public var offset: Int64
+    public var reason: String
+    /// The beginning of the record's value.
+    public var value = ""
+
+    public init(partition: PartitionName, offset: Int64, reason: String) {
+      self.partition = partition
+      self.offset = offset
+      self.reason = reason
+    }
   }
 
-  let directory: String
-  private let sinks: [Sink: Locked]
+  public let place: ResultPlace
+  let store: any ResultStore
+
+  /// Only one thread at a time reads a sink's files through the same reader.
+  public init(_ place: ResultPlace) {
+    self.place = place
+    switch place {
+    case .files(let directory): store = FileStore(directory)
+    case .database(let database): store = database
+    }
+  }
 
   /// `directory` must be the same as for `PartitionFile.claim`.
-  public init(directory: String) {
-    self.directory = directory
-    sinks = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, Locked(directory, $0)) })
-  }
-
-  func read<Result: Sendable>(
-    _ sink: Sink, only partitions: Set<PartitionName>? = nil, _ body: ([ResultFile]) throws(DatabaseError) -> Result
-  ) throws(DatabaseError) -> Result {
-    guard let locked = sinks[sink] else { return try body([]) }
-    return try locked.files.withLock { files throws(DatabaseError) in try files.read(only: partitions, body) }
-  }
+  public convenience init(directory: String) { self.init(.files(directory)) }
 
   /// `partitions`: nil for all.
   public func progress(
     of sink: Sink, only partitions: Set<PartitionName>? = nil
   ) throws(DatabaseError) -> [PartitionName: Progress] {
-    try read(sink, only: partitions) { files throws(DatabaseError) in
-      var progress: [PartitionName: Progress] = [:]
-      for file in files {
-        guard let cursor = try file.cursor() else { continue }
-        progress[file.partition] = Progress(
-          next: cursor.next, time: cursor.time, asides: cursor.asides, partitions: cursor.partitions)
-      }
-      return progress
-    }
+    try store.progress(of: sink, only: partitions)
+  }
+
+  /// The last record of a partition that the sink has set aside. Nil if there is none.
+  public func newestAside(of sink: Sink, in partition: PartitionName) throws(DatabaseError) -> Aside? {
+    try asides(of: sink, only: [partition], limit: 1).first
+  }
+
+  /// The last records of each partition that the sink has set aside, the newest first. `partitions`: nil for all.
+  public func asides(of sink: Sink, only partitions: Set<PartitionName>? = nil, limit: Int) throws(DatabaseError)
+    -> [Aside]
+  {
+    try store.asides(of: sink, only: partitions, limit: limit)
+  }
+
+  /// The errors of all processes of a sink.
+  public func errors(of sink: Sink) -> SinkErrors { store.errors(of: sink) }
+}
+
+extension SocialReader.Aside {
+  /// The row has the offset, the reason and the value.
+  init(_ partition: PartitionName, _ row: any Row) {
+    self.init(partition: partition, offset: row.integer(0), reason: row.text(1))
+    value = row.text(2)
   }
 }

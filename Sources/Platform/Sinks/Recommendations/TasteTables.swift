@@ -7,10 +7,20 @@ struct TasteTables: SinkTables {
     CREATE TABLE taste(user, author, id BLOB NOT NULL, PRIMARY KEY (user, author)) WITHOUT ROWID;
     """
 
-  private let insert: Statement
+  static let postgresSchema = "CREATE TABLE taste(user bytea, author bytea, id uuid NOT NULL, PRIMARY KEY (user, author));"
+  static let postgresRemovals = ["DELETE FROM taste t USING given g WHERE t.user = g.user"]
 
-  init(_ connection: Connection) throws(DatabaseError) {
-    insert = try connection.prepare("INSERT INTO taste VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET id = max(id, excluded.id)")
+  private let insert: any RowWrite
+
+  init(_ prepare: Prepare) throws(DatabaseError) {
+    insert = try prepare(
+      WriteSQL(
+        sqlite: "INSERT INTO taste VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET id = max(id, excluded.id)",
+        columns: "user bytea, author bytea, id uuid",
+        postgres: """
+          INSERT INTO taste AS t SELECT DISTINCT ON (user, author) * FROM given ORDER BY user, author, id DESC
+          ON CONFLICT (user, author) DO UPDATE SET id = excluded.id WHERE t.id < excluded.id
+          """))
   }
 
   func apply(_ change: Change) throws(DatabaseError) {
@@ -21,6 +31,4 @@ struct TasteTables: SinkTables {
     insert.bind(3, event.id)
     try insert.run()
   }
-
-  func expire(now: Int64) {}
 }

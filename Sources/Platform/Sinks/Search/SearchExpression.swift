@@ -1,15 +1,22 @@
 import Language
 import Social
 
-/// Converts the text of a search field into an expression for SQLite's FTS5. It has only quoted terms, so users cannot
-/// write FTS5 syntax. `from:7` finds an author and `#rain` a tag. The last word can be the beginning of a word.
+/// Converts the text of a search field into terms, so users cannot write the syntax of an index. `from:7` finds an
+/// author and `#rain` a tag. The last word can be the beginning of a word.
 struct SearchExpression {
+  /// Terms that follow each other, with spaces between them.
+  struct Phrase {
+    var terms: String
+    /// Whether the last term may be the beginning of a longer one.
+    var isOpen = false
+  }
+
   private static let maximumWords = 16
   /// In code points.
   private static let longestWord = 200
 
   /// Phrases that a post must all have.
-  private(set) var phrases: [String] = []
+  private(set) var phrases: [Phrase] = []
   /// What follows each `from:`: a user's id, or `@` and a handle.
   private(set) var authors: [String] = []
   /// Whether the text has words, but none that can be searched, such as `*`.
@@ -33,7 +40,7 @@ struct SearchExpression {
     var start = 0
     for tag in Entity.all(in: word) where tag.kind == .tag {
       add(scalars[start..<tag.place.lowerBound], isLast: false)
-      phrases.append("\"\(Terms.term(of: tag))\"")
+      phrases.append(Phrase(terms: Terms.term(of: tag)))
       start = tag.place.upperBound
     }
     add(scalars[start...], isLast: isLast)
@@ -41,6 +48,6 @@ struct SearchExpression {
 
   private mutating func add(_ scalars: ArraySlice<Unicode.Scalar>, isLast: Bool) {
     let terms = Terms(words: String(String.UnicodeScalarView(scalars)))
-    if !terms.text.isEmpty { phrases.append("\"\(terms.text)\"" + (isLast && terms.lastMayBeBeginning ? " *" : "")) }
+    if !terms.text.isEmpty { phrases.append(Phrase(terms: terms.text, isOpen: isLast && terms.lastMayBeBeginning)) }
   }
 }

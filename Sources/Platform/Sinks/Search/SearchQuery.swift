@@ -1,36 +1,58 @@
 import Database
-import Language
 import Social
 
-/// A position in the search results. As text it is a partition and a place in its index, such as `2-1204`.
+/// A position in the search results: a post's time, and then its place in the log. As text: `2-1750000000000-1204`.
 public struct SearchPosition: Sendable, Hashable, Comparable, CustomStringConvertible {
-  var place: Int64
-  var partition: Int32
+  var time: Int64
+  var offset: Int64
+  var partition: Int64
 
-  init(place: Int64, partition: Int32) { (self.place, self.partition) = (place, partition) }
+  static let first = SearchPosition(time: latestTime, offset: .max, partition: .max)
+  /// Later times count as this one, which is in the year 2109.
+  static let latestTime: Int64 = 1 << 42
 
-  /// Nil if the text does not have the format of `description`. The first release joined several with dots.
+  init(time: Int64, offset: Int64, partition: Int64) { (self.time, self.offset, self.partition) = (time, offset, partition) }
+
+  /// Nil if the text does not have the format of `description`. The first release had no time, and joined several
+  /// positions with dots.
   public init?(_ text: String) {
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false).map { part -> (Int64, Int32)? in
-      let numbers = part.split(separator: "-", omittingEmptySubsequences: false)
-      guard numbers.count == 2, let partition = Int32(numbers[0]), let place = Int64(numbers[1]) else { return nil }
-      return (place, partition)
+    let parts = text.split(separator: ".", omittingEmptySubsequences: false).map { part in
+      part.split(separator: "-", omittingEmptySubsequences: false).map { Int64($0) }
     }
-    guard parts.allSatisfy({ $0 != nil }), let first = parts[0] else { return nil }
-    (place, partition) = first
+    guard parts.allSatisfy({ (2...3).contains($0.count) && !$0.contains(nil) }),
+      case let numbers = parts[0].compactMap(\.self), numbers[0] <= Int32.max
+    else { return nil }
+    self.init(
+      time: numbers.count == 3 ? min(numbers[1], Self.latestTime) : 0, offset: numbers[numbers.count - 1],
+      partition: numbers[0])
   }
 
-  public var description: String { "\(partition)-\(place)" }
+  public var description: String { "\(partition)-\(time)-\(offset)" }
 
-  public static func < (a: SearchPosition, b: SearchPosition) -> Bool { (a.place, a.partition) < (b.place, b.partition) }
+  public static func < (a: SearchPosition, b: SearchPosition) -> Bool {
+    (a.time, a.offset, a.partition) < (b.time, b.offset, b.partition)
+  }
 }
 
-private struct Hit: Comparable {
+/// What to find in an index.
+struct Search {
+  /// A post must have all of them.
+  var phrases: [SearchExpression.Phrase]
+  var findsComments: Bool
+}
+
+struct SearchHit: Comparable {
   var position: SearchPosition
-  var offset: Int64
   var post: ShownPost
 
-  static func < (a: Hit, b: Hit) -> Bool { a.position < b.position }
+  /// The row has the time, offset, user, id, `about` and text.
+  init?(_ row: some Row, partition: Int64) {
+    guard let id = row.entry(2) else { return nil }
+    position = SearchPosition(time: row.integer(0), offset: row.integer(1), partition: partition)
+    post = ShownPost(post: id, text: row.text(5), about: row.postID(4))
+  }
+
+  static func < (a: SearchHit, b: SearchHit) -> Bool { a.position < b.position }
 }
 
 extension SocialReader {
@@ -41,56 +63,32 @@ extension SocialReader {
   {
     let expression = SearchExpression(text)
     if expression.findsNothing { return Page() }
-    var phrases = expression.phrases
+    var search = Search(phrases: expression.phrases, findsComments: !expression.phrases.isEmpty)
     for author in expression.authors {
       let owner = author.hasPrefix("@") ? try user(withHandle: String(author.dropFirst())) : nil
       guard let user = owner ?? UserID(author) else { return Page() }
-      phrases.append("\"\(SearchTables.term(ofAuthor: user))\"")
+      search.phrases.append(.init(terms: SearchDocument.term(ofAuthor: user)))
     }
-    let match = phrases.joined(separator: " ")
-    return try read(.searchIndex) { files throws(DatabaseError) in
-      var hits = try Merge<Hit>(lists: files.count) { list, last throws(DatabaseError) in
-        try Self.hits(
-          in: files[list], match, findsComments: !expression.phrases.isEmpty, before: last?.position ?? before,
-          count: last == nil ? limit + 1 : 500)
+    return try store.read(.searchIndex) { rows throws(DatabaseError) in
+      let list = Merge<SearchHit>(count: limit + 5) { _, last, count throws(DatabaseError) in
+        try rows.hits(search, before: last?.position ?? before, count: count)
       }
       return try view(as: viewer) { view throws(DatabaseError) in
-        try .filled(to: limit) { () throws(DatabaseError) in
-          guard let hit = try hits.next() else { return nil }
-          return (hit.position, try Self.shown(hit, view))
-        }
+        try view.counted(
+          .filled(to: limit, from: list, position: \.position) { hits throws(DatabaseError) in try view.visible(hits) })
       }
     }
   }
+}
 
+extension TimelineView {
   /// If the timeline has passed a post and does not have it, the post was deleted. If it has not reached the post yet,
   /// the index has the text.
-  private static func shown(_ hit: Hit, _ view: TimelineView) throws(DatabaseError) -> ShownPost? {
-    if view.hides(hit.post) { return nil }
-    if let post = try view.stored(hit.post.post) { return try view.counted(post) }
-    return try view.hasPassed(hit.offset, of: hit.post.post.author) ? nil : view.counted(hit.post)
-  }
-
-  private static func hits(
-    in file: ResultFile, _ match: String, findsComments: Bool, before: SearchPosition?, count: Int
-  ) throws(DatabaseError) -> [Hit] {
-    let rows = try file.statement(
-      match.isEmpty
-        ? "SELECT place, offset, user, id, about, text FROM doc WHERE place <= ?1 AND (?3 OR about IS NULL) ORDER BY place DESC LIMIT ?2"
-        : """
-        SELECT place, offset, user, id, about, text FROM search CROSS JOIN doc ON place = search.rowid
-        WHERE search MATCH ?4 AND search.rowid <= ?1 AND (?3 OR about IS NULL) ORDER BY search.rowid DESC LIMIT ?2
-        """)
-    let partition = file.partition.partition
-    rows.bind(1, before.map { partition < $0.partition ? $0.place : $0.place - 1 } ?? Int64.max)
-    rows.bind(2, Int64(count))
-    rows.bind(3, Int64(findsComments ? 1 : 0))
-    if !match.isEmpty { rows.bind(4, match) }
-    return try rows.all { row in
-      guard let id = row.eventID(3) else { return nil }
-      return Hit(
-        position: SearchPosition(place: row.integer(0), partition: partition), offset: row.integer(1),
-        post: ShownPost(post: PostID(author: row.user(2), id: id), text: row.text(5), about: row.postID(4)))
+  fileprivate func visible(_ hits: [SearchHit]) throws(DatabaseError) -> [ShownPost?] {
+    let (posts, progress) = try storedWithProgress(hits.filter { !hides($0.post) }.map(\.post.post))
+    return hits.map { hit in
+      if hides(hit.post) { return nil }
+      return posts[hit.post.post] ?? (hit.position.offset < progress[hit.post.post.author]?.next ?? 0 ? nil : hit.post)
     }
   }
 }

@@ -46,21 +46,15 @@ extension SocialReader {
     -> (people: [Person], mentioned: [String: UserID])
   {
     try view(as: viewer) { view throws(DatabaseError) in
-      var mentioned: [String: UserID] = [:]
-      for mention in mentions {
-        guard let user = try view.user(mentionedAs: mention), !view.hidden.contains(user), try !view.files.isGone(user)
-        else { continue }
-        mentioned[mention] = user
-      }
-      var people: [Person] = []
-      for user in users.sorted() { people.append(try view.person(user)) }
-      return (people.filter { !$0.parts.isEmpty }, mentioned)
+      let meant = try view.users(mentionedAs: mentions)
+      let unfit = try view.rows.gone(among: Set(meant.values)).union(view.hidden)
+      return (try view.people(users.sorted()).filter { !$0.parts.isEmpty }, meant.filter { !unfit.contains($0.value) })
     }
   }
 
   /// The user with this handle. Nil if there is none.
   public func user(withHandle handle: String) throws(DatabaseError) -> UserID? {
-    try view { view throws(DatabaseError) in try view.owner(ofKey: Entity.key(of: handle)) }
+    try view { view throws(DatabaseError) in try view.owners(ofKeys: [Entity.key(of: handle)]).first?.value }
   }
 
   /// Followed users who are not hidden and have not deleted their accounts, at most as many as a timeline considers.
@@ -78,29 +72,28 @@ extension SocialReader {
     throws(DatabaseError) -> Page<UserID, EventID>
   {
     try view(as: viewer) { view throws(DatabaseError) in
-      if try view.files.isGone(user) || view.hidden.contains(user) { return Page() }
+      if try view.rows.isGone(user) || view.hidden.contains(user) { return Page() }
       let hidden = try view.hidden.union(view.blocked(around: user))
-      var entries = try Merge.rows(
-        "SELECT user, id FROM bond WHERE target = ?3 AND id < ?1 AND kind = 2 ORDER BY id DESC LIMIT ?2",
-        in: view.files,
-        before: before, count: limit + 1
-      ) { $0.bind(3, user) }
-      return try .filled(to: limit) { () throws(DatabaseError) in
-        try entries.next().map { ($0.id, hidden.contains($0.author) ? nil : $0.author) }
+      let list = Merge<PostID>(count: limit + 5) { _, last, count throws(DatabaseError) in
+        try view.rows.all(
+          "SELECT user, id FROM bond WHERE target = ?1 AND id < ?2 AND kind = 2 ORDER BY id DESC LIMIT ?3", user,
+          last?.id ?? before ?? .afterAll, count
+        ) { $0.entry(0) }
       }
+      return try .filled(to: limit, from: list, position: \.id) { $0.map { hidden.contains($0.author) ? nil : $0.author } }
     }
   }
 
   /// Which of these deleted their accounts.
   public func gone(_ users: [UserID]) throws(DatabaseError) -> Set<UserID> {
-    try view { view throws(DatabaseError) in try Set(users).subtracting(view.living(users)) }
+    try view { view throws(DatabaseError) in try view.rows.gone(among: users) }
   }
 
   /// All who deleted their accounts.
   public func allGone() throws(DatabaseError) -> Set<UserID> {
     try view { view throws(DatabaseError) in
       var users: Set<UserID> = []
-      for file in view.files { users.formUnion(try file.statement("SELECT user FROM gone").all { $0.user(0) }) }
+      try view.rows.scan("SELECT user FROM gone") { users.insert($0.user(0)) }
       return users
     }
   }
@@ -112,113 +105,90 @@ extension SocialReader {
 
 extension TimelineView {
   func living(_ users: [UserID]) throws(DatabaseError) -> [UserID] {
-    try users.kept { user throws(DatabaseError) in try !files.isGone(user) }
+    let gone = try rows.gone(among: users)
+    return users.filter { !gone.contains($0) }
   }
 
-  fileprivate func person(_ user: UserID) throws(DatabaseError) -> Person {
-    var person = Person(user: user)
-    guard
-      let rows = try files.file(ofUser: user)?.statement(
-        "SELECT part, value FROM profile WHERE user = ? AND value <> ''")
-    else { return person }
-    rows.bind(1, user)
-    try rows.eachRow { if let part = ProfileField(rawValue: rows.text(0)) { person.parts[part] = rows.text(1) } }
-    return person
+  fileprivate func people(_ users: [UserID]) throws(DatabaseError) -> [Person] {
+    var people = users.map { Person(user: $0) }
+    try rows.lookUp("SELECT part, value FROM profile WHERE user = ?1 AND value <> ''", users.map { [$0] }, isOwn: true) {
+      if let part = ProfileField(rawValue: $1.text(0)) { people[$0].parts[part] = $1.text(1) }
+    }
+    return people
   }
 
   fileprivate func profile(of user: UserID) throws(DatabaseError) -> Profile? {
-    if try files.isGone(user) { return nil }
+    if try rows.isGone(user) { return nil }
     var bonds: Set<Bond.Kind>?
     if let viewer {
-      bonds = try Set(
-        [Bond.Kind.follow, .mute, .block].kept { kind throws(DatabaseError) in try has(Bond(viewer, kind, .user(user)))
-        })
+      bonds = Set(try held([.follow, .mute, .block].map { Bond(viewer, $0, .user(user)) }).map(\.kind))
       // If both have blocked each other, each must be able to end their own block.
-      if bonds?.contains(.block) == false, try has(Bond(user, .block, .user(viewer))) { return nil }
+      if bonds?.contains(.block) == false, try !held([Bond(user, .block, .user(viewer))]).isEmpty { return nil }
     }
     let blocked = try blocked(around: user)
-    let suspended = try blocked.kept { other throws(DatabaseError) in try has(Bond(other, .follow, .user(user))) }
+    let suspended = try held(blocked.map { Bond($0, .follow, .user(user)) })
+    let posts = try rows.own("SELECT count(*) FROM post INDEXED BY post_shown WHERE user = ?1 AND kind <> 2 AND kind = 1", user) {
+      $0.integer(0)
+    }
+    let followers = try rows.all("SELECT n FROM tally WHERE target = ?1 AND kind = 2", user) { $0.integer(0) }
     return Profile(
-      person: try person(user), posts: try postCount(of: user),
-      followers: (try tallies(of: .user(user))[.followers] ?? 0) - Int64(suspended.count),
+      person: try people([user])[0], posts: posts.reduce(0, +), followers: followers.reduce(0, +) - Int64(suspended.count),
       following: Int64(try living(targets(of: user, .follow)).count { !blocked.contains($0) }), bonds: bonds)
-  }
-
-  private func postCount(of user: UserID) throws(DatabaseError) -> Int64 {
-    let row = try files.file(ofUser: user)?.statement(
-      "SELECT count(*) FROM post INDEXED BY post_shown WHERE user = ? AND kind <> 2 AND kind = 1")
-    row?.bind(1, user)
-    return try row?.all { $0.integer(0) }.first ?? 0
   }
 
   // MARK: - Mentions
 
   /// Of several users with one handle, it is the first who took it. Nobody can take a number, which is a user's id.
-  fileprivate func owner(ofKey key: String) throws(DatabaseError) -> UserID? {
-    if UserID(key)?.isNumber == true { return nil }
-    var claims: [(since: Int64, user: UserID)] = []
-    for file in files {
-      let row = try file.statement("SELECT since, user FROM profile WHERE key = ? ORDER BY since, user LIMIT 1")
-      row.bind(1, key)
-      claims += try row.all { ($0.integer(0), $0.user(1)) }
-    }
-    return claims.min { $0 < $1 }?.user
+  fileprivate func owners(ofKeys keys: [String]) throws(DatabaseError) -> [String: UserID] {
+    let claims = try rows.all(
+      "SELECT since, user FROM profile WHERE key = ?1 ORDER BY since, user LIMIT 1",
+      each: Set(keys).filter { UserID($0)?.isNumber != true }, { [$0] }
+    ) { ($0, ($1.integer(0), $1.user(1))) }
+    return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues(\.1)
   }
 
   /// A mention means the owner of this handle, or else the user with this id.
-  fileprivate func user(mentionedAs text: String) throws(DatabaseError) -> UserID? {
-    if let owner = try owner(ofKey: Entity.key(of: text)) { return owner }
-    guard let written = UserID(text) else { return nil }
-    guard let lower = UserID(text.lowercased()), lower != written, try !isKnown(written), try isKnown(lower) else {
-      return written
+  fileprivate func users(mentionedAs texts: Set<String>) throws(DatabaseError) -> [String: UserID] {
+    let keys = texts.map { (text: $0, key: Entity.key(of: $0)) }
+    let owners = try owners(ofKeys: keys.map(\.key))
+    var meant: [String: UserID] = [:]
+    var doubtful: [(text: String, written: UserID, lower: UserID)] = []
+    for (text, key) in keys {
+      meant[text] = owners[key] ?? UserID(text)
+      if owners[key] == nil, let written = UserID(text), let lower = UserID(text.lowercased()), lower != written {
+        doubtful.append((text, written, lower))
+      }
     }
-    return lower
-  }
-
-  private func isKnown(_ user: UserID) throws(DatabaseError) -> Bool {
-    let row = try files.file(ofUser: user)?.statement(
+    let known = try rows.own(
       """
       SELECT 1 FROM profile WHERE user = ?1 UNION ALL SELECT 1 FROM post WHERE user = ?1
-      UNION ALL SELECT 1 FROM bond WHERE user = ?1
-      """)
-    row?.bind(1, user)
-    return try row?.hasRow() ?? false
+      UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
+      """, each: doubtful.flatMap { [$0.written, $0.lower] }, { [$0] }
+    ) { user, _ in user }
+    for (text, written, lower) in doubtful where !known.contains(written) && known.contains(lower) { meant[text] = lower }
+    return meant
   }
 
   /// The keys of the mentions that mean a user.
   func mentionKeys(of user: UserID) throws(DatabaseError) -> Set<String> {
-    let names = [user.description, try person(user).parts[.handle]].compactMap { $0.map(Entity.key) }
-    return try Set(
-      names.kept { key throws(DatabaseError) in try owner(ofKey: key).map { $0 == user } ?? (key == names[0]) })
+    let names = [user.description, try people([user])[0].parts[.handle]].compactMap { $0.map(Entity.key) }
+    let owners = try owners(ofKeys: names)
+    return Set(names.filter { key in owners[key].map { $0 == user } ?? (key == names[0]) })
   }
 
   fileprivate func relations(of user: UserID) throws(DatabaseError) -> Relations {
-    var relations = Relations()
-    relations.mentionKeys = try mentionKeys(of: user)
-    for file in files {
-      // A bond that holds comes after its last end.
-      let rows = try file.statement(
-        """
-        SELECT 0, user, kind, target, stamp FROM ended WHERE user = ?1 AND kind IN (2, 3, 6)
-        UNION ALL SELECT 1, user, kind, target, stamp FROM bond WHERE user = ?1 AND kind IN (2, 3, 6)
-        UNION ALL SELECT 1, user, kind, target, stamp FROM bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1
-        """)
-      rows.bind(1, user)
-      try rows.eachRow {
-        guard let kind = Bond.Kind(rawValue: rows.integer(2)) else { return }
-        relations.bonds[Bond(rows.user(1), kind, .user(rows.user(3)))] = .init(
-          stamp: rows.integer(4), holds: rows.integer(0) == 1)
+    func states(_ sql: String, isOwn: Bool, holds: Bool, to relations: inout Relations) throws(DatabaseError) {
+      try rows.lookUp("SELECT user, kind, target, stamp FROM " + sql, [[user]], isOwn: isOwn) { _, row in
+        guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
+        relations.bonds[Bond(row.user(0), kind, .user(row.user(2)))] = .init(stamp: row.integer(3), holds: holds)
       }
     }
+    var relations = Relations()
+    relations.mentionKeys = try mentionKeys(of: user)
+    // A bond that holds comes after its last end.
+    try states("ended WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: false, to: &relations)
+    try states("bond WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: true, to: &relations)
+    try states("bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1", isOwn: false, holds: true, to: &relations)
     return relations
-  }
-}
-
-extension Sequence {
-  /// `filter` loses the type of the error.
-  fileprivate func kept(where fits: (Element) throws(DatabaseError) -> Bool) throws(DatabaseError) -> [Element] {
-    var kept: [Element] = []
-    for element in self where try fits(element) { kept.append(element) }
-    return kept
   }
 }

@@ -37,21 +37,27 @@ public struct Page<Item: Sendable & Equatable, Position: Sendable & Equatable>: 
 
   /// The most items of a page.
   static var maximumCount: Int { 200 }
-  /// The most entries to look at for one page. If they are all hidden, the page is short, and has a `next`.
+  /// About the most entries to look at for one page. If they are all hidden, the page is short, and has a `next`.
   static var maximumTries: Int { 20_000 }
 
-  /// Fills a page. `following` returns the next position of the list with its item, which is nil if it is hidden.
-  static func filled(
-    to limit: Int, _ following: () throws(DatabaseError) -> (Position, Item?)?
+  /// Fills a page. `items` gets some entries of the list at a time, and returns their items, or nil for hidden ones.
+  static func filled<Entry>(
+    to limit: Int, from list: Merge<Entry>, position: (Entry) -> Position,
+    _ items: ([Entry]) throws(DatabaseError) -> [Item?]
   ) throws(DatabaseError) -> Page {
-    var page = Page()
-    for _ in 0..<maximumTries {
-      guard let (position, item) = try following() else { return Page(items: page.items) }
-      if let item {
-        if page.items.count == min(max(1, limit), maximumCount) { break }
-        page.items.append(item)
+    let limit = min(max(1, limit), maximumCount)
+    var (list, page, tries) = (list, Page(), 0)
+    while tries < maximumTries {
+      let entries = try list.next(max(limit + 1 - page.items.count + 4, (tries - page.items.count) / 2))
+      if entries.isEmpty { return Page(items: page.items) }
+      tries += entries.count
+      for (entry, item) in zip(entries, try items(entries)) {
+        if let item {
+          if page.items.count == limit { return page }
+          page.items.append(item)
+        }
+        page.next = position(entry)
       }
-      page.next = position
     }
     return page
   }

@@ -34,19 +34,19 @@ extension SocialReader {
     throws(DatabaseError) -> (post: ShownPost, comments: TimelinePage)?
   {
     try view(as: viewer) { view throws(DatabaseError) in
-      guard let id = try view.find(reference), let post = try view.shown(id) else { return nil }
-      return (post, try view.comments(on: post.post, limit: limit, before: before))
+      guard let id = try view.find([reference])[reference], let post = try view.visible([id])[0] else { return nil }
+      let comments = try view.comments(on: post.post, limit: limit, before: before)
+      let all = try view.counted([post] + comments.items)
+      return (all[0], Page(items: Array(all.dropFirst()), next: comments.next))
     }
   }
 
   /// The posts that these references stand for; for a share it is the shared post. Unknown ones are missing.
   public func originals(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
     try view { view throws(DatabaseError) in
-      var originals: [PostReference: PostID] = [:]
-      for reference in references {
-        if let id = try view.find(reference) { originals[reference] = try view.original(id)?.post }
-      }
-      return originals
+      let ids = try view.find(references)
+      let originals = try view.originals(ids.values)
+      return ids.compactMapValues { originals[$0]?.post }
     }
   }
 
@@ -54,11 +54,8 @@ extension SocialReader {
   /// that have not arrived yet are missing, too.
   public func deleted(_ posts: [PostID: Int64]) throws(DatabaseError) -> Set<PostID> {
     try view { view throws(DatabaseError) in
-      var deleted: Set<PostID> = []
-      for (post, offset) in posts {
-        if try view.stored(post) == nil, try view.hasPassed(offset, of: post.author) { deleted.insert(post) }
-      }
-      return deleted
+      let (stored, progress) = try view.storedWithProgress(Array(posts.keys))
+      return Set(posts.filter { stored[$0.key] == nil && $0.value < progress[$0.key.author]?.next ?? 0 }.keys)
     }
   }
 }
@@ -72,74 +69,71 @@ extension TimelineView {
     return Array(all.filter { !hidden.contains($0) }.prefix(Self.maximumFollowed))
   }
 
-  /// Whether the timeline has applied this offset of a user's partition.
-  func hasPassed(_ offset: Int64, of user: UserID) throws(DatabaseError) -> Bool {
-    try offset < files.file(ofUser: user)?.cursor()?.next ?? 0
-  }
-
-  fileprivate func find(_ reference: PostReference) throws(DatabaseError) -> PostID? {
-    switch reference {
-    case .id(let id): id
-    case .app(let text): try post(withAppID: text)
-    }
-  }
-
   /// Posts and shares of these people. Each post stands once on all pages, at its newest position.
   fileprivate func page(of people: [UserID], limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
-    // Most people have nothing on a page, so only their newest entry is read at first.
-    var entries = try Merge<PostID>(lists: people.count) { list, last throws(DatabaseError) in
-      let rows = try files.file(ofUser: people[list])?.statement(
-        "SELECT id FROM post INDEXED BY post_shown WHERE user = ? AND id < ? AND kind <> 2 ORDER BY id DESC LIMIT ?")
-      rows?.bind(1, people[list])
-      rows?.bind(2, last?.id ?? before ?? .afterAll)
-      rows?.bind(3, Int64(last == nil ? 1 : 4))
-      return try rows?.all { $0.eventID(0).map { PostID(author: people[list], id: $0) } } ?? []
+    let list = Merge<PostID>(count: limit + limit / 2 + 5) { _, last, count throws(DatabaseError) in
+      try entries(of: people, before: last?.id ?? before ?? .afterAll, count: count)
     }
-    let members = before == nil ? [] : Set(people)
     var seen: Set<PostID> = []
-    return try .filled(to: limit) { () throws(DatabaseError) in
-      guard let entry = try entries.next() else { return nil }
-      guard let found = try original(entry), !hides(found), seen.insert(found.post).inserted else {
-        return (entry.id, nil)
-      }
-      let post = try counted(found)
-      if let before, try wasShown(post, by: members, from: before) { return (entry.id, nil) }
-      return (entry.id, post)
+    let page = try TimelinePage.filled(to: limit, from: list, position: \.id) { entries throws(DatabaseError) in
+      let posts = try visible(entries).map { post in post.flatMap { seen.insert($0.post).inserted ? $0 : nil } }
+      guard let before else { return posts }
+      let earlier = try shown(posts.compactMap(\.self), by: Set(people), from: before)
+      return posts.map { post in post.flatMap { earlier.contains($0.post) ? nil : $0 } }
     }
+    return try counted(page)
   }
 
-  /// Whether one of these people has written or shared the post at or after an id, so that an earlier page had it.
-  private func wasShown(_ post: ShownPost, by people: Set<UserID>, from start: EventID) throws(DatabaseError) -> Bool {
-    if post.post.id >= start, post.about == nil, people.contains(post.post.author) { return true }
-    let shares = "SELECT user FROM post INDEXED BY post_share WHERE kind = 3 AND about = ?1 AND id >= ?2"
+  /// At least the newest `count` posts and shares of these people.
+  private func entries(of people: [UserID], before: EventID, count: Int) throws(DatabaseError) -> [PostID] {
+    func read(_ starts: [PostID], from floor: EventID, count: Int) throws(DatabaseError) -> [PostID] {
+      try rows.own(
+        """
+        SELECT id FROM post INDEXED BY post_shown WHERE user = ?1 AND id < ?2 AND id >= ?3 AND kind <> 2
+        ORDER BY id DESC LIMIT ?4
+        """, each: starts, { [$0.author, $0.id, floor, count] }
+      ) { start, row in row.eventID(0).map { PostID(author: start.author, id: $0) } }
+    }
+    // Most people have nothing on a page, so only a few entries of each are read at first. These show how far back
+    // the page can reach, and who may have more on it.
+    let (few, beginning) = (count / max(1, people.count) + 1, EventID(atLeast: 0))
+    let first = try read(people.map { PostID(author: $0, id: before) }, from: beginning, count: few).sorted(by: >)
+    let newest = first.prefix(count)
+    let floor = newest.count == count ? first[count - 1].id : beginning
+    let unfinished = Dictionary(grouping: newest, by: \.author).values.filter { $0.count == few }.compactMap(\.last)
+    return try newest + read(unfinished, from: floor, count: count)
+  }
+
+  /// The posts that one of these people has written or shared at or after an id, so that an earlier page had them.
+  private func shown(_ posts: [ShownPost], by people: Set<UserID>, from start: EventID) throws(DatabaseError)
+    -> Set<PostID>
+  {
+    let written = posts.filter { $0.post.id >= start && $0.about == nil && people.contains($0.post.author) }
+    let sharers = try rows.all(
+      "SELECT n FROM tally WHERE target = ?1 AND kind = 5", each: posts.map(\.post), { [$0] }
+    ) { ($0, $1.integer(0)) }
+    let counts = Dictionary(sharers, uniquingKeysWith: +)
     // Go through the shorter list: the shares or the people.
-    if post.shares > people.count {
-      for person in people {
-        guard let row = try files.file(ofUser: person)?.statement(shares + " AND user = ?3") else { continue }
-        row.bind(1, post.post)
-        row.bind(2, start)
-        row.bind(3, person)
-        if try row.hasRow() { return true }
-      }
-    } else if post.shares > 0 {
-      for file in files {
-        let rows = try file.statement(shares)
-        rows.bind(1, post.post)
-        rows.bind(2, start)
-        if try !people.isDisjoint(with: rows.all { $0.user(0) }) { return true }
-      }
-    }
-    return false
+    let rarely = try rows.all(
+      "SELECT user FROM post INDEXED BY post_share WHERE kind = 3 AND about = ?1 AND id >= ?2",
+      each: counts.filter { $0.value <= people.count }.keys, { [$0, start] }
+    ) { people.contains($1.user(0)) ? $0 : nil }
+    let often = try rows.own(
+      "SELECT 1 FROM post INDEXED BY post_share WHERE user = ?1 AND kind = 3 AND about = ?2 AND id >= ?3 LIMIT 1",
+      each: counts.filter { $0.value > people.count }.keys.flatMap { post in people.map { ($0, post) } },
+      { [$0.0, $0.1, start] }
+    ) { pair, _ in pair.1 }
+    return Set(written.map(\.post) + rarely + often)
   }
 
+  /// Without counts.
   fileprivate func comments(on post: PostID, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
-    var entries = try Merge.rows(
-      "SELECT user, id FROM post WHERE about = ?3 AND id < ?1 AND kind = 2 ORDER BY id DESC LIMIT ?2", in: files,
-      before: before, count: limit + 1
-    ) { $0.bind(3, post) }
-    return try .filled(to: limit) { () throws(DatabaseError) in
-      guard let entry = try entries.next() else { return nil }
-      return (entry.id, try shown(entry))
+    let list = Merge<PostID>(count: limit + 5) { _, last, count throws(DatabaseError) in
+      try rows.all(
+        "SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = 2 ORDER BY id DESC LIMIT ?3", post,
+        last?.id ?? before ?? .afterAll, count
+      ) { $0.entry(0) }
     }
+    return try .filled(to: limit, from: list, position: \.id, visible)
   }
 }

@@ -17,74 +17,22 @@ struct TimelineTables: SinkTables {
     case shares
   }
 
-  /// `about` is a post, and `target` a post or a user. A share is a row of `post`, because it has an id and a place in
-  /// timelines; `tally` counts the people who shared. `profile` has a row for each part. For a handle, `key` is its
-  /// folded form, and `since` says when the user took it. The triggers only count.
-  static let schema = """
-    CREATE TABLE post(
-      user, id BLOB, kind INTEGER NOT NULL, about BLOB, text TEXT NOT NULL, stamp INTEGER NOT NULL, edited INTEGER,
-      attachments TEXT, app_id TEXT, PRIMARY KEY (user, id)
-    ) WITHOUT ROWID;
-    CREATE INDEX post_shown ON post(user, id, kind) WHERE kind <> 2;
-    CREATE INDEX post_comment ON post(about, id) WHERE kind = 2;
-    CREATE INDEX post_share ON post(about, user, id) WHERE kind = 3;
-    CREATE INDEX post_app ON post(app_id, kind) WHERE app_id NOT NULL;
-    CREATE TABLE bond(
-      user, kind INTEGER, target, id BLOB NOT NULL, stamp INTEGER NOT NULL, PRIMARY KEY (user, kind, target)
-    ) WITHOUT ROWID;
-    CREATE INDEX bond_follower ON bond(target, id) WHERE kind = 2;
-    CREATE INDEX bond_blocker ON bond(target) WHERE kind = 6;
-    CREATE TABLE profile(
-      user, part TEXT, value TEXT NOT NULL, stamp INTEGER NOT NULL, key TEXT, since INTEGER, PRIMARY KEY (user, part)
-    ) WITHOUT ROWID;
-    CREATE INDEX profile_handle ON profile(key, since) WHERE key NOT NULL;
-    CREATE TABLE tally(target, kind INTEGER, n INTEGER NOT NULL, PRIMARY KEY (target, kind)) WITHOUT ROWID;
-    CREATE TRIGGER post_insert AFTER INSERT ON post WHEN new.kind = 2 OR new.kind = 3 AND NOT EXISTS (
-      SELECT 1 FROM post INDEXED BY post_share WHERE kind = 3 AND about = new.about AND user = new.user AND id <> new.id)
-    BEGIN
-      INSERT INTO tally VALUES (new.about, new.kind + 2, 1) ON CONFLICT DO UPDATE SET n = n + 1;
-    END;
-    CREATE TRIGGER post_delete AFTER DELETE ON post WHEN old.kind = 2 OR old.kind = 3 AND NOT EXISTS (
-      SELECT 1 FROM post INDEXED BY post_share WHERE kind = 3 AND about = old.about AND user = old.user)
-    BEGIN
-      UPDATE tally SET n = n - 1 WHERE target = old.about AND kind = old.kind + 2;
-      DELETE FROM tally WHERE target = old.about AND kind = old.kind + 2 AND n = 0;
-    END;
-    CREATE TRIGGER bond_insert AFTER INSERT ON bond WHEN new.kind < 3 BEGIN
-      INSERT INTO tally VALUES (new.target, new.kind, 1) ON CONFLICT DO UPDATE SET n = n + 1;
-    END;
-    CREATE TRIGGER bond_delete AFTER DELETE ON bond WHEN old.kind < 3 BEGIN
-      UPDATE tally SET n = n - 1 WHERE target = old.target AND kind = old.kind;
-      DELETE FROM tally WHERE target = old.target AND kind = old.kind AND n = 0;
-    END;
-    """
+  private let insertPost: any RowWrite
+  private let editPost: any RowWrite
+  private let deletePost: any RowWrite
+  private let deleteShares: any RowWrite
+  private let insertBond: any RowWrite
+  private let deleteBond: any RowWrite
+  private let describe: any RowWrite
 
-  private let insertPost: Statement
-  private let editPost: Statement
-  private let deletePost: Statement
-  private let deleteShares: Statement
-  private let insertBond: Statement
-  private let deleteBond: Statement
-  private let describe: Statement
-
-  init(_ connection: Connection) throws(DatabaseError) {
-    insertPost = try connection.prepare("INSERT OR IGNORE INTO post VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")
-    editPost = try connection.prepare(
-      """
-      UPDATE post SET text = ?3, edited = ?4, attachments = coalesce(?5, attachments)
-      WHERE user = ?1 AND id = ?2 AND kind <> 3
-      """)
-    deletePost = try connection.prepare("DELETE FROM post WHERE user = ? AND id = ?")
-    deleteShares = try connection.prepare(
-      "DELETE FROM post INDEXED BY post_share WHERE user = ?1 AND kind = 3 AND about = ?3 AND stamp <= ?4")
-    insertBond = try connection.prepare(
-      "INSERT INTO bond VALUES (?, ?, ?, ?4, ?5) ON CONFLICT DO UPDATE SET id = ?4, stamp = ?5 WHERE stamp <= ?5")
-    deleteBond = try connection.prepare("DELETE FROM bond WHERE user = ? AND kind = ? AND target = ? AND stamp <= ?")
-    describe = try connection.prepare(
-      """
-      INSERT INTO profile VALUES (?, ?, ?3, ?4, ?5, ?6) ON CONFLICT DO UPDATE
-        SET value = ?3, stamp = ?4, key = ?5, since = iif(key = ?5, since, ?6) WHERE stamp <= ?4
-      """)
+  init(_ prepare: Prepare) throws(DatabaseError) {
+    insertPost = try prepare(.insertPost)
+    editPost = try prepare(.editPost)
+    deletePost = try prepare(.deletePost)
+    deleteShares = try prepare(.deleteShares)
+    insertBond = try prepare(.insertBond)
+    deleteBond = try prepare(.deleteBond)
+    describe = try prepare(.describe)
   }
 
   func apply(_ change: Change) throws(DatabaseError) {
@@ -115,7 +63,7 @@ struct TimelineTables: SinkTables {
     insertPost.bind(4, optional: change.event.about)
     insertPost.bind(5, text)
     insertPost.bind(6, change.stamp)
-    if let edited = change.edited { insertPost.bind(7, edited) } else { insertPost.bindNull(7) }
+    insertPost.bind(7, optional: change.edited)
     insertPost.bind(8, json: change.event.attachments)
     insertPost.bind(9, optional: change.event.appID)
     try insertPost.run()
@@ -143,9 +91,7 @@ struct TimelineTables: SinkTables {
     describe.bind(4, change.stamp)
     describe.bind(5, optional: isHandle ? Entity.key(of: value) : nil)
     // Not the event's own time, or a client could take a handle from its owner with an older one.
-    if isHandle { describe.bind(6, change.arrival) } else { describe.bindNull(6) }
+    describe.bind(6, optional: isHandle ? change.arrival : nil)
     try describe.run()
   }
-
-  func expire(now: Int64) {}
 }

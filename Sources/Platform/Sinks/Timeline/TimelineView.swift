@@ -1,10 +1,10 @@
 import Database
 import Social
 
-/// One consistent state of the timeline's files, as one user may see it. Every answer passes through it, so blocks,
-/// mutes, edits and deletions hold everywhere.
+/// The timeline's tables, as one user may see them. Every answer passes through it, so blocks, mutes, edits and
+/// deletions hold everywhere.
 struct TimelineView {
-  let files: [ResultFile]
+  let rows: any SinkRows
   /// Nil for a reader who is nobody in particular.
   let viewer: UserID?
   /// Users whom the viewer has muted or blocked, and those who have blocked the viewer.
@@ -13,8 +13,8 @@ struct TimelineView {
   /// The longest chain of shares of shares that leads to a post.
   private static let longestChain = 32
 
-  init(_ files: [ResultFile], viewer: UserID? = nil) throws(DatabaseError) {
-    self.files = files
+  init(_ rows: any SinkRows, viewer: UserID? = nil) throws(DatabaseError) {
+    self.rows = rows
     self.viewer = viewer
     if let viewer { hidden = try blocked(around: viewer).union(targets(of: viewer, .mute)) }
   }
@@ -23,74 +23,80 @@ struct TimelineView {
 
   /// The users that a user follows, has muted or has blocked, in the order of their ids.
   func targets(of user: UserID, _ kind: Bond.Kind, limit: Int = .max) throws(DatabaseError) -> [UserID] {
-    guard
-      let rows = try files.file(ofUser: user)?.statement("SELECT target FROM bond WHERE user = ? AND kind = ? LIMIT ?")
-    else { return [] }
-    rows.bind(1, user)
-    rows.bind(2, kind.rawValue)
-    rows.bind(3, Int64(limit))
-    return try rows.all { $0.user(0) }
+    try targets(ofEach: [user], kind, limit: limit).map(\.target)
+  }
+
+  func targets(ofEach users: [UserID], _ kind: Bond.Kind, limit: Int) throws(DatabaseError)
+    -> [(user: UserID, target: UserID)]
+  {
+    try rows.own(
+      "SELECT target FROM bond WHERE user = ?1 AND kind = ?2 ORDER BY target LIMIT ?3", each: users,
+      { [$0, kind.rawValue, limit] }
+    ) { ($0, $1.user(0)) }
   }
 
   /// Those whom a user has blocked, and those who have blocked the user.
   func blocked(around user: UserID) throws(DatabaseError) -> Set<UserID> {
-    var users = Set(try targets(of: user, .block))
-    for file in files {
-      let rows = try file.statement("SELECT user FROM bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?")
-      rows.bind(1, user)
-      users.formUnion(try rows.all { $0.user(0) })
+    let blockers = try rows.all("SELECT user FROM bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1", user) {
+      $0.user(0)
     }
-    return users
+    return Set(try targets(of: user, .block) + blockers)
   }
 
-  func has(_ bond: Bond) throws(DatabaseError) -> Bool {
-    let sql =
-      bond.kind == .share
-      ? "SELECT 1 FROM post INDEXED BY post_share WHERE user = ?1 AND kind = 3 AND about = ?3"
-      : "SELECT 1 FROM bond WHERE user = ? AND kind = ? AND target = ?"
-    guard let row = try files.file(ofUser: bond.user)?.statement(sql) else { return false }
-    row.bind(bond)
-    return try row.hasRow()
-  }
-
-  /// The sum over all files, because reactions are in the partitions of the users who made them.
-  func tallies(of target: Bond.Target) throws(DatabaseError) -> [TimelineTables.TallyKind: Int64] {
-    var sums: [TimelineTables.TallyKind: Int64] = [:]
-    for file in files {
-      let rows = try file.statement("SELECT kind, n FROM tally WHERE target = ?")
-      rows.bind(1, target)
-      try rows.eachRow {
-        if let kind = TimelineTables.TallyKind(rawValue: rows.integer(0)) { sums[kind, default: 0] += rows.integer(1) }
-      }
-    }
-    return sums
+  /// Those of the bonds that hold.
+  func held(_ bonds: [Bond]) throws(DatabaseError) -> Set<Bond> {
+    let shares = try rows.own(
+      "SELECT 1 FROM post INDEXED BY post_share WHERE user = ?1 AND kind = 3 AND about = ?2 LIMIT 1",
+      each: bonds.filter { $0.kind == .share }, { [$0.user, $0.target] }
+    ) { bond, _ in bond }
+    let others = try rows.own(
+      "SELECT 1 FROM bond WHERE user = ?1 AND kind = ?2 AND target = ?3", each: bonds.filter { $0.kind != .share },
+      { [$0.user, $0.kind.rawValue, $0.target] }
+    ) { bond, _ in bond }
+    return Set(shares + others)
   }
 
   // MARK: - Posts
 
-  /// A post, comment or share, without counts. Nil if it was deleted or has not arrived yet.
-  func stored(_ id: PostID) throws(DatabaseError) -> ShownPost? {
-    guard let file = files.file(ofUser: id.author) else { return nil }
-    let row = try file.statement(
-      "SELECT kind, about, text, edited, attachments, app_id FROM post WHERE user = ? AND id = ?")
-    row.bind(keyOf: id)
-    return try row.all { row in
+  /// Posts, comments and shares, without counts. Those that were deleted or have not arrived yet are missing.
+  func stored(_ ids: some Sequence<PostID>) throws(DatabaseError) -> [PostID: ShownPost] {
+    let found = try rows.own(
+      "SELECT kind, about, text, edited, attachments, app_id FROM post WHERE user = ?1 AND id = ?2", each: Set(ids),
+      { [$0.author, $0.id] }
+    ) { id, row in
       ShownPost(
-        post: id, text: row.text(2), about: row.postID(1), edited: row.isNull(3) ? nil : row.integer(3),
+        post: id, text: row.text(2), about: row.postID(1), edited: row.optionalInteger(3),
         attachments: row.optionalText(4), appID: row.optionalText(5),
         isShare: row.integer(0) == TimelineTables.PostKind.share.rawValue)
-    }.first
+    }
+    return Dictionary(found.map { ($0.post, $0) }) { $1 }
   }
 
-  /// The same, but for a share it is the shared post.
-  func original(_ id: PostID) throws(DatabaseError) -> ShownPost? {
-    var found = try stored(id)
+  /// The same, and for the author of each missing post, an offset that the timeline had reached without it.
+  func storedWithProgress(_ ids: [PostID]) throws(DatabaseError) -> (
+    posts: [PostID: ShownPost], progress: [UserID: SocialReader.Progress]
+  ) {
+    let posts = try stored(ids)
+    let missing = ids.filter { posts[$0] == nil }
+    if missing.isEmpty { return (posts, [:]) }
+    let progress = try rows.progress(around: Set(missing.map(\.author)))
+    // They may have arrived between the two queries.
+    return (posts.merging(try stored(missing)) { $1 }, progress)
+  }
+
+  /// Like `stored`, but for a share it is the shared post.
+  func originals(_ ids: some Sequence<PostID>) throws(DatabaseError) -> [PostID: ShownPost] {
+    var found = try stored(ids)
     for _ in 0..<Self.longestChain {
-      guard found?.isShare == true, let about = found?.about else { return found }
-      found = try stored(about)
-      found?.sharedBy = id.author
+      let shares = found.filter(\.value.isShare)
+      if shares.isEmpty { return found }
+      let shared = try stored(shares.values.compactMap(\.about))
+      for (id, share) in shares {
+        found[id] = share.about.flatMap { shared[$0] }
+        found[id]?.sharedBy = id.author
+      }
     }
-    return nil
+    return found.filter { !$0.value.isShare }
   }
 
   /// A comment is hidden together with the post that it is about, unless it is the viewer's own.
@@ -100,41 +106,56 @@ struct TimelineView {
     return [post.post.author, post.sharedBy, answered].contains { $0.map(hidden.contains) ?? false }
   }
 
-  /// The post with its counts and the viewer's marks. Nil if it is missing or hidden.
-  func shown(_ id: PostID) throws(DatabaseError) -> ShownPost? {
-    guard let post = try original(id), !hides(post) else { return nil }
-    return try counted(post)
+  /// The posts without counts. Nil for those that are missing or hidden.
+  func visible(_ ids: [PostID]) throws(DatabaseError) -> [ShownPost?] {
+    let posts = try originals(ids)
+    return ids.map { id in posts[id].flatMap { hides($0) ? nil : $0 } }
   }
 
-  func counted(_ post: ShownPost) throws(DatabaseError) -> ShownPost {
-    var post = post
-    let sums = try tallies(of: .post(post.post))
-    (post.likes, post.comments, post.shares) = (sums[.likes] ?? 0, sums[.comments] ?? 0, sums[.shares] ?? 0)
-    guard let viewer else { return post }
-    post.marks = ShownPost.Marks(
-      isLiked: post.likes > 0 ? try has(Bond(viewer, .like, .post(post.post))) : false,
-      isShared: post.shares > 0 ? try has(Bond(viewer, .share, .post(post.post))) : false)
-    return post
-  }
-
-  /// The imported post with this id of its app, or else the comment.
-  func post(withAppID text: String) throws(DatabaseError) -> PostID? {
-    var found: [(kind: Int64, post: PostID)] = []
-    for file in files {
-      let rows = try file.statement("SELECT kind, user, id FROM post WHERE app_id = ?")
-      rows.bind(1, text)
-      found += try rows.all { row in row.eventID(2).map { (row.integer(0), PostID(author: row.user(1), id: $0)) } }
+  /// Adds the counts and the viewer's marks.
+  func counted(_ posts: [ShownPost]) throws(DatabaseError) -> [ShownPost] {
+    var posts = posts
+    let tallies = try rows.all("SELECT kind, n FROM tally WHERE target = ?1", each: posts.indices, { [posts[$0].post] }) {
+      ($0, TimelineTables.TallyKind(rawValue: $1.integer(0)), $1.integer(1))
     }
-    return found.min { $0 < $1 }?.post
+    for (place, kind, count) in tallies {
+      switch kind {
+      case .likes: posts[place].likes += count
+      case .comments: posts[place].comments += count
+      case .shares: posts[place].shares += count
+      case .followers, nil: break
+      }
+    }
+    guard let viewer else { return posts }
+    let (like, share) = ({ Bond(viewer, .like, .post($0)) }, { Bond(viewer, .share, .post($0)) })
+    let marks = try held(
+      posts.filter { $0.likes > 0 }.map { like($0.post) } + posts.filter { $0.shares > 0 }.map { share($0.post) })
+    for place in posts.indices {
+      let id = posts[place].post
+      posts[place].marks = ShownPost.Marks(isLiked: marks.contains(like(id)), isShared: marks.contains(share(id)))
+    }
+    return posts
   }
-}
 
-extension [ResultFile] {
-  /// Whether the account was deleted. Others' follows of it are in their own files, so they are still there.
-  func isGone(_ user: UserID) throws(DatabaseError) -> Bool {
-    guard let row = try file(ofUser: user)?.statement("SELECT 1 FROM gone WHERE user = ?") else { return false }
-    row.bind(1, user)
-    return try row.hasRow()
+  func counted<Position>(_ page: Page<ShownPost, Position>) throws(DatabaseError) -> Page<ShownPost, Position> {
+    Page(items: try counted(page.items), next: page.next)
+  }
+
+  /// What references stand for. An app's id means the imported post with this id, or else the comment.
+  func find(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
+    var found: [PostReference: PostID] = [:]
+    var texts: [String] = []
+    for reference in references {
+      switch reference {
+      case .id(let id): found[reference] = id
+      case .app(let text): texts.append(text)
+      }
+    }
+    let imported = try rows.all("SELECT kind, user, id FROM post WHERE app_id = ?1", each: texts, { [RawText(text: $0)] }) {
+      text, row in row.entry(1).map { (text: text, rank: (row.integer(0), $0)) }
+    }
+    for (text, rank) in imported.sorted(by: { $0.rank > $1.rank }) { found[.app(text)] = rank.1 }
+    return found
   }
 }
 
@@ -143,6 +164,6 @@ extension SocialReader {
   func view<Result: Sendable>(
     as viewer: UserID? = nil, _ body: (TimelineView) throws(DatabaseError) -> Result
   ) throws(DatabaseError) -> Result {
-    try read(.timeline) { files throws(DatabaseError) in try body(TimelineView(files, viewer: viewer)) }
+    try store.read(.timeline) { rows throws(DatabaseError) in try body(TimelineView(rows, viewer: viewer)) }
   }
 }

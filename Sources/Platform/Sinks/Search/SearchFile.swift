@@ -2,16 +2,17 @@ import Database
 import Language
 import Social
 
-/// An index of all posts and comments that were not deleted, by words, tags and author.
-final class SearchTables: SinkTables {
+/// The search index in SQLite.
+final class SearchFile: SearchTables {
   /// `place` is the post's time, followed by 20 bits that count the posts of its millisecond. So the index returns the
   /// newest first, also if they arrived late. FTS5 only splits `terms` at its spaces. They are stored, because FTS5
-  /// needs exactly the same ones to delete a post. `spelling` has the version that made them.
+  /// needs exactly the same ones to delete a post. `spelling` has the version that made them. `doc_id` begins with the
+  /// time, so that new posts change few of its pages.
   static let schema = """
     CREATE TABLE doc(
       place INTEGER PRIMARY KEY, offset INTEGER NOT NULL, user NOT NULL, id BLOB NOT NULL, about BLOB,
       text TEXT NOT NULL, terms TEXT NOT NULL);
-    CREATE UNIQUE INDEX doc_id ON doc(user, id);
+    CREATE UNIQUE INDEX doc_id ON doc(id, user);
     CREATE VIRTUAL TABLE search USING fts5(
       terms, content='doc', content_rowid='place', prefix='2 3', columnsize=0,
       tokenize="ascii tokenchars '\(Terms.signs)@'");
@@ -27,7 +28,7 @@ final class SearchTables: SinkTables {
     END;
     """
 
-  private static let placeBits: Int64 = 20
+  fileprivate static let placeBits: Int64 = 20
 
   private let connection: Connection
   private let findLast: Statement
@@ -47,24 +48,16 @@ final class SearchTables: SinkTables {
     delete = try connection.prepare("DELETE FROM doc WHERE user = ? AND id = ?")
   }
 
-  /// The term that finds a user's posts. Names are case-sensitive and may have any character, unlike terms.
-  static func term(ofAuthor user: UserID) -> String {
-    if user.isNumber { return "@\(user)" }
-    let digits = user.name.utf8.flatMap { [UInt8(ascii: "a") + $0 >> 4, UInt8(ascii: "a") + $0 & 15] }
-    return "@" + String(decoding: digits, as: UTF8.self)
-  }
-
-  private static func terms(_ text: String, by user: UserID) -> String { Terms.ofPost(text) + " " + term(ofAuthor: user) }
-
   /// Makes the terms again if another version of ICU has made them. Otherwise a search could miss old posts. The caller
   /// must have an open transaction.
   static func renewTerms(_ connection: Connection) throws(DatabaseError) {
     guard try connection.prepare("SELECT version FROM spelling").all({ $0.text(0) }) != [Spelling.version] else { return }
-    let rows = try connection.prepare("SELECT place, user, text, terms FROM doc")
+    let rows = try connection.prepare("SELECT place, user, id, text, terms FROM doc")
     let update = try connection.prepare("UPDATE doc SET terms = ?2 WHERE place = ?1")
     try rows.eachRow { () throws(DatabaseError) in
-      let terms = terms(rows.text(2), by: rows.user(1))
-      if terms.utf8.elementsEqual(rows.text(3).utf8) { return }
+      guard let post = rows.entry(1) else { return }
+      let terms = SearchDocument(post: post, text: rows.text(3)).terms
+      if terms.utf8.elementsEqual(rows.text(4).utf8) { return }
       update.bind(1, rows.integer(0))
       update.bind(2, terms)
       try update.run()
@@ -72,40 +65,43 @@ final class SearchTables: SinkTables {
     try connection.execute("UPDATE spelling SET version = '\(Spelling.version)'")
   }
 
-  func apply(_ change: Change) throws(DatabaseError) {
-    switch change.event.action {
-    case .post(let text), .comment(_, let text): try add(change, text)
-    case .edit(let post, let text):
-      try flush()
-      update.bind(keyOf: post)
-      update.bind(3, text)
-      update.bind(4, Self.terms(text, by: post.author))
-      try update.run()
-    case .delete(let post):
-      try flush()
-      delete.bind(keyOf: post)
-      try delete.run()
-    default: break
-    }
-  }
-
-  private func add(_ change: Change, _ text: String) throws(DatabaseError) {
-    let place = try freePlace(at: change.event.id.milliseconds)
-    let terms = Self.terms(text, by: change.event.user)
+  func add(_ document: SearchDocument, about: PostID?, offset: Int64) throws(DatabaseError) {
+    let (place, terms) = (try freePlace(at: document.time), document.terms)
     insert.bind(1, place)
-    insert.bind(2, change.offset)
-    insert.bind(3, change.event.user)
-    insert.bind(4, change.event.id)
-    insert.bind(5, optional: change.event.about)
-    insert.bind(6, text)
+    insert.bind(2, offset)
+    insert.bind(3, document.post.author)
+    insert.bind(4, document.post.id)
+    insert.bind(5, optional: about)
+    insert.bind(6, document.text)
     insert.bind(7, terms)
     try insert.run()
     if connection.changes > 0 { held.append((place, terms)) }
   }
 
+  func replace(_ document: SearchDocument) throws(DatabaseError) {
+    try flush()
+    update.bind(keyOf: document.post)
+    update.bind(3, document.text)
+    update.bind(4, document.terms)
+    try update.run()
+  }
+
+  func remove(_ post: PostID) throws(DatabaseError) {
+    try flush()
+    delete.bind(keyOf: post)
+    try delete.run()
+  }
+
+  /// Only the index of words finds the posts of an author.
+  static func removeAll(of user: UserID, _ connection: Connection) throws(DatabaseError) {
+    let delete = try connection.prepare("DELETE FROM doc WHERE place IN (SELECT rowid FROM search WHERE search MATCH ?)")
+    delete.bind(1, "\"\(SearchDocument.term(ofAuthor: user))\"")
+    try delete.run()
+  }
+
   /// If a millisecond is full, it is in the next one.
   private func freePlace(at milliseconds: Int64) throws(DatabaseError) -> Int64 {
-    var first = min(milliseconds, 1 << 42) << Self.placeBits
+    var first = milliseconds << Self.placeBits
     while true {
       let end = first + 1 << Self.placeBits
       findLast.bind(1, end - 1)
@@ -127,6 +123,29 @@ final class SearchTables: SinkTables {
   }
 
   func discard() { held.removeAll(keepingCapacity: true) }
+}
 
-  func expire(now: Int64) {}
+extension [ResultFile] {
+  func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
+    let match = search.phrases.map { "\"\($0.terms)\"" + ($0.isOpen ? " *" : "") }.joined(separator: " ")
+    let (before, bits) = (before ?? .first, SearchFile.placeBits)
+    let (source, place) =
+      match.isEmpty
+      ? ("doc WHERE", "place") : ("search CROSS JOIN doc ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
+    var hits: [SearchHit] = []
+    for file in self {
+      // Within a millisecond, places have the order of the offsets.
+      let rows = try file.statement(
+        """
+        SELECT place >> \(bits), offset, user, id, about, text FROM \(source) \(place) < (?1 + 1) << \(bits)
+          AND (place >> \(bits), offset, ?4) < (?1, ?2, ?3) AND (?5 OR about IS NULL) ORDER BY \(place) DESC LIMIT ?6
+        """)
+      let partition = Int64(file.partition.partition)
+      let numbers = [before.time, before.offset, before.partition, partition, search.findsComments ? 1 : 0, Int64(count)]
+      for (index, number) in numbers.enumerated() { rows.bind(Int32(index) + 1, number) }
+      if !match.isEmpty { rows.bind(7, match) }
+      hits += try rows.all { SearchHit($0, partition: partition) }
+    }
+    return hits
+  }
 }

@@ -32,7 +32,11 @@ final class ResultFile {
   /// The memory for one file. All partitions of a topic share 6 MiB, so more partitions do not need more memory.
   private static func cacheKilobytes(_ partitions: Int32) -> Int32 { min(2048, max(128, 6144 / max(1, partitions))) }
 
-  func cursor() throws(DatabaseError) -> Cursor? { try Cursor.read(statement(Cursor.query)) }
+  func progress() throws(DatabaseError) -> SocialReader.Progress? {
+    try Cursor.read(statement(Cursor.query)).map {
+      SocialReader.Progress(next: $0.next, time: $0.time, asides: $0.asides, partitions: $0.partitions)
+    }
+  }
 
   func statement(_ sql: String) throws(DatabaseError) -> Statement {
     if let statement = statements[sql] { return statement }
@@ -42,7 +46,7 @@ final class ResultFile {
   }
 }
 
-/// The newest ready generation of each partition of a sink. `SocialReader` allows only one thread at a time to use this
+/// The newest ready generation of each partition of a sink. `FileStore` allows only one thread at a time to use this
 /// object, with its connections and statements.
 final class ResultFiles: @unchecked Sendable {
   private let folder: SinkDirectory
@@ -82,12 +86,41 @@ final class ResultFiles: @unchecked Sendable {
   }
 }
 
-extension [ResultFile] {
+extension [ResultFile]: SinkRows {
   /// The file with all actions of a user. Nil if it does not exist.
-  func file(ofUser user: UserID) -> ResultFile? {
-    first {
-      $0.partition.topic == .userActions
-        && $0.partition.partition == user.partition(of: $0.partitions)
+  private func place(ofUser user: UserID) -> Int? {
+    guard let first, first.partition.topic == .userActions else { return nil }
+    let name = PartitionName(.userActions, user.partition(of: first.partitions))
+    let place = Int(name.partition)
+    return place < count && self[place].partition == name ? place : firstIndex { $0.partition == name }
+  }
+
+  func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any Row) -> Void)
+    throws(DatabaseError)
+  {
+    var statements = [Statement?](repeating: nil, count: count)
+    func run(_ number: Int, inFile place: Int) throws(DatabaseError) {
+      let statement = if let known = statements[place] { known } else { try self[place].statement(sql) }
+      statements[place] = statement
+      for (index, value) in keys[number].enumerated() { value.bind(to: statement, at: Int32(index) + 1) }
+      try statement.eachRow { row(number, statement) }
     }
+    for number in keys.indices {
+      if !isOwn {
+        for place in indices { try run(number, inFile: place) }
+      } else if let user = keys[number].first as? UserID, let place = place(ofUser: user) {
+        try run(number, inFile: place)
+      }
+    }
+  }
+
+  func scan(_ sql: String, _ row: (any Row) -> Void) throws(DatabaseError) {
+    try lookUp(sql, [[]], isOwn: false) { row($1) }
+  }
+
+  func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress] {
+    var progress: [UserID: SocialReader.Progress] = [:]
+    for user in users { if let place = place(ofUser: user) { progress[user] = try self[place].progress() } }
+    return progress
   }
 }

@@ -1,0 +1,229 @@
+"""The platform on several machines, with its results in PostgreSQL. The tests build on one another."""
+
+import contextlib
+import http.client
+import json
+import os
+import signal
+import subprocess
+
+import pytest
+
+from conftest import ROOT
+from support import commands, society
+from support.api import API
+from support.gateway import new_id
+from support.postgres import PASSWORD, Machine, Postgres, address
+from support.waiting import until
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with contextlib.ExitStack() as stack:
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def primary(stack, port):
+    return stack.enter_context(contextlib.closing(Postgres(port + 70)))
+
+
+@pytest.fixture(scope="module")
+def start(cluster, stack, primary, port, scratch):
+    """Starts a platform. Its address also names a standby, which comes later."""
+
+    def start(number, database=address(port + 71, port + 70), prefix=""):
+        machine = Machine(scratch / f"machine-{number}", port + 60 + number, cluster.bootstrap, database, prefix)
+        stack.callback(machine.down)
+        machine.up()
+        return machine
+
+    yield start
+    stack.close()
+
+
+@pytest.fixture(scope="module")
+def machines(start):
+    """A platform with SQLite that has a past, and two machines with the database that start beside it."""
+    files = start(0, database="")
+    files.posts = society.live(files.gateway, 600, seed=1)
+    both = [start(1), start(2)]
+    both[0].wait_until_current()
+    return files, *both
+
+
+def post(machine, text, user=7):
+    return machine.gateway.post({"id": new_id(), "type": "post", "user_id": user, "text": text})
+
+
+def finds(machine, word):
+    status, _, answer = machine.gateway.ask("GET", f"/v1/search?q={word}")
+    return [found["text"] for found in answer["posts"]] if status == 200 else None
+
+
+def test_both_stores_give_the_same_answers(machines):
+    files, one, two = machines
+    posts = files.posts + society.live(one.gateway, 600, seed=2)
+    two.gateway.post({"type": "account_deleted", "user_id": 12})
+    for machine in (files, one):
+        machine.verify()
+    sizes = 0
+    for number, question in enumerate(society.questions(posts)):
+        wanted = society.pages(files.gateway, question)
+        assert society.pages((one, two)[number % 2].gateway, question) == wanted, question
+        sizes += len(json.dumps(wanted))
+    assert sizes > 1_000_000
+
+    def recommendations(machine):
+        return [society.pages(machine.gateway, f"/v1/users/{user}/recommendations?") for user in range(1, 13)]
+
+    until(lambda: recommendations(one) == recommendations(files), 90, "both have trained on all events", every=0.5)
+    assert "because" in json.dumps(recommendations(one))
+    files.down()
+
+
+def test_any_gateway_shows_what_another_has_written(machines):
+    _, one, two = machines
+    for writer, reader in [(one, two), (two, one)]:
+        written = post(writer, "from next door")
+        assert reader.gateway.get(f"/v1/users/7/timeline?after={written['at']}")["posts"][0]["post_id"] == written["post_id"]
+
+
+@pytest.mark.parametrize(
+    "wrong, says",
+    [
+        (("social:", "nobody:"), "password authentication failed"),
+        (("/social", "/other"), "does not exist"),
+        (("@127.0.0.1:", "@127.0.0.1:x"), "port"),
+        (("@", "@x@"), "%40"),
+        (("@", "/x@"), "%2F"),
+        (("@", "%zz@"), "%25"),
+        (("postgresql", "mysql"), "postgresql://"),
+    ],
+)
+def test_a_wrong_address_is_explained_without_the_password(cluster, primary, tmp_path, wrong, says):
+    url = wrong[1].join(address(primary.port).rsplit(wrong[0], 1))
+    words = ["platform", "-b", cluster.bootstrap, "--data-dir", tmp_path, "--database", url]
+    ended = commands.run(ROOT / "streamsocial", *words)
+    assert ended.code in (1, 2) and says in ended.error and PASSWORD not in ended.error + ended.text, ended.error
+
+
+def test_the_dashboard_shows_all_machines_and_the_database(machines, cluster, port, tmp_path):
+    url = f"http://127.0.0.1:{machines[1].gateway.port}"
+    words = ["dashboard", "-b", cluster.bootstrap, "--gateway", url, "--dashboard-port", port + 75]
+    with subprocess.Popen([ROOT / "streamsocial", *map(str, words)], cwd=tmp_path, stdout=subprocess.DEVNULL) as process:
+
+        def model():
+            with contextlib.suppress(OSError):
+                answer = API(port + 75).ask("GET", "/api/v1/model").json
+                return answer.get("platform", {}).get("database") and all("lag" in one for one in answer["consumers"]) and answer
+
+        try:
+            database = until(model, 30, "the dashboard knows the database and each group's lag")["platform"]["database"]
+        finally:
+            process.terminate()
+    assert [server["role"] for server in database["servers"]] == ["away", "primary"]
+    assert len(database["members"]) == 12 and not any(member["isSilent"] for member in database["members"])
+
+
+def test_wrong_results_are_found_and_rebuilt_from_any_machine(machines, primary, cluster, tmp_path):
+    _, one, two = machines
+    elsewhere = Machine(tmp_path, 0, cluster.bootstrap, address(primary.port))
+    primary.sql("UPDATE streamsocial_timeline_1.tally SET n = n + 1; UPDATE streamsocial_search_index_1.doc SET words = ''")
+    ended = elsewhere.command("verify", "-b", cluster.bootstrap)
+    assert ended.code == 11 and "tally" in ended.text and "doc" in ended.text
+    elsewhere.ok("rebuild", "timeline")
+    # The index is from an older release, so a consumer of this one begins the next generation by itself.
+    primary.sql("UPDATE streamsocial_platform.generation SET spelling = 1 WHERE sink = 'search-index'")
+    one.ok("kill", "search-index")
+
+    def has_switched():
+        assert two.gateway.get("/v1/users/7/timeline")["posts"]
+        rows = elsewhere.results()["generations"]
+        return sorted(row["number"] for row in rows) == [1, 1, 1, 2, 2]
+
+    until(has_switched, 60, "the old generations are deleted", every=0.3)
+    elsewhere.verify()
+
+
+def test_a_record_that_the_database_refuses_stops_only_its_partition(machines, primary):
+    _, one, two = machines
+    primary.sql("ALTER TABLE streamsocial_search_index_2.doc ADD CHECK (text <> 'poison')")
+    partition = post(one, "poison", user=3)["at"].split("@")[0]
+    post(one, "behind", user=3)
+    post(one, "beside", user=4)
+    until(lambda: finds(two, "beside"), 60, "other partitions continue")
+    until(lambda: any(partition in (row["trouble"] or "") for row in two.results()["members"]), 30, "it is named", every=0.3)
+    tries = f"SELECT tries >= 5 FROM streamsocial_search_index_2.cursor WHERE partition = {partition[-1]}"
+    until(lambda: primary.sql(tries) == "t", 30, "the consumer has come up to the record", every=0.3)
+    two.ok("skip", "search-index", partition)
+    until(lambda: finds(two, "behind"), 30, "the partition continues")
+    assert finds(two, "poison") == [] and "skipped by an operator" in two.ok("aside")
+
+
+def test_lost_commits_are_repeated_from_the_log(machines, primary, stack, port):
+    _, one, two = machines
+    standby = stack.enter_context(contextlib.closing(Postgres(port + 71, primary)))
+    standby.kill()
+    for user in range(1, 10):
+        post(one, "lost #lost", user)
+    until(lambda: len(finds(two, "lost")) == 9, 30, "the primary has the posts")
+    # A frozen server closes no connection.
+    frozen = [int(line) for line in primary.sql("SELECT pid FROM pg_stat_activity WHERE pid <> pg_backend_pid()").split()]
+    frozen.append(int((primary.folder / "data" / "postmaster.pid").read_text().split()[0]))
+    for process in frozen:
+        os.kill(process, signal.SIGSTOP)
+    try:
+        until(lambda: two.gateway.ask("GET", "/health/readable")[0] == 503, 10, "the gateway notices")
+        assert "database is away" in two.gateway.get("/v1/users/7/timeline?after=user-actions-0@99999", 503)["error"]["message"]
+        post(two, "meanwhile")
+    finally:
+        for process in frozen:
+            os.kill(process, signal.SIGKILL)
+    standby.start()
+    until(lambda: finds(two, "lost") == [], 10, "the standby answers with what it has")
+    standby.promote()
+    until(lambda: len(finds(one, "lost") or []) == 9 and finds(one, "meanwhile"), 30, "the consumers repeat the posts")
+    one.verify()
+
+
+def events(machine, count, last=None):
+    """The ids and texts of the next posts of a stream. `count` is a function that is called when the stream is open."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", machine.gateway.port, timeout=30)) as connection:
+        connection.request("GET", "/v1/stream?type=post", headers={"Last-Event-ID": last} if last else {})
+        response = connection.getresponse()
+        assert response.status == 200, response.read()
+        found, wanted = [], count()
+        while len(found) < wanted:
+            name, _, value = response.readline().decode().rstrip("\n").partition(": ")
+            if name == "id":
+                last = value
+            elif name == "data":
+                found.append((last, json.loads(value)["event"]["text"]))
+        return found
+
+
+def test_a_running_platform_moves_to_a_thousand_partitions(machines, start, cluster):
+    _, one, two = machines
+    two.down()
+    words = ["repartition", "--partitions", 1000, "--to-prefix", "v2.", "-b", cluster.bootstrap, "--once", "-o", "json"]
+    assert json.loads(one.ok(*words))["copied"] > 1200
+    post(one, "during the copy")
+    assert json.loads(one.ok(*words))["copied"] == 1
+    new = start(3, prefix="v2.")
+    new.wait_until_current()
+    one.verify()
+    for question in ("/v1/users/7/timeline?", "/v1/users/ada/notifications?", "/v1/counts?minutes=10080"):
+        assert society.pages(new.gateway, question) == society.pages(one.gateway, question), question
+    one.down()
+
+    def write():
+        for first in range(0, 6000, 1000):
+            new.gateway.post(*({"type": "post", "user_id": 100 + n * n % 997, "text": str(n)} for n in range(first, first + 1000)))
+        return 2500
+
+    before = events(new, write)
+    after = events(start(4, prefix="v2."), lambda: 3500, last=before[-1][0])
+    assert sorted(int(text) for _, text in before + after) == list(range(6000))
+    assert max(len(name) for name, _ in before + after) < 1024 and len({name.split(".")[0] for name, _ in before + after}) > 1
+    new.verify()

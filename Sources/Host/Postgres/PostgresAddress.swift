@@ -1,0 +1,72 @@
+import CPostgres
+import Database
+
+/// A database on one or several servers: `postgresql://user:password@db1,db2:5433/name?sslmode=require`.
+///
+/// Neither its description nor its errors have the password.
+public struct PostgresAddress: Sendable, CustomStringConvertible {
+  public struct Server: Sendable, CustomStringConvertible {
+    /// libpq's options for this server alone.
+    var options: [String: String]
+
+    public var description: String {
+      let host = options["host"] ?? options["hostaddr"] ?? "localhost"
+      return "\(host.contains(":") ? "[\(host)]" : host):\(options["port"] ?? "5432")"
+    }
+  }
+
+  public let servers: [Server]
+
+  private static let form = "postgresql://USER:PASSWORD@HOST:PORT,HOST:PORT/NAME"
+  /// A dead host is noticed within 3 s, also during a long query.
+  private static let defaults = [
+    "connect_timeout": "2", "keepalives_idle": "1", "keepalives_interval": "1", "keepalives_count": "2",
+    "tcp_user_timeout": "3000",
+  ]
+
+  public init(_ text: String) throws(DatabaseError) {
+    guard let scheme = ["postgresql://", "postgres://"].first(where: text.hasPrefix) else {
+      throw .refused("the address must have the form \(Self.form)")
+    }
+    // libpq would take a part of such a password for the host or the database, which messages name. And its own
+    // message about a wrong address quotes the address.
+    let afterLogin = text.dropFirst(scheme.count).drop { $0 != "@" && $0 != "/" }.dropFirst()
+    guard !afterLogin.contains("@"), let given = Self.parse(text) else {
+      throw .refused(
+        "the address cannot be read. It has the form \(Self.form), and only options of libpq may follow. "
+          + "In a name or password, write @ as %40, / as %2F, % as %25 and a space as %20")
+    }
+    let lists = ["host", "hostaddr", "port"].map { name in
+      (name: name, values: given[name]?.split(separator: ",", omittingEmptySubsequences: false) ?? [])
+    }
+    guard lists[2].values.allSatisfy({ $0.isEmpty || UInt16($0) != nil }) else {
+      throw .refused("a port in the address is not a number below 65536. The address has the form \(Self.form)")
+    }
+    servers = (0..<max(1, lists[0].values.count, lists[1].values.count)).map { number in
+      var options = Self.defaults.merging(given) { $1 }
+      for (name, values) in lists {
+        let value = values.indices.contains(number) ? values[number] : values.last
+        options[name] = value.flatMap { $0.isEmpty ? nil : String($0) }
+      }
+      options["target_session_attrs"] = "any"
+      options["client_encoding"] = "UTF8"
+      return Server(options: options)
+    }
+  }
+
+  private static func parse(_ text: String) -> [String: String]? {
+    guard let parsed = PQconninfoParse(text, nil) else { return nil }
+    defer { PQconninfoFree(parsed) }
+    var options: [String: String] = [:]
+    var option = parsed
+    while let name = option.pointee.keyword {
+      if let value = option.pointee.val { options[String(cString: name)] = String(cString: value) }
+      option += 1
+    }
+    return options
+  }
+
+  public var description: String {
+    servers.map(\.description).joined(separator: ",") + (servers.first?.options["dbname"].map { "/" + $0 } ?? "")
+  }
+}

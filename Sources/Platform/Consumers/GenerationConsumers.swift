@@ -1,0 +1,151 @@
+import Database
+import KafkaClient
+import Postgres
+import Sinks
+import Social
+import Synchronization
+
+/// Keeps a sink's generations in the database up to date: usually one, and two during a rebuild. Each has its own
+/// group, in which this process is a member on a thread of its own. It also does the sink's upkeep.
+final class GenerationConsumers {
+  private struct Worker {
+    var stop: Flag
+    var task: Task<Void, Never>
+  }
+
+  private final class Failure: Sendable {
+    let first = Mutex<ConsumerError?>(nil)
+  }
+
+  private let process: ConsumerProcess
+  private let store: PostgresStore
+  private let counts: PartitionCounts
+  private let name: String
+  private let mark: InstanceMark
+  private let training: ModelTraining?
+  private let say: @Sendable (String) -> Void
+  private let failure = Failure()
+  /// By their groups.
+  private var workers: [String: Worker] = [:]
+  private var isPrepared = false
+  private var complaint: String?
+
+  /// `name` tells this process from the sink's others on all machines.
+  init(
+    _ process: ConsumerProcess, _ store: PostgresStore, _ counts: PartitionCounts, name: String, _ mark: InstanceMark,
+    _ training: ModelTraining?, say: @escaping @Sendable (String) -> Void
+  ) {
+    (self.process, self.store, self.counts, self.name) = (process, store, counts, name)
+    (self.mark, self.training, self.say) = (mark, training, say)
+  }
+
+  func run(until isStopped: () -> Bool) async throws(ConsumerError) {
+    var due = ContinuousClock.now
+    while !isStopped(), failure.first.withLock({ $0 == nil }) {
+      if .now >= due { due = await ContinuousClock.now + look() }
+      try? await Task.sleep(for: .milliseconds(50))
+    }
+    for worker in workers.values { worker.stop.raise() }
+    for worker in workers.values { await worker.task.value }
+    if let error = failure.first.withLock({ $0 }) { throw error }
+    await WorkerThread.run { [store, name, sink = process.sink] in store.leave(part: sink.rawValue, name: name) }
+  }
+
+  /// Returns the time until the next look.
+  private func look() async -> Duration {
+    do throws(ConsumerError) {
+      if !isPrepared {
+        try await store.prepare(
+          [process.sink], counts, on: process.bootstrapServers, acceptsPartialLog: process.acceptsPartialLog)
+      }
+      let all = try await WorkerThread.run { [store, process, name] () throws(ConsumerError) in
+        do throws(DatabaseError) { return try Self.upkeep(store, process, name) } catch { throw .results(.database(error)) }
+      }
+      // A failover may have lost the tables.
+      isPrepared = !all.isEmpty
+      complaint = nil
+      await follow(all.inUse)
+      return .milliseconds(all.last?.isReady == true ? 1000 : 250)
+    } catch {
+      switch error {
+      case .results(.database(let reason)) where !reason.isRefused || !workers.isEmpty: complain("\(reason)")
+      case .unreachable: complain("\(error)")
+      default: failure.first.withLock { $0 = $0 ?? error }
+      }
+      return .milliseconds(500)
+    }
+  }
+
+  /// Blocks. Returns the sink's generations.
+  private static func upkeep(_ store: PostgresStore, _ process: ConsumerProcess, _ name: String) throws(DatabaseError)
+    -> [PostgresGeneration]
+  {
+    let all = try store.generations(of: process.sink)
+    guard !all.isEmpty else { return all }
+    let errors = SinkErrors(of: process.sink, instance: process.instance, in: process.directory)
+    try store.report(part: process.sink.rawValue, name: name, errors: errors)
+    do throws(DatabaseError) {
+      try store.advance(all)
+      for generation in all.inUse { try store.expire(generation) }
+    } catch {
+      // Another process has just deleted a generation, or a long query still uses it.
+      guard error.isMissingTable || error.isLocked else { throw error }
+    }
+    return all
+  }
+
+  private func complain(_ text: String) {
+    if complaint != text { say("\(text); retrying") }
+    complaint = text
+  }
+
+  private func follow(_ generations: [PostgresGeneration]) async {
+    for (group, worker) in workers where !generations.contains(where: { $0.group == group }) {
+      worker.stop.raise()
+      await worker.task.value
+      workers[group] = nil
+      // Its last complaint may have been that its tables are gone.
+      let count = SinkErrors(of: process.sink, instance: process.instance, in: process.directory).count
+      SinkErrors(count: count).note(for: process.sink, instance: process.instance, in: process.directory)
+      let servers = process.bootstrapServers
+      Task.detached { await GenerationConsumers.delete(group, on: servers) }
+    }
+    for generation in generations where workers[generation.group] == nil {
+      if !generation.isReady { say("building generation \(generation.number) of the results") }
+      let membership = ConsumerProcess.Membership(
+        group: generation.group, instanceID: String(name.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" }),
+        clientID: "streamsocial-\(process.sink.rawValue)@\(name)", counts: counts, generation: generation)
+      let stop = Flag()
+      let task = Task.detached { [process, mark, training, say, failure] in
+        do throws(ConsumerError) {
+          while try await process.consume(as: membership, mark, training, say: say, until: { stop.isRaised }) == .lostPlace {}
+        } catch { failure.first.withLock { $0 = $0 ?? error } }
+      }
+      workers[generation.group] = Worker(stop: stop, task: task)
+    }
+  }
+
+  /// Otherwise tools would show its growing lag. Its members stay in it until their sessions end.
+  private static func delete(_ group: String, on servers: String) async {
+    for _ in 0..<3 {
+      try? await Task.sleep(for: .seconds(10))
+      if (try? await Admin.connect(to: servers).deleteGroup(group)) != nil { return }
+    }
+  }
+}
+
+extension PostgresStore {
+  /// Checks that the database belongs to these topics, and creates the tables that these sinks lack.
+  public func prepare(_ sinks: [Sink], _ counts: PartitionCounts, on servers: String, acceptsPartialLog: Bool)
+    async throws(ConsumerError)
+  {
+    let (cluster, isWhole) = try await PlatformTopics.origin(counts, on: servers)
+    try await WorkerThread.run { [self] () throws(ConsumerError) in
+      for sink in sinks {
+        do throws(SinkError) {
+          try prepare(sink, counts: counts, cluster: cluster, mayBegin: isWhole || acceptsPartialLog)
+        } catch { throw .results(error) }
+      }
+    }
+  }
+}

@@ -1,0 +1,40 @@
+import CommandLineTool
+import Database
+import Libc
+import Sinks
+
+/// The options that say which platform a command means, besides its brokers and its directory.
+public enum ResultOptions {
+  public static let databaseVariable = "STREAMSOCIAL_DATABASE"
+
+  private static let database = Option.text(
+    "database", "URL",
+    help: "The results are in PostgreSQL: postgresql://USER@HOST,HOST/NAME (default: $\(databaseVariable), or else SQLite "
+      + "files in DIR/platform). Other users of this machine can see a password here, but not in the variable")
+  private static let prefix = Option.text(
+    "topic-prefix", "TEXT", help: "What stands before the names of the topics, such as v2. (default: $\(TopicPrefix.variable))")
+  public static let partialLog = Option.flag(
+    "partial-log", help: "Fill a new database even if user-actions no longer has its first records")
+
+  public static let options = [database.spec, prefix.spec]
+
+  /// Call it first. It passes the options on to the processes that this one starts.
+  public static func place(_ arguments: Arguments, dataDirectory: String) throws -> ResultPlace {
+    if arguments.has(prefix) { setenv(TopicPrefix.variable, arguments[prefix], 1) }
+    if arguments.has(database) { setenv(databaseVariable, arguments[database], 1) }
+    guard TopicPrefix.isValid(TopicPrefix.ofThisProcess) else {
+      throw UsageError("--topic-prefix \(TopicPrefix.rule)", path: arguments.path)
+    }
+    guard let address = Shell.environment(databaseVariable) else {
+      return .files(dataDirectory + "/platform")
+    }
+    do { return .database(try PostgresStore(address: address)) } catch {
+      throw UsageError("--database: \(error.message)", path: arguments.path)
+    }
+  }
+
+  /// The options that were given, for a suggested command. They have no password.
+  public static func words(_ arguments: Arguments) -> String {
+    (arguments.has(database) ? " --database URL" : "") + (arguments.has(prefix) ? " --topic-prefix \(arguments[prefix])" : "")
+  }
+}

@@ -1,0 +1,143 @@
+import KafkaClient
+import Primitives
+import Records
+import Sinks
+import Social
+
+/// Copies one of the platform's topics to a topic with another number of partitions, each event to its new partition.
+///
+/// Every copy has a header with its source's partition and offset. So the new topic itself says where to continue after
+/// an interruption. The partitions are merged by their records' times, because consumers measure time by their log.
+public struct TopicCopy {
+  private struct Waiting: Comparable {
+    var timestamp: Int64
+    var source: Int
+
+    static func < (a: Waiting, b: Waiting) -> Bool { (a.timestamp, a.source) < (b.timestamp, b.source) }
+  }
+
+  private struct Source {
+    /// The offset to read next, and the one at which this round ends.
+    var range: Range<Int64>
+    var records: ArraySlice<TopicWriter.Record> = []
+  }
+
+  private static let header = "streamsocial_source"
+  private static let batchCount = 50_000
+
+  private let topic: SocialTopic
+  private let counts: PartitionCounts
+  private let servers: String
+  private var reader: TopicReader
+  private var writer: TopicWriter
+  private var sources: [Source] = []
+  /// For each source and new partition, the last offset that an earlier run has copied there.
+  private var copied: [[Int32: Int64]] = []
+
+  /// The records that this run has copied, and all that it has read.
+  public private(set) var (written, read) = (0, 0)
+  /// The offsets that the present round still has to read.
+  public var remaining: Int { sources.reduce(0) { $0 + $1.range.count } }
+
+  /// Reads the whole new topic. `counts` are those of the new topics.
+  public init(_ topic: SocialTopic, to prefix: String, _ counts: PartitionCounts, servers: String) async throws {
+    (self.topic, self.counts, self.servers) = (topic, counts, servers)
+    reader = try await TopicReader(topic.nameInCluster, servers: servers, clientID: "streamsocial-repartition")
+    writer = try await TopicWriter(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition", codec: .lz4)
+    sources = reader.topic.partitions.map { _ in Source(range: 0..<0) }
+    copied = sources.map { _ in [:] }
+    var target = try await TopicReader(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition")
+    for (partition, var range) in try await logs(of: target.topic).enumerated() {
+      while !range.isEmpty {
+        try await Self.read(&target, partition, &range) { record in
+          let place = Self.headers(of: record).last { $0.name == Self.header }?.value?.split(separator: UInt8(ascii: "@"))
+          guard let numbers = place?.compactMap({ Int(String(decoding: $0, as: UTF8.self)) }), numbers.count == 2,
+            copied.indices.contains(numbers[0])
+          else { return }
+          copied[numbers[0]][Int32(partition)] = Int64(numbers[1])
+        }
+      }
+    }
+  }
+
+  /// Copies the records that the topic has now. `report` is called after each batch.
+  public mutating func copyToTheEnd(_ report: (TopicCopy) -> Void) async throws {
+    var order = Heap<Waiting>()
+    for (number, log) in try await logs(of: reader.topic).enumerated() {
+      let start = max(sources[number].range.lowerBound, log.lowerBound)
+      sources[number].range = start..<max(start, log.upperBound)
+      if let next = try await next(of: number) { order.insert(next) }
+    }
+    var (batch, bytes) = ([TopicWriter.Record](), 0)
+    while let first = order.popFirst(), let record = sources[first.source].records.popFirst() {
+      batch.append(record)
+      bytes += record.value?.count ?? 0
+      if let next = try await next(of: first.source) { order.insert(next) }
+      guard order.isEmpty || batch.count == Self.batchCount || bytes > 32 << 20 else { continue }
+      written += try await writer.write(batch).count
+      (batch, bytes) = ([], 0)
+      report(self)
+    }
+  }
+
+  /// Reads on until the source has a record to copy. Nil at the end of the round.
+  private mutating func next(of number: Int) async throws -> Waiting? {
+    while sources[number].records.isEmpty, !sources[number].range.isEmpty {
+      var (records, count) = ([TopicWriter.Record](), 0)
+      let (topic, counts, copied) = (topic, counts, copied[number])
+      try await Self.read(&reader, number, &sources[number].range) { record in
+        count += 1
+        let (value, offset) = (record.value.map { Array($0) }, record.offset.rawValue)
+        guard let partition = Self.partition(of: value ?? [], from: number, in: topic, counts), offset > copied[partition] ?? -1
+        else { return }
+        let headers = Self.headers(of: record).filter { $0.name != Self.header } + [(Self.header, Array("\(number)@\(offset)".utf8))]
+        records.append(
+          .init(partition: partition, key: record.key.map { Array($0) }, value: value, headers: headers, timestamp: record.timestamp))
+      }
+      sources[number].records = records[...]
+      read += count
+    }
+    return sources[number].records.first.map { Waiting(timestamp: $0.timestamp ?? 0, source: number) }
+  }
+
+  /// Nil for the gateways' own records, which mean nothing in another topic. Invalid ones are kept, too.
+  private static func partition(of value: [UInt8], from old: Int, in topic: SocialTopic, _ counts: PartitionCounts) -> Int32? {
+    do throws(EventError) {
+      let event = try Event(json: value)
+      if event.topic == topic { return event.partition(counts) }
+    } catch {
+      if error == .unknownType("probe") || error == .unknownType("stream_mark") { return nil }
+    }
+    return Int32(old) % counts[topic]
+  }
+
+  private static func headers(of record: Record) -> [(name: String, value: [UInt8]?)] {
+    ((try? record.headers()) ?? []).map { (String(decoding: $0.key, as: UTF8.self), $0.value.map { Array($0) }) }
+  }
+
+  private static func read(_ reader: inout TopicReader, _ partition: Int, _ range: inout Range<Int64>, _ take: (Record) -> Void)
+    async throws
+  {
+    let fetched = try await reader.read(Int32(partition), from: range.lowerBound, maxBytes: 256 << 10)
+    let next = try fetched.records(at: range) { record, _ in
+      take(record)
+      return true
+    }
+    // Without progress, an open transaction holds back the rest. The next round tries again.
+    range = next > range.lowerBound ? min(next, range.upperBound)..<range.upperBound : next..<next
+  }
+
+  private func logs(of topic: TopicDescription) async throws -> [Range<Int64>] {
+    let places = topic.partitions.indices.map { TopicPartition(topic.name, PartitionID(Int32($0))) }
+    // A partition is missing while its leader changes.
+    for _ in 0..<30 {
+      let admin = try await Admin.connect(to: servers)
+      let starts = try await admin.offsets(of: places, at: .earliest, timeout: .seconds(2))
+      let ends = try await admin.offsets(of: places, at: .latest, timeout: .seconds(2))
+      let logs = places.compactMap { place in ends[place].flatMap { end in starts[place].map { min($0, end)..<end } } }
+      if logs.count == places.count { return logs }
+      try await Task.sleep(for: .seconds(1))
+    }
+    throw BrokerError.refused(code: .leaderNotAvailable, message: "a partition of \(topic.name) has no leader")
+  }
+}

@@ -1,0 +1,52 @@
+import JSON
+import Postgres
+import Sinks
+
+/// What a gateway knows about the database and the processes that use it. Dashboards ask any gateway for this, so they
+/// need no password.
+struct DatabaseWatch: Sendable {
+  private let store: PostgresStore
+  private let name: String
+  private var members: [PlatformMember] = []
+  /// The consumer group whose results readers get.
+  private(set) var groups: [Sink: String] = [:]
+
+  init(_ store: PostgresStore, name: String) { (self.store, self.name) = (store, name) }
+
+  var isAway: Bool { store.pool.roles.allSatisfy { if case .away = $0 { true } else { false } } }
+
+  /// Reports this gateway to the database, and reads the others. Blocks.
+  func renewed() -> DatabaseWatch {
+    var watch = self
+    // Without a primary nobody can report, so nothing is known about the others.
+    let hasReported = (try? store.report(part: PlatformMember.gateway, name: name)) != nil
+    watch.members = hasReported ? (try? store.members()) ?? [] : []
+    for generation in (try? store.generations()) ?? [] where generation.isReady || groups[generation.sink] == nil {
+      watch.groups[generation.sink] = generation.group
+    }
+    return watch
+  }
+
+  /// Writes the member `database` of `/health/ready`. That page needs no token, so the reasons of errors are only in logs.
+  func report(to json: inout JSONWriter) {
+    json.name("database")
+    json.open("{")
+    json.name("servers")
+    json.list(Array(zip(store.pool.address.servers, store.pool.roles))) { json, pair in
+      json.open("{")
+      json.member("address", pair.0.description)
+      json.member("role", pair.1?.name ?? "away")
+      json.close("}")
+    }
+    json.name("members")
+    json.list(members) { json, member in
+      json.open("{")
+      json.member("part", member.part)
+      json.member("name", member.name)
+      json.member("silent", member.isSilent)
+      json.member("errors_total", member.errors.count)
+      json.close("}")
+    }
+    json.close("}")
+  }
+}

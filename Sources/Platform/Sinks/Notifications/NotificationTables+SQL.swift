@@ -1,0 +1,108 @@
+extension NotificationTables {
+  /// `about` is a post, or the recipient for `follow`. `people` counts users, not events. Reactions to a deleted post
+  /// are in other partitions, and stay there. `mention` has the key of a name, because only readers can find its owner, who
+  /// may be in another partition; `id` is the event that brought the name into the post.
+  static let schema = """
+    CREATE TABLE told(
+      user, kind INTEGER, about, id BLOB, recipient NOT NULL, slot INTEGER NOT NULL, stamp INTEGER NOT NULL,
+      PRIMARY KEY (user, kind, about, id)
+    ) WITHOUT ROWID;
+    CREATE INDEX told_about ON told(about, kind, id);
+    CREATE TABLE notice(
+      recipient, slot INTEGER, kind INTEGER, about, people INTEGER NOT NULL, newest BLOB NOT NULL,
+      PRIMARY KEY (recipient, slot, kind, about)
+    ) WITHOUT ROWID;
+    CREATE TABLE mention(user, post BLOB, key TEXT, id BLOB NOT NULL, PRIMARY KEY (user, post, key)) WITHOUT ROWID;
+    CREATE INDEX mention_key ON mention(key, id);
+    CREATE TRIGGER told_insert AFTER INSERT ON told BEGIN
+      INSERT INTO notice VALUES (new.recipient, new.slot, new.kind, new.about, 1, new.id)
+        ON CONFLICT DO UPDATE SET newest = max(newest, excluded.newest), people = people + NOT EXISTS (
+          SELECT 1 FROM told
+          WHERE user = new.user AND kind = new.kind AND about = new.about AND slot = new.slot AND id <> new.id);
+    END;
+    CREATE TRIGGER told_delete AFTER DELETE ON told BEGIN
+      UPDATE notice SET people = people - NOT EXISTS (
+          SELECT 1 FROM told WHERE user = old.user AND kind = old.kind AND about = old.about AND slot = old.slot)
+        WHERE recipient = old.recipient AND slot = old.slot AND kind = old.kind AND about = old.about;
+      DELETE FROM notice
+        WHERE recipient = old.recipient AND slot = old.slot AND kind = old.kind AND about = old.about AND people = 0;
+      UPDATE notice SET newest = (
+          SELECT id FROM told
+          WHERE about = old.about AND kind = old.kind AND slot = old.slot AND id <= old.id ORDER BY id DESC LIMIT 1)
+        WHERE recipient = old.recipient AND slot = old.slot AND kind = old.kind AND about = old.about
+          AND newest = old.id;
+    END;
+    """
+
+  static let postgresSchema = """
+    CREATE TABLE told(
+      user bytea, kind smallint, about bytea, id uuid, recipient bytea NOT NULL, slot bigint NOT NULL,
+      stamp bigint NOT NULL, PRIMARY KEY (user, kind, about, id));
+    CREATE INDEX told_about ON told(about, kind, id);
+    CREATE TABLE notice(
+      recipient bytea, slot bigint, kind smallint, about bytea, people bigint NOT NULL, newest uuid NOT NULL,
+      PRIMARY KEY (recipient, slot, kind, about)) WITH (fillfactor = 70);
+    CREATE TABLE mention(user bytea, post uuid, key text COLLATE "C", id uuid NOT NULL, PRIMARY KEY (user, post, key));
+    CREATE INDEX mention_key ON mention(key, id);
+    """
+
+  /// Delete the rows of the users in `given`.
+  static let postgresRemovals = [remove("TRUE"), "DELETE FROM mention m USING given g WHERE m.user = g.user"]
+
+  /// The rows of `told` that the user in the row `r` has in its group, as they were before the statement.
+  fileprivate static let sameGroup =
+    "told t WHERE t.user = r.user AND t.kind = r.kind AND t.about = r.about AND t.slot = r.slot"
+
+  fileprivate static func remove(_ condition: String) -> String {
+    let key = "c.recipient = l.recipient AND c.slot = l.slot AND c.kind = l.kind AND c.about = l.about"
+    return """
+      , removed AS (DELETE FROM told t USING given g WHERE t.user = g.user AND \(condition) RETURNING t.*),
+      people AS (SELECT recipient, slot, kind, about, user, count(*) AS n FROM removed GROUP BY 1, 2, 3, 4, 5),
+      lost AS (
+        SELECT recipient, slot, kind, about, count(*) FILTER (WHERE n = (SELECT count(*) FROM \(sameGroup))) AS n
+        FROM people r GROUP BY 1, 2, 3, 4),
+      emptied AS (DELETE FROM notice c USING lost l WHERE \(key) AND c.people = l.n)
+      UPDATE notice c SET people = c.people - l.n, newest = (
+        SELECT id FROM told t WHERE t.about = c.about AND t.kind = c.kind AND t.id <= c.newest
+          AND (t.user, t.kind, t.about, t.id) NOT IN (SELECT user, kind, about, id FROM removed)
+        ORDER BY id DESC LIMIT 1)
+      FROM lost l WHERE \(key) AND c.people > l.n
+      """
+  }
+}
+
+extension WriteSQL {
+  static let tell = WriteSQL(
+    sqlite: "INSERT INTO told VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+    columns: "user bytea, kind bigint, about bytea, id uuid, recipient bytea, slot bigint, stamp bigint",
+    postgres: """
+      , added AS (INSERT INTO told SELECT * FROM given ON CONFLICT DO NOTHING RETURNING *)
+      INSERT INTO notice AS c SELECT recipient, slot, kind, about,
+        count(DISTINCT user) FILTER (WHERE NOT EXISTS (SELECT FROM \(NotificationTables.sameGroup) OFFSET 0)),
+        (array_agg(id ORDER BY id DESC))[1]
+      FROM added r GROUP BY 1, 2, 3, 4 ON CONFLICT (recipient, slot, kind, about)
+      DO UPDATE SET people = c.people + excluded.people, newest = greatest(c.newest, excluded.newest)
+      """)
+
+  static let takeBack = WriteSQL(
+    sqlite: "DELETE FROM told WHERE user = ? AND kind = ? AND about = ? AND stamp <= ?",
+    columns: "user bytea, kind bigint, about bytea, stamp bigint",
+    postgres: NotificationTables.remove("t.kind = g.kind AND t.about = g.about AND t.stamp <= g.stamp"))
+
+  static let deleteTold = WriteSQL(
+    sqlite: "DELETE FROM told WHERE user = ? AND kind IN (2, 3) AND id = ?", columns: "user bytea, id uuid",
+    postgres: NotificationTables.remove("t.kind BETWEEN 2 AND 3 AND t.id = g.id"))
+
+  /// `kept` has the keys that stay, each between line breaks.
+  static let unmention = WriteSQL(
+    sqlite: "DELETE FROM mention WHERE user = ? AND post = ? AND instr(?, char(10) || key || char(10)) = 0",
+    columns: "user bytea, post uuid, kept text",
+    postgres: """
+      DELETE FROM mention m USING given g
+      WHERE m.user = g.user AND m.post = g.post AND strpos(g.kept, chr(10) || m.key || chr(10)) = 0
+      """)
+
+  static let mention = WriteSQL(
+    sqlite: "INSERT OR IGNORE INTO mention VALUES (?, ?, ?, ?)", columns: "user bytea, post uuid, key text, id uuid",
+    postgres: "INSERT INTO mention SELECT * FROM given ON CONFLICT DO NOTHING")
+}

@@ -1,0 +1,111 @@
+import Database
+import Postgres
+import Social
+
+/// The tables of one sink in either store, for reading.
+///
+/// Queries are written once, in the SQL that SQLite and PostgreSQL have in common. Each reads one table, and is given
+/// all its keys at once, because a round trip to PostgreSQL costs more than a look-up. SQLite has a file for each
+/// partition, so the caller must merge the rows: add counts, sort lists and cut them.
+protocol SinkRows {
+  /// Runs the query with each list of parameters, in their order. `row` also gets the number of the list.
+  ///
+  /// - Parameter isOwn: the first parameter is a user, and all rows are in this user's partition.
+  func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any Row) -> Void)
+    throws(DatabaseError)
+  /// Reads any number of rows in little memory.
+  func scan(_ sql: String, _ row: (any Row) -> Void) throws(DatabaseError)
+  /// How far the partitions of these users are. Users of partitions without results are missing.
+  func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress]
+  /// The first matches in the search index below a position, the newest first.
+  func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit]
+}
+
+extension SinkRows {
+  /// Reads rows of the user in the first parameter.
+  func own<Value>(_ sql: String, _ key: any QueryValue..., read: (any Row) -> Value?) throws(DatabaseError) -> [Value] {
+    try own(sql, each: [key], { $0 }) { read($1) }
+  }
+
+  /// Reads rows of all partitions.
+  func all<Value>(_ sql: String, _ key: any QueryValue..., read: (any Row) -> Value?) throws(DatabaseError) -> [Value] {
+    try all(sql, each: [key], { $0 }) { read($1) }
+  }
+
+  func own<Key, Value>(
+    _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue], read: (Key, any Row) -> Value?
+  ) throws(DatabaseError) -> [Value] {
+    try values(sql, Array(keys), isOwn: true, parameters, read)
+  }
+
+  func all<Key, Value>(
+    _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue], read: (Key, any Row) -> Value?
+  ) throws(DatabaseError) -> [Value] {
+    try values(sql, Array(keys), isOwn: false, parameters, read)
+  }
+
+  private func values<Key, Value>(
+    _ sql: String, _ keys: [Key], isOwn: Bool, _ parameters: (Key) -> [any QueryValue], _ read: (Key, any Row) -> Value?
+  ) throws(DatabaseError) -> [Value] {
+    var values: [Value] = []
+    guard !keys.isEmpty else { return values }
+    try lookUp(sql, keys.map(parameters), isOwn: isOwn) { if let value = read(keys[$0], $1) { values.append(value) } }
+    return values
+  }
+
+  /// Which of these have deleted their accounts. Others' follows of them are still there.
+  func gone(among users: some Sequence<UserID>) throws(DatabaseError) -> Set<UserID> {
+    Set(try own("SELECT 1 FROM gone WHERE user = ?1", each: users, { [$0] }) { user, _ in user })
+  }
+
+  func isGone(_ user: UserID) throws(DatabaseError) -> Bool { try !gone(among: [user]).isEmpty }
+}
+
+/// A parameter of a query.
+protocol QueryValue {
+  var postgresType: PostgresType { get }
+  func bind(to parameters: any Parameters, at number: Int32)
+}
+
+extension QueryValue {
+  var postgresType: PostgresType { .bytea }
+}
+
+extension Int64: QueryValue {
+  var postgresType: PostgresType { .bigint }
+  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+}
+
+extension Int: QueryValue {
+  var postgresType: PostgresType { .bigint }
+  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, Int64(self)) }
+}
+
+extension String: QueryValue {
+  var postgresType: PostgresType { .text }
+  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+}
+
+extension EventID: QueryValue {
+  var postgresType: PostgresType { .uuid }
+  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+}
+
+extension UserID: QueryValue {
+  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+}
+
+extension PostID: QueryValue {
+  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+}
+
+extension Bond.Target: QueryValue {
+  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+}
+
+/// A text that may have zero bytes, which PostgreSQL's type `text` cannot hold.
+struct RawText: QueryValue {
+  var text: String
+
+  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, text) }
+}

@@ -1,0 +1,92 @@
+import Database
+import Social
+
+/// Decides what a record of one partition is for one sink.
+struct RecordCheck {
+  enum Finding {
+    case event(Change)
+    /// It is no valid event of this partition, for this reason.
+    case aside(String)
+    /// An event with a type that this version does not know.
+    case unknown(String)
+    /// An event that cannot change the sink's tables.
+    case unused
+  }
+
+  /// How much the clocks of those who write records may differ.
+  static let clockTolerance: Int64 = 10 * 60_000
+
+  let sink: Sink
+  let partition: PartitionName
+  let counts: PartitionCounts
+  /// The offsets that an operator has told the sink to skip.
+  var skipped: Set<Int64> = []
+
+  func check(_ record: LogRecord) -> Finding {
+    if !skipped.isEmpty, skipped.contains(record.offset) { return .aside("skipped by an operator") }
+    let event: Event
+    do throws(EventError) {
+      event = try Event(json: record.value)
+    } catch {
+      if case .unknownType(let type) = error { return .unknown(type) }
+      return .aside(error.description)
+    }
+    let timestamp = LogClock.possible(record.timestamp)
+    let delay = timestamp - event.id.milliseconds
+    if delay < -Self.clockTolerance { return .aside("id: its time is more than 10 minutes after the record's") }
+    if delay > Event.longestDelay + Self.clockTolerance, !event.isImported {
+      return .aside("id: its time is more than 7 days before the record's")
+    }
+    let place = PartitionName(event.topic, event.partition(counts))
+    if place != partition { return .aside("belongs to \(place)") }
+    return sink.uses(event) ? .event(Change(event: event, offset: record.offset, arrival: timestamp)) : .unused
+  }
+}
+
+/// The tables that all sinks have, for the partition whose records are being applied.
+protocol CommonTables: AnyObject {
+  func isGone(_ user: UserID) -> Bool
+  /// Stores the event's id. False if it was already there, because then the event is a second copy.
+  func isFirst(_ change: Change) throws(DatabaseError) -> Bool
+  /// The stamp of the bond's last end.
+  func end(of bond: Bond) throws(DatabaseError) -> Int64?
+  func setEnd(of bond: Bond, _ stamp: Int64) throws(DatabaseError)
+  func amendment(of post: PostID) throws(DatabaseError) -> Amendment?
+  func setAmendment(of post: PostID, _ amendment: Amendment) throws(DatabaseError)
+  /// Deletes the user's rows from every table, and notes that the user is gone.
+  func deleteAccount(_ user: UserID) throws(DatabaseError)
+  /// Stores a record so that people can look at it. If there are too many, the oldest is replaced.
+  func setAside(_ record: LogRecord, _ reason: String) throws(DatabaseError)
+  func countUnknown(_ type: String, at offset: Int64) throws(DatabaseError)
+}
+
+/// How much the common tables keep.
+enum CommonLimits {
+  /// How long the ids of applied events are kept, by the log's clock: as long as a copy can arrive.
+  static let memory = Event.longestDelay + 2 * RecordCheck.clockTolerance
+  /// For each partition: the number of records in `aside`, the size of each, and the number of unknown types.
+  static let asideCount: Int64 = 10_000
+  static let asideBytes = 4096
+  static let unknownCount: Int64 = 1000
+}
+
+extension CommonTables {
+  func apply(_ finding: RecordCheck.Finding, of record: LogRecord, to sink: Sink, _ tables: any SinkTables)
+    throws(DatabaseError)
+  {
+    switch finding {
+    case .unused: break
+    case .aside(let reason): try setAside(record, reason)
+    case .unknown(let type): try countUnknown(type, at: record.offset)
+    case .event(var change):
+      if isGone(change.event.user) { return }
+      if !change.event.isImported, try !isFirst(change) { return }
+      try tables.count(change)
+      if try Precedence(sink: sink, tables: self).admit(&change) { try tables.apply(change) }
+      if case .deleteAccount = change.event.action {
+        try tables.flush()
+        try deleteAccount(change.event.user)
+      }
+    }
+  }
+}

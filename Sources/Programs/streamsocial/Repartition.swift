@@ -1,0 +1,79 @@
+import ClusterHost
+import CommandLineTool
+import Consumers
+import JSON
+import Sinks
+import Social
+
+/// `streamsocial repartition`: copies the platform's topics to new ones with other numbers of partitions.
+enum Repartition {
+  private static let partitions = Option.integer(
+    "partitions", in: 1...3000, default: 48, help: "The number of partitions of the new user-actions"
+  ).required()
+  private static let prefix = Option.text("to-prefix", "TEXT", help: "What stands before the names of the new topics").required()
+  private static let once = Option.flag("once", help: "End as soon as the present records are copied")
+  /// Each running gateway writes a probe every 5 s.
+  private static let silence = Duration.seconds(12)
+
+  static let command: Command = Command(
+    "repartition", summary: "Copy the platform's events to new topics with more partitions, while it runs",
+    discussion: """
+      Start a second platform with --topic-prefix and another --data-dir. When it has caught up, send the users to it, and
+      stop the old one. This command copies new events until the old topics have been silent for 12 s. After an
+      interruption, run it again: nothing is copied twice. Do not run two of it at once.
+      """,
+    options: [partitions.spec, prefix.spec, once.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec]
+      + SharedOptions.platform,
+    examples: [Example("streamsocial repartition --partitions 1000 --to-prefix v2.", "creates and fills v2.user-actions and the others")]
+  ) { arguments in
+    _ = try SharedOptions.results(arguments)
+    let (prefix, servers) = (arguments[prefix], try SharedOptions.servers(arguments))
+    guard TopicPrefix.isValid(prefix), prefix != TopicPrefix.ofThisProcess else {
+      throw UsageError("--to-prefix \(TopicPrefix.rule) It must differ from the present one", path: arguments.path)
+    }
+    let old = try await PlatformTopics.counts(on: servers, creating: false)
+    let wanted = PartitionCounts(
+      userActions: Int32(arguments[partitions]), contentInteractions: old[.contentInteractions], systemEvents: old[.systemEvents])
+    let counts = try await PlatformTopics.counts(on: servers, creating: true, prefix: prefix, new: wanted)
+    guard counts[.userActions] == wanted[.userActions] else {
+      throw ClusterError(
+        .notPossible, "\(prefix)user-actions exists with \(counts[.userActions]) partitions. Use this number, or another --to-prefix")
+    }
+    var copies: [TopicCopy] = []
+    for topic in SocialTopic.allCases { copies.append(try await TopicCopy(topic, to: prefix, counts, servers: servers)) }
+    try await follow(&copies, once: arguments[once]) {
+      let start = ClusterPlace.servers(servers).command("platform --topic-prefix \(prefix) --data-dir NEW --gateway-port 8082")
+      Terminal.printError("The present events are copied. Start the new platform, with your other options:\n  \(start)")
+    }
+    let written = copies.reduce(0) { $0 + $1.written }
+    let json: JSON = ["copied": written.json, "prefix": prefix.json, "partitions": counts[.userActions].json]
+    Terminal.print(arguments[SharedOptions.output] == "json" ? json.text() : "Events copied by this run: \(Text.grouped(written))")
+    return .success
+  }
+
+  private static func follow(_ copies: inout [TopicCopy], once: Bool, caughtUp: () -> Void) async throws {
+    var (line, printedAt) = (ProgressLine(), ContinuousClock.now)
+    defer { line.clear() }
+    var news: (read: Int, at: ContinuousClock.Instant)?
+    while true {
+      let begun = ContinuousClock.now
+      for (index, topic) in SocialTopic.allCases.enumerated() {
+        try await copies[index].copyToTheEnd { copy in
+          let text = "\(topic.name): \(Text.grouped(copy.written)) events copied, \(Text.grouped(copy.remaining)) to read"
+          line.show(text)
+          guard !Terminal.errorIsTerminal, .now - printedAt >= .seconds(5) else { return }
+          printedAt = .now
+          Terminal.printError(text)
+        }
+      }
+      if news == nil {
+        line.clear()
+        caughtUp()
+      }
+      let read = copies.reduce(0) { $0 + $1.read }
+      if news?.read != read { news = (read, .now) }
+      if once || news.map({ begun - $0.at >= silence }) == true { return }
+      try await Task.sleep(for: .milliseconds(200))
+    }
+  }
+}
