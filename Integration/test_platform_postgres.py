@@ -86,7 +86,10 @@ def test_any_gateway_shows_what_another_has_written(machines):
     _, one, two = machines
     for writer, reader in [(one, two), (two, one)]:
         written = post(writer, "from next door")
-        assert reader.gateway.get(f"/v1/users/7/timeline?after={written['at']}")["posts"][0]["post_id"] == written["post_id"]
+        assert (
+            reader.gateway.get(f"/v1/users/7/timeline?after={written['at']}")["posts"][0]["post_id"]
+            == written["post_id"]
+        )
 
 
 @pytest.mark.parametrize(
@@ -111,12 +114,18 @@ def test_a_wrong_address_is_explained_without_the_password(cluster, primary, tmp
 def test_the_dashboard_shows_all_machines_and_the_database(machines, cluster, port, tmp_path):
     url = f"http://127.0.0.1:{machines[1].gateway.port}"
     words = ["dashboard", "-b", cluster.bootstrap, "--gateway", url, "--dashboard-port", port + 75]
-    with subprocess.Popen([ROOT / "streamsocial", *map(str, words)], cwd=tmp_path, stdout=subprocess.DEVNULL) as process:
+    with subprocess.Popen(
+        [ROOT / "streamsocial", *map(str, words)], cwd=tmp_path, stdout=subprocess.DEVNULL
+    ) as process:
 
         def model():
             with contextlib.suppress(OSError):
                 answer = API(port + 75).ask("GET", "/api/v1/model").json
-                return answer.get("platform", {}).get("database") and all("lag" in one for one in answer["consumers"]) and answer
+                return (
+                    answer.get("platform", {}).get("database")
+                    and all("lag" in one for one in answer["consumers"])
+                    and answer
+                )
 
         try:
             database = until(model, 30, "the dashboard knows the database and each group's lag")["platform"]["database"]
@@ -129,7 +138,9 @@ def test_the_dashboard_shows_all_machines_and_the_database(machines, cluster, po
 def test_wrong_results_are_found_and_rebuilt_from_any_machine(machines, primary, cluster, tmp_path):
     _, one, two = machines
     elsewhere = Machine(tmp_path, 0, cluster.bootstrap, address(primary.port))
-    primary.sql("UPDATE streamsocial_timeline_1.tally SET n = n + 1; UPDATE streamsocial_search_index_1.doc SET words = ''")
+    primary.sql(
+        "UPDATE streamsocial_timeline_1.tally SET n = n + 1; UPDATE streamsocial_search_index_1.doc SET words = ''"
+    )
     ended = elsewhere.command("verify", "-b", cluster.bootstrap)
     assert ended.code == 11 and "tally" in ended.text and "doc" in ended.text
     elsewhere.ok("rebuild", "timeline")
@@ -153,7 +164,12 @@ def test_a_record_that_the_database_refuses_stops_only_its_partition(machines, p
     post(one, "behind", user=3)
     post(one, "beside", user=4)
     until(lambda: finds(two, "beside"), 60, "other partitions continue")
-    until(lambda: any(partition in (row["trouble"] or "") for row in two.results()["members"]), 30, "it is named", every=0.3)
+    until(
+        lambda: any(partition in (row["trouble"] or "") for row in two.results()["members"]),
+        30,
+        "it is named",
+        every=0.3,
+    )
     tries = f"SELECT tries >= 5 FROM streamsocial_search_index_2.cursor WHERE partition = {partition[-1]}"
     until(lambda: primary.sql(tries) == "t", 30, "the consumer has come up to the record", every=0.3)
     two.ok("skip", "search-index", partition)
@@ -169,13 +185,18 @@ def test_lost_commits_are_repeated_from_the_log(machines, primary, stack, port):
         post(one, "lost #lost", user)
     until(lambda: len(finds(two, "lost")) == 9, 30, "the primary has the posts")
     # A frozen server closes no connection.
-    frozen = [int(line) for line in primary.sql("SELECT pid FROM pg_stat_activity WHERE pid <> pg_backend_pid()").split()]
+    frozen = [
+        int(line) for line in primary.sql("SELECT pid FROM pg_stat_activity WHERE pid <> pg_backend_pid()").split()
+    ]
     frozen.append(int((primary.folder / "data" / "postmaster.pid").read_text().split()[0]))
     for process in frozen:
         os.kill(process, signal.SIGSTOP)
     try:
         until(lambda: two.gateway.ask("GET", "/health/readable")[0] == 503, 10, "the gateway notices")
-        assert "database is away" in two.gateway.get("/v1/users/7/timeline?after=user-actions-0@99999", 503)["error"]["message"]
+        assert (
+            "database is away"
+            in two.gateway.get("/v1/users/7/timeline?after=user-actions-0@99999", 503)["error"]["message"]
+        )
         post(two, "meanwhile")
     finally:
         for process in frozen:
@@ -219,11 +240,16 @@ def test_a_running_platform_moves_to_a_thousand_partitions(machines, start, clus
 
     def write():
         for first in range(0, 6000, 1000):
-            new.gateway.post(*({"type": "post", "user_id": 100 + n * n % 997, "text": str(n)} for n in range(first, first + 1000)))
+            new.gateway.post(
+                *({"type": "post", "user_id": 100 + n * n % 997, "text": str(n)} for n in range(first, first + 1000))
+            )
         return 2500
 
     before = events(new, write)
     after = events(start(4, prefix="v2."), lambda: 3500, last=before[-1][0])
     assert sorted(int(text) for _, text in before + after) == list(range(6000))
-    assert max(len(name) for name, _ in before + after) < 1024 and len({name.split(".")[0] for name, _ in before + after}) > 1
+    assert (
+        max(len(name) for name, _ in before + after) < 1024
+        and len({name.split(".")[0] for name, _ in before + after}) > 1
+    )
     new.verify()

@@ -50,7 +50,9 @@ class Postgres:
         return ended.stdout.strip()
 
     def sql(self, statement: str, database: str = "social") -> str:
-        return self.run("psql", "-XAt", "-h", str(self.folder), "-p", str(self.port), "-U", "admin", database, "-c", statement)
+        return self.run(
+            "psql", "-XAt", "-h", str(self.folder), "-p", str(self.port), "-U", "admin", database, "-c", statement
+        )
 
     def start(self) -> None:
         options = f"-h 127.0.0.1 -p {self.port} -k {self.folder} {self.settings}"
@@ -100,7 +102,9 @@ class Machine:
         def is_current() -> bool:
             return all(one["behind_ms"] == 0 for one in self.gateway.ask("GET", "/health/ready")[2]["results"])
 
-        until(lambda: all(one["ready"] for one in self.results()["generations"]), 60, "all results are ready", every=0.3)
+        until(
+            lambda: all(one["ready"] for one in self.results()["generations"]), 60, "all results are ready", every=0.3
+        )
         until(is_current, 60, "the results have all events", every=0.2)
 
     def verify(self) -> None:

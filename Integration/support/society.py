@@ -9,8 +9,25 @@ from typing import Any
 from .gateway import GatewayClient, new_id
 
 USERS: list[int | str] = [*range(1, 13), "ada", "Ada", "did:plc:é|x", "1234567890123456789"]
-WORDS = "rain rainbow Straße a_b 100% 東京で雨 京都 กินข้าว 🌧 #Rain #sun #road_trip @ada @3 @Nobody www.example.org".split()
-SEARCHES = ["", "rain", "rai", "rain strasse", "a_b", "東京", "雨", "京都", "ข้าว", "🌧", "#rain", "#road_trip", "none", "*"]
+WORDS = (
+    "rain rainbow Straße a_b 100% 東京で雨 京都 กินข้าว 🌧 #Rain #sun #road_trip @ada @3 @Nobody www.example.org".split()
+)
+SEARCHES = [
+    "",
+    "rain",
+    "rai",
+    "rain strasse",
+    "a_b",
+    "東京",
+    "雨",
+    "京都",
+    "ข้าว",
+    "🌧",
+    "#rain",
+    "#road_trip",
+    "none",
+    "*",
+]
 SEARCHES += ["from:3", "from:@ada rain", "from:did:plc:é|x"]
 REACTIONS = {"like": 16, "unlike": 3, "share": 6, "unshare": 1}
 BONDS = {"follow": 8, "unfollow": 2, "mute": 1, "unmute": 3, "block": 1, "unblock": 4}
@@ -35,7 +52,9 @@ def live(gateway: GatewayClient, count: int, seed: int) -> list[str]:
             *((weight, {"type": name, "post_id": post}) for name, weight in REACTIONS.items()),
             *((weight, {"type": name, "target_id": other}) for name, weight in BONDS.items()),
         ]
-        chosen = chance.choices([kind for _, kind in kinds], [weight for weight, _ in kinds])[0] if posts else kinds[0][1]
+        chosen = (
+            chance.choices([kind for _, kind in kinds], [weight for weight, _ in kinds])[0] if posts else kinds[0][1]
+        )
         late = chance.choice([0, 0, 0, 100, 86_400])
         return {"id": new_id(time.time() - late), "user_id": user, **chosen}
 

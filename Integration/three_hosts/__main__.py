@@ -25,7 +25,13 @@ from support.waiting import until
 from .hosts import PORT, Hosts
 
 READ_LIMIT, RESULT_LIMIT = 5, 10
-READS = ["/v1/users/7/timeline", "/v1/users/7/notifications", "/v1/search?q=rain", "/v1/counts", "/v1/users/7/recommendations"]
+READS = [
+    "/v1/users/7/timeline",
+    "/v1/users/7/notifications",
+    "/v1/search?q=rain",
+    "/v1/counts",
+    "/v1/users/7/recommendations",
+]
 
 
 class Reader(threading.Thread):
@@ -58,7 +64,9 @@ def wait_for_results(hosts: Hosts, host: int, writer: Person) -> None:
 
     def has_all() -> bool:
         offsets = hosts.offsets(host)
-        return all(offsets.get((group, int(number)), 0) > int(offset) for group in CONSUMERS for number, offset in places)
+        return all(
+            offsets.get((group, int(number)), 0) > int(offset) for group in CONSUMERS for number, offset in places
+        )
 
     until(has_all, 90, "all consumers have the posts", every=0.1)
 
@@ -104,9 +112,15 @@ def run(hosts: Hosts, rounds: list[tuple[str, int]]) -> int:
     hosts.operator.verify()
     kept = [event for person in (writer, *people) for event, _ in person.kept.values()]
     gateway = GatewayClient(PORT)
-    found = [post["post_id"][-36:] for _, page in society.pages(gateway, "/v1/search?q=rain&limit=200") for post in page["posts"]]
+    found = [
+        post["post_id"][-36:]
+        for _, page in society.pages(gateway, "/v1/search?q=rain&limit=200")
+        for post in page["posts"]
+    ]
     assert sorted(found) == sorted(event["id"] for event in kept if "#rain" in event["text"]), "the search differs"
-    assert gateway.get("/v1/counts?minutes=600")["counts"] == collections.Counter(event["type"] for event in kept), "counts differ"
+    assert gateway.get("/v1/counts?minutes=600")["counts"] == collections.Counter(event["type"] for event in kept), (
+        "counts differ"
+    )
     print_pass("every acknowledged event is in the results, once", [("acknowledged", f"{len(kept):,}"), *rows])
     return 12 if is_late else 0
 

@@ -64,7 +64,9 @@ class Hosts:
     def start_servers(self, host: int) -> None:
         voters = ",".join(f"{number}@{address}:9102" for number, address in self.addresses.items())
         file = self.folder / f"broker-{host}.properties"
-        text = BROKER.format(host=host, voters=voters, address=self.addresses[host], data=self.folder / f"broker-{host}")
+        text = BROKER.format(
+            host=host, voters=voters, address=self.addresses[host], data=self.folder / f"broker-{host}"
+        )
         if self.engine == "kafka":
             tools = pathlib.Path(os.environ["KAFKA_HOME"]) / "bin"
             file.write_text(text + QUICK_KAFKA)
@@ -79,7 +81,11 @@ class Hosts:
             self.launch(host, "broker", [ROOT / ".build" / "release" / "streamsocial-broker", "--config", file])
         names = {"NAME": self.addresses[host], "MACHINES": ",".join(self.addresses.values()), "HOME": str(self.folder)}
         for part in ("etcd", "database"):
-            variables = names | {"DATA": str(self.folder / f"{part}-{host}"), "PASSWORD": PASSWORD, "ADMIN_PASSWORD": "admin"}
+            variables = names | {
+                "DATA": str(self.folder / f"{part}-{host}"),
+                "PASSWORD": PASSWORD,
+                "ADMIN_PASSWORD": "admin",
+            }
             self.launch(host, part, [*UNPRIVILEGED, self.deploy / f"start-{part}"], **variables)
 
     def start_platform(self, host: int) -> None:
@@ -126,7 +132,10 @@ class Hosts:
 
     def role(self, host: int) -> str | None:
         """What Patroni says: `primary`, `standby`, or None."""
-        with contextlib.suppress(OSError), DIRECT.open(f"http://{self.addresses[host]}:8008/health", timeout=1) as answer:
+        with (
+            contextlib.suppress(OSError),
+            DIRECT.open(f"http://{self.addresses[host]}:8008/health", timeout=1) as answer,
+        ):
             return "primary" if json.load(answer)["role"] in ("master", "primary") else "standby"
         return None
 
@@ -135,7 +144,9 @@ class Hosts:
         request = urllib.request.Request(f"http://{self.addresses[host]}:8081/metrics", headers={"Host": "127.0.0.1"})
         with contextlib.suppress(OSError), DIRECT.open(request, timeout=3) as answer:
             line = r'results_offset\{group="([\w-]+)",topic="user-actions",partition="(\d+)"\} (\d+)'
-            return {(group, int(number)): int(offset) for group, number, offset in re.findall(line, answer.read().decode())}
+            return {
+                (group, int(number)): int(offset) for group, number, offset in re.findall(line, answer.read().decode())
+            }
         return {}
 
     def servers_are_whole(self) -> bool:
@@ -143,7 +154,11 @@ class Hosts:
             return False
         status = json.loads(self.operator.command("status", "-b", self.brokers, "-o", "json").text or "{}")
         partitions = [one for topic in status.get("topics", []) for one in topic["partitions"]]
-        return len(status.get("brokers", [])) == 3 and all(len(one["isr"]) == 3 for one in partitions) and status["controller"] is not None
+        return (
+            len(status.get("brokers", [])) == 3
+            and all(len(one["isr"]) == 3 for one in partitions)
+            and status["controller"] is not None
+        )
 
     def wait_until_whole(self) -> None:
         def platforms_run() -> bool:

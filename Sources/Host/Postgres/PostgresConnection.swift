@@ -26,7 +26,8 @@ public final class PostgresConnection {
     let texts = options.map { (strdup($0.key), strdup($0.value)) }
     defer { for text in texts.flatMap({ [$0.0, $0.1] }) { free(text) } }
     guard
-      let opened = PQconnectdbParams(texts.map { UnsafePointer($0.0) } + [nil], texts.map { UnsafePointer($0.1) } + [nil], 0)
+      let opened = PQconnectdbParams(
+        texts.map { UnsafePointer($0.0) } + [nil], texts.map { UnsafePointer($0.1) } + [nil], 0)
     else { throw .away("out of memory") }
     if let obstacle = Self.obstacle(opened, server) {
       PQfinish(opened)

@@ -88,7 +88,9 @@ public final class PostgresPool: Sendable {
   }
 
   /// A connection for the caller alone. It is given up when another server is chosen.
-  public func connect(primary needsPrimary: Bool = false, name: String? = nil) throws(DatabaseError) -> PostgresConnection {
+  public func connect(primary needsPrimary: Bool = false, name: String? = nil) throws(DatabaseError)
+    -> PostgresConnection
+  {
     try connect(to: choice(needsPrimary: needsPrimary), name: name ?? self.name)
   }
 

@@ -55,7 +55,9 @@ struct Complaints {
     return true
   }
 
-  private static func words(_ partition: PartitionName?, _ text: String) -> String { (partition.map { "\($0): " } ?? "") + text }
+  private static func words(_ partition: PartitionName?, _ text: String) -> String {
+    (partition.map { "\($0): " } ?? "") + text
+  }
 
   private mutating func note() {
     errors.present = open.map { Self.words($0.value.compactMap(\.self).min(), $0.key) }.min()

@@ -29,6 +29,10 @@ final class GenerationConsumers {
   private var workers: [String: Worker] = [:]
   private var isPrepared = false
   private var complaint: String?
+  private var reachedAt = ContinuousClock.now
+
+  /// If the primary is away for longer, this process gives up its partitions, because others may still reach it.
+  private static let patience = Duration.seconds(10)
 
   /// `name` tells this process from the sink's others on all machines.
   init(
@@ -45,8 +49,7 @@ final class GenerationConsumers {
       if .now >= due { due = await ContinuousClock.now + look() }
       try? await Task.sleep(for: .milliseconds(50))
     }
-    for worker in workers.values { worker.stop.raise() }
-    for worker in workers.values { await worker.task.value }
+    await stopAll()
     if let error = failure.first.withLock({ $0 }) { throw error }
     await WorkerThread.run { [store, name, sink = process.sink] in store.leave(part: sink.rawValue, name: name) }
   }
@@ -59,20 +62,23 @@ final class GenerationConsumers {
           [process.sink], counts, on: process.bootstrapServers, acceptsPartialLog: process.acceptsPartialLog)
       }
       let all = try await WorkerThread.run { [store, process, name] () throws(ConsumerError) in
-        do throws(DatabaseError) { return try Self.upkeep(store, process, name) } catch { throw .results(.database(error)) }
+        do throws(DatabaseError) { return try Self.upkeep(store, process, name) } catch {
+          throw .results(.database(error))
+        }
       }
       // A failover may have lost the tables.
       isPrepared = !all.isEmpty
-      complaint = nil
+      (complaint, reachedAt) = (nil, .now)
       await follow(all.inUse)
       return .milliseconds(all.last?.isReady == true ? 1000 : 250)
     } catch {
       switch error {
-      case .results(.database(let reason)) where !reason.isRefused || !workers.isEmpty: complain("\(reason)")
+      case .results(.database(let reason)) where !reason.isRefused || isPrepared: complain("\(reason)")
       case .unreachable: complain("\(error)")
       default: failure.first.withLock { $0 = $0 ?? error }
       }
-      return .milliseconds(500)
+      if .now - reachedAt > Self.patience { await stopAll() }
+      return .milliseconds(250)
     }
   }
 
@@ -92,6 +98,12 @@ final class GenerationConsumers {
       guard error.isMissingTable || error.isLocked else { throw error }
     }
     return all
+  }
+
+  private func stopAll() async {
+    for worker in workers.values { worker.stop.raise() }
+    for worker in workers.values { await worker.task.value }
+    workers = [:]
   }
 
   private func complain(_ text: String) {
@@ -118,7 +130,9 @@ final class GenerationConsumers {
       let stop = Flag()
       let task = Task.detached { [process, mark, training, say, failure] in
         do throws(ConsumerError) {
-          while try await process.consume(as: membership, mark, training, say: say, until: { stop.isRaised }) == .lostPlace {}
+          while try await process.consume(as: membership, mark, training, say: say, until: { stop.isRaised })
+            == .lostPlace
+          {}
         } catch { failure.first.withLock { $0 = $0 ?? error } }
       }
       workers[generation.group] = Worker(stop: stop, task: task)

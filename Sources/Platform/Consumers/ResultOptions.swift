@@ -9,10 +9,12 @@ public enum ResultOptions {
 
   private static let database = Option.text(
     "database", "URL",
-    help: "The results are in PostgreSQL: postgresql://USER@HOST,HOST/NAME (default: $\(databaseVariable), or else SQLite "
+    help:
+      "The results are in PostgreSQL: postgresql://USER@HOST,HOST/NAME (default: $\(databaseVariable), or else SQLite "
       + "files in DIR/platform). Other users of this machine can see a password here, but not in the variable")
   private static let prefix = Option.text(
-    "topic-prefix", "TEXT", help: "What stands before the names of the topics, such as v2. (default: $\(TopicPrefix.variable))")
+    "topic-prefix", "TEXT",
+    help: "What stands before the names of the topics, such as v2. (default: $\(TopicPrefix.variable))")
   public static let partialLog = Option.flag(
     "partial-log", help: "Fill a new database even if user-actions no longer has its first records")
 
@@ -33,8 +35,12 @@ public enum ResultOptions {
     }
   }
 
+  /// Keeps the variables from the processes that this one starts.
+  public static func ignoreVariables() { for name in [databaseVariable, TopicPrefix.variable] { unsetenv(name) } }
+
   /// The options that were given, for a suggested command. They have no password.
   public static func words(_ arguments: Arguments) -> String {
-    (arguments.has(database) ? " --database URL" : "") + (arguments.has(prefix) ? " --topic-prefix \(arguments[prefix])" : "")
+    (arguments.has(database) ? " --database URL" : "")
+      + (arguments.has(prefix) ? " --topic-prefix \(arguments[prefix])" : "")
   }
 }

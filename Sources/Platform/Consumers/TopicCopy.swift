@@ -43,14 +43,16 @@ public struct TopicCopy {
   public init(_ topic: SocialTopic, to prefix: String, _ counts: PartitionCounts, servers: String) async throws {
     (self.topic, self.counts, self.servers) = (topic, counts, servers)
     reader = try await TopicReader(topic.nameInCluster, servers: servers, clientID: "streamsocial-repartition")
-    writer = try await TopicWriter(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition", codec: .lz4)
+    writer = try await TopicWriter(
+      prefix + topic.name, servers: servers, clientID: "streamsocial-repartition", codec: .lz4)
     sources = reader.topic.partitions.map { _ in Source(range: 0..<0) }
     copied = sources.map { _ in [:] }
     var target = try await TopicReader(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition")
     for (partition, var range) in try await logs(of: target.topic).enumerated() {
       while !range.isEmpty {
         try await Self.read(&target, partition, &range) { record in
-          let place = Self.headers(of: record).last { $0.name == Self.header }?.value?.split(separator: UInt8(ascii: "@"))
+          let place = Self.headers(of: record).last { $0.name == Self.header }?.value?.split(
+            separator: UInt8(ascii: "@"))
           guard let numbers = place?.compactMap({ Int(String(decoding: $0, as: UTF8.self)) }), numbers.count == 2,
             copied.indices.contains(numbers[0])
           else { return }
@@ -88,11 +90,17 @@ public struct TopicCopy {
       try await Self.read(&reader, number, &sources[number].range) { record in
         count += 1
         let (value, offset) = (record.value.map { Array($0) }, record.offset.rawValue)
-        guard let partition = Self.partition(of: value ?? [], from: number, in: topic, counts), offset > copied[partition] ?? -1
+        guard let partition = Self.partition(of: value ?? [], from: number, in: topic, counts),
+          offset > copied[partition] ?? -1
         else { return }
-        let headers = Self.headers(of: record).filter { $0.name != Self.header } + [(Self.header, Array("\(number)@\(offset)".utf8))]
+        let headers =
+          Self.headers(of: record).filter { $0.name != Self.header } + [
+            (Self.header, Array("\(number)@\(offset)".utf8))
+          ]
         records.append(
-          .init(partition: partition, key: record.key.map { Array($0) }, value: value, headers: headers, timestamp: record.timestamp))
+          .init(
+            partition: partition, key: record.key.map { Array($0) }, value: value, headers: headers,
+            timestamp: record.timestamp))
       }
       sources[number].records = records[...]
       read += count
@@ -101,7 +109,9 @@ public struct TopicCopy {
   }
 
   /// Nil for the gateways' own records, which mean nothing in another topic. Invalid ones are kept, too.
-  private static func partition(of value: [UInt8], from old: Int, in topic: SocialTopic, _ counts: PartitionCounts) -> Int32? {
+  private static func partition(of value: [UInt8], from old: Int, in topic: SocialTopic, _ counts: PartitionCounts)
+    -> Int32?
+  {
     do throws(EventError) {
       let event = try Event(json: value)
       if event.topic == topic { return event.partition(counts) }
@@ -115,7 +125,9 @@ public struct TopicCopy {
     ((try? record.headers()) ?? []).map { (String(decoding: $0.key, as: UTF8.self), $0.value.map { Array($0) }) }
   }
 
-  private static func read(_ reader: inout TopicReader, _ partition: Int, _ range: inout Range<Int64>, _ take: (Record) -> Void)
+  private static func read(
+    _ reader: inout TopicReader, _ partition: Int, _ range: inout Range<Int64>, _ take: (Record) -> Void
+  )
     async throws
   {
     let fetched = try await reader.read(Int32(partition), from: range.lowerBound, maxBytes: 256 << 10)

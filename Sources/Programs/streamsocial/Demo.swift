@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import Consumers
 import JSON
 import KafkaClient
 import Lab
@@ -64,6 +65,8 @@ enum Demo {
       Example("streamsocial demo --output json", "one JSON object with all results"),
     ]
   ) { arguments in
+    // The demo has a platform of its own.
+    ResultOptions.ignoreVariables()
     let options = try options(arguments)
     if arguments[transactions] { return try await TransferDemo.run(options, arguments) }
     do { return try await run(options, arguments) } catch {

@@ -10,7 +10,8 @@ enum Repartition {
   private static let partitions = Option.integer(
     "partitions", in: 1...3000, default: 48, help: "The number of partitions of the new user-actions"
   ).required()
-  private static let prefix = Option.text("to-prefix", "TEXT", help: "What stands before the names of the new topics").required()
+  private static let prefix = Option.text("to-prefix", "TEXT", help: "What stands before the names of the new topics")
+    .required()
   private static let once = Option.flag("once", help: "End as soon as the present records are copied")
   /// Each running gateway writes a probe every 5 s.
   private static let silence = Duration.seconds(12)
@@ -24,7 +25,11 @@ enum Repartition {
       """,
     options: [partitions.spec, prefix.spec, once.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec]
       + SharedOptions.platform,
-    examples: [Example("streamsocial repartition --partitions 1000 --to-prefix v2.", "creates and fills v2.user-actions and the others")]
+    examples: [
+      Example(
+        "streamsocial repartition --partitions 1000 --to-prefix v2.", "creates and fills v2.user-actions and the others"
+      )
+    ]
   ) { arguments in
     _ = try SharedOptions.results(arguments)
     let (prefix, servers) = (arguments[prefix], try SharedOptions.servers(arguments))
@@ -33,21 +38,27 @@ enum Repartition {
     }
     let old = try await PlatformTopics.counts(on: servers, creating: false)
     let wanted = PartitionCounts(
-      userActions: Int32(arguments[partitions]), contentInteractions: old[.contentInteractions], systemEvents: old[.systemEvents])
+      userActions: Int32(arguments[partitions]), contentInteractions: old[.contentInteractions],
+      systemEvents: old[.systemEvents])
     let counts = try await PlatformTopics.counts(on: servers, creating: true, prefix: prefix, new: wanted)
     guard counts[.userActions] == wanted[.userActions] else {
       throw ClusterError(
-        .notPossible, "\(prefix)user-actions exists with \(counts[.userActions]) partitions. Use this number, or another --to-prefix")
+        .notPossible,
+        "\(prefix)user-actions exists with \(counts[.userActions]) partitions. Use this number, or another --to-prefix")
     }
     var copies: [TopicCopy] = []
-    for topic in SocialTopic.allCases { copies.append(try await TopicCopy(topic, to: prefix, counts, servers: servers)) }
+    for topic in SocialTopic.allCases {
+      copies.append(try await TopicCopy(topic, to: prefix, counts, servers: servers))
+    }
     try await follow(&copies, once: arguments[once]) {
-      let start = ClusterPlace.servers(servers).command("platform --topic-prefix \(prefix) --data-dir NEW --gateway-port 8082")
+      let start = ClusterPlace.servers(servers).command(
+        "platform --topic-prefix \(prefix) --data-dir NEW --gateway-port 8082")
       Terminal.printError("The present events are copied. Start the new platform, with your other options:\n  \(start)")
     }
     let written = copies.reduce(0) { $0 + $1.written }
     let json: JSON = ["copied": written.json, "prefix": prefix.json, "partitions": counts[.userActions].json]
-    Terminal.print(arguments[SharedOptions.output] == "json" ? json.text() : "Events copied by this run: \(Text.grouped(written))")
+    Terminal.print(
+      arguments[SharedOptions.output] == "json" ? json.text() : "Events copied by this run: \(Text.grouped(written))")
     return .success
   }
 
@@ -59,7 +70,8 @@ enum Repartition {
       let begun = ContinuousClock.now
       for (index, topic) in SocialTopic.allCases.enumerated() {
         try await copies[index].copyToTheEnd { copy in
-          let text = "\(topic.name): \(Text.grouped(copy.written)) events copied, \(Text.grouped(copy.remaining)) to read"
+          let text =
+            "\(topic.name): \(Text.grouped(copy.written)) events copied, \(Text.grouped(copy.remaining)) to read"
           line.show(text)
           guard !Terminal.errorIsTerminal, .now - printedAt >= .seconds(5) else { return }
           printedAt = .now

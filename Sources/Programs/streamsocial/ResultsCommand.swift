@@ -16,25 +16,32 @@ enum ResultsCommand {
     examples: [Example("streamsocial results --database postgresql://social@db1,db2/social", "from any machine")]
   ) { arguments in
     guard let store = try SharedOptions.results(arguments).database else {
-      throw UsageError("name the database with --database. For a platform with SQLite, use `status`", path: arguments.path)
+      throw UsageError(
+        "name the database with --database. For a platform with SQLite, use `status`", path: arguments.path)
     }
     let generations = try store.generations().sorted { ($0.sink.rawValue, $0.number) < ($1.sink.rawValue, $1.number) }
     guard !generations.isEmpty else { throw ClusterError(.notPossible, "there are no results in \(store) yet") }
-    var tables = [Table(["SERVER", "ROLE"]), Table(["CONSUMER", ">GENERATION", "STATE", ">RECORDS"]), Table(["PROCESS", "ON", "STATE"])]
+    var tables = [
+      Table(["SERVER", "ROLE"]), Table(["CONSUMER", ">GENERATION", "STATE", ">RECORDS"]),
+      Table(["PROCESS", "ON", "STATE"]),
+    ]
     var lists: [[JSON]] = [[], [], []]
     for generation in generations {
       let (done, needed) = try store.extent(of: generation)
       let share = needed.map { "\(100 * done / max(1, $0)) %" } ?? "waits for consumers"
       tables[1].add([
-        generation.sink.rawValue, "\(generation.number)", generation.isReady ? "ready" : "building: \(share)", Text.grouped(Int(done)),
+        generation.sink.rawValue, "\(generation.number)", generation.isReady ? "ready" : "building: \(share)",
+        Text.grouped(Int(done)),
       ])
       lists[1].append([
         "consumer": generation.sink.rawValue.json, "number": generation.number.json, "version": generation.version.json,
-        "ready": generation.isReady.json, "records": done.json, "records_needed": needed.json, "group": generation.group.json,
+        "ready": generation.isReady.json, "records": done.json, "records_needed": needed.json,
+        "group": generation.group.json,
       ])
     }
     for member in try store.members() {
-      let state = member.isSilent ? "silent for \(member.silentMilliseconds / 1000) s" : member.errors.present ?? "running"
+      let state =
+        member.isSilent ? "silent for \(member.silentMilliseconds / 1000) s" : member.errors.present ?? "running"
       tables[2].add([member.part, member.name, state])
       lists[2].append([
         "part": member.part.json, "name": member.name.json, "silent": member.isSilent.json,

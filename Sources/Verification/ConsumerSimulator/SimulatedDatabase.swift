@@ -32,7 +32,8 @@ final class SimulatedDatabase: SimulatedStore {
     let writer = try PostgresWriter(generation, in: store)
     writer.onSend = { [unowned self] queries in
       guard let steps = fuse else { return }
-      queries.insert(PostgresQuery("SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(5)"), at: steps % (queries.count + 1))
+      queries.insert(
+        PostgresQuery("SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(5)"), at: steps % (queries.count + 1))
       (fuse, hasCrashed) = (nil, true)
     }
     return writer
@@ -54,7 +55,8 @@ final class SimulatedDatabase: SimulatedStore {
 
   func moveCursor(of partition: PartitionName, to offset: Int64) throws {
     let number = PartitionNumbers(MemoryLog.counts).number(of: partition)
-    try connection.execute("UPDATE \(generation.schema).cursor SET next = \(offset), tail = NULL WHERE partition = \(number)")
+    try connection.execute(
+      "UPDATE \(generation.schema).cursor SET next = \(offset), tail = NULL WHERE partition = \(number)")
   }
 
   /// The processes survive a failover, and do not notice it.
@@ -64,7 +66,10 @@ final class SimulatedDatabase: SimulatedStore {
     guard losesCommits else { return }
     try connection.run(
       standby.flatMap { table, rows in
-        [PostgresQuery("DELETE FROM \(table)"), PostgresQuery("INSERT INTO \(table) SELECT * FROM unnest($1::text::\(table)[])", [rows.parameter])]
+        [
+          PostgresQuery("DELETE FROM \(table)"),
+          PostgresQuery("INSERT INTO \(table) SELECT * FROM unnest($1::text::\(table)[])", [rows.parameter]),
+        ]
       })
   }
 

@@ -50,7 +50,8 @@ final class SimulatedFiles: SimulatedStore {
   }
 
   func moveCursor(of partition: PartitionName, to offset: Int64) throws {
-    guard let path = try? Verdict.newestFile(sink, partition, in: directory), FileManager.default.fileExists(atPath: path)
+    guard let path = try? Verdict.newestFile(sink, partition, in: directory),
+      FileManager.default.fileExists(atPath: path)
     else { return }
     let connection = try Connection(path: path, .write)
     if try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'cursor'") == 1 {

@@ -39,7 +39,8 @@ package enum TemporaryPostgres {
     posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0)
     var process: pid_t = 0
     let words = (["sh", "-c", script] as [String]).map { (word: String) in strdup(word) } + [nil]
-    let failure = posix_spawn(&process, "/bin/sh", &actions, nil, words, [strdup("PATH=\(environmentVariable("PATH") ?? "")"), nil])
+    let failure = posix_spawn(
+      &process, "/bin/sh", &actions, nil, words, [strdup("PATH=\(environmentVariable("PATH") ?? "")"), nil])
     close(ends[1])
     var line = [UInt8](repeating: 0, count: 256)
     guard failure == 0, read(ends[0], &line, line.count) > 0, line[0] == UInt8(ascii: "/") else { return nil }

@@ -26,14 +26,16 @@ final class PartitionCheck {
     self.sharesCounts = sharesCounts
     for (sink, contents) in contents {
       let next = contents?.next ?? log.lowerBound
-      var finding = ResultsCheck.Finding(sink: sink, partition: partition, next: next, missing: max(0, log.upperBound - next))
+      var finding = ResultsCheck.Finding(
+        sink: sink, partition: partition, next: next, missing: max(0, log.upperBound - next))
       finding.logStartIsGone = log.lowerBound > 0 && contents != nil
       finding.isOutdated = contents?.isOutdated ?? false
       result.findings.append(finding)
       guard let contents, finding.isChecked else { continue }
       waiting.append((sink, contents))
       folds[contents.skipped] = Expected(
-        topic: partition.topic.name, partition: partition.partition, partitions: counts[partition.topic], grammar: .platform)
+        topic: partition.topic.name, partition: partition.partition, partitions: counts[partition.topic],
+        grammar: .platform)
     }
     waiting.sort { $0.contents.next < $1.contents.next }
   }
@@ -65,7 +67,8 @@ final class PartitionCheck {
   private func compare(upTo offset: Int64) {
     while let (sink, contents) = waiting.first, contents.next <= offset {
       waiting.removeFirst()
-      guard let index = result.findings.firstIndex(where: { $0.sink == sink }), let fold = folds[contents.skipped] else { continue }
+      guard let index = result.findings.firstIndex(where: { $0.sink == sink }), let fold = folds[contents.skipped]
+      else { continue }
       if sharesCounts {
         let found = fold.compare(sink.rawValue, contents.tables, clock: contents.clock)
         (result.findings[index].difference, result.counts[sink]) = (found.difference, found.counts)

@@ -7,7 +7,9 @@ import Testing
 
 @Test func aDatabaseBelongsToItsTopics() throws {
   let store = try TemporaryPostgres.newStore()
-  func prepare(_ counts: PartitionCounts = MemoryLog.counts, cluster: String = "a", mayBegin: Bool = true) throws(SinkError) {
+  func prepare(_ counts: PartitionCounts = MemoryLog.counts, cluster: String = "a", mayBegin: Bool = true)
+    throws(SinkError)
+  {
     try store.prepare(.timeline, counts: counts, cluster: cluster, mayBegin: mayBegin)
   }
   #expect(throws: SinkError.logStartIsGone) { try prepare(mayBegin: false) }
@@ -40,7 +42,8 @@ import Testing
   #expect(try advance() == [true, true])
   // The old tables stay while a process of their release runs.
   try server.execute(
-    "UPDATE \(catalog).generation SET ready = '2000-01-01'; INSERT INTO \(catalog).member VALUES ('gateway', 'a', 2, 0, NULL, now())")
+    "UPDATE \(catalog).generation SET ready = '2000-01-01'; INSERT INTO \(catalog).member VALUES ('gateway', 'a', 2, 0, NULL, now())"
+  )
   #expect(try advance() == [true, true])
   store.leave(part: "gateway", name: "a")
   #expect(try advance() == [true] && world.differences() == [])
@@ -89,6 +92,8 @@ import Testing
 @Test func anAddressNamesItsServersButNotItsPassword() throws {
   let address = try PostgresAddress("postgresql://ada:se%40cret@db1,[::1]:6000/social?sslmode=require")
   #expect(address.description == "db1:5432,[::1]:6000/social")
-  let error = #expect(throws: DatabaseError.self) { try PostgresStore(address: "postgresql://ada:secret@/x?host=/missing").generations() }
+  let error = #expect(throws: DatabaseError.self) {
+    try PostgresStore(address: "postgresql://ada:secret@/x?host=/missing").generations()
+  }
   #expect(error?.isAway == true && error?.description.contains("secret") == false)
 }

@@ -23,13 +23,14 @@ import Testing
   #expect(try world.differences() == [])
 }
 
-@Test(arguments: [
-  ("कल आना", "कला देखो", "कल"), ("मेरा फूल", "मीठा फल", "फूल"), ("பல் வலி", "பால் குடி", "பல்"), ("ป่าสวย", "ป้าสวย", "ป่า"),
-  ("かきを食べる", "かぎを探す", "かき"), ("мой дом", "мои дома", "мой"), ("京都へ行く", "東京、都会です", "京都"),
-  ("pet 🐈", "pet 🐕", "pet 🐈"), ("🐈", "🐈‍⬛", "🐈"), ("🇩🇪", "🇮🇩🇪🇸", "🇩🇪"), ("#york", "#new_york york #yorkshire", "#york"),
-  ("#road_trip", "#road #trip", "#road_trip"), ("#東京", "#東京都 東京", "#東京"),
-  ("#setup", "https://a.example/#setup", "#setup"),
-], Store.allCases)
+@Test(
+  arguments: [
+    ("कल आना", "कला देखो", "कल"), ("मेरा फूल", "मीठा फल", "फूल"), ("பல் வலி", "பால் குடி", "பல்"), ("ป่าสวย", "ป้าสวย", "ป่า"),
+    ("かきを食べる", "かぎを探す", "かき"), ("мой дом", "мои дома", "мой"), ("京都へ行く", "東京、都会です", "京都"),
+    ("pet 🐈", "pet 🐕", "pet 🐈"), ("🐈", "🐈‍⬛", "🐈"), ("🇩🇪", "🇮🇩🇪🇸", "🇩🇪"), ("#york", "#new_york york #yorkshire", "#york"),
+    ("#road_trip", "#road #trip", "#road_trip"), ("#東京", "#東京都 東京", "#東京"),
+    ("#setup", "https://a.example/#setup", "#setup"),
+  ], Store.allCases)
 func aSearchFindsNoOtherWord(_ texts: (String, String, String), _ store: Store) throws {
   let (world, (text, other, query)) = (try World(store), texts)
   for text in [text, other] { try world.add(1, .post(text: text)) }

@@ -56,7 +56,9 @@ struct GatewayReport: Sendable, Equatable {
 
   private static func database(_ json: JSON) -> PlatformView.Database {
     PlatformView.Database(
-      servers: (json["servers"]?.array ?? []).prefix(20).map { .init(address: text($0["address"]), role: text($0["role"])) },
+      servers: (json["servers"]?.array ?? []).prefix(20).map {
+        .init(address: text($0["address"]), role: text($0["role"]))
+      },
       members: (json["members"]?.array ?? []).prefix(500).map {
         .init(
           part: text($0["part"]), name: text($0["name"]), isSilent: $0["silent"]?.bool ?? false,

@@ -28,7 +28,8 @@ public struct PlatformObservation: Sendable, Equatable {
     guard !gateways.isEmpty else { return nil }
     // A gateway that is cut off knows less than the others.
     let database = gateways.compactMap(\.database).max { $0.members.count < $1.members.count }
-    return PlatformView(gateways: gateways.map(\.gateway), setAside: gateways.compactMap(\.setAside).first, database: database)
+    return PlatformView(
+      gateways: gateways.map(\.gateway), setAside: gateways.compactMap(\.setAside).first, database: database)
   }
 
   /// The local consumers and those that gateways report. Of several reports about a consumer, the worst counts.

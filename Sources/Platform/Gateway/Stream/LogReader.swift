@@ -25,7 +25,7 @@ final class LogReader {
 
   private static let pause: Int64 = 500_000_000
   private static let fewRequests = [
-    ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", "70"),
+    ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", "200"),
     ClientSetting("topic.metadata.refresh.interval.ms", "3000"),
   ]
 

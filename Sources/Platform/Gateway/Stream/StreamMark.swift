@@ -22,7 +22,9 @@ struct StreamMark: Equatable, Sendable {
 
   /// The offset of the mark that an id names. Nil if it is no such id.
   static func offset(in id: String) -> Int64? {
-    guard id.hasPrefix("m"), id.utf8.count <= longestID, let offset = Int64(id.dropFirst().prefix { $0 != "." }) else { return nil }
+    guard id.hasPrefix("m"), id.utf8.count <= longestID, let offset = Int64(id.dropFirst().prefix { $0 != "." }) else {
+      return nil
+    }
     return (0..<Int64.max).contains(offset) ? offset : nil
   }
 
@@ -53,11 +55,13 @@ struct StreamMark: Equatable, Sendable {
   /// Nil if the id was not made from this mark.
   func position(of id: String) -> StreamPosition? {
     let start = "m\(offset).\(check)."
-    guard id.hasPrefix(start), let bytes = Base64.bytes(String(id.dropFirst(start.count).map { $0 == "-" ? "+" : $0 == "_" ? "/" : $0 }))
+    guard id.hasPrefix(start),
+      let bytes = Base64.bytes(String(id.dropFirst(start.count).map { $0 == "-" ? "+" : $0 == "_" ? "/" : $0 }))
     else { return nil }
     var bits = bytes.flatMap { byte in (0..<8).map { byte >> (7 - $0) & 1 } }[...]
     func number() -> Int64? {
-      guard let one = bits.firstIndex(of: 1), case let zeros = one - bits.startIndex, zeros < 62, one + zeros < bits.endIndex
+      guard let one = bits.firstIndex(of: 1), case let zeros = one - bits.startIndex, zeros < 62,
+        one + zeros < bits.endIndex
       else { return nil }
       defer { bits = bits[(one + zeros + 1)...] }
       return bits[one...one + zeros].reduce(0) { $0 << 1 | Int64($1) }

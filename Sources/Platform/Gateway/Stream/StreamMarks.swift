@@ -53,7 +53,8 @@ final class StreamMarks: @unchecked Sendable {
     value += #""}"#.utf8
     let isQueued = value.withUnsafeBytes {
       try? producer.send(
-        $0, key: [], topic: SocialTopic.systemEvents.rawValue, partition: 0, headers: [], timestamp: now, number: Self.number)
+        $0, key: [], topic: SocialTopic.systemEvents.rawValue, partition: 0, headers: [], timestamp: now,
+        number: Self.number)
     }
     if isQueued == true { writing = position }
     return nil

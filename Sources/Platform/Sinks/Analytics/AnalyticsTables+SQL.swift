@@ -49,7 +49,9 @@ extension AnalyticsTables {
 
   /// For `Migration`. The old tables had tags in lower case, and not their keys.
   static func copyOldRows(_ connection: Connection) throws(DatabaseError) {
-    for table in ["amount", "active", "views"] { try connection.execute("INSERT INTO \(table) SELECT * FROM old_\(table)") }
+    for table in ["amount", "active", "views"] {
+      try connection.execute("INSERT INTO \(table) SELECT * FROM old_\(table)")
+    }
     let uses = try connection.prepare("SELECT minute, tag, user, post FROM old_tag_use")
     let use = try connection.prepare("INSERT OR IGNORE INTO tag_use VALUES (?, ?, ?, ?, ?)")
     try uses.eachRow { () throws(DatabaseError) in

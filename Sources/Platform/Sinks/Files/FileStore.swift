@@ -65,8 +65,11 @@ final class FileStore: ResultStore {
       let connection = try Connection(path: modelPath, .read)
       try connection.execute("BEGIN")
       // The first training has created the file, but not stored its model yet.
-      if try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'author'") == 0 { return StoredModel() }
-      var model = StoredModel(authors: try connection.prepare("SELECT user FROM author ORDER BY place").all { $0.user(0) })
+      if try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'author'") == 0 {
+        return StoredModel()
+      }
+      var model = StoredModel(
+        authors: try connection.prepare("SELECT user FROM author ORDER BY place").all { $0.user(0) })
       let row = try connection.prepare("SELECT weights FROM author WHERE user = ?")
       for author in wanted {
         row.bind(1, author)
@@ -96,7 +99,8 @@ final class FileStore: ResultStore {
     try connection.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL")
     try connection.transaction { () throws(DatabaseError) in
       // The table of the first release has room only for users with numbers.
-      let isOld = try connection.integer("SELECT count(*) FROM pragma_table_info('author') WHERE pk AND type <> ''") == 1
+      let isOld =
+        try connection.integer("SELECT count(*) FROM pragma_table_info('author') WHERE pk AND type <> ''") == 1
       // With this index, reading all authors does not visit a page for each.
       try connection.execute(
         """

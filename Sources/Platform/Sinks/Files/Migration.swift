@@ -85,7 +85,8 @@ struct Migration {
     var count = sink == .searchIndex ? try connection.integer("SELECT count(*) FROM doc") ?? 0 : 0
     try rows.eachRow { () throws(DatabaseError) in
       guard let id = rows.eventID(1), let action = action(rows) else { return }
-      try tables.apply(Change(event: Event(id: id, user: rows.user(0), action), offset: count, arrival: id.milliseconds))
+      try tables.apply(
+        Change(event: Event(id: id, user: rows.user(0), action), offset: count, arrival: id.milliseconds))
       count += 1
       if count % 10_000 == 0 { try tables.flush() }
     }

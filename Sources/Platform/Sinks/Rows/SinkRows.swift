@@ -33,13 +33,15 @@ extension SinkRows {
   }
 
   func own<Key, Value>(
-    _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue], read: (Key, any Row) -> Value?
+    _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue],
+    read: (Key, any Row) -> Value?
   ) throws(DatabaseError) -> [Value] {
     try values(sql, Array(keys), isOwn: true, parameters, read)
   }
 
   func all<Key, Value>(
-    _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue], read: (Key, any Row) -> Value?
+    _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue],
+    read: (Key, any Row) -> Value?
   ) throws(DatabaseError) -> [Value] {
     try values(sql, Array(keys), isOwn: false, parameters, read)
   }

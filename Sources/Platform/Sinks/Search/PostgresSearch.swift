@@ -32,7 +32,8 @@ struct PostgresSearch: SearchTables {
     self.partitions = partitions
     let words = "array_to_tsvector(string_to_array(replace(g.words, '%', slice || ':'), ' '))"
     insert = rounds.prepare(
-      columns: "user bytea, id uuid, text text, terms text, words text, time bigint, offset bigint, partition bigint, about bytea",
+      columns:
+        "user bytea, id uuid, text text, terms text, words text, time bigint, offset bigint, partition bigint, about bytea",
       """
       , open AS (
         SELECT coalesce((SELECT number + (docs >= \(Self.sliceCount))::int FROM slice ORDER BY number DESC LIMIT 1), 0) AS slice),
@@ -44,7 +45,8 @@ struct PostgresSearch: SearchTables {
       """)
     update = rounds.prepare(
       columns: "user bytea, id uuid, text text, terms text, words text",
-      "UPDATE doc d SET text = g.text, terms = g.terms, words = \(words) FROM given g WHERE d.user = g.user AND d.id = g.id")
+      "UPDATE doc d SET text = g.text, terms = g.terms, words = \(words) FROM given g WHERE d.user = g.user AND d.id = g.id"
+    )
     delete = rounds.prepare(
       columns: "user bytea, id uuid", "DELETE FROM doc d USING given g WHERE d.user = g.user AND d.id = g.id")
   }
@@ -106,7 +108,8 @@ struct PostgresSearch: SearchTables {
 
     hits = []
     var slices = try connection.run(
-      "SELECT number, newest FROM \(schema).slice WHERE oldest <= $1::bigint ORDER BY newest DESC", before.time.parameter
+      "SELECT number, newest FROM \(schema).slice WHERE oldest <= $1::bigint ORDER BY newest DESC",
+      before.time.parameter
     ).all { (number: $0.integer(0), newest: $0.integer(1)) }[...]
     var step = 2
     while let next = slices.first, hits.count < count || hits[count - 1].position.time <= next.newest {

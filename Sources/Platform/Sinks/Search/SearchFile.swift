@@ -51,7 +51,9 @@ final class SearchFile: SearchTables {
   /// Makes the terms again if another version of ICU has made them. Otherwise a search could miss old posts. The caller
   /// must have an open transaction.
   static func renewTerms(_ connection: Connection) throws(DatabaseError) {
-    guard try connection.prepare("SELECT version FROM spelling").all({ $0.text(0) }) != [Spelling.version] else { return }
+    guard try connection.prepare("SELECT version FROM spelling").all({ $0.text(0) }) != [Spelling.version] else {
+      return
+    }
     let rows = try connection.prepare("SELECT place, user, id, text, terms FROM doc")
     let update = try connection.prepare("UPDATE doc SET terms = ?2 WHERE place = ?1")
     try rows.eachRow { () throws(DatabaseError) in
@@ -94,7 +96,8 @@ final class SearchFile: SearchTables {
 
   /// Only the index of words finds the posts of an author.
   static func removeAll(of user: UserID, _ connection: Connection) throws(DatabaseError) {
-    let delete = try connection.prepare("DELETE FROM doc WHERE place IN (SELECT rowid FROM search WHERE search MATCH ?)")
+    let delete = try connection.prepare(
+      "DELETE FROM doc WHERE place IN (SELECT rowid FROM search WHERE search MATCH ?)")
     delete.bind(1, "\"\(SearchDocument.term(ofAuthor: user))\"")
     try delete.run()
   }
@@ -131,7 +134,8 @@ extension [ResultFile] {
     let (before, bits) = (before ?? .first, SearchFile.placeBits)
     let (source, place) =
       match.isEmpty
-      ? ("doc WHERE", "place") : ("search CROSS JOIN doc ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
+      ? ("doc WHERE", "place")
+      : ("search CROSS JOIN doc ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
     var hits: [SearchHit] = []
     for file in self {
       // Within a millisecond, places have the order of the offsets.
@@ -141,7 +145,9 @@ extension [ResultFile] {
           AND (place >> \(bits), offset, ?4) < (?1, ?2, ?3) AND (?5 OR about IS NULL) ORDER BY \(place) DESC LIMIT ?6
         """)
       let partition = Int64(file.partition.partition)
-      let numbers = [before.time, before.offset, before.partition, partition, search.findsComments ? 1 : 0, Int64(count)]
+      let numbers = [
+        before.time, before.offset, before.partition, partition, search.findsComments ? 1 : 0, Int64(count),
+      ]
       for (index, number) in numbers.enumerated() { rows.bind(Int32(index) + 1, number) }
       if !match.isEmpty { rows.bind(7, match) }
       hits += try rows.all { SearchHit($0, partition: partition) }

@@ -117,7 +117,9 @@ final class PostgresBatch: CommonTables {
     ) throws(DatabaseError) -> [Key: Value] {
       let keys = Array(Set(keys))
       guard !keys.isEmpty else { return [:] }
-      return Dictionary(try connection.lookUp(sql, in: nil, keys.map(parameters)).all { (keys[$0.keyNumber], value($0)) }) { $1 }
+      return Dictionary(
+        try connection.lookUp(sql, in: nil, keys.map(parameters)).all { (keys[$0.keyNumber], value($0)) }
+      ) { $1 }
     }
     try seen.load(events.filter { !$0.isImported }.map(\.id), from: connection)
     let users = events.filter { $0.topic == .userActions }.map(\.user)

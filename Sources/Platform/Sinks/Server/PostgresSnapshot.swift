@@ -49,7 +49,9 @@ public final class PostgresSnapshot: Sendable {
   }
 
   private static let counted: Set = ["tally", "notice", "amount", "crowd", "tag_hour", "views"]
-  private static let texts: Set<Substring> = ["text", "attachments", "app_id", "part", "value", "key", "type", "tag", "shown", "terms"]
+  private static let texts: Set<Substring> = [
+    "text", "attachments", "app_id", "part", "value", "key", "type", "tag", "shown", "terms",
+  ]
   /// The kinds of rows whose `target` or `about` is a user, and not a post.
   private static let aboutUsers: [String: Set<Int64>] = [
     "bond": [2, 3, 6], "ended": [2, 3, 6], "tally": [2], "told": [4], "notice": [4],
@@ -78,11 +80,16 @@ public final class PostgresSnapshot: Sendable {
         let isOwn = columns.contains("user")
         if isCounted { counts[table] = [] }
         let place = isCounted ? "0" : isOwn ? "user" : "partition"
-        let sql = "SELECT \(columns.joined(separator: ", ")), \(place) FROM \(table) \(table == "doc" ? Self.isIndexed : "")"
+        let sql =
+          "SELECT \(columns.joined(separator: ", ")), \(place) FROM \(table) \(table == "doc" ? Self.isIndexed : "")"
         try server.scan(PostgresSQL.dialect(sql, schema: generation.schema)) { row throws(DatabaseError) in
           let (text, last) = (Self.text(row, table, columns), Int32(columns.count))
-          guard !isCounted else { return _ = counts[table]?.insert(text) }
-          insert.bind(1, isOwn ? Int64(row.user(last).partition(of: generation.counts[.userActions])) : row.integer(last))
+          guard !isCounted else {
+            _ = counts[table]?.insert(text)
+            return
+          }
+          insert.bind(
+            1, isOwn ? Int64(row.user(last).partition(of: generation.counts[.userActions])) : row.integer(last))
           insert.bind(2, table)
           insert.bind(3, text)
           try insert.run()
@@ -97,14 +104,17 @@ public final class PostgresSnapshot: Sendable {
   /// Without the tables in `counts`.
   public func contents(of partition: PartitionName) throws(DatabaseError) -> PartitionContents? {
     guard let next = cursors[partition] else { return nil }
-    var tables = Self.tables(of: generation.sink).filter { !Self.counted.contains($0.key) }.mapValues { _ in Set<String>() }
+    var tables = Self.tables(of: generation.sink).filter { !Self.counted.contains($0.key) }.mapValues { _ in
+      Set<String>()
+    }
     let number = Int64(PartitionNumbers(generation.counts).number(of: partition))
     try spool.withLock { spool throws(DatabaseError) in
       let rows = try spool.connection.prepare("SELECT name, text FROM row WHERE partition = ?")
       rows.bind(1, number)
       try rows.eachRow { tables[rows.text(0)]?.insert(rows.text(1)) }
     }
-    return PartitionContents(next: next, clock: clock, isOutdated: generation.version != generation.sink.version, tables: tables)
+    return PartitionContents(
+      next: next, clock: clock, isOutdated: generation.version != generation.sink.version, tables: tables)
   }
 
   private static func text(_ row: PostgresRows, _ table: String, _ columns: [Substring]) -> String {
@@ -113,7 +123,8 @@ public final class PostgresSnapshot: Sendable {
       if row.isNull(column) { return "NULL" }
       switch name {
       case "user", "recipient", "author": return row.user(column).description
-      case "target" where aboutUsers[table]?.contains(kind) == true, "about" where aboutUsers[table]?.contains(kind) == true:
+      case "target" where aboutUsers[table]?.contains(kind) == true,
+        "about" where aboutUsers[table]?.contains(kind) == true:
         return row.user(column).description
       case "id", "post", "newest", "target", "about": return String(hexadecimal: row.bytes(column))
       default: return texts.contains(name) ? row.text(column) : String(row.integer(column))

@@ -65,7 +65,8 @@ extension PostgresStore {
     }
   }
 
-  private func generations(of wanted: Sink?, _ server: PostgresConnection) throws(DatabaseError) -> [PostgresGeneration] {
+  private func generations(of wanted: Sink?, _ server: PostgresConnection) throws(DatabaseError) -> [PostgresGeneration]
+  {
     try server.run(
       """
       SELECT sink, number, version, spelling, ready IS NOT NULL, id, partitions[1], partitions[2], partitions[3]
@@ -86,7 +87,8 @@ extension PostgresStore {
     try pool.with(primary: true) { server throws(DatabaseError) in
       try server.transaction { () throws(DatabaseError) in
         try server.execute(
-          "SET LOCAL lock_timeout = '8s'; SELECT pg_advisory_xact_lock(hashtext('\(catalog)')); SET LOCAL lock_timeout = '1s'")
+          "SET LOCAL lock_timeout = '8s'; SELECT pg_advisory_xact_lock(hashtext('\(catalog)')); SET LOCAL lock_timeout = '1s'"
+        )
         return try body(server)
       }
     }
@@ -128,7 +130,9 @@ extension PostgresStore {
     }
   }
 
-  private func begin(_ sink: Sink, _ counts: PartitionCounts, after all: [PostgresGeneration], _ server: PostgresConnection)
+  private func begin(
+    _ sink: Sink, _ counts: PartitionCounts, after all: [PostgresGeneration], _ server: PostgresConnection
+  )
     throws(DatabaseError)
   {
     let number = (all.last?.number ?? 0) + 1
@@ -168,7 +172,8 @@ extension PostgresStore {
         if row.integer(0) > stuck.tries { stuck = (row.integer(0), row.integer(1)) }
       }
       for generation in all {
-        try server.execute("INSERT INTO \(generation.schema).skip VALUES (\(stuck.next), \(number)) ON CONFLICT DO NOTHING")
+        try server.execute(
+          "INSERT INTO \(generation.schema).skip VALUES (\(stuck.next), \(number)) ON CONFLICT DO NOTHING")
       }
       return stuck.next
     }

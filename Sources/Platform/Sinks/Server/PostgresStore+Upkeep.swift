@@ -51,7 +51,8 @@ extension PostgresStore {
         """)
     }.all { row in
       PlatformMember(
-        part: row.text(0), name: row.text(1), errors: SinkErrors(count: Int(row.integer(2)), present: row.optionalText(3)),
+        part: row.text(0), name: row.text(1),
+        errors: SinkErrors(count: Int(row.integer(2)), present: row.optionalText(3)),
         silentMilliseconds: max(0, row.integer(4)))
     }
   }
@@ -73,7 +74,7 @@ extension PostgresStore {
   public func advance(_ all: [PostgresGeneration]) throws(DatabaseError) {
     guard let newest = all.last, all.inUse.last == newest else { return }
     if !newest.isReady {
-      guard case let (done, needed) = try extent(of: newest), done == needed else { return }
+      guard case (let done, let needed) = try extent(of: newest), done == needed else { return }
       return try makeReady(newest, replacing: all.dropLast().last)
     }
     for old in all.dropLast() {

@@ -59,7 +59,9 @@ extension PostgresStore: ResultStore {
       throws(DatabaseError)
     {
       guard !keys.isEmpty else { return }
-      let rows = try store.pool.with { server throws(DatabaseError) in try server.lookUp(sql, in: generation.schema, keys) }
+      let rows = try store.pool.with { server throws(DatabaseError) in
+        try server.lookUp(sql, in: generation.schema, keys)
+      }
       rows.forEach { row($0.keyNumber, $0) }
     }
 
@@ -95,7 +97,8 @@ extension PostgresStore: ResultStore {
   func readAtLength(_ body: (PostgresConnection) throws(DatabaseError) -> Void) throws(DatabaseError) {
     let server = try pool.connect()
     server.patienceMilliseconds = .max
-    try server.execute("SET statement_timeout = 0; SET idle_in_transaction_session_timeout = '10min'; RESET enable_seqscan")
+    try server.execute(
+      "SET statement_timeout = 0; SET idle_in_transaction_session_timeout = '10min'; RESET enable_seqscan")
     try server.transaction("ISOLATION LEVEL REPEATABLE READ READ ONLY") { () throws(DatabaseError) in try body(server) }
   }
 
@@ -107,7 +110,9 @@ extension PostgresStore: ResultStore {
     return try progress(of: generation)
   }
 
-  private func progress(of generation: PostgresGeneration) throws(DatabaseError) -> [PartitionName: SocialReader.Progress] {
+  private func progress(of generation: PostgresGeneration) throws(DatabaseError) -> [PartitionName: SocialReader
+    .Progress]
+  {
     let (sink, schema, epoch) = (generation.sink, generation.schema, pool.epoch)
     var copy = cursors.withLock { $0[sink] } ?? Cursors()
     if copy.schema != schema || copy.epoch != epoch { copy = Cursors(schema: schema, epoch: epoch) }
@@ -122,7 +127,8 @@ extension PostgresStore: ResultStore {
     changed.forEach { row in
       let name = generation.counts.partition(numbered: row.integer(0))
       copy.progress[name] = SocialReader.Progress(
-        next: row.integer(1), time: row.integer(2), asides: row.integer(3), partitions: Int64(generation.counts[name.topic]))
+        next: row.integer(1), time: row.integer(2), asides: row.integer(3),
+        partitions: Int64(generation.counts[name.topic]))
       copy.turn = max(copy.turn, row.integer(4))
     }
     cursors.withLock { [copy] in $0[sink] = copy }
@@ -168,7 +174,9 @@ extension PostgresStore: ResultStore {
     }
     let insert = "INSERT INTO \(catalog).model SELECT * FROM unnest($1::bytea[], $2::bytea[]) WITH ORDINALITY"
     try pool.with(primary: true) { server throws(DatabaseError) in
-      _ = try server.run([PostgresQuery("DELETE FROM \(catalog).model"), PostgresQuery(insert, rows.arrays.map(\.bytes))])
+      _ = try server.run([
+        PostgresQuery("DELETE FROM \(catalog).model"), PostgresQuery(insert, rows.arrays.map(\.bytes)),
+      ])
     }
   }
 }

@@ -33,7 +33,8 @@ public final class PostgresWriter: ResultWriter {
       stopped boolean NOT NULL DEFAULT false, turn bigint NOT NULL DEFAULT 0) WITH (fillfactor = 30);
     """
 
-  package static let aheadOfLog = DatabaseError(state: "55000", "the results have records that the log lacks, and are being rebuilt")
+  package static let aheadOfLog = DatabaseError(
+    state: "55000", "the results have records that the log lacks, and are being rebuilt")
   private static let takeTurn = PostgresQuery("UPDATE turn SET n = n + 1")
   private static let suspiciousTries: Int64 = 4
 
@@ -114,7 +115,8 @@ public final class PostgresWriter: ResultWriter {
       ahead[partition] = isAhead ? next : nil
       guard !isAhead, row.integer(6) == 0 else {
         failures[partition] = Self.aheadOfLog
-        return claims[partition] = nil
+        claims[partition] = nil
+        return
       }
       var check = RecordCheck(sink: generation.sink, partition: partition, counts: generation.counts)
       check.skipped = skipped[row.integer(0)] ?? []
@@ -153,7 +155,8 @@ public final class PostgresWriter: ResultWriter {
     for (partition, records) in records.sorted(by: { $0.key < $1.key }) {
       outcomes[partition] = Result { () throws(DatabaseError) in
         guard let (next, tail) = claims[partition].map({ ($0.next, $0.tail) }) else { return .fenced }
-        guard case .write(var rest, let outcome) = claims[partition]?.continuity.take(records, next: next, tail: tail) else {
+        guard case .write(var rest, let outcome) = claims[partition]?.continuity.take(records, next: next, tail: tail)
+        else {
           try stop(partition)
           return .fenced
         }
@@ -183,7 +186,8 @@ public final class PostgresWriter: ResultWriter {
     }
     var parts = work.compactMap { partition, records in
       claims[partition].map {
-        PostgresBatch.Part(number: numbers.number(of: partition), check: $0.check, records: records, clock: $0.clock, asides: $0.asides)
+        PostgresBatch.Part(
+          number: numbers.number(of: partition), check: $0.check, records: records, clock: $0.clock, asides: $0.asides)
       }
     }
     let results = try batch.statements(for: &parts, connection)

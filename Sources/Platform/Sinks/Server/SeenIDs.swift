@@ -37,7 +37,9 @@ struct SeenIDs {
     self = SeenIDs()
     guard !ids.isEmpty else { return }
     let keys = ParameterArrays([.uuid])
-    for key in Set(ids.map(Self.period)) + (flaw("the ids of late events are not looked up") ? [] : ids) { keys.bind(1, key) }
+    for key in Set(ids.map(Self.period)) + (flaw("the ids of late events are not looked up") ? [] : ids) {
+      keys.bind(1, key)
+    }
     try connection.run("SELECT ids FROM seen WHERE key = ANY ($1::uuid[])", keys.arrays[0].bytes).forEach { row in
       let bytes = row.bytes(0)
       for start in stride(from: 0, through: bytes.count - Self.entryBytes, by: Self.entryBytes) {

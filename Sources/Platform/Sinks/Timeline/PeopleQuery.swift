@@ -80,7 +80,9 @@ extension SocialReader {
           last?.id ?? before ?? .afterAll, count
         ) { $0.entry(0) }
       }
-      return try .filled(to: limit, from: list, position: \.id) { $0.map { hidden.contains($0.author) ? nil : $0.author } }
+      return try .filled(to: limit, from: list, position: \.id) {
+        $0.map { hidden.contains($0.author) ? nil : $0.author }
+      }
     }
   }
 
@@ -111,7 +113,8 @@ extension TimelineView {
 
   fileprivate func people(_ users: [UserID]) throws(DatabaseError) -> [Person] {
     var people = users.map { Person(user: $0) }
-    try rows.lookUp("SELECT part, value FROM profile WHERE user = ?1 AND value <> ''", users.map { [$0] }, isOwn: true) {
+    try rows.lookUp("SELECT part, value FROM profile WHERE user = ?1 AND value <> ''", users.map { [$0] }, isOwn: true)
+    {
       if let part = ProfileField(rawValue: $1.text(0)) { people[$0].parts[part] = $1.text(1) }
     }
     return people
@@ -127,12 +130,15 @@ extension TimelineView {
     }
     let blocked = try blocked(around: user)
     let suspended = try held(blocked.map { Bond($0, .follow, .user(user)) })
-    let posts = try rows.own("SELECT count(*) FROM post INDEXED BY post_shown WHERE user = ?1 AND kind <> 2 AND kind = 1", user) {
+    let posts = try rows.own(
+      "SELECT count(*) FROM post INDEXED BY post_shown WHERE user = ?1 AND kind <> 2 AND kind = 1", user
+    ) {
       $0.integer(0)
     }
     let followers = try rows.all("SELECT n FROM tally WHERE target = ?1 AND kind = 2", user) { $0.integer(0) }
     return Profile(
-      person: try people([user])[0], posts: posts.reduce(0, +), followers: followers.reduce(0, +) - Int64(suspended.count),
+      person: try people([user])[0], posts: posts.reduce(0, +),
+      followers: followers.reduce(0, +) - Int64(suspended.count),
       following: Int64(try living(targets(of: user, .follow)).count { !blocked.contains($0) }), bonds: bonds)
   }
 
@@ -165,7 +171,9 @@ extension TimelineView {
       UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
       """, each: doubtful.flatMap { [$0.written, $0.lower] }, { [$0] }
     ) { user, _ in user }
-    for (text, written, lower) in doubtful where !known.contains(written) && known.contains(lower) { meant[text] = lower }
+    for (text, written, lower) in doubtful where !known.contains(written) && known.contains(lower) {
+      meant[text] = lower
+    }
     return meant
   }
 

@@ -48,7 +48,8 @@ public struct Page<Item: Sendable & Equatable, Position: Sendable & Equatable>: 
     let limit = min(max(1, limit), maximumCount)
     var (list, page, tries) = (list, Page(), 0)
     while tries < maximumTries {
-      let entries = try list.next(max(limit + 1 - page.items.count + 4, (tries - page.items.count) / 2))
+      // Some will be hidden, and looking at too many costs less than asking again.
+      let entries = try list.next(max((limit - page.items.count) * 3 / 2 + 5, (tries - page.items.count) / 2))
       if entries.isEmpty { return Page(items: page.items) }
       tries += entries.count
       for (entry, item) in zip(entries, try items(entries)) {

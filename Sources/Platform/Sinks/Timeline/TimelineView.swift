@@ -16,7 +16,7 @@ struct TimelineView {
   init(_ rows: any SinkRows, viewer: UserID? = nil) throws(DatabaseError) {
     self.rows = rows
     self.viewer = viewer
-    if let viewer { hidden = try blocked(around: viewer).union(targets(of: viewer, .mute)) }
+    if let viewer { hidden = try blocked(around: viewer, orMuted: true) }
   }
 
   // MARK: - Users
@@ -36,24 +36,25 @@ struct TimelineView {
   }
 
   /// Those whom a user has blocked, and those who have blocked the user.
-  func blocked(around user: UserID) throws(DatabaseError) -> Set<UserID> {
-    let blockers = try rows.all("SELECT user FROM bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1", user) {
-      $0.user(0)
-    }
-    return Set(try targets(of: user, .block) + blockers)
+  func blocked(around user: UserID, orMuted: Bool = false) throws(DatabaseError) -> Set<UserID> {
+    let users = try rows.all(
+      """
+      SELECT user FROM bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1
+      UNION ALL SELECT target FROM bond WHERE user = ?1 AND kind IN (\(orMuted ? "3, 6" : "6"))
+      """, user
+    ) { $0.user(0) }
+    return Set(users)
   }
 
   /// Those of the bonds that hold.
   func held(_ bonds: [Bond]) throws(DatabaseError) -> Set<Bond> {
-    let shares = try rows.own(
-      "SELECT 1 FROM post INDEXED BY post_share WHERE user = ?1 AND kind = 3 AND about = ?2 LIMIT 1",
-      each: bonds.filter { $0.kind == .share }, { [$0.user, $0.target] }
+    let found = try rows.own(
+      """
+      SELECT 1 FROM bond WHERE ?2 <> 5 AND user = ?1 AND kind = ?2 AND target = ?3
+      UNION ALL SELECT 1 FROM post INDEXED BY post_share WHERE ?2 = 5 AND user = ?1 AND kind = 3 AND about = ?3 LIMIT 1
+      """, each: bonds, { [$0.user, $0.kind.rawValue, $0.target] }
     ) { bond, _ in bond }
-    let others = try rows.own(
-      "SELECT 1 FROM bond WHERE user = ?1 AND kind = ?2 AND target = ?3", each: bonds.filter { $0.kind != .share },
-      { [$0.user, $0.kind.rawValue, $0.target] }
-    ) { bond, _ in bond }
-    return Set(shares + others)
+    return Set(found)
   }
 
   // MARK: - Posts
@@ -115,7 +116,8 @@ struct TimelineView {
   /// Adds the counts and the viewer's marks.
   func counted(_ posts: [ShownPost]) throws(DatabaseError) -> [ShownPost] {
     var posts = posts
-    let tallies = try rows.all("SELECT kind, n FROM tally WHERE target = ?1", each: posts.indices, { [posts[$0].post] }) {
+    let tallies = try rows.all("SELECT kind, n FROM tally WHERE target = ?1", each: posts.indices, { [posts[$0].post] })
+    {
       ($0, TimelineTables.TallyKind(rawValue: $1.integer(0)), $1.integer(1))
     }
     for (place, kind, count) in tallies {
@@ -151,7 +153,9 @@ struct TimelineView {
       case .app(let text): texts.append(text)
       }
     }
-    let imported = try rows.all("SELECT kind, user, id FROM post WHERE app_id = ?1", each: texts, { [RawText(text: $0)] }) {
+    let imported = try rows.all(
+      "SELECT kind, user, id FROM post WHERE app_id = ?1", each: texts, { [RawText(text: $0)] }
+    ) {
       text, row in row.entry(1).map { (text: text, rank: (row.integer(0), $0)) }
     }
     for (text, rank) in imported.sorted(by: { $0.rank > $1.rank }) { found[.app(text)] = rank.1 }

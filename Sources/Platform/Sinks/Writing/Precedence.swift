@@ -14,7 +14,9 @@ struct Amendment {
 
 extension Amendment {
   /// The row has the stamp, the text and the attachments.
-  init(_ row: some Row) { self.init(stamp: row.integer(0), text: row.optionalText(1), attachments: row.optionalText(2)) }
+  init(_ row: some Row) {
+    self.init(stamp: row.integer(0), text: row.optionalText(1), attachments: row.optionalText(2))
+  }
 }
 
 /// Decides which of a user's actions holds if they arrive in the wrong order. All of them are in one partition.
@@ -55,7 +57,9 @@ struct Precedence {
       let attachments = change.event.attachments.map { String(decoding: $0, as: UTF8.self) } ?? old?.attachments
       try tables.setAmendment(of: post, Amendment(stamp: change.stamp, text: text, attachments: attachments))
     default:
-      guard let amendment = try tables.amendment(of: post), !flaw("a deletion that comes first is forgotten") else { break }
+      guard let amendment = try tables.amendment(of: post), !flaw("a deletion that comes first is forgotten") else {
+        break
+      }
       guard let text = amendment.text else { return false }
       guard change.event.type != .share else { break }
       change.event.action = change.event.about.map { .comment($0, text: text) } ?? .post(text: text)
