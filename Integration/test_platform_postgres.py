@@ -32,7 +32,9 @@ def primary(stack, port):
 def start(cluster, stack, primary, port, scratch):
     """Starts a platform. Its address also names a standby, which comes later."""
 
-    def start(number, database=address(port + 71, port + 70), prefix=""):
+    shared = address(port + 71, port + 70)
+
+    def start(number, database=shared, prefix=""):
         machine = Machine(scratch / f"machine-{number}", port + 60 + number, cluster.bootstrap, database, prefix)
         stack.callback(machine.down)
         machine.up()

@@ -8,6 +8,7 @@ postgresql:
   listen: 0.0.0.0:5432
   parameters:
     unix_socket_directories: ''
+  basebackup: {checkpoint: fast}
   pg_hba:
     - host all all all scram-sha-256
     - host replication replicator all scram-sha-256

@@ -105,7 +105,7 @@ public final class PostgresConnection {
     while let rows = try exchange(
       isPipeline: false, { PQsendQueryParams(handle, "FETCH 5000 FROM scan", 0, nil, nil, nil, nil, 1) == 1 }
     ).first, rows.count > 0 {
-      try rows.forEach(body)
+      try rows.eachRow(body)
     }
     try execute("CLOSE scan")
   }

@@ -1,6 +1,6 @@
 import CPostgres
 
-/// The answer to a statement. Columns start at 0, and are read from the row that `map` or `forEach` has reached.
+/// The answer to a statement. Columns start at 0, and are read from the row that `all` or `eachRow` has reached.
 public final class PostgresRows {
   private let handle: OpaquePointer
   private var row: Int32 = 0
@@ -12,7 +12,7 @@ public final class PostgresRows {
   public var count: Int { Int(PQntuples(handle)) }
   public var columnCount: Int32 { PQnfields(handle) }
 
-  public func forEach<Failure>(_ body: (PostgresRows) throws(Failure) -> Void) throws(Failure) {
+  public func eachRow<Failure>(_ body: (PostgresRows) throws(Failure) -> Void) throws(Failure) {
     for number in 0..<PQntuples(handle) {
       row = number
       try body(self)
@@ -22,7 +22,7 @@ public final class PostgresRows {
   /// The values that `read` makes of the rows, without nil.
   public func all<Value>(_ read: (PostgresRows) -> Value?) -> [Value] {
     var values: [Value] = []
-    forEach { if let value = read($0) { values.append(value) } }
+    eachRow { if let value = read($0) { values.append(value) } }
     return values
   }
 

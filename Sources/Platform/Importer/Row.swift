@@ -61,12 +61,20 @@ struct Row: Equatable {
   subscript(column: Column) -> String? { fields[column.rawValue] }
 
   mutating func set(_ place: (column: Column, rank: Int), to value: String) {
-    let text = place.column == .text ? value : value.trimmedAsInJava
+    let text = place.column == .text ? value : Self.trimmed(value)
     // One of these columns is enough to keep a row out.
     if place.column == .withdrawn, ["false", "f", "0", "no"].contains(text.lowercased()) { return }
     guard !text.isEmpty, place.rank < ranks[place.column.rawValue] else { return }
     fields[place.column.rawValue] = text
     ranks[place.column.rawValue] = UInt8(clamping: place.rank)
+  }
+
+  /// Other control characters stay, so that an id with one is rejected and not changed.
+  private static func trimmed(_ value: String) -> String {
+    func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || (0x09...0x0d).contains(byte) }
+    var bytes = value.utf8.drop(while: isBlank)
+    while bytes.last.map(isBlank) == true { bytes = bytes.dropLast() }
+    return String(Substring(bytes))
   }
 
   /// For a row that must wait on disk. No UTF-8 has the byte 0xff.

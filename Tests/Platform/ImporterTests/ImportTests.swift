@@ -177,3 +177,10 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
   let failure = #expect(throws: HistoryImport.Failure.self) { try Bench().run(text) }
   #expect(failure?.description.contains(cause) == true)
 }
+
+@Test func onlyBlanksAreTrimmed() throws {
+  let bench = Bench()
+  let events = try bench.run("id,name\n\t7 ,\u{1b}[1mAda\n\u{1b}8,Bob\n", as: "users.csv")
+  #expect(events.map(\.user) == [7] && events.map(\.action) == [.profile([.name: "\u{1b}[1mAda"])])
+  #expect(bench.rejections.count == 1)
+}

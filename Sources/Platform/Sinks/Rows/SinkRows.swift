@@ -24,12 +24,12 @@ protocol SinkRows {
 extension SinkRows {
   /// Reads rows of the user in the first parameter.
   func own<Value>(_ sql: String, _ key: any QueryValue..., read: (any Row) -> Value?) throws(DatabaseError) -> [Value] {
-    try own(sql, each: [key], { $0 }) { read($1) }
+    try own(sql, each: [key], { $0 }, read: { read($1) })
   }
 
   /// Reads rows of all partitions.
   func all<Value>(_ sql: String, _ key: any QueryValue..., read: (any Row) -> Value?) throws(DatabaseError) -> [Value] {
-    try all(sql, each: [key], { $0 }) { read($1) }
+    try all(sql, each: [key], { $0 }, read: { read($1) })
   }
 
   func own<Key, Value>(

@@ -72,7 +72,7 @@ public final class PostgresSnapshot: Sendable {
     var (counts, cursors, clock) = ([String: Set<String>](), [PartitionName: Int64](), Int64(0))
     try store.readAtLength { server throws(DatabaseError) in
       clock = try server.run("SELECT expired FROM \(store.catalog).generation WHERE \(generation.condition)").integer(0)
-      try server.run("SELECT partition, next FROM \(generation.schema).cursor").forEach {
+      try server.run("SELECT partition, next FROM \(generation.schema).cursor").eachRow {
         cursors[generation.counts.partition(numbered: $0.integer(0))] = $0.integer(1)
       }
       for (table, list) in Self.tables(of: sink) where generation.version == sink.version {

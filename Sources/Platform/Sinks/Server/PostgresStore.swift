@@ -62,7 +62,7 @@ extension PostgresStore: ResultStore {
       let rows = try store.pool.with { server throws(DatabaseError) in
         try server.lookUp(sql, in: generation.schema, keys)
       }
-      rows.forEach { row($0.keyNumber, $0) }
+      rows.eachRow { row($0.keyNumber, $0) }
     }
 
     func scan(_ sql: String, _ row: (any Row) -> Void) throws(DatabaseError) {
@@ -124,7 +124,7 @@ extension PostgresStore: ResultStore {
         """, copy.turn.parameter)
     }
     guard changed.count > 0 else { return copy.progress }
-    changed.forEach { row in
+    changed.eachRow { row in
       let name = generation.counts.partition(numbered: row.integer(0))
       copy.progress[name] = SocialReader.Progress(
         next: row.integer(1), time: row.integer(2), asides: row.integer(3),
@@ -142,8 +142,8 @@ extension PostgresStore: ResultStore {
     let numbers = PartitionNumbers(generation.counts)
     return try Tables(store: self, generation: generation).all(
       "SELECT offset, reason, value FROM aside WHERE partition = ?1 ORDER BY offset DESC LIMIT ?2",
-      each: partitions?.sorted() ?? numbers.names, { [numbers.number(of: $0), limit] }
-    ) { SocialReader.Aside($0, $1) }
+      each: partitions?.sorted() ?? numbers.names, { [numbers.number(of: $0), limit] },
+      read: { SocialReader.Aside($0, $1) })
   }
 
   func errors(of sink: Sink) -> SinkErrors {
@@ -159,7 +159,7 @@ extension PostgresStore: ResultStore {
       try server.run(
         "SELECT author, CASE WHEN author = ANY ($1::bytea[]) THEN weights END FROM \(catalog).model ORDER BY place",
         authors.arrays[0].bytes)
-    }.forEach { row in
+    }.eachRow { row in
       model.authors.append(row.user(0))
       if !row.isNull(1) { model.weights[row.user(0)] = Array(row.bytes(1)) }
     }

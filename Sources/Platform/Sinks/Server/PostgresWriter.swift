@@ -107,7 +107,7 @@ public final class PostgresWriter: ResultWriter {
     let answers = try connection.run([Self.takeTurn, update, PostgresQuery("SELECT partition, \"offset\" FROM skip")])
     let skipped = Dictionary(answers[2].all { ($0.integer(0), Set([$0.integer(1)])) }) { $0.union($1) }
     var failures: [PartitionName: DatabaseError] = [:]
-    try answers[1].forEach { row throws(DatabaseError) in
+    try answers[1].eachRow { row throws(DatabaseError) in
       let (partition, next) = (numbers.names[Int(row.integer(0))], row.integer(1))
       let isAhead = row.integer(7) == 1 && !flaw("results are not compared with their log")
       // The former owner may have written after the log's end was asked. Now it cannot, so the next claim decides.

@@ -40,7 +40,7 @@ struct SeenIDs {
     for key in Set(ids.map(Self.period)) + (flaw("the ids of late events are not looked up") ? [] : ids) {
       keys.bind(1, key)
     }
-    try connection.run("SELECT ids FROM seen WHERE key = ANY ($1::uuid[])", keys.arrays[0].bytes).forEach { row in
+    try connection.run("SELECT ids FROM seen WHERE key = ANY ($1::uuid[])", keys.arrays[0].bytes).eachRow { row in
       let bytes = row.bytes(0)
       for start in stride(from: 0, through: bytes.count - Self.entryBytes, by: Self.entryBytes) {
         guard let id = EventID(stored: bytes, at: start) else { continue }

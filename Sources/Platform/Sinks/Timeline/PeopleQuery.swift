@@ -148,8 +148,7 @@ extension TimelineView {
   fileprivate func owners(ofKeys keys: [String]) throws(DatabaseError) -> [String: UserID] {
     let claims = try rows.all(
       "SELECT since, user FROM profile WHERE key = ?1 ORDER BY since, user LIMIT 1",
-      each: Set(keys).filter { UserID($0)?.isNumber != true }, { [$0] }
-    ) { ($0, ($1.integer(0), $1.user(1))) }
+      each: Set(keys).filter { UserID($0)?.isNumber != true }, { [$0] }, read: { ($0, ($1.integer(0), $1.user(1))) })
     return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues(\.1)
   }
 
@@ -169,8 +168,7 @@ extension TimelineView {
       """
       SELECT 1 FROM profile WHERE user = ?1 UNION ALL SELECT 1 FROM post WHERE user = ?1
       UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
-      """, each: doubtful.flatMap { [$0.written, $0.lower] }, { [$0] }
-    ) { user, _ in user }
+      """, each: doubtful.flatMap { [$0.written, $0.lower] }, { [$0] }, read: { user, _ in user })
     for (text, written, lower) in doubtful where !known.contains(written) && known.contains(lower) {
       meant[text] = lower
     }

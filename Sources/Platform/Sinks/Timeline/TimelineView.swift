@@ -31,8 +31,7 @@ struct TimelineView {
   {
     try rows.own(
       "SELECT target FROM bond WHERE user = ?1 AND kind = ?2 ORDER BY target LIMIT ?3", each: users,
-      { [$0, kind.rawValue, limit] }
-    ) { ($0, $1.user(0)) }
+      { [$0, kind.rawValue, limit] }, read: { ($0, $1.user(0)) })
   }
 
   /// Those whom a user has blocked, and those who have blocked the user.
@@ -52,8 +51,7 @@ struct TimelineView {
       """
       SELECT 1 FROM bond WHERE ?2 <> 5 AND user = ?1 AND kind = ?2 AND target = ?3
       UNION ALL SELECT 1 FROM post INDEXED BY post_share WHERE ?2 = 5 AND user = ?1 AND kind = 3 AND about = ?3 LIMIT 1
-      """, each: bonds, { [$0.user, $0.kind.rawValue, $0.target] }
-    ) { bond, _ in bond }
+      """, each: bonds, { [$0.user, $0.kind.rawValue, $0.target] }, read: { bond, _ in bond })
     return Set(found)
   }
 
@@ -63,13 +61,13 @@ struct TimelineView {
   func stored(_ ids: some Sequence<PostID>) throws(DatabaseError) -> [PostID: ShownPost] {
     let found = try rows.own(
       "SELECT kind, about, text, edited, attachments, app_id FROM post WHERE user = ?1 AND id = ?2", each: Set(ids),
-      { [$0.author, $0.id] }
-    ) { id, row in
-      ShownPost(
-        post: id, text: row.text(2), about: row.postID(1), edited: row.optionalInteger(3),
-        attachments: row.optionalText(4), appID: row.optionalText(5),
-        isShare: row.integer(0) == TimelineTables.PostKind.share.rawValue)
-    }
+      { [$0.author, $0.id] },
+      read: { id, row in
+        ShownPost(
+          post: id, text: row.text(2), about: row.postID(1), edited: row.optionalInteger(3),
+          attachments: row.optionalText(4), appID: row.optionalText(5),
+          isShare: row.integer(0) == TimelineTables.PostKind.share.rawValue)
+      })
     return Dictionary(found.map { ($0.post, $0) }) { $1 }
   }
 
@@ -116,10 +114,11 @@ struct TimelineView {
   /// Adds the counts and the viewer's marks.
   func counted(_ posts: [ShownPost]) throws(DatabaseError) -> [ShownPost] {
     var posts = posts
-    let tallies = try rows.all("SELECT kind, n FROM tally WHERE target = ?1", each: posts.indices, { [posts[$0].post] })
-    {
-      ($0, TimelineTables.TallyKind(rawValue: $1.integer(0)), $1.integer(1))
-    }
+    let tallies = try rows.all(
+      "SELECT kind, n FROM tally WHERE target = ?1", each: posts.indices, { [posts[$0].post] },
+      read: {
+        ($0, TimelineTables.TallyKind(rawValue: $1.integer(0)), $1.integer(1))
+      })
     for (place, kind, count) in tallies {
       switch kind {
       case .likes: posts[place].likes += count
@@ -154,10 +153,10 @@ struct TimelineView {
       }
     }
     let imported = try rows.all(
-      "SELECT kind, user, id FROM post WHERE app_id = ?1", each: texts, { [RawText(text: $0)] }
-    ) {
-      text, row in row.entry(1).map { (text: text, rank: (row.integer(0), $0)) }
-    }
+      "SELECT kind, user, id FROM post WHERE app_id = ?1", each: texts, { [RawText(text: $0)] },
+      read: {
+        text, row in row.entry(1).map { (text: text, rank: (row.integer(0), $0)) }
+      })
     for (text, rank) in imported.sorted(by: { $0.rank > $1.rank }) { found[.app(text)] = rank.1 }
     return found
   }

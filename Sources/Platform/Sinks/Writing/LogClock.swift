@@ -4,9 +4,7 @@ struct LogClock: Equatable {
   static let step: Int64 = 60_000
 
   /// Unix milliseconds, or 0 before the first record.
-  private(set) var milliseconds: Int64
-
-  init(milliseconds: Int64) { self.milliseconds = milliseconds }
+  var milliseconds: Int64
 
   /// The nearest time that an id can have, because producers can write any timestamp.
   static func possible(_ timestamp: Int64) -> Int64 { min(max(0, timestamp), 0xffff_ffff_ffff) }
