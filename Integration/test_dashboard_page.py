@@ -242,6 +242,18 @@ def test_the_platform_shows_what_users_find(browser):
         expect(page.locator("#consumers-summary")).to_have_text("1 gateway, 5 consumers, 1 in trouble")
 
 
+def test_the_platform_shows_its_database_and_all_processes(browser):
+    servers = [{"address": "db1:5432", "role": "primary"}, {"address": "db2:5432", "role": "away"}]
+    members = [{"part": "timeline", "name": f"db{n}/5f3a", "isSilent": n == 2, "errors": 0} for n in (1, 2)]
+    with FakeDashboard("degraded") as fake:
+        altered(fake, "model", lambda model: model["platform"].update(database={"servers": servers, "members": members}))
+        with browser.page(fake.address) as page:
+            rows = live(page).locator("#consumers-rows tr")
+            expect(rows.filter(has_text="database db1:5432")).to_contain_text("primary")
+            expect(rows.filter(has_text="timeline on db2")).to_contain_text("silent")
+            expect(page.locator("#consumers-summary")).to_contain_text("2 database servers, 3 in trouble")
+
+
 def test_without_any_answer_the_page_shows_no_cluster(browser):
     with FakeDashboard("healthy") as fake, browser.page("about:blank", problems_allowed=True) as page:
         page.route("**/api/v1/events", lambda route: route.abort())
