@@ -61,6 +61,11 @@ public enum PlatformTopics {
     } catch {
       guard case .refused(code: .topicAlreadyExists, _) = error else { throw error }
     }
-    return try await found(admin, prefix)[topic]
+    // A busy broker of Apache Kafka may need some seconds to list a new topic.
+    for _ in 0..<100 {
+      if let count = try await found(admin, prefix)[topic] { return count }
+      try? await Task.sleep(for: .milliseconds(200))
+    }
+    return nil
   }
 }

@@ -100,6 +100,8 @@ final class SimulatedConsumers {
     case 85..<91: try claim(process, partition)
     case 91..<95: store.planCrash(after: Int(random.next() % 25))
     case 95..<97: try crash(losesCommits: random.chance(0.5))
+    // A database rebuilds all partitions after this, which would hide most earlier mistakes.
+    case 97 where world.usesDatabase && random.chance(0.7): try failOver(process, partition)
     case 97: try loseLog()
     default:
       // A former owner learns that it has lost the partition.
@@ -182,6 +184,17 @@ final class SimulatedConsumers {
     narrate("\(losesCommits ? "the store loses commits" : "both processes crash")\(store.hasCrashed ? " during a write" : "")")
     owners = [:]
     try store.crash(losesCommits: losesCommits) { processes = [] }
+  }
+
+  /// The standby lacks just the last write.
+  private func failOver(_ process: Int, _ partition: PartitionName) throws {
+    store.planCrash(after: nil)
+    try claim(process, partition)
+    if store.isReplaced { return processes = [] }
+    try store.upkeep()
+    for _ in 0..<20 { crowd.act(on: &log) }
+    try poll(process, partition)
+    try crash(losesCommits: true)
   }
 
   /// The brokers lose the log's end, so the results are ahead of the log. Then the log gets other records.
