@@ -96,6 +96,7 @@ let cluster: [Target] = part(
     library("Replication", ["Primitives"]),
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
+    library("Mirroring", ["Primitives", "Wire", "Settings", "Security"]),
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
     library("Peers", ["Primitives", "Machine", "Wire", "Security"], settings: testable),
@@ -118,7 +119,7 @@ let cluster: [Target] = part(
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions",
-        "Coordination", "Patterns", "ProcessResources", "Signatures",
+        "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring",
       ], settings: testable),
     library(
       "BrokerProcess",

@@ -421,6 +421,24 @@ groups:
             It has been open for {{ $value | humanizeDuration }}. Readers of committed records get nothing that was written
             after its start. If its producer hangs or is gone: {{ $labels.command }}
 
+      - alert: MirrorStopped
+        expr: max by(mirror) (streamsocial_mirror_troubles{job="kafka"}) > 0
+        for: 30s
+        labels: {severity: warn}
+        annotations:
+          summary: 'A part of the mirror {{ $labels.mirror }} needs an operator'
+          description: 'streamsocial mirror status {{ $labels.mirror }} has the reason, and the command that helps.'
+
+      - alert: MirrorBehind
+        expr: >-
+          min by(mirror) (streamsocial_mirror_lag_seconds{job="kafka"}) > 30
+          or min by(mirror) (streamsocial_mirror_disconnected{job="kafka"}) == 1
+        for: 30s
+        labels: {severity: warn}
+        annotations:
+          summary: 'The mirror {{ $labels.mirror }} does not keep up with its source'
+          description: 'Check the link. If the source is gone: streamsocial mirror promote {{ $labels.mirror }}'
+
       - alert: HangingTransaction
         expr: sum(kafka_server_replicamanager_partitionswithlatetransactionscount{job="kafka"}) > 0
         for: 30s

@@ -795,6 +795,36 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="HangingTransaction",alertstate="firing"})'
         exp_samples: []
 
+  - name: A mirror stops for a minute
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_mirror_troubles{job="kafka",instance="127.0.0.1:9404",mirror="east"}', values: '1x12 0x5'}
+    promql_expr_test:
+      - eval_time: 20s
+        expr: 'count by (mirror, severity) (ALERTS{alertname="MirrorStopped",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (mirror, severity) (ALERTS{alertname="MirrorStopped",alertstate="firing"})'
+        exp_samples: [{labels: '{mirror="east",severity="warn"}', value: 1}]
+      - eval_time: 75s
+        expr: 'count by (mirror, severity) (ALERTS{alertname="MirrorStopped",alertstate="firing"})'
+        exp_samples: []
+
+  - name: A mirror is behind for a minute
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_mirror_lag_seconds{job="kafka",instance="127.0.0.1:9404",mirror="east"}', values: '60x12 0x5'}
+    promql_expr_test:
+      - eval_time: 20s
+        expr: 'count by (mirror, severity) (ALERTS{alertname="MirrorBehind",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (mirror, severity) (ALERTS{alertname="MirrorBehind",alertstate="firing"})'
+        exp_samples: [{labels: '{mirror="east",severity="warn"}', value: 1}]
+      - eval_time: 75s
+        expr: 'count by (mirror, severity) (ALERTS{alertname="MirrorBehind",alertstate="firing"})'
+        exp_samples: []
+
   # One consumer stands still from 30 to 60 s.
   - name: The results of a consumer are stale
     interval: 5s

@@ -10,9 +10,12 @@ package final class NodeAdmin {
   private var connection: BrokerConnection?
   private var hasConnected = false
   private let patience: Duration
+  private let security: ClientSecurity
 
   /// `patience`: how long each call tries again while no broker or no controller answers.
-  package init(servers: String, patience: Duration) { (self.servers, self.patience) = ([servers], patience) }
+  package init(servers: String, patience: Duration, security: ClientSecurity = .ofThisProcess) {
+    (self.servers, self.patience, self.security) = ([servers], patience, security)
+  }
 
   /// Throws `unsupported` for Apache Kafka, and for a controller of an older version.
   package func report() async throws(BrokerError) -> ClusterReport {
@@ -121,7 +124,7 @@ package final class NodeAdmin {
   private func connected() async throws(BrokerError) -> BrokerConnection {
     if let connection { return connection }
     let new = try await BrokerConnection.connect(
-      toAnyOf: servers.joined(separator: ","), clientID: "streamsocial-admin")
+      toAnyOf: servers.joined(separator: ","), clientID: "streamsocial-admin", security: security)
     hasConnected = true
     let others = try await new.clusterState(ofTopics: [], timeout: .seconds(5)).brokers.map { "\($0.address)" }
     (connection, servers) = (new, servers + others.filter { !servers.contains($0) })
@@ -142,20 +145,5 @@ extension BrokerConnection {
     let response = try await send(request, timeout: timeout)
     try BrokerError.check(response.errorCode, response.errorMessage)
     return response.report
-  }
-}
-
-extension IncrementalAlterConfigsRequest {
-  /// Sets these settings of one resource, and removes those whose value is nil.
-  init(type: Int8, name: String, _ settings: [(name: String, value: String?)]) {
-    self.init()
-    var resource = AlterConfigsResource()
-    (resource.resourceType, resource.resourceName) = (type, name)
-    resource.configs = settings.map { setting in
-      var config = AlterableConfig()
-      (config.name, config.value, config.configOperation) = (setting.name, setting.value, setting.value == nil ? 1 : 0)
-      return config
-    }
-    resources = [resource]
   }
 }

@@ -73,6 +73,7 @@ extension ActiveController {
         guard changed.existing <= 2 * configuration.maxRecordsPerBatch else { throw Self.tooLarge }
         // Settings that the request does not name are removed, except the standings of nodes.
         var changes = before.filter { NodeSettings.node(named: $0.key) == nil }.mapValues { _ in String?.none }
+        changes = changes.filter { $0.key != MirrorMark.setting.name && MirrorDefinition.field($0.key) == nil }
         var named: Set<String> = []
         for config in resource.configs {
           guard named.insert(config.name).inserted else { throw Self.duplicateKeys }
@@ -97,6 +98,7 @@ extension ActiveController {
   private mutating func appendConfigs(
     _ records: [MetadataRecord], at now: Instant, into effects: inout [ControllerEffect]
   ) {
+    let records = appendMirrorChanges(among: records, at: now, into: &effects)
     var affected: Set<String> = []
     var all = false
     for case .config(let config) in records where config.name == Setting.minInsyncReplicas.name {
@@ -131,6 +133,7 @@ extension ActiveController {
     let sorted = changes.sorted { $0.key < $1.key }
     for (name, value) in sorted { try change.check(name, value) }
     if change.resource == .clusterDefault { try checkOrders(sorted) }
+    try checkMirrors(sorted, of: change.resource)
     let before = image.configs[change.resource] ?? [:]
     var after = before
     for (name, value) in sorted { after[name] = value }

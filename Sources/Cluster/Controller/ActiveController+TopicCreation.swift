@@ -105,6 +105,8 @@ extension ActiveController {
     if let conflict = conflict(in: own.compactMapValues { $0 }, of: .topic(topic.name)) {
       return .failure(Refusal(code: .invalidConfig, message: conflict))
     }
+    let mark = own[MirrorMark.setting.name] ?? nil
+    if let refusal = refusal(ofMark: mark, on: topic.name) { return .failure(refusal) }
     let assignments: [[BrokerID]]
     switch initialAssignments(topic) {
     case .failure(let refusal): return .failure(refusal)
@@ -115,7 +117,7 @@ extension ActiveController {
     record.topicId = id
     var records = [MetadataRecord.topic(record)]
     records += topic.configs.map { MetadataImage.config(.topic(topic.name), $0.name, $0.value) }
-    switch partitionRecords(topic: id, from: 0, assignments) {
+    switch partitionRecords(topic: id, from: 0, assignments, mark: MirrorMark(mark)) {
     case .failure(let refusal): return .failure(refusal)
     case .success(let partitions): records += partitions
     }
@@ -206,10 +208,11 @@ extension ActiveController {
   }
 
   func partitionRecords(
-    topic: TopicID, from first: Int, _ assignments: [[BrokerID]]
+    topic: TopicID, from first: Int, _ assignments: [[BrokerID]], mark: MirrorMark? = nil
   ) -> Result<[MetadataRecord], Refusal> {
     var records: [MetadataRecord] = []
     records.reserveCapacity(assignments.count)
+    let mark = mark ?? image.topic(topic).flatMap { image.mark(ofTopic: $0.name) }
     let mayLead = image.mayLead
     let directories = image.brokers.mapValues { $0.logDirs.count == 1 ? $0.logDirs[0] : .zero }
     for (index, replicas) in assignments.enumerated() {
@@ -227,7 +230,7 @@ extension ActiveController {
       record.replicas = replicas.map(\.rawValue)
       record.isr = isr.map(\.rawValue)
       record.leader = leader.rawValue
-      record.leaderEpoch = 0
+      record.leaderEpoch = mark?.epoch.rawValue ?? 0
       record.partitionEpoch = 0
       record.directories = replicas.map { directories[$0] ?? .zero }
       records.append(.partition(record))

@@ -37,6 +37,7 @@ extension ActiveController {
           deleted.names.insert(topic.name)
           var record = RemoveTopicRecord()
           record.topicId = topic.id
+          records += recordsForMirror(losing: topic.name)
           records.append(.removeTopic(record))
         } else {
           error = .throttlingQuotaExceeded

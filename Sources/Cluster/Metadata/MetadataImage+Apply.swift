@@ -105,6 +105,9 @@ extension MetadataImage {
   private mutating func applyPartition(_ r: PartitionRecord, _ delta: inout MetadataDelta) throws(MetadataError) {
     let partition = TopicIDPartition(r.topicId, PartitionID(r.partitionId))
     guard let count = topics[r.topicId]?.partitions.count else { throw .unknownTopic(r.topicId) }
+    if let before = self.partition(partition), LeaderEpoch(r.leaderEpoch) > before.leaderEpoch {
+      return replace(partition, before, by: PartitionRegistration(r), &delta)
+    }
     guard Int(r.partitionId) == count else { throw .partitionOutOfOrder(partition) }
     let registration = PartitionRegistration(r)
     topics[r.topicId]?.partitions.append(registration)
@@ -121,9 +124,16 @@ extension MetadataImage {
     guard let before = self.partition(partition) else { throw .unknownPartition(partition) }
     var after = before
     after.merge(r)
-    topics[r.topicId]?.partitions[Int(r.partitionId)] = after
+    replace(partition, before, by: after, &delta)
+  }
+
+  private mutating func replace(
+    _ partition: TopicIDPartition, _ before: PartitionRegistration, by after: PartitionRegistration,
+    _ delta: inout MetadataDelta
+  ) {
+    topics[partition.topic]?.partitions[Int(partition.partition.rawValue)] = after
     reindex(partition, from: before, to: after)
-    if let replicas = r.replicas?.map({ BrokerID($0) }), replicas != before.replicas {
+    if case let replicas = after.replicas, replicas != before.replicas {
       for broker in before.replicas where !replicas.contains(broker) { forget(partition, on: broker) }
       for broker in replicas { partitionsByBroker[broker, default: []].insert(partition) }
     }

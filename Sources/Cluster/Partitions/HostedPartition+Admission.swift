@@ -29,6 +29,7 @@ package struct BatchRules {
   package static let quickBytesToCompress = 64 << 10
 
   fileprivate let isInternal: Bool
+  fileprivate let isReadOnly: Bool
   fileprivate var all = RecordBatchRules()
   /// The same rules, with the lower limit for decompression on this loop.
   fileprivate var quick: RecordBatchRules
@@ -36,6 +37,7 @@ package struct BatchRules {
   init(_ configuration: TopicConfiguration, topic: String) {
     let log = configuration.log
     isInternal = InternalTopics.contains(topic)
+    isReadOnly = configuration.mirror.map { $0.role != .promoted } ?? false
     all.maxMessageBytes = log.maxMessageBytes
     all.requiresKeys = log.compacts
     all.stampsAppendTime = log.stampsAppendTime
@@ -72,6 +74,10 @@ extension HostedPartition {
     let rules = rules
     if rules.isInternal, origin.isClient {
       return .answer(.failed(.invalidTopicException, "Cannot append to internal topic \(name.topic)"))
+    }
+    if rules.isReadOnly, origin.isClient, isLeader, !flaw("clients write to a mirror") {
+      // A batch that was stored before the fence moves with the topic, so its producer must learn that.
+      return .answer((isMirror ? nil : known(UnsafeRawBufferPointer(batch))) ?? .failed(.policyViolation, whyReadOnly))
     }
     if let code = replica.checkProduce(acks: acks) {
       let mayBeKnown = code == .notEnoughReplicas && origin.isClient

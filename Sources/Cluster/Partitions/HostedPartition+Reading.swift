@@ -137,7 +137,7 @@ extension HostedPartition {
   /// Raises the log start offset. Followers learn it from their next Fetch.
   package func deleteRecords(before offset: Offset) -> ErrorCode {
     if let code = checkLeader(currentEpoch: .none) { return code }
-    guard log.config.deletes else { return .policyViolation }
+    guard log.config.deletes, !isMirror else { return .policyViolation }
     guard offset.rawValue >= 0, offset <= highWatermark else { return .offsetOutOfRange }
     guard offset > logStartOffset else { return .none }
     do throws(LogError) {

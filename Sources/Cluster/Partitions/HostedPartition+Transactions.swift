@@ -51,6 +51,8 @@ extension HostedPartition {
     done: @escaping (ErrorCode) -> Void
   ) {
     if let code = checkLeader(currentEpoch: .none) { return done(code) }
+    // This cluster's coordinators may still know transactions from before it became a mirror. The source ends them.
+    if isMirror { return done(.none) }
     guard observer?.takesMarkers(in: self) != false else { return done(.coordinatorLoadInProgress) }
     if let code = log.producers.refusal(of: marker, by: producer, raisesEpoch: raisesEpoch) { return done(code) }
     guard

@@ -27,11 +27,13 @@ package final class HostedPartition {
   private var armedFor = Instant.distantFuture
   var follows: BrokerID?
   var transactionChecks = TransactionChecks()
+  /// The producers whose copied transactions this broker has aborted.
+  package internal(set) var abortedAtPromotion: [ProducerID] = []
 
   // Each request uses these. No call of the core leads back to this object, and the others are only read, replaced, or
   // changed by functions that know nothing of this object. So accesses never overlap.
   @exclusivity(unchecked) var replica: PartitionReplica
-  @exclusivity(unchecked) private var effects: [ReplicationEffect] = []
+  @exclusivity(unchecked) var effects: [ReplicationEffect] = []
   @exclusivity(unchecked) var watchers = Watchers()
   /// False once it was removed, or the broker has begun to close its logs.
   @exclusivity(unchecked) var isServed = true
@@ -89,6 +91,7 @@ package final class HostedPartition {
     // Another leader may have appended markers.
     if registration.leaderEpoch != leaderEpoch { transactionChecks.removeAll() }
     replica.brokerEpoch = data.cluster.brokerEpoch
+    if registration.leaderEpoch > leaderEpoch, !prepareMirrorForNewEpoch() { return }
     var adapter = ReplicaLogAdapter(log)
     replica.apply(PartitionMetadata(registration, in: data.cluster.image), at: data.now, log: &adapter, into: &effects)
     // The leader, the epoch, or which replicas may join the ISR has changed. So waiting fetches may get another
@@ -102,6 +105,7 @@ package final class HostedPartition {
     }
     updateMove(registration)
     performEffects()
+    abortCopiedTransactions()
     observer?.partitionChanged(self)
   }
 
@@ -166,24 +170,29 @@ package final class HostedPartition {
     if data.storage.room.isFull { return refuseForLackOfSpace() }
     do throws(LogError) {
       let result = try log.append(batch, leaderEpoch: leaderEpoch, now: data.wallClock)
-      let now = data.turnBegan
-      parts.busy.note(id, last: &lastWritten)
-      data.endOfTurn.recordsAppended(batch.count)
-      meter.written += batch.count
-      if !move.throttledFollowers.isEmpty { move.written(batch.count * move.throttledFollowers.count) }
-      data.metrics.counts.all.messagesIn += records
-      data.metrics.counts.all.bytesIn += batch.count
-      topicMetrics.counters.messagesIn += records
-      topicMetrics.counters.bytesIn += batch.count
-      parts.flusher.appended(self, at: now)
-      replica.appended(logEndOffset: log.logEndOffset, at: now, into: &effects)
-      // Followers' long polls have something to read.
-      data.endOfTurn.partitionMoved(self)
+      appended(bytes: batch.count, records: records)
       return .appended(base: result.baseOffset, end: result.lastOffset + 1, appendTime: result.appendTime)
     } catch {
       storageFailed(error)
       return .failed(.kafkaStorageError, nil)
     }
+  }
+
+  /// The leader has written to its log.
+  @inline(__always) func appended(bytes: Int, records: Int) {
+    let now = data.turnBegan
+    parts.busy.note(id, last: &lastWritten)
+    data.endOfTurn.recordsAppended(bytes)
+    meter.written += bytes
+    if !move.throttledFollowers.isEmpty { move.written(bytes * move.throttledFollowers.count) }
+    data.metrics.counts.all.messagesIn += records
+    data.metrics.counts.all.bytesIn += bytes
+    topicMetrics.counters.messagesIn += records
+    topicMetrics.counters.bytesIn += bytes
+    parts.flusher.appended(self, at: now)
+    replica.appended(logEndOffset: log.logEndOffset, at: now, into: &effects)
+    // Followers' long polls have something to read.
+    data.endOfTurn.partitionMoved(self)
   }
 
   /// Runs `work` once the records so far are as durable as the topic requires. If they already are, it returns false
@@ -315,7 +324,7 @@ package final class HostedPartition {
   // MARK: effects
 
   /// Performs the core's effects, in order, until there are none.
-  private func performEffects() {
+  func performEffects() {
     while !effects.isEmpty {
       // In exchange, the core gets the array of an earlier call. So there is seldom a need for a new one.
       var batch: [ReplicationEffect] = []

@@ -13,6 +13,7 @@ package struct TopicConfiguration: Equatable {
   /// `*`, or entries of the form `partition:broker`.
   private(set) var leaderThrottled: [String] = []
   private(set) var followerThrottled: [String] = []
+  private(set) var mirror: MirrorMark?
 
   /// The settings of topics that have no values of their own.
   init(_ sources: SettingSources) {
@@ -26,6 +27,9 @@ package struct TopicConfiguration: Equatable {
     var result = self
     result.log.set(value)
     result.set(value)
+    result.mirror = MirrorMark(own[MirrorMark.setting.name])
+    // A copy's start follows its source's. Without a link, it deletes nothing.
+    if result.mirror?.role == .following { (result.log.retentionMs, result.log.retentionBytes) = (-1, -1) }
     return result
   }
 

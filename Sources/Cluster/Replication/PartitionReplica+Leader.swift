@@ -73,7 +73,12 @@ extension PartitionReplica {
     guard let broker = metadata?.broker(id), id != localID, brokerEpoch == .none || brokerEpoch >= broker.brokerEpoch
     else { return .error(.notLeaderOrFollower) }
     let end = log.logEndOffset
-    if lastFetchedEpoch != .none {
+    if isMirror, lastFetchedEpoch > log.latestEpoch ?? .none {
+      // A mirror's leader has no epoch of its own, so a follower may know a newer one.
+      if let latest = log.latestEpoch {
+        return .diverging(epoch: latest, endOffset: end, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
+      }
+    } else if lastFetchedEpoch != .none {
       guard let known = log.endOffset(for: lastFetchedEpoch) else { return .error(.offsetOutOfRange) }
       if known.epoch < lastFetchedEpoch || known.offset < fetchOffset {
         return .diverging(

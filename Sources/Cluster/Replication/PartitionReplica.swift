@@ -30,6 +30,9 @@ public struct PartitionReplica: Sendable {
   public var unsyncedFrom: Offset?
   /// Why the replica's log failed. Nil if it works. The replica stays offline until the process restarts.
   public internal(set) var failure: ReplicaLogFailure?
+  /// Whether all records come from another cluster, with their epochs. Then a leader adds no epoch to the log. It may
+  /// change only together with the leader epoch.
+  public var isMirror = false
   @usableFromInline var role: ReplicaRole = .offline
 
   /// - Parameter highWatermark: from the last checkpoint. Consumers can read up to it at once. Truncation never uses
@@ -102,7 +105,7 @@ public struct PartitionReplica: Sendable {
       }
     }
     if isNewEpoch {
-      do { try log.beginEpoch(new.leaderEpoch) } catch { return fail(error, into: &effects) }
+      do { if !isMirror { try log.beginEpoch(new.leaderEpoch) } } catch { return fail(error, into: &effects) }
       highWatermark = max(min(highWatermark, log.logEndOffset), log.logStartOffset)
     }
     let known = followers

@@ -16,6 +16,9 @@ static const unsigned char brokers_js[] = {
 static const unsigned char chart_js[] = {
 #embed "../Dashboard/Web/chart.js"
 };
+static const unsigned char mirrors_js[] = {
+#embed "../Dashboard/Web/mirrors.js"
+};
 static const unsigned char consumers_js[] = {
 #embed "../Dashboard/Web/consumers.js"
 };
@@ -100,6 +103,7 @@ static const struct dashboard_web_file files[] = {
     {"/api.js", "text/javascript; charset=utf-8", api_js, sizeof api_js},
     {"/brokers.js", "text/javascript; charset=utf-8", brokers_js, sizeof brokers_js},
     {"/chart.js", "text/javascript; charset=utf-8", chart_js, sizeof chart_js},
+    {"/mirrors.js", "text/javascript; charset=utf-8", mirrors_js, sizeof mirrors_js},
     {"/consumers.js", "text/javascript; charset=utf-8", consumers_js, sizeof consumers_js},
     {"/dialog.js", "text/javascript; charset=utf-8", dialog_js, sizeof dialog_js},
     {"/dom.js", "text/javascript; charset=utf-8", dom_js, sizeof dom_js},

@@ -229,6 +229,7 @@ final class Intake {
   }
 
   private static func refusal(_ report: DeliveryReport) -> Refusal {
+    if report.error == ErrorCode.policyViolation.rawValue { return .standby }
     let reason = ClientError.name(of: report.error)
     guard report.mayBeWritten || ClientError.isTimeout(report.error) else {
       return Refusal(503, "refused", "the brokers rejected it (\(reason)); it was not stored")

@@ -52,6 +52,13 @@ struct Refusal: Error, Equatable {
     return refusal
   }
 
+  /// The topics are a mirror's copies, or their clients move to another cluster.
+  static var standby: Refusal {
+    var refusal = Refusal(503, "refused", "this region stands by and takes no writes; it was not stored")
+    refusal.retryAfterSeconds = 1
+    return refusal
+  }
+
   static func notReady(_ reason: String) -> Refusal {
     var refusal = Refusal(503, "not_ready", reason)
     refusal.retryAfterSeconds = 1

@@ -18,6 +18,7 @@ struct Simulate {
     "consumers", help: "Simulate only the platform's consumers and their result files")
   static let database = Option<Bool>.flag("postgres", help: "The same with a PostgreSQL server, which it starts")
   static let growth = Option<Bool>.flag("growth", help: "Simulate up to nine nodes that join, leave and change votes")
+  static let regions = Option<Bool>.flag("regions", help: "Simulate two clusters, a mirror, and a link that fails")
   static let flaw = Option<String>.text(
     "flaw", "NAME", help: "Break this rule on purpose, and stop when the simulation finds it")
   static let troubles = Option<String>.text(
@@ -36,7 +37,7 @@ struct Simulate {
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
       seeds.spec, from.spec, seed.spec, trace.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
-      jobs.spec, share.spec, shares.spec,
+      regions.spec, jobs.spec, share.spec, shares.spec,
     ],
     examples: [
       Example("simulate --seeds 1000", "a thousand histories"),
@@ -65,9 +66,10 @@ struct Simulate {
   }
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
-    guard [quorum, consumers, database, growth].count(where: { arguments[$0] }) < 2 else {
-      throw UsageError("use only one of --quorum, --consumers, --postgres and --growth")
+    guard [quorum, consumers, database, growth, regions].count(where: { arguments[$0] }) < 2 else {
+      throw UsageError("use only one of --quorum, --consumers, --postgres, --growth and --regions")
     }
+    if arguments[regions] { return try run(RegionSimulation.self, arguments) }
     if arguments[growth] { return try run(GrowthSimulation.self, arguments) }
     if arguments[database] { return try run(DatabaseSimulation.self, arguments) }
     if arguments[quorum] { return try run(RaftSimulation.self, arguments) }
@@ -93,9 +95,7 @@ struct Simulate {
     }
     if arguments[flaws], !Share.canPlant { throw Unbuilt() }
     let options =
-      (arguments[flaws] ? ["--flaws"] : []) + (arguments[quorum] ? ["--quorum"] : [])
-      + (arguments[consumers] ? ["--consumers"] : []) + (arguments[database] ? ["--postgres"] : [])
-      + (arguments[growth] ? ["--growth"] : [])
+      [flaws, quorum, consumers, database, growth, regions].filter { arguments[$0] }.map { "--\($0.spec.name)" }
       + (arguments.has(troubles) ? ["--troubles-of", arguments[troubles]] : [])
     return Share.runAll(arguments[jobs], range, findsFlaws: arguments[flaws], options)
   }
@@ -106,7 +106,10 @@ struct Simulate {
     if arguments[consumers] { return [ConsumerSimulation.self] }
     if arguments[database] { return [DatabaseSimulation.self] }
     if arguments[growth] { return [GrowthSimulation.self] }
-    return [RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self]
+    if arguments[regions] { return [RegionSimulation.self] }
+    return [
+      RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, RegionSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self,
+    ]
   }
 
   private struct Unbuilt: Error, CustomStringConvertible {
@@ -122,6 +125,7 @@ struct Simulate {
         "no such flaw; the flaws are:\(list(NodeSimulation.flaws.map(\.name)))\n"
           + "with --quorum:\(list(RaftSimulation.flaws.map(\.name)))\n"
           + "with --growth:\(list(GrowthSimulation.flaws.map(\.name)))\n"
+          + "with --regions:\(list(RegionSimulation.flaws.map(\.name)))\n"
           + "with --consumers:\(list(ConsumerSimulation.flaws.map(\.name)))\n"
           + "and with --postgres:\(list(DatabaseSimulation.flaws.map(\.name)))")
     }

@@ -51,7 +51,7 @@ enum Demo {
     options: SharedOptions.cluster + [
       SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, kill.spec, fault.spec,
       hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec, grow.spec,
-      SharedOptions.output.spec,
+      RegionsDemo.regions.spec, SharedOptions.output.spec,
     ] + DashboardHost.local,
     examples: [
       Example("streamsocial demo", "10,000 events a second for a minute; the leader dies at 20 s"),
@@ -61,6 +61,7 @@ enum Demo {
       Example("streamsocial demo --fault pause --kill controller", "the controller goes silent instead of dying"),
       Example("streamsocial demo --transactions", "checks that every transfer between accounts is whole or absent"),
       Example("streamsocial demo --grow", "from three brokers to six and back, with a kill on the way"),
+      Example("streamsocial demo --regions 2", "loses a whole region, and checks what its mirror says was lost"),
       Example("streamsocial demo --keep", "leaves the dashboard open after the run"),
       Example("streamsocial demo --output json", "one JSON object with all results"),
     ]
@@ -68,6 +69,7 @@ enum Demo {
     // The demo has a platform of its own.
     ResultOptions.ignoreVariables()
     let options = try options(arguments)
+    if arguments[RegionsDemo.regions] == 2 { return try await RegionsDemo.run(options, arguments) }
     if arguments[transactions] { return try await TransferDemo.run(options, arguments) }
     do { return try await run(options, arguments) } catch {
       if arguments[SharedOptions.output] == "json" {

@@ -58,7 +58,7 @@ public enum TopicSettings {
     topic("preallocate", .boolean, "false", .logPreallocate, withoutEffect: NoEffect.preallocation),
     topic("remote.log.copy.disable", .boolean, "false", withoutEffect: NoEffect.tiers),
     topic("remote.log.delete.on.disable", .boolean, "false", withoutEffect: NoEffect.tiers),
-  ]) { $0 == balance.name ? balance : nil }
+  ]) { name in [balance, MirrorMark.setting].first { $0.name == name } }
 
   public static let followerThrottledReplicas = topic("follower.replication.throttled.replicas", .throttledReplicas, "")
   public static let leaderThrottledReplicas = topic("leader.replication.throttled.replicas", .throttledReplicas, "")

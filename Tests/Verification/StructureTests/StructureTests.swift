@@ -4,6 +4,7 @@ import Testing
 /// Pure cores: value types that make decisions from events.
 private let cores: Set<String> = [
   "Consensus", "Controller", "Replication", "Groups", "Transactions", "Social", "Checker", "BrokerMetrics",
+  "Mirroring",
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [

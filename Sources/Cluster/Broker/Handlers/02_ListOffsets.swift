@@ -49,10 +49,10 @@ final class ListOffsetsHandler {
       : operation.request.isolationLevel == 1
         ? log.lastStableOffset(highWatermark: partition.highWatermark) : partition.highWatermark
     switch wanted.timestamp {
-    case -1: operation.give(place, end, epoch: partition.leaderEpoch)
+    case -1: operation.give(place, end, epoch: partition.epoch(forClientsAt: end))
     case -2, -4:
       let start = partition.logStartOffset
-      operation.give(place, start, epoch: log.epochs.epoch(at: start) ?? partition.leaderEpoch)
+      operation.give(place, start, epoch: log.epochs.epoch(at: start) ?? partition.epoch(forClientsAt: start))
     case -3: search(.forLargest, partition, operation, place, below: end)
     case -5, -6: operation.give(place, .none, epoch: .none)
     case 0...: search(TimestampSearch(for: wanted.timestamp), partition, operation, place, below: end)

@@ -6,13 +6,16 @@ import Wire
 final class LogsHandler {
   private let partitions: HostedPartitions
   private let logDirectory: String
+  private let mirrors: Mirrors
 
-  init(_ partitions: HostedPartitions, _ logDirectory: String) {
+  init(_ partitions: HostedPartitions, _ logDirectory: String, _ mirrors: Mirrors) {
+    self.mirrors = mirrors
     self.partitions = partitions
     self.logDirectory = logDirectory
   }
 
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
+    if request.wantsMirrors { return context.reply(of: mirrors.reports) { DescribeLogDirsResponse(mirrors: $0) } }
     var result = DescribeLogDirsResponse.DescribeLogDirsResult()
     result.logDir = logDirectory
     if let disk = partitions.data.storage.space {

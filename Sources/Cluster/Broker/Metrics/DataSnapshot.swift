@@ -2,6 +2,7 @@ import Groups
 import Partitions
 import Primitives
 import Security
+import Wire
 
 /// The data loop's metrics at one moment. Another thread writes them to the page.
 package struct DataSnapshot: Sendable {
@@ -21,6 +22,7 @@ package struct DataSnapshot: Sendable {
   var partitions: [PartitionFigures] = []
   var groups = GroupCounts()
   var transactions = TransactionHost.Counts()
+  var mirrors: [MirrorStatus] = []
   var fetchSessions = 0
   var fetchSessionPartitions = 0
   var fetchSessionEvictions = 0
@@ -48,6 +50,7 @@ extension BrokerRole {
     result.partitions = partitions.all.map(\.figures)
     result.groups = handlers.groupHost.counts
     result.transactions = handlers.transactions.host.counts
+    result.mirrors = handlers.mirrors.statuses
     result.fetchSessions = handlers.fetchSessions.cache.count
     result.fetchSessionPartitions = handlers.fetchSessions.cache.partitionCount
     result.fetchSessionEvictions = handlers.fetchSessions.cache.evictions

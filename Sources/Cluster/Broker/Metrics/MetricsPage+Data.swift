@@ -10,6 +10,7 @@ extension MetricsPage {
     writeWaiting(data)
     writeGroups(data)
     writeTransactions(data)
+    writeMirrors(data.mirrors)
   }
 
   private mutating func writeTopics(_ data: DataSnapshot) {

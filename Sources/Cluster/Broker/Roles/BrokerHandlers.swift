@@ -24,6 +24,7 @@ struct BrokerHandlers {
 
   // Parts with figures, or with work that must end with its connection.
   let groupHost: GroupHost
+  let mirrors: Mirrors
   let verifier: TransactionVerifier
   let fetchSessions: FetchSessions
   let largeBatches: LargeBatchWork
@@ -32,7 +33,7 @@ struct BrokerHandlers {
 
   init(
     _ directory: NodeDirectory, _ partitions: HostedPartitions, _ controller: ControllerCalls, _ leaders: LeaderAnswers,
-    _ network: BrokerNetwork, random: RandomSource
+    _ network: BrokerNetwork, random: RandomSource, secrets: any RandomNumberGenerator
   ) {
     self.leaders = leaders
     let (data, view) = (partitions.data, partitions.data.cluster)
@@ -52,7 +53,11 @@ struct BrokerHandlers {
     listOffsets = ListOffsetsHandler(partitions, largeBatches)
     deleteRecords = DeleteRecordsHandler(partitions)
     leaderEpochs = LeaderEpochHandler(partitions)
-    logs = LogsHandler(partitions, directory.configuration.logDirectory)
+    mirrors = Mirrors(
+      .init(
+        partitions: partitions, controller: controller, groups: groupHost, automaticTopics: automaticTopics,
+        network: network, secrets: secrets))
+    logs = LogsHandler(partitions, directory.configuration.logDirectory, mirrors)
     metadata = MetadataHandler(data, directory.clusterID, leaders, automaticTopics)
     cluster = ClusterHandler(view, directory.clusterID)
     topicPartitions = TopicPartitionsHandler(view)
@@ -66,6 +71,7 @@ struct BrokerHandlers {
 
   func metadataChanged() {
     leaderConnections.metadataChanged()
+    mirrors.metadataChanged()
     verifier.calls.metadataChanged()
     transactions.host.markers.calls.metadataChanged()
   }
@@ -73,6 +79,7 @@ struct BrokerHandlers {
   /// Ends the connections to other brokers.
   func close() {
     leaderConnections.close()
+    mirrors.close()
     verifier.calls.close()
     transactions.host.markers.calls.close()
   }
@@ -80,6 +87,7 @@ struct BrokerHandlers {
   /// Forgets the requests that wait, because they hold their connections.
   func release() {
     groupHost.release()
+    mirrors.release()
     fetchSessions.release()
     largeBatches.release()
     leaders.release()

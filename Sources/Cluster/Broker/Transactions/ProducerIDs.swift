@@ -18,6 +18,8 @@ final class ProducerIDs {
 
   /// Calls `done` with a new id, now or later, or with nil if there is none in time.
   func allocate(_ done: @escaping (ProducerID?) -> Void) {
+    // The first mirror moves the cluster to another range, because the source's producers have these ids, too.
+    if next >> 40 < cluster.image.nextProducerID.rawValue >> 40 { end = next }
     if next < end {
       next += 1
       return done(ProducerID(next - 1))

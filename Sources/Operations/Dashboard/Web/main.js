@@ -10,6 +10,7 @@ import { cut } from "./format.js";
 import { showGroups } from "./groups.js";
 import { showMoves, showRacks } from "./growth.js";
 import { startMachine } from "./machine.js";
+import { showMirrors } from "./mirrors.js";
 import { partitionsThemeChanged, showPartitions, showPartitionsAge, startPartitions } from "./partitions.js";
 import { showRemedy } from "./remedy.js";
 import { Stream } from "./stream.js";
@@ -88,6 +89,7 @@ function showAll() {
     () => showFacts(model),
     () => showPartitionsAge(model),
     () => showConsumers(model),
+    () => showMirrors(model),
     () => showGroups(model, about, now),
     () => showAlerts(about, now),
     () => showRemedy(model, now),

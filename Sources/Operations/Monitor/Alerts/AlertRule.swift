@@ -78,6 +78,8 @@ struct AlertRule: Sendable {
     AlertRule("GroupStalled", .warning, firesAfter: 0, clearsAfter: 5_000, groupStalled),
     AlertRule("GroupLagGrowing", .warning, firesAfter: 30_000, clearsAfter: 15_000, groupLagGrowing),
     AlertRule("LongTransaction", .warning, firesAfter: 0, clearsAfter: 5_000, longTransaction),
+    AlertRule("MirrorStopped", .warning, firesAfter: 10_000, clearsAfter: 5_000, mirrorStopped),
+    AlertRule("MirrorBehind", .warning, firesAfter: 10_000, clearsAfter: 5_000, mirrorBehind),
     AlertRule("DiskSpace", .warning, firesAfter: 10_000, clearsAfter: 10_000, diskSpace),
     AlertRule("MetricsStale", .info, firesAfter: 30_000, clearsAfter: 5_000, metricsStale),
   ]

@@ -142,6 +142,7 @@ public struct ClusterObservation: Sendable, Equatable {
   public var groupsAreComplete = false
   /// The transactions in partitions whose readers have not moved for some rounds. Nil if unknown.
   public var transactions: [OpenTransaction]?
+  public var mirrors: [MirrorView]?
   public var metrics: [BrokerMetrics] = []
   public var logDirectories: [LogDirectories] = []
   public var processes: [Process]?

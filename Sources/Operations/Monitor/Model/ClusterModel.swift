@@ -32,6 +32,8 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var groups: [GroupView] = []
   /// Transactions that have held readers back for some seconds, the oldest first, at most 50.
   public var transactions: [TransactionView]?
+  /// The mirrors of other clusters, by name. Absent if there are none.
+  public var mirrors: [MirrorView]?
   /// Absent if no gateway is watched.
   public var platform: PlatformView?
   /// The consumers of the social platform. Absent if none runs here and no gateway reports any.

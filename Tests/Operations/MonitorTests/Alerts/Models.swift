@@ -182,6 +182,13 @@ enum Models {
     } unknown: {
       $0.groups[0].lagMilliseconds = nil
     },
+    Trouble("MirrorStopped", "mirror east", says: "posts-2 has records that the source lacks") {
+      let troubles = ["posts-2 has records that the source lacks"]
+      $0.mirrors = [MirrorView(name: "east", source: "east-1:9092", state: "stopped", troubles: troubles)]
+    },
+    Trouble("MirrorBehind", "mirror east", says: "its source does not answer") {
+      $0.mirrors = [MirrorView(name: "east", source: "east-1:9092", state: "disconnected", lagMilliseconds: 45_000)]
+    },
     Trouble("LongTransaction", "transaction billing", says: "holds back the readers of posts-2 at offset 40") {
       $0.transactions = [
         TransactionView(

@@ -1,0 +1,117 @@
+import CommitLog
+import Mirroring
+import Partitions
+import Primitives
+import Records
+import Settings
+import Wire
+
+/// A partition that this broker leads and copies from a source, for one local leader epoch.
+final class CopiedPartition {
+  let partition: HostedPartition
+  let mark: MirrorMark
+  var core = PartitionMirror()
+  /// A comparison is under way.
+  var isAsked = false
+  /// Where the log ended after the last copied batch.
+  private(set) var copiedEnd: Offset
+  private let localEpoch: LeaderEpoch
+  private var loggedTrouble: MirrorReport.Trouble?
+  /// Where the log ended after each of the last large appends.
+  private var largeEnds: [Offset] = []
+
+  init(_ partition: HostedPartition, _ mark: MirrorMark) {
+    (self.partition, self.mark, localEpoch) = (partition, mark, partition.leaderEpoch)
+    copiedEnd = partition.log.logEndOffset
+  }
+
+  func begin(at offset: Offset) {
+    partition.beginCopy(at: offset)
+    copiedEnd = partition.log.logEndOffset
+  }
+
+  var log: Log { Log(partition: partition) }
+
+  /// False after a promotion, and once another broker leads.
+  var isCurrent: Bool {
+    partition.isHosted && partition.isLeader
+      && (partition.isMirror && partition.leaderEpoch == localEpoch || flaw("a mirror copies after its promotion"))
+  }
+
+  /// Whether the local followers are far behind. The mirror waits for them, as a producer would.
+  var isAhead: Bool { largeEnds.count == 8 && largeEnds[0] > partition.highWatermark }
+
+  func step(at now: Instant) -> PartitionMirror.Step { isCurrent ? core.step(log, below: mark.epoch, at: now) : .wait }
+
+  /// Appends the whole batches of a response. The last one may be cut off.
+  ///
+  /// - Parameter behind: for how long the whole mirror has lacked something. Nil if it has never had everything.
+  func append(_ bytes: UnsafeRawBufferPointer, behind: TimeSpan?, at now: Instant) {
+    var batches = RecordBatchSequence(bytes)
+    var (records, last, next) = (0, partition.lastRecordEpoch ?? .none, partition.log.logEndOffset)
+    let start = next
+    do throws(RecordError) {
+      while let (header, _) = try batches.next() {
+        // No checksum covers a batch's epoch.
+        guard header.leaderEpoch >= last, header.leaderEpoch < mark.epoch else {
+          return core.stop(.unreadable, at: now)
+        }
+        (last, next) = (header.leaderEpoch, header.nextOffset)
+        records += Int(max(0, header.recordCount))
+      }
+    } catch { return core.stop(.unreadable, at: now) }
+    guard batches.position > 0 else { return }
+    guard partition.appendCopy(UnsafeRawBufferPointer(rebasing: bytes[..<batches.position]), records: records) else {
+      return core.stop(.unreadable, at: now)
+    }
+    copiedEnd = partition.log.logEndOffset
+    if batches.position > 256 << 10 { largeEnds = largeEnds.suffix(7) + [next] }
+    if next - start > records, start > partition.logStartOffset, partition.log.config.compacts, let behind {
+      core.foundGap(behindFor: behind, retention: .milliseconds(partition.log.config.deleteRetentionMs))
+    }
+  }
+
+  /// The trouble that was not logged yet.
+  func takeNews() -> MirrorReport.Trouble? {
+    defer { loggedTrouble = core.trouble }
+    return core.trouble == loggedTrouble ? nil : core.trouble
+  }
+
+  func describe(in row: inout MirrorReport.Partition, at now: Instant) {
+    // After a promotion, the high watermark also covers new records.
+    if isCurrent { core.committed(upTo: partition.highWatermark) }
+    (row.troubleName, row.isVerified) = (core.trouble?.rawValue ?? "", core.isVerified)
+    (row.sourceEnd, row.ownFrom, row.resumeAt) = (
+      core.progress.sourceEnd.rawValue, core.ownFrom.rawValue, core.resumeAt.rawValue
+    )
+    (row.caughtUpAge, row.completeAge) = (now.age(of: core.progress.caughtUpAt), now.age(of: core.progress.completeAt))
+    if flaw("a mirror claims what it has not copied") { row.completeAge = 0 }
+  }
+
+  struct Log: MirroredLog {
+    let partition: HostedPartition
+    var start: Offset { partition.logStartOffset }
+    var end: Offset { partition.log.logEndOffset }
+    var highWatermark: Offset { partition.highWatermark }
+    var lastEpoch: LeaderEpoch? { partition.lastRecordEpoch }
+
+    func endOffset(for epoch: LeaderEpoch) -> (epoch: LeaderEpoch, offset: Offset)? {
+      partition.log.endOffset(for: epoch)
+    }
+  }
+}
+
+extension Instant {
+  /// Milliseconds, rounded up. −1 for nil.
+  func age(of moment: Instant?) -> Int64 { moment.map { (self - $0).milliseconds + 1 } ?? -1 }
+}
+
+extension [CopiedPartition] {
+  /// Neighbours of the same topic together, as requests name them.
+  var byTopic: [[CopiedPartition]] {
+    reduce(into: []) { lists, copy in
+      if lists.last?.last?.partition.id.topic != copy.partition.id.topic { lists.append([]) }
+      lists[lists.count - 1].append(copy)
+    }
+  }
+}

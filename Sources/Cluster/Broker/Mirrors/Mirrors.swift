@@ -1,0 +1,110 @@
+import Metadata
+import Partitions
+import Peers
+import Primitives
+import Settings
+import Wire
+
+/// Runs the mirrors that the metadata names. Without one, it has no timer and no connection.
+final class Mirrors {
+  struct Parts {
+    let partitions: HostedPartitions
+    let controller: ControllerCalls
+    let groups: GroupHost
+    let automaticTopics: AutomaticTopics
+    let network: BrokerNetwork
+    let secrets: any RandomNumberGenerator
+  }
+
+  private let parts: Parts
+  private let data: DataLoop
+  /// Sorted by name.
+  private var running: [RunningMirror] = []
+  /// Connections to the other brokers of this cluster, for their reports.
+  private var peers: [BrokerID: (channel: PeerChannel, epoch: BrokerEpoch)] = [:]
+  private var isTicking = false
+  private var isPolling = false
+  private var lastPoll = Instant.zero
+
+  private static let interval = TimeSpan.milliseconds(50)
+
+  init(_ parts: Parts) { (self.parts, data) = (parts, parts.partitions.data) }
+
+  var reports: [MirrorReport] { running.map(\.report) }
+  /// Of the mirrors that copy.
+  var statuses: [MirrorStatus] { running.filter(\.definition.state.isCopying).compactMap(\.status) }
+
+  func metadataChanged() {
+    let definitions = data.cluster.knowsThisStart && !data.isClosed ? data.cluster.image.mirrors : []
+    guard !definitions.isEmpty || !running.isEmpty else { return }
+    let before = running
+    running = definitions.map { definition in
+      let mirror =
+        before.first { $0.definition.name == definition.name && $0.fits(definition) }
+        ?? RunningMirror(definition, parts)
+      mirror.update(definition, parts.partitions)
+      return mirror
+    }
+    for mirror in before where !running.contains(where: { $0 === mirror }) { mirror.close() }
+    closePeers { !data.cluster.isLive($0) || data.cluster.image.broker($0)?.epoch != peers[$0]?.epoch }
+    if !isTicking { tick() }
+  }
+
+  private func tick() {
+    let states = running.map(\.definition.state).filter { $0 != .promoted }
+    isTicking = !states.isEmpty && !data.isClosed
+    guard isTicking else { return closePeers { _ in true } }
+    let now = data.now
+    data.deadlines.add(now + Self.interval) { [weak self] in self?.tick() }
+    for mirror in running { mirror.tick(at: now) }
+    // An operator waits for a switch, and consumers that move after it must find their last offsets.
+    let pause: TimeSpan = states.contains(.switching) ? .zero : .milliseconds(states.contains(.switched) ? 150 : 1000)
+    if !isPolling, now - lastPoll >= pause { poll(at: now) }
+  }
+
+  /// Collects the reports of all brokers.
+  private func poll(at now: Instant) {
+    (isPolling, lastPoll) = (true, now)
+    if data.cluster.topic(named: InternalTopics.offsets) == nil {
+      parts.automaticTopics.create([InternalTopics.offsets])
+    }
+    let (countdown, askedAt) = (Countdown(), data.loop.wallClock)
+    var all = reports
+    for broker in data.cluster.image.liveBrokers where broker.id != data.cluster.nodeID {
+      countdown.expect()
+      channel(to: broker).send(DescribeLogDirsRequest.forMirrors, version: 4, timeout: .seconds(5)) { result in
+        all += (try? result.get())?.mirrors ?? []
+        countdown.arrived()
+      }
+    }
+    countdown.then { [weak self] in
+      guard let self, !self.data.isClosed else { return }
+      self.isPolling = false
+      for status in MirrorStatus.all(all, askedAt: askedAt) {
+        self.running.first { $0.definition.name == status.name }?.take(status, began: now)
+      }
+    }
+  }
+
+  private func channel(to broker: BrokerRegistration) -> PeerChannel {
+    if let known = peers[broker.id] { return known.channel }
+    let (host, port) = data.cluster.endpoint(of: broker, listener: parts.network.listener)
+    let channel = PeerChannel(
+      data.loop, peer: broker.id, host: host, port: port, clientId: "broker-\(data.cluster.nodeID)-mirrors",
+      security: parts.network.security, log: data.log)
+    peers[broker.id] = (channel, broker.epoch)
+    return channel
+  }
+
+  private func closePeers(where isOver: (BrokerID) -> Bool) {
+    for id in peers.keys.sorted().filter(isOver) { peers.removeValue(forKey: id)?.channel.close() }
+  }
+
+  func close() {
+    for mirror in running { mirror.close() }
+    running = []
+    closePeers { _ in true }
+  }
+
+  func release() { (running, peers) = ([], [:]) }
+}

@@ -1,0 +1,69 @@
+import Peers
+import Primitives
+import Wire
+
+/// A connection to a broker of any version. Each request uses the newest version that both sides know.
+final class RemoteBroker {
+  let channel: PeerChannel
+  /// Nil until the broker has told them, and after a failure, because it may return with another version.
+  private var versions: [Int16: Int16]?
+  private var waiting: [() -> Void] = []
+
+  static let timeout = TimeSpan.seconds(10)
+
+  init(_ channel: PeerChannel) { self.channel = channel }
+
+  /// `done` gets nil if there is no response.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+  func send<Request: RequestMessage>(
+    _ request: Request, upTo newest: Int16 = .max, _ done: @escaping (Request.Response?) -> Void
+  ) {
+    withVersion(of: Request.self, upTo: newest) { [weak self] version in
+      guard let self, let version else { return done(nil) }
+      self.channel.send(request, version: version, timeout: Self.timeout) { [weak self] result in
+        if case .failure = result { self?.versions = nil }
+        done(try? result.get())
+      }
+    }
+  }
+
+  /// `work` gets nil if the broker does not answer, or knows no common version.
+  func withVersion<Request: RequestMessage>(of _: Request.Type, upTo newest: Int16, _ work: @escaping (Int16?) -> Void)
+  {
+    let (key, ours) = (Request.apiKey.rawValue, Request.validVersions)
+    let choose = { [weak self] in
+      work(self?.versions?[key].map { min($0, ours.upperBound, newest) }.flatMap { ours.contains($0) ? $0 : nil })
+    }
+    guard versions == nil else { return choose() }
+    waiting.append(choose)
+    guard waiting.count == 1 else { return }
+    channel.send(ApiVersionsRequest(), version: 0, timeout: Self.timeout) { [weak self] result in
+      guard let self else { return }
+      self.versions = (try? result.get()).map { Dictionary($0.apiKeys.map { ($0.apiKey, $0.maxVersion) }) { $1 } }
+      let ready = self.waiting
+      self.waiting = []
+      for work in ready { work() }
+    }
+  }
+}
+
+/// Calls a function when all of several answers are there.
+final class Countdown {
+  private var open = 1
+  private var done: (() -> Void)?
+
+  func expect() { open += 1 }
+
+  func arrived() {
+    open -= 1
+    guard open == 0, let work = done else { return }
+    done = nil
+    work()
+  }
+
+  /// Call it once, after the first questions. An answer may lead to further ones before it has `arrived`.
+  func then(_ work: @escaping () -> Void) {
+    done = work
+    arrived()
+  }
+}

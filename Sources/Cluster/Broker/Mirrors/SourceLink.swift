@@ -1,0 +1,141 @@
+import Machine
+import Partitions
+import Peers
+import Primitives
+import Security
+import Settings
+import Wire
+
+/// This broker's connections to the source of one mirror, with the mirror's login.
+final class SourceLink {
+  /// Responses keep their order, so a long poll and a long list each need a connection of their own.
+  enum Purpose: Int { case leaders, records, catalog }
+
+  private struct Key: Hashable {
+    let address: Address
+    let purpose: Purpose
+  }
+
+  private struct Address: Hashable {
+    let host: String
+    let port: UInt16
+  }
+
+  private let data: DataLoop
+  private let definition: MirrorDefinition
+  private var security: PeerSecurity?
+  private let bootstrap: [Address]
+  private var addresses: [BrokerID: Address] = [:]
+  private var connections: [Key: RemoteBroker] = [:]
+  /// Where a question about metadata is under way.
+  private var asked: Set<Key> = []
+  private var turns = [0, 0, 0]
+  private var isClosed = false
+  private(set) var lastContact: Instant?
+  /// Why the link cannot work, apart from silence.
+  private(set) var trouble: String?
+
+  init(_ data: DataLoop, _ definition: MirrorDefinition, secrets: any RandomNumberGenerator) {
+    (self.data, self.definition) = (data, definition)
+    bootstrap = SettingValue.items(definition.servers).compactMap { text in
+      guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()) else { return nil }
+      return Address(host: String(text[..<colon].filter { $0 != "[" && $0 != "]" }), port: port)
+    }
+    do { security = try Self.security(definition.login, on: data.loop, secrets: secrets) } catch {
+      trouble = "the mirror's login cannot be used: \(error)"
+    }
+  }
+
+  /// `ClientSecurity.portable` writes the text.
+  private static func security(_ text: String, on loop: any Loop, secrets: any RandomNumberGenerator) throws
+    -> PeerSecurity
+  {
+    let values = Dictionary(PropertiesFile(text).entries.map { ($0.key, $0.value) }) { $1 }
+    var transport: (any TransportSecurity)?
+    if values["security.protocol"]?.hasSuffix("SSL") == true {
+      let settings = try TLSSettings(values) { values[$0].flatMap { Base64.bytes($0) } ?? [] }
+      transport = try loop.security(settings, isServer: false)
+    }
+    let login = values["sasl.mechanism"].flatMap(SaslMechanism.init(name:)).map {
+      NodeLogin($0, user: values["sasl.username"] ?? "", password: values["sasl.password"] ?? "", secrets: secrets)
+    }
+    return PeerSecurity(transport, login)
+  }
+
+  /// The source's living brokers, sorted.
+  var brokers: [BrokerID] { addresses.keys.sorted() }
+
+  /// Nil if its address is unknown.
+  func broker(_ id: BrokerID, for purpose: Purpose) -> RemoteBroker? {
+    addresses[id].flatMap { connection(Key(address: $0, purpose: purpose)) }
+  }
+
+  private func connection(_ key: Key) -> RemoteBroker? {
+    guard !isClosed, let security else { return nil }
+    if let known = connections[key] { return known }
+    let new = RemoteBroker(
+      PeerChannel(
+        data.loop, peer: .none, host: key.address.host, port: key.address.port,
+        clientId: "streamsocial-mirror-\(definition.name)", maxFrameBytes: 1 << 30, security: security, log: data.log))
+    connections[key] = new
+    return new
+  }
+
+  /// Asks the next of the source's brokers that has no such question open. Nil topics mean all. `done` gets the
+  /// response and its broker, or nil.
+  func metadata(
+    of topics: [String]?, for purpose: Purpose,
+    _ done: @escaping ((response: MetadataResponse, broker: BrokerID)?) -> Void
+  ) {
+    // The bootstrap addresses matter only while the known brokers are silent.
+    let isSilent = lastContact.map { data.now - $0 > .seconds(2) } ?? true
+    let known = brokers.compactMap { addresses[$0] }
+    let all = known + (isSilent || known.isEmpty ? bootstrap.filter { !known.contains($0) } : [])
+    let free = all.map { Key(address: $0, purpose: purpose) }.filter { !asked.contains($0) }
+    turns[purpose.rawValue] += 1
+    guard let key = free.isEmpty ? nil : free[turns[purpose.rawValue] % free.count], let broker = connection(key) else {
+      return done(nil)
+    }
+    var request = MetadataRequest()
+    request.allowAutoTopicCreation = false
+    request.topics = topics?.map { name in
+      var topic = MetadataRequest.MetadataRequestTopic()
+      topic.name = name
+      return topic
+    }
+    asked.insert(key)
+    broker.send(request, upTo: 12) { [weak self] response in
+      self?.asked.remove(key)
+      guard let self, !self.isClosed, let response, self.take(response) else { return done(nil) }
+      done((response, self.addresses.first { $0.value == key.address }?.key ?? .none))
+    }
+  }
+
+  private func take(_ response: MetadataResponse) -> Bool {
+    guard definition.source.isEmpty || response.clusterId == definition.source else {
+      trouble = "another cluster than the source answers at \(definition.servers)"
+      return false
+    }
+    guard !response.brokers.isEmpty else { return false }
+    (trouble, lastContact) = (nil, data.now)
+    addresses = Dictionary(
+      response.brokers.map { (BrokerID($0.nodeId), Address(host: $0.host, port: UInt16(clamping: $0.port))) }
+    ) { $1 }
+    // A broker that has lost its power would keep requests waiting.
+    let used = Set(addresses.values)
+    close { !used.contains($0.address) && ($0.purpose == .records || !bootstrap.contains($0.address)) }
+    return true
+  }
+
+  func close() {
+    isClosed = true
+    close { _ in true }
+  }
+
+  private func close(where isOver: (Key) -> Bool) {
+    let keys = connections.keys.filter(isOver).sorted {
+      ($0.address.host, $0.address.port, $0.purpose.rawValue) < ($1.address.host, $1.address.port, $1.purpose.rawValue)
+    }
+    for broker in keys.compactMap({ connections.removeValue(forKey: $0) }) { broker.channel.close() }
+  }
+}

@@ -1,0 +1,110 @@
+import Metadata
+import Primitives
+import Settings
+import Wire
+
+/// Mirrors are ordered with settings. The controller keeps them consistent, and adds what only it can do: new leader
+/// epochs, and producer ids that the source does not use.
+extension ActiveController {
+  /// Checks changes of settings that concern mirrors. Nil removes a setting.
+  func checkMirrors(_ changes: [(key: String, value: String?)], of resource: ConfigResource) throws(Refusal) {
+    for (key, value) in changes {
+      if resource.type == 2, key == MirrorMark.setting.name, let refusal = refusal(ofMark: value, on: resource.name) {
+        throw refusal
+      }
+      guard resource.type == 4, let (name, field) = MirrorDefinition.field(key) else { continue }
+      guard resource == .clusterDefault else { throw Refusal(message: "\(key) can only be set for all brokers.") }
+      let before = image.mirror(name)?.state
+      let isDefined = changes.contains { $0.key == MirrorDefinition.key(name, .servers) && $0.value != nil }
+      guard field == .state else {
+        if before == nil, value != nil, !isDefined { throw Self.refused("There is no mirror \(name).") }
+        continue
+      }
+      let isAllowed =
+        switch value.flatMap(MirrorState.init) {
+        case .following: before?.isCopying == true || isDefined
+        case .switching: before?.isCopying == true
+        case .switched: before == .switching || before == .switched
+        case .promoted: before != nil
+        case nil: !image.topics(ofMirror: name).contains { $0.mark.role == .following }
+        }
+      guard isAllowed else {
+        throw Self.refused(
+          "The mirror \(name) is \(before?.rawValue ?? "unknown"), and cannot be \(value ?? "removed").")
+      }
+    }
+  }
+
+  /// Why a topic may not get this value of `streamsocial.mirror`. Nil if it may.
+  func refusal(ofMark text: String?, on topic: String) -> Refusal? {
+    let (before, after) = (image.mark(ofTopic: topic), MirrorMark(text))
+    if text != nil, after == nil || InternalTopics.contains(topic) {
+      return Refusal(code: .invalidConfig, message: "Only `streamsocial mirror` sets \(MirrorMark.setting.name).")
+    }
+    if let before, before.role == .following, after?.role != .following || after?.epoch ?? .zero < before.epoch {
+      return Self.refused("\(topic) is a copy. To write to it, switch or promote the mirror \(before.mirror).")
+    }
+    guard let after, after.role == .following else { return nil }
+    // A broker's request may arrive after the promotion.
+    guard let mirror = image.mirror(after.mirror), mirror.state.isCopying, mirror.copies(topic: topic) else {
+      return Self.refused("No mirror \(after.mirror) copies \(topic).")
+    }
+    return nil
+  }
+
+  private static func refused(_ message: String) -> Refusal { Refusal(code: .policyViolation, message: message) }
+
+  /// Appends the records that change a topic's mark, and what must precede a mirror's new state. Returns the rest.
+  mutating func appendMirrorChanges(
+    among records: [MetadataRecord], at now: Instant, into effects: inout [ControllerEffect]
+  ) -> [MetadataRecord] {
+    var rest: [MetadataRecord] = []
+    for record in records {
+      if case .config(let config) = record {
+        if config.resourceType == 2, config.name == MirrorMark.setting.name, let mark = MirrorMark(config.value),
+          let topic = image.topic(named: config.resourceName)
+        {
+          set(mark, on: topic, at: now, into: &effects)
+          continue
+        }
+        if config.resourceType == 4, let (name, field) = MirrorDefinition.field(config.name), field == .state,
+          let state = config.value.flatMap(MirrorState.init)
+        {
+          if state.isCopying { leaveCommonProducerIDs(at: now, into: &effects) }
+          for (topic, mark) in image.topics(ofMirror: name) where !state.isCopying && mark.role == .following {
+            set(mark.with(.promoted), on: topic, at: now, into: &effects)
+          }
+        }
+      }
+      rest.append(record)
+    }
+    return rest
+  }
+
+  /// One batch, so that no leader changes its way of writing within an epoch.
+  private mutating func set(
+    _ mark: MirrorMark, on topic: TopicRegistration, at now: Instant, into effects: inout [ControllerEffect]
+  ) {
+    let needsEpochs =
+      mark.role == .following || image.mark(ofTopic: topic.name)?.role == .following
+      || topic.partitions.contains { $0.leaderEpoch < mark.epoch }
+    let setting = MetadataImage.config(.topic(topic.name), MirrorMark.setting.name, mark.description)
+    append([setting] + (needsEpochs ? topic.recordsOfNewEpochs(atLeast: mark.epoch) : []), at: now, into: &effects)
+  }
+
+  /// Every cluster counts producer ids from 0. A new producer with the id of a copied one could have its batches
+  /// dropped as duplicates. So the first mirror moves this cluster to a random range of 2⁴⁰ ids.
+  private mutating func leaveCommonProducerIDs(at now: Instant, into effects: inout [ControllerEffect]) {
+    guard image.nextProducerID.rawValue >> 40 == 0, !flaw("a mirror keeps its producer ids") else { return }
+    var record = ProducerIdsRecord()
+    (record.brokerId, record.brokerEpoch) = (-1, -1)
+    record.nextProducerId = Int64.random(in: 1..<(1 << 22), using: &random) << 40
+    append([.producerIds(record)], at: now, into: &effects)
+  }
+
+  /// A mirror that loses a topic is no longer complete up to any moment.
+  func recordsForMirror(losing topic: String) -> [MetadataRecord] {
+    guard let mark = image.mark(ofTopic: topic), mark.role == .following else { return [] }
+    return [MetadataImage.config(.clusterDefault, MirrorDefinition.key(mark.mirror, .complete), nil)]
+  }
+}

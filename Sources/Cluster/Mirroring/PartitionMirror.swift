@@ -1,0 +1,193 @@
+import Primitives
+import Wire
+
+/// The local log as `PartitionMirror` sees it.
+package protocol MirroredLog {
+  var start: Offset { get }
+  var end: Offset { get }
+  var highWatermark: Offset { get }
+  /// The epoch of the last record. Nil if there is none.
+  var lastEpoch: LeaderEpoch? { get }
+  /// The largest known epoch that is not above `epoch`, and its end.
+  func endOffset(for epoch: LeaderEpoch) -> (epoch: LeaderEpoch, offset: Offset)?
+}
+
+/// Decides how the leader of one partition follows the same partition of another cluster, for one local leader epoch.
+///
+/// | phase | event | next phase |
+/// |-|-|-|
+/// | any | the source's metadata names a new leader or epoch | comparing |
+/// | any | an error of the source's leader | searching |
+/// | comparing | the local log is a part of the source's | copying |
+/// | comparing | it is not | stopped; compared again after a pause |
+///
+/// It never removes records. A stop is not stored anywhere, because every leader finds it again.
+package struct PartitionMirror: Sendable {
+  package enum Step: Equatable, Sendable {
+    case wait
+    /// Ask the source's leader for a `Comparison` about this epoch.
+    case compare(LeaderEpoch)
+    case fetch
+  }
+
+  /// The answers of the source's leader.
+  package struct Comparison: Sendable {
+    package var start = Offset.none
+    /// Where its present epoch began. Until its high watermark is there, an earlier leader may have had a higher one.
+    package var epochStart = Offset.none
+    /// Its largest epoch that is not above the one in the question, and the end of that.
+    package var epoch = LeaderEpoch.none
+    package var epochEnd = Offset.none
+
+    package init() {}
+  }
+
+  private enum Phase: Equatable {
+    case searching, copying
+    /// `older`: the next question in the search for a fork, and the first answer.
+    case comparing(older: LeaderEpoch?, firstEnd: Offset?)
+    case stopped(until: Instant)
+  }
+
+  package private(set) var leader = BrokerID.none
+  package private(set) var epoch = LeaderEpoch.none
+  package private(set) var trouble: MirrorReport.Trouble?
+  package private(set) var progress = MirrorProgress()
+  /// See `MirrorReport.Partition`.
+  package private(set) var ownFrom = Offset.none
+  package private(set) var resumeAt = Offset.none
+  private var phase = Phase.searching
+  private var highestEpoch = LeaderEpoch.none
+  private var epochStart = Offset.none
+
+  package init() {}
+
+  package var isVerified: Bool { phase == .copying }
+  package var isSearching: Bool { phase == .searching && trouble == nil }
+
+  /// - Parameter limit: copied batches must have lower epochs. The mirror waits until the controller has raised it.
+  package func step(_ log: some MirroredLog, below limit: LeaderEpoch, at now: Instant) -> Step {
+    guard leader != .none else { return .wait }
+    switch phase {
+    case .searching: return .wait
+    case .stopped(let until): return now < until ? .wait : .compare(log.lastEpoch ?? epoch)
+    case .comparing(let older, _): return .compare(older ?? log.lastEpoch ?? epoch)
+    case .copying: return epoch < limit ? .fetch : .wait
+    }
+  }
+
+  // MARK: the source's metadata
+
+  /// - Parameter isWitness: whether it comes from another broker than the leader, or there is no other.
+  package mutating func learn(leader new: BrokerID, epoch newEpoch: LeaderEpoch, askedAt: Instant, isWitness: Bool) {
+    guard newEpoch >= epoch || leader == .none else { return }
+    if newEpoch > highestEpoch { progress.doubt() }
+    highestEpoch = max(highestEpoch, newEpoch)
+    guard new != leader || newEpoch != epoch else {
+      if isWitness, phase == .copying { progress.confirm(upTo: askedAt) }
+      return
+    }
+    (leader, epoch) = (new, newEpoch)
+    phase = new == .none ? .searching : .comparing(older: nil, firstEnd: nil)
+  }
+
+  /// The source has no leader for this partition that the mirror may ask.
+  package mutating func lose(_ reason: MirrorReport.Trouble? = nil, _ log: some MirroredLog) {
+    (leader, phase) = (.none, .searching)
+    guard let reason else { return }
+    (trouble, ownFrom, resumeAt) = (reason, reason == .replaced ? log.start : .none, .none)
+  }
+
+  // MARK: the source's leader
+
+  /// Returns the offset at which the local log must begin, if it is new and the source's does not begin at 0.
+  package mutating func compared(
+    _ answer: Comparison, about asked: LeaderEpoch, _ log: some MirroredLog, at now: Instant
+  ) -> Offset? {
+    guard answer.start <= log.end else {
+      guard log.end == .zero, progress.caughtUpAt == nil else {
+        stop(.overtaken, own: log.start, resume: answer.start, at: now)
+        return nil
+      }
+      beginCopying(answer)
+      return answer.start
+    }
+    guard let last = log.lastEpoch else {
+      let fits = answer.epochEnd >= log.end || answer.epoch == .none
+      if fits { beginCopying(answer) } else { stop(.diverged, own: log.start, at: now) }
+      return nil
+    }
+    if asked == last, answer.epoch == last, answer.epochEnd >= log.end || flaw("a mirror ignores a fork") {
+      beginCopying(answer)
+    } else {
+      searchFork(answer, about: asked, log, at: now)
+    }
+    return nil
+  }
+
+  /// As a follower does it (KIP-279): back to the newest epoch that both logs have.
+  private mutating func searchFork(
+    _ answer: Comparison, about asked: LeaderEpoch, _ log: some MirroredLog, at now: Instant
+  ) {
+    if answer.epoch == .none, asked > epoch {
+      // This cluster was promoted, and the source has gone on in its older epochs.
+      phase = .comparing(older: epoch, firstEnd: Offset(.max))
+      return
+    }
+    guard answer.epoch <= asked, let local = log.endOffset(for: answer.epoch) else {
+      return stop(.diverged, own: log.start, at: now)
+    }
+    var firstEnd = answer.epochEnd
+    if case .comparing(_, let end?) = phase { firstEnd = end }
+    guard local.epoch == answer.epoch else {
+      phase = .comparing(older: local.epoch, firstEnd: firstEnd)
+      return
+    }
+    let fork = max(log.start, min(local.offset, answer.epochEnd))
+    // Replicas tell the two histories apart by their epochs. So all of the source's must be newer than ours.
+    let canCut = firstEnd <= fork
+    // Before its start, the source cannot tell what it once had.
+    stop(.diverged, own: fork <= answer.start ? log.start : fork, resume: canCut ? fork : .none, at: now)
+  }
+
+  private mutating func beginCopying(_ answer: Comparison) {
+    (phase, epochStart, ownFrom, resumeAt) = (.copying, answer.epochStart, .none, .none)
+    if trouble != .compacted { trouble = nil }
+  }
+
+  package mutating func stop(
+    _ reason: MirrorReport.Trouble, own: Offset = .none, resume: Offset = .none, at now: Instant
+  ) {
+    (phase, trouble, ownFrom, resumeAt) = (.stopped(until: now + .seconds(5)), reason, own, resume)
+    progress.doubt()
+  }
+
+  /// The leader has refused a request.
+  package mutating func refused(_ code: ErrorCode, _ log: some MirroredLog, at now: Instant) {
+    switch code {
+    case .offsetOutOfRange: phase = .comparing(older: nil, firstEnd: nil)
+    case .topicAuthorizationFailed: stop(.denied, at: now)
+    case .corruptMessage, .unsupportedCompressionType, .unsupportedVersion: stop(.unreadable, at: now)
+    // A new leader's high watermark is still below what was copied from the old one.
+    case .offsetNotAvailable: break
+    default: lose(nil, log)
+    }
+  }
+
+  /// A Fetch that was sent at `askedAt` has its response, and the records are in the log.
+  package mutating func fetched(sourceEnd: Offset, askedAt: Instant, _ log: some MirroredLog) {
+    // A leader that is known to be replaced cannot tell what the source has.
+    guard epoch == highestEpoch else { return }
+    progress.note(sourceEnd: sourceEnd, needed: max(sourceEnd, epochStart), at: askedAt)
+    committed(upTo: log.highWatermark)
+  }
+
+  package mutating func committed(upTo highWatermark: Offset) {
+    progress.advance(highWatermark: highWatermark)
+  }
+
+  /// The source has compacted records before they were copied. It keeps a tombstone only for `retention`.
+  package mutating func foundGap(behindFor behind: TimeSpan, retention: TimeSpan) {
+    if behind > retention { trouble = .compacted }
+  }
+}

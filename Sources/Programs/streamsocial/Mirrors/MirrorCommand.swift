@@ -1,0 +1,137 @@
+import ClusterHost
+import CommandLineTool
+import JSON
+import KafkaClient
+import Primitives
+import Settings
+import Wire
+
+/// `streamsocial mirror …`: copies of another cluster with the same offsets.
+enum MirrorCommand {
+  static let command: Command = Command(
+    "mirror", summary: "Follow another cluster with the same offsets, and take over from it",
+    discussion: "Run these commands against the cluster that has the copy.",
+    examples: [
+      Example("streamsocial mirror create east --from east-1:9092", "copies east, and keeps following it"),
+      Example("streamsocial mirror switch east", "takes over without losing anything"),
+      Example("streamsocial mirror promote east", "takes over because east is gone"),
+    ],
+    subcommands: [MirrorCreation.command, status, MirrorSwitch.command, promote, delete])
+
+  static let waits = Option.flag("wait", help: "Wait until the mirror follows, for at most --timeout")
+
+  static let status: Command = Command(
+    "status", aliases: ["list"], summary: "Show the state and lag of mirrors",
+    discussion: "Exit code 10: a mirror is stopped or disconnected.",
+    positionals: [Positional("NAME", help: "Only this mirror", optional: true)],
+    options: [waits.spec] + MirrorSession.options,
+    examples: [Example("streamsocial mirror status east", "how far it is behind, and what needs you")]
+  ) { arguments in
+    let session = try MirrorSession(arguments)
+    let isOne = !session.name.isEmpty
+    guard isOne || !arguments[waits] else { throw UsageError("--wait needs a mirror's name", path: arguments.path) }
+    var all = try await session.admin.statuses().filter { !isOne || $0.name == session.name }
+    if isOne, all.isEmpty { throw session.unknown }
+    if arguments[waits] {
+      let began = WallClock.milliseconds
+      all = [try await session.wait { $0.word == .promoted || $0.hasAll(from: began) ? nil : headline($0) }]
+    }
+    let lines = all.flatMap { [(isOne ? "" : "\($0.name): ") + headline($0)] + details($0, session.place) }
+    let none = "There is no mirror. To create one: \(session.place.command("mirror create NAME --from HOST:PORT"))"
+    session.show(isOne ? all[0].json : .array(all.map(\.json)), or: all.isEmpty ? [none] : lines)
+    return all.contains { $0.word == .stopped || $0.word == .disconnected } ? .unhealthy : .success
+  }
+
+  private static func headline(_ status: MirrorStatus) -> String {
+    let word = status.word.rawValue.uppercased()
+    if status.word == .promoted { return "\(word): this cluster takes writes." }
+    guard let lag = status.lag else {
+      return "\(word): at least \(MirrorSession.count(Int(status.missingRecords), "record")) to go."
+    }
+    return "\(word): \(Text.fixed(Double(lag) / 1000, 1)) s behind."
+  }
+
+  private static func details(_ status: MirrorStatus, _ place: ClusterPlace) -> [String] {
+    var lines = ["\(status.contents) of \(status.servers). \(status.completeness)"] + status.troubles.map { "- \($0)" }
+    guard status.word != .promoted else { return lines }
+    let kinds = Set(status.partitions.compactMap(\.trouble))
+    if !kinds.isDisjoint(with: MirrorRejoin.mendable) || status.troubles.contains(where: { $0.contains("is no copy") })
+    {
+      let words = "mirror create \(status.name) --from \(Shell.word(status.servers)) --rejoin"
+      lines.append("To save what exists only here, and follow again: \(place.command(words))")
+    }
+    if let row = status.partitions.first(where: { $0.trouble == .deleted }) {
+      lines.append("To delete the copy, too: \(place.command("topics delete \(row.topic)"))")
+    }
+    if status.word == .disconnected {
+      lines.append(
+        "The brokers' logs say why. If the source is gone: \(place.command("mirror promote \(status.name)"))")
+    }
+    if status.state == MirrorState.switching.rawValue {
+      lines.append("If no switch runs, repeat it, or: \(place.command("mirror switch \(status.name) --abort"))")
+    }
+    return lines
+  }
+
+  static let promote: Command = Command(
+    "promote", summary: "Take writes at once, because the source is gone",
+    discussion: """
+      Records that were not copied yet stay at the source, and open transactions are aborted. If the source still runs,
+      use `mirror switch`, which loses nothing.
+      """,
+    positionals: [MirrorSession.mirror], options: MirrorSession.options,
+    examples: [Example("streamsocial mirror promote east", "says up to which moment everything is here")]
+  ) { arguments in
+    let session = try MirrorSession(arguments)
+    let definition = try await session.definition()
+    guard let status = try await session.admin.promote(session.name) else { throw session.unknown }
+    let missing = Int(status.missingRecords)
+    var lines = [
+      "Promoted. \(status.completeness) "
+        + (missing > 0
+          ? "At least \(MirrorSession.count(missing, "later record")) missing." : "Later records may be missing.")
+    ]
+    let aborted = status.partitions.flatMap { row in row.abortedTransactions.map { "producer \($0) in \(row.place)" } }
+    if !aborted.isEmpty {
+      lines.append("Aborted transactions, which may be committed in other partitions: \(MirrorSession.list(aborted)).")
+    }
+    if case let absent = status.partitionCount - status.partitions.count, absent > 0 {
+      lines.append(
+        "No leader answers for \(MirrorSession.count(absent, "partition")): \(session.place.command("status"))")
+    }
+    let servers = try await session.admin.state(ofTopics: []).servers
+    let rejoin =
+      "mirror create \(MirrorSwitch.reverseName) --from \(servers) --rejoin -b \(Shell.word(definition.servers))"
+    session.show(
+      status.json, or: lines + ["Keep writers away from the source. When it is back: \(Shell.command(rejoin))"])
+    return .success
+  }
+
+  static let delete: Command = Command(
+    "delete", summary: "Forget a promoted mirror and its login. Its topics stay", positionals: [MirrorSession.mirror],
+    options: MirrorSession.options,
+    examples: [Example("streamsocial mirror delete east", "after `switch` or `promote`")]
+  ) { arguments in
+    let session = try MirrorSession(arguments)
+    let definition = try await session.definition()
+    guard !definition.state.isCopying else {
+      throw ClusterError(
+        .refused,
+        "the mirror still copies. To end that first: \(session.place.command("mirror promote \(session.name)"))")
+    }
+    try await session.admin.nodes.alter(definition.settings.map { ($0.name, nil) })
+    session.show(["deleted": session.name.json], or: ["Deleted the mirror \(session.name). Its topics stay."])
+    return .success
+  }
+}
+
+extension MirrorStatus {
+  /// Whether the source's topics, records and offsets of this moment are here.
+  func hasAll(from moment: Int64) -> Bool {
+    min(completeUntil ?? -1, groupsCopiedAt ?? -1) >= moment && troubles.isEmpty
+  }
+}
+
+extension ClusterState {
+  var servers: String { brokers.map { "\($0.address)" }.joined(separator: ",") }
+}

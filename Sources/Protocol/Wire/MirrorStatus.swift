@@ -1,0 +1,114 @@
+import Primitives
+
+/// The state of one mirror, from the reports of its cluster's brokers. Times are milliseconds since 1970.
+package struct MirrorStatus: Sendable {
+  package enum Word: String, Sendable {
+    /// It has never had everything.
+    case copying
+    case following, switching, promoted
+    /// The source has not answered for some seconds.
+    case disconnected
+    /// Some part of it needs an operator.
+    case stopped
+  }
+
+  package let name: String
+  /// A `MirrorState`. Empty while the brokers do not agree.
+  package let state: String
+  package let servers: String
+  package let word: Word
+  /// Sorted. Partitions whose leader did not answer are missing.
+  package let partitions: [MirrorReport.Partition]
+  package let topicCount: Int
+  package let partitionCount: Int
+  package let groupCount: Int
+  package let rightCount: Int
+  package let localGroups: [String]
+  /// Sentences about everything that needs an operator.
+  package let troubles: [String]
+  /// Every record that the source had acknowledged before this moment is here. Nil if there is no such moment.
+  package let completeUntil: Int64?
+  /// How old the newest state of the source is that is here. Milliseconds. Nil during the first copy.
+  package let lag: Int64?
+  /// When all of the source's topics existed here, and when the last complete copy of all groups' offsets began.
+  package let topicsCopiedAt: Int64?
+  package let groupsCopiedAt: Int64?
+
+  private static let silence: Int64 = 5000
+
+  /// One for each mirror, sorted by name. `askedAt` must not be later than the moment when the reports were made.
+  package static func all(_ reports: [MirrorReport], askedAt: Int64) -> [MirrorStatus] {
+    Dictionary(grouping: reports, by: \.name).sorted { $0.key < $1.key }.map { MirrorStatus($1, askedAt: askedAt) }
+  }
+
+  private init(_ reports: [MirrorReport], askedAt: Int64) {
+    func moment(_ age: Int64) -> Int64 { age < 0 ? -1 : askedAt.subtracting(clamping: age) }
+    func known(_ time: Int64) -> Int64? { time < 0 ? nil : time }
+    func most(_ value: (MirrorReport) -> Int64) -> Int64 { reports.map(value).max() ?? -1 }
+    let states = Set(reports.map(\.state))
+    (name, servers, state) = (reports[0].name, reports[0].servers, states.count == 1 ? reports[0].state : "")
+    (topicCount, partitionCount) = (Int(most { Int64($0.topicCount) }), Int(most { Int64($0.partitionCount) }))
+    (groupCount, rightCount) = (reports.reduce(0) { $0 + Int($1.groupCount) }, Int(most { Int64($0.rightCount) }))
+    localGroups = reports.flatMap(\.localGroups).sorted()
+
+    // For a moment, two brokers may both believe that they lead a partition.
+    let rows = Dictionary(reports.flatMap(\.partitions).map { ($0.place, $0) }) { $0.logEnd >= $1.logEnd ? $0 : $1 }
+    partitions = rows.sorted { $0.key < $1.key }.map(\.value)
+    let living = partitions.filter { $0.trouble != .deleted }
+    let topicsAt = most { moment($0.topicsAge) }
+    let limit = rows.count < partitionCount ? -1 : askedAt
+    let complete = max(most(\.completeUntil), living.reduce(min(limit, topicsAt)) { min($0, moment($1.completeAge)) })
+    // Topics are compared only once a second, which is no lag of the records.
+    let current = askedAt.subtracting(clamping: topicsAt) > Self.silence ? min(limit, topicsAt) : limit
+    let caughtUp = max(complete, living.reduce(current) { min($0, moment($1.caughtUpAge)) })
+    (completeUntil, topicsCopiedAt) = (known(complete), known(topicsAt))
+
+    let coordinators = reports.filter { $0.groupShards > 0 }
+    let shards = coordinators.reduce(0) { $0 + Int64($1.groupShards) }
+    let isCovered = shards == most { Int64($0.allGroupShards) }
+    groupsCopiedAt = isCovered ? known(coordinators.map { moment($0.groupsAge) }.min() ?? -1) : nil
+
+    let isPromoted = states.contains("promoted") || states.contains("switched")
+    lag = isPromoted ? nil : known(caughtUp).map { max(0, askedAt.subtracting(clamping: $0)) }
+    troubles = isPromoted ? [] : Set(reports.flatMap(\.troubles)).sorted() + Self.sentences(about: partitions)
+    let isSilent = askedAt.subtracting(clamping: most { moment($0.contactAge) }) > Self.silence
+    word =
+      isPromoted
+      ? .promoted
+      : !troubles.isEmpty
+        ? .stopped
+        : isSilent ? .disconnected : states.contains("switching") ? .switching : lag == nil ? .copying : .following
+  }
+
+  private static func sentences(about partitions: [MirrorReport.Partition]) -> [String] {
+    MirrorReport.Trouble.allCases.compactMap { trouble in
+      let rows = partitions.filter { $0.trouble == trouble }
+      return rows.first.map {
+        "\($0.place) \(trouble.explanation)" + (rows.count > 1 ? " (and \(rows.count - 1) more)" : "")
+      }
+    }
+  }
+
+  /// The offsets that the source is known to have, and this cluster lacks.
+  package var missingRecords: Int64 { partitions.reduce(0) { $0.adding(clamping: $1.missingRecords) } }
+
+  /// Why a promotion would lose something of a source whose logs end at `ends`. Nil if it would not.
+  package func obstacle(toSwitchAt ends: [TopicPartition: Int64]) -> String? {
+    let rows = Dictionary(partitions.map { ($0.place, $0) }) { first, _ in first }
+    for (place, end) in ends.sorted(by: { $0.key < $1.key }) {
+      guard let row = rows[place] else { return "\(place) has no leader here" }
+      if let trouble = row.trouble { return "\(place) \(trouble.explanation)" }
+      guard row.isVerified else { return "\(place) has not reached its leader at the source" }
+      guard row.highWatermark == end || flaw("a switch does not wait for the last records") else {
+        return "\(place) ends at \(row.highWatermark) here, and at \(end) at the source"
+      }
+      if let producer = row.openTransactions.first { return "producer \(producer) has an open transaction in \(place)" }
+    }
+    return nil
+  }
+}
+
+extension MirrorReport.Partition {
+  package var place: TopicPartition { TopicPartition(topic, PartitionID(index)) }
+  package var missingRecords: Int64 { max(0, sourceEnd.subtracting(clamping: logEnd)) }
+}

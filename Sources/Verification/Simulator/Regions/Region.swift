@@ -1,0 +1,155 @@
+import Broker
+import CommitLog
+import Machine
+import Peers
+import Primitives
+import Records
+import SimulatedMachine
+import Wire
+
+/// One of two clusters in a simulated world: three nodes with the shipped code, and a machine for their clients.
+final class Region {
+  let name: String
+  let hosts: [SimulatedHost]
+  let client: SimulatedProcess
+  private(set) var nodes: [Node?] = [nil, nil, nil]
+  /// Why nodes have ended, or did not start.
+  private(set) var failures: [String] = []
+  private let world: SimulatedWorld
+  private let tell: (String) -> Void
+  private var channels: [Int: PeerChannel] = [:]
+
+  init(_ name: String, in world: SimulatedWorld, tell: @escaping (String) -> Void) {
+    (self.name, self.world, self.tell) = (name, world, tell)
+    hosts = (1...3).map { SimulatedHost("\(name)-\($0)", in: world) }
+    client = SimulatedHost("\(name)-client", in: world).start()
+  }
+
+  var servers: String { hosts.map { "\($0.name):9092" }.joined(separator: ",") }
+  var isRunning: Bool { nodes.allSatisfy { $0?.isRunning == true } }
+
+  /// Does nothing if the node runs.
+  func start(_ index: Int) {
+    guard nodes[index] == nil else { return }
+    let host = hosts[index]
+    // A whole world runs on one thread, so the closures below are never called at the same time.
+    nonisolated(unsafe) weak let region = self
+    let machine = host.start().machine { line in
+      region?.tell("\(region?.name ?? "") \(line)")
+    } ended: { end in
+      region?.failures.append("\(region?.name ?? "")-\(index + 1): \(end)")
+    }
+    let settings = """
+      node.id=\(index + 1)
+      cluster.id=\(name)
+      listeners=PLAINTEXT://\(host.name):9092,CONTROLLER://\(host.name):9093
+      controller.quorum.voters=\((1...3).map { "\($0)@\(name)-\($0):9093" }.joined(separator: ","))
+      log.dirs=/data
+      broker.heartbeat.interval.ms=100
+      broker.session.timeout.ms=600
+      replica.lag.time.max.ms=1000
+      leader.imbalance.check.interval.seconds=1
+      offsets.topic.num.partitions=2
+      transaction.state.log.num.partitions=1
+      """
+    do {
+      if !host.disk.exists("/data") { try host.disk.makeDirectory("/data") }
+      nodes[index] = try Node(try BrokerConfiguration(parsing: settings, file: host.name), on: machine)
+      try nodes[index]?.start()
+    } catch { failures.append("\(host.name): \(error)") }
+  }
+
+  func kill(_ index: Int, losesPower: Bool = false) {
+    tell("\(hosts[index].name) \(losesPower ? "loses its power" : "is killed")")
+    if losesPower { hosts[index].losePower() } else { hosts[index].kill() }
+    nodes[index] = nil
+  }
+
+  func end() { (nodes, channels) = ([nil, nil, nil], [:]) }
+
+  // MARK: requests
+
+  func makeChannel(_ index: Int) -> PeerChannel {
+    PeerChannel(
+      client.data, peer: BrokerID(Int32(index + 1)), host: hosts[index].name, port: 9092, clientId: "client",
+      log: Logger(level: .error, node: 0) { _ in })
+  }
+
+  /// Runs the world until the node has answered, or a second is over.
+  func ask<Request: RequestMessage>(_ index: Int, _ request: Request, version: Int16) -> Request.Response? {
+    guard nodes[index] != nil else { return nil }
+    let channel = channels[index] ?? makeChannel(index)
+    channels[index] = channel
+    var outcome: Result<Request.Response, PeerFailure>?
+    channel.send(request, version: version, timeout: .seconds(1)) { outcome = $0 }
+    world.run(for: .seconds(2)) { outcome != nil }
+    return try? outcome?.get()
+  }
+
+  /// Asks one node after the other, until `isGood` accepts a response.
+  @discardableResult
+  func insist<Request: RequestMessage>(
+    _ request: Request, version: Int16, rounds: Int = 100, _ isGood: (Request.Response) -> Bool
+  ) -> Request.Response? {
+    for _ in 0..<rounds {
+      for index in hosts.indices {
+        if let response = ask(index, request, version: version), isGood(response) { return response }
+      }
+      world.run(for: .milliseconds(100))
+    }
+    return nil
+  }
+
+  func alter(type: Int8, _ name: String, _ settings: [(name: String, value: String?)]) -> Bool {
+    insist(IncrementalAlterConfigsRequest(type: type, name: name, settings), version: 1) {
+      $0.responses.first?.errorCode == 0
+    } != nil
+  }
+
+  var mirrorStatus: MirrorStatus? {
+    let askedAt = client.data.wallClock
+    let reports = hosts.indices.flatMap { ask($0, DescribeLogDirsRequest.forMirrors, version: 4)?.mirrors ?? [] }
+    return MirrorStatus.all(reports, askedAt: askedAt).last { $0.word != .promoted }
+      ?? MirrorStatus.all(reports, askedAt: askedAt).last
+  }
+
+  // MARK: looking inside
+
+  func replicas(of place: TopicPartition) -> [(node: Int, replica: Node.Replica)] {
+    nodes.indices.compactMap { index in nodes[index]?.replicas.first { $0.name == place }.map { (index, $0) } }
+  }
+
+  /// The one with the highest epoch.
+  func leader(of place: TopicPartition) -> (node: Int, replica: Node.Replica)? {
+    replicas(of: place).filter(\.replica.isLeader).max { $0.replica.leaderEpoch < $1.replica.leaderEpoch }
+  }
+}
+
+/// A batch as it is in a log.
+struct StoredBatch: Equatable {
+  var header: RecordBatchHeader
+  var bytes: [UInt8]
+}
+
+extension Node.Replica {
+  /// The committed ones.
+  var batches: [StoredBatch] {
+    var (all, next): ([StoredBatch], Offset) = ([], log.logStartOffset)
+    while next < highWatermark,
+      let slice = try? log.locate(from: next, maxBytes: 1 << 20, upTo: highWatermark, minOneBatch: true)
+    {
+      var bytes = [UInt8](repeating: 0, count: slice.length)
+      let before = next
+      bytes.withUnsafeMutableBytes { buffer in
+        _ = try? slice.read(into: buffer)
+        var batches = RecordBatchSequence(UnsafeRawBufferPointer(buffer))
+        while let (header, batch) = try? batches.next() {
+          all.append(StoredBatch(header: header, bytes: Array(batch)))
+          next = header.nextOffset
+        }
+      }
+      if next == before { break }
+    }
+    return all
+  }
+}
