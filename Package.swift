@@ -325,6 +325,7 @@ let testParts: [[Target]] = [
           "Wire",
         ]
       ),
+      tests("MirroringTests", ["Mirroring", "Primitives", "Security", "Settings", "Wire"]),
       tests("PeersTests", ["Peers", "Primitives"]),
       tests(
         "QuorumTests",

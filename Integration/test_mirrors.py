@@ -4,7 +4,6 @@ import contextlib
 import json
 import pathlib
 import re
-import shutil
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -14,6 +13,7 @@ from confluent_kafka.admin import AdminClient
 from conftest import ROOT
 from support import metrics
 from support.cluster import BROKERS, Cluster
+from support.commands import ok
 from support.gateway import GatewayClient, new_id
 from support.regions import (
     Guide,
@@ -97,7 +97,7 @@ def test_a_mirror_keeps_bytes_offsets_and_settings_while_nodes_die(start: Start)
     assert b"commits: True" in everything and b"commits: False" not in everything
     until(lambda: committed(west, "readers", "posts") == committed(east, "readers", "posts"), 30, "equal offsets")
     assert sorted(read + Member(west, "readers", "posts").read(len(everything) - 100).close()) == sorted(everything)
-    page = west.status()["brokers"][0]["metricsURL"]
+    page = f"http://127.0.0.1:{west.port + 312}/metrics"
     until(lambda: metrics.page(page).get("streamsocial_mirror_lag_seconds", mirror="east") is not None, 30, "a lag")
 
 
@@ -146,7 +146,9 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, port: int, r
                 "down", "--data-dir", folder / f"in-{name}", expected=range(256)
             )
         )
-    east.command("platform", "--detach", "-b", east.bootstrap, "--port", port + 200, "--data-dir", folder / "in-east")
+    east.command(
+        "platform", "--detach", "-b", east.bootstrap, "--gateway-port", port + 200, "--data-dir", folder / "in-east"
+    )
     east.create_topic("posts")
     write(east, "posts", numbered("both", 5))
     teller = ManualProducer(east, "teller", "posts")
@@ -158,7 +160,7 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, port: int, r
 
     guide.run("mirror create")
     assert "FOLLOWING" in guide.run("mirror status")
-    guide.run("platform", "--port", port + 201, "--data-dir", folder / "in-west")
+    guide.run("platform", "--gateway-port", port + 201, "--data-dir", folder / "in-west")
 
     def posts() -> list[str]:
         status, _, answer = gateways["west"].ask("GET", "/v1/users/ada/posts")
@@ -242,39 +244,38 @@ def test_the_guide_to_a_blue_green_upgrade(start: Start, folder: pathlib.Path) -
 @pytest.mark.kafka_tools
 def test_the_guide_from_apache_kafka_and_kafka_on_our_directories(start: Start, folder: pathlib.Path) -> None:
     authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-    old = start("old", engine="kafka", properties=(authorizer, "allow.everyone.if.no.acl.found=true"))
-    new = start("new")
-    old.create_topic("posts")
+    rights = (authorizer, "allow.everyone.if.no.acl.found=true")
+    # With several nodes, Kafka's authorizer needs super users, and those would pass the fence.
+    old = start("old", "--brokers", "1", engine="kafka", properties=rights)
+    new = start("new", properties=rights)
+    old.create_topic("posts", replication_factor=1)
     at(old, "acls", "allow", "ANONYMOUS", "all", "--topic", "posts")
     guide = Guide("apache-kafka.md", folder, old=old, new=new)
     move_under_load(old, new, guide)
-    assert guide.lines == []
+    assert guide.lines == [] and "ANONYMOUS" in at(new, "acls", "list")
     everything = read_committed(new.bootstrap, "posts")
     old.down()
     new.down()
 
-    for broker in BROKERS:
-        shutil.rmtree(old.log_directory(broker))
-        shutil.copytree(new.log_directory(broker), old.log_directory(broker))
-    shutil.copy(new.directory / "cluster.id", old.directory)
-    description = json.loads((new.directory / "cluster.json").read_text())
-    (old.directory / "cluster.json").write_text(json.dumps(description | {"engine": "kafka"}))
-    kafka = Cluster(ROOT / "streamsocial", "kafka", new.port, old.directory, QUICK_GROUPS)
-    kafka.up()
-    assert write(kafka, "posts", [b"on Kafka"], 2) == []
-    assert read_committed(kafka.bootstrap, "posts") == [*everything, b"on Kafka"]
-    assert committed(kafka, "readers", "posts") == len(everything)
+    for file in new.directory.glob("cluster.json*"):
+        file.write_text(json.dumps(json.loads(file.read_text()) | {"engine": "kafka"}))
+    new.engine, new.properties = "kafka", QUICK_GROUPS
+    new.up()
+    assert write(new, "posts", [b"on Kafka"], 2) == []
+    assert read_committed(new.bootstrap, "posts") == [*everything, b"on Kafka"]
+    assert committed(new, "readers", "posts") == len(everything)
 
 
 def test_a_secure_source_with_a_login_of_its_own(start: Start, folder: pathlib.Path) -> None:
     east, west = start("east", "--secure"), start("west", "--secure")
     at(east, "topics", "create", "posts")
-    password = json.loads(at(east, "users", "create", "copier", "-o", "json"))["password"]
+    password = "only-for-this-test"
+    ok(east.program, "users", "create", "copier", "--password-stdin", "--data-dir", east.directory, given=password)
     at(east, "acls", "allow", "copier", "read", "describe-configs", "--topic", "*")
     at(east, "acls", "allow", "copier", "describe", "--group", "*", "--cluster")
     at(east, "acls", "allow", "ada", "write", "--topic", "posts")
     login = folder / "copier.properties"
-    admin = (east.directory / "client.properties").read_text()
+    admin = (east.directory / "client.properties").read_text().replace("=PLAIN\n", "=SCRAM-SHA-512\n")
     login.write_text(re.sub(r'username="\w+" password="[^"]+"', f'username="copier" password="{password}"', admin))
 
     assert "--source-config" in mirror(west, "create", "east", "--from", east.bootstrap, code=1)

@@ -71,7 +71,7 @@ package struct TopicPlan: Sendable {
     }
     var wanted =
       described.map { settings($0).merging(local.settings.filter { !Self.isCopied($0.key) }) { $1 } } ?? local.settings
-    if highest > mark.epoch.rawValue - MirrorMark.epochMargin / 2 {
+    if highest.adding(clamping: MirrorMark.epochMargin / 2) > mark.epoch.rawValue {
       mark.epoch = MirrorMark.epoch(above: highest)
       wanted[MirrorMark.setting.name] = mark.description
     }

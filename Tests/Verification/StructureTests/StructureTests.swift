@@ -139,7 +139,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 private let reached = [
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
   "LogStore", "Peers",
-  "Quorum", "Partitions", "Coordination", "Broker", "WireFormat",
+  "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring",
 ]
 
 /// Numbers from outside may have any value. Plain arithmetic with them traps, and `&+` can turn the future into the

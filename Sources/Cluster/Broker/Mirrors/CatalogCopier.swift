@@ -121,6 +121,7 @@ final class CatalogCopier {
   }
 
   private func copyRights(from broker: RemoteBroker, _ countdown: Countdown) {
+    guard data.cluster.file.value(.authorizerClassName)?.text?.isEmpty == false else { return }
     countdown.expect()
     broker.send(DescribeAclsRequest(AccessControlFilter())) { [weak self] response in
       defer { countdown.arrived() }

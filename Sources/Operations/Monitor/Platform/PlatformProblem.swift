@@ -29,7 +29,10 @@ struct PlatformProblem: Equatable {
   static func all(in model: ClusterModel, _ commands: LocalCommands) -> [PlatformProblem] {
     guard let platform = model.platform else { return [] }
     let servers = model.servers
-    return platform.gateways.compactMap { of($0, among: platform.gateways, commands, servers) }
+    // In a region that stands by, the brokers refuse the gateway's probe on purpose.
+    let standsBy = model.mirrors?.contains(where: \.isCopying) == true
+    let gateways = platform.gateways.filter { !standsBy || $0.trouble?.contains("POLICY_VIOLATION") != true }
+    return gateways.compactMap { of($0, among: platform.gateways, commands, servers) }
       + (model.consumers ?? []).compactMap { of($0, commands) }
       + [platform.setAside].compactMap { $0.map { of($0, commands, servers) } }
   }

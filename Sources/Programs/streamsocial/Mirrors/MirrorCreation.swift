@@ -142,9 +142,18 @@ struct MirrorCreation {
     if !users.isEmpty {
       lines.append("Passwords cannot be copied. Create these users here: \(MirrorSession.list(users)).")
     }
+    if await rights(of: session.admin) == nil, await rights(of: source) ?? 0 > 0 {
+      lines.append(
+        "This cluster has no authorizer, so the source's rights are not copied: everybody may do everything.")
+    }
     lines.append("Next: \(session.place.command("mirror status \(session.name) --wait"))")
     session.show(["mirror": status.json, "missingUsers": users.json], or: lines)
     return status.troubles.isEmpty ? .success : .unhealthy
+  }
+
+  /// Nil without an authorizer.
+  private func rights(of cluster: MirrorAdmin) async -> Int? {
+    try? await cluster.nodes.call { broker throws(BrokerError) in try await Admin(broker).acls().count }
   }
 
   private func users(of cluster: MirrorAdmin) async -> [String] {
