@@ -149,7 +149,7 @@ def takeover() -> list[Figure]:
             pause = west.ask("mirror", "switch", "east")["pauseSeconds"]
             writer.kill()
         platform = ["--data-dir", east.directory.with_name("platform")]
-        streamsocial("platform", "--detach", "-b", east.servers, "--port", 23081, *platform)
+        streamsocial("platform", "--detach", "-b", east.servers, "--gateway-port", 23081, *platform)
         try:
             if post(23081):
                 raise RuntimeError("the standby has taken a write")
