@@ -21,7 +21,7 @@ ROUND_TRIP = 0.08
 Figure = tuple[str, str, bool]
 
 
-def load(region: Region, seconds: int) -> multiprocessing.Process:
+def load(region: Region, seconds: int) -> multiprocessing.process.BaseProcess:
     process = multiprocessing.get_context("spawn").Process(
         target=produce, args=(region.servers, RATE * seconds, RATE), daemon=True
     )

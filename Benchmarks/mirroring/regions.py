@@ -86,7 +86,8 @@ def carry(ports: list[int], delay: float) -> None:
         with contextlib.suppress(ConnectionError):
             while data := await reader.read(1 << 20):
                 for port in ports:
-                    data = data.replace(*(b"127.0.0.1" + struct.pack(">i", one) for one in (port, port + 50)))
+                    theirs, ours = (b"127.0.0.1" + struct.pack(">i", one) for one in (port, port + 50))
+                    data = data.replace(theirs, ours)
                 queue.put_nowait((time.monotonic() + delay, data))
         queue.put_nowait((0, b""))
         await delivery

@@ -21,7 +21,8 @@ final class LogComparison {
   /// The answers are in the order of the questions.
   func ask(_ broker: RemoteBroker, _ done: @escaping ([Answer]) -> Void) {
     askEpochs(broker, \.about) { ($0.epoch, $0.epochEnd) = (LeaderEpoch($1.leaderEpoch), Offset($1.endOffset)) }
-    askEpochs(broker, { LeaderEpoch(max(0, $0.leaderEpoch.rawValue) - 1) }) { $0.epochStart = Offset($1.endOffset) }
+    let previous = { (question: Question) in LeaderEpoch(max(0, question.leaderEpoch.rawValue) - 1) }
+    askEpochs(broker, previous) { $0.epochStart = Offset($1.endOffset) }
     askStarts(broker)
     countdown.then {
       done(

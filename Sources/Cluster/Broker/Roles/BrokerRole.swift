@@ -40,7 +40,8 @@ final class BrokerRole: @unchecked Sendable {
     let security = securities.first { $0.listener.name == toBrokers }?.toPeers ?? PeerSecurity()
     let network = BrokerNetwork(listener: toBrokers, security: security, controller: calls, leaders: leaders)
     partitions = HostedPartitions(data, network)
-    let handlers = BrokerHandlers(directory, partitions, calls, leaders, network, random: random, secrets: machine.secrets)
+    let handlers = BrokerHandlers(
+      directory, partitions, calls, leaders, network, random: random, secrets: machine.secrets)
     self.handlers = handlers
     server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
     // A long poll would otherwise stay until its time is up.

@@ -171,7 +171,9 @@ struct RegionHistory {
         && west.nodes.allSatisfy { $0?.metadata.image.mark(ofTopic: RegionPair.topic)?.role != .following }
     }
     pair.world.run(for: .milliseconds(50))
-    let (offsets, logs) = (pair.offsets(in: west) ?? [:], places.map { log(of: $0, in: west) })
+    let offsets = pair.offsets(in: west) ?? [:]
+    try wait(for: "the markers") { isSettled(west) }
+    let logs = places.map { log(of: $0, in: west) }
     let ends = places.map { west.leader(of: $0)?.replica.log.logEndOffset ?? .zero }
     for (index, writer) in (pair.writers[east.name] ?? []).enumerated() {
       let lost = writer.acknowledged.filter { !$0.isAmong(logs[index]) }
