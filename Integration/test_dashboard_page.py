@@ -980,3 +980,14 @@ def test_no_source_creates_markup_or_code_from_text():
         assert not re.search(r"https?://(?!www\.w3\.org/)", text), file.name
     page = (WEB / "index.html").read_text()
     assert not re.search(r"\sstyle=|\son[a-z]+=|<style|<script(?![^>]*\ssrc=)", page)
+
+
+def test_a_mirror_shows_its_state_its_lag_and_its_trouble(browser):
+    mirror = {"name": "east", "source": "east-1:9092", "state": "stopped", "topics": 12, "missingRecords": 3}
+    mirror |= {"lagMilliseconds": 1500, "troubles": ["<b>posts-2</b> has records that the source lacks"]}
+    with FakeDashboard("healthy") as fake:
+        altered(fake, "model", lambda model: model.update(mirrors=[mirror]))
+        with browser.page(fake.address) as page:
+            for text in ("stopped", "1.5 s", "<b>posts-2</b> has records"):
+                expect(page.locator("#mirrors")).to_contain_text(text)
+            expect(page.locator("#mirrors")).to_be_visible()
