@@ -87,3 +87,8 @@ extension BrokerSettings {
     ),
   ]
 }
+
+extension Setting {
+  /// Only its value in the cluster's metadata counts, because the controller places the replicas.
+  public static let cordonedLogDirs = Setting("cordoned.log.dirs", .list, "", .anyTime)
+}

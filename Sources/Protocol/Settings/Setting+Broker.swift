@@ -58,7 +58,6 @@ extension Setting {
   public static let quotaWindowSizeSeconds = Setting("quota.window.size.seconds", .int(from: 1), "1")
   public static let queuedMaxRequestBytes = Setting("queued.max.request.bytes", .anyLong, "268435456")
   public static let socketRequestMaxBytes = Setting("socket.request.max.bytes", .int(from: 65_536), "104857600")
-  public static let cordonedLogDirs = Setting("cordoned.log.dirs", .list, "", .anyTime)
   public static let streamsocialBalance = Setting("streamsocial.balance", .boolean, "true", .anyTime)
   public static let streamsocialBalanceIntervalMs = Setting(
     "streamsocial.balance.interval.ms", .long(from: 100), "60000", .anyTime)

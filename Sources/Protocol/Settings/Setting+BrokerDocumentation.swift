@@ -109,6 +109,8 @@ extension Setting {
     "ssl.truststore.location": "The file with the trusted certificates.",
     "ssl.truststore.password": "The password of the trust store.",
     "ssl.truststore.type": "The format of the trust store. The file's content decides.",
+    "follower.replication.throttled.rate": "The bytes a second of old records that a broker receives for moves.",
+    "leader.replication.throttled.rate": "The bytes a second of old records that a broker sends for moves.",
     "cordoned.log.dirs": "If this names a folder or is *, the broker gets no new replicas.",
     "streamsocial.balance": "Whether the controller moves replicas and leaders to even out the brokers' loads.",
     "streamsocial.balance.interval.ms": "How often the controller compares the brokers' loads.",

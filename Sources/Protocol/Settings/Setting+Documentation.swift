@@ -28,6 +28,8 @@ extension Setting {
     "consumer.session.timeout.ms": "A member that sends no heartbeat for this long is removed from the group.",
     "delete.retention.ms": "How long compaction keeps tombstones and the markers of transactions.",
     "flush.messages": "The log is synced to disk after this many records.",
+    "follower.replication.throttled.replicas": "The followers that are throttled, beside those that are being added.",
+    "leader.replication.throttled.replicas": "The leaders that throttle all followers that are not in sync.",
     "flush.ms": "The log is synced to disk when a record has waited this long.",
     "index.interval.bytes": "How many bytes of batches lie between two entries of the index.",
     "max.compaction.lag.ms": "A log is compacted when a record has waited this long for it.",

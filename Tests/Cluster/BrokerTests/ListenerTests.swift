@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: ["kafka-2:9093", "localhost:9193", "kafka-1:9093,kafka-2:9093"])
-  func aNodeThatWantsToJoinOthersDoesNotFoundACluster(_ servers: String) {
-    #expect(refusal { try wholeSettings(Self.withoutVoters + servers) }.hasPrefix("f:4: "))
+  func aNodeThatWantsToJoinOthersDoesNotFoundACluster(_ servers: String) throws {
+    #expect(try wholeSettings(Self.withoutVoters + servers).voters.isEmpty)
   }
 }

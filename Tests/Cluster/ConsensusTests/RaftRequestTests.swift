@@ -87,7 +87,7 @@ import Testing
 }
 
 /// Goal (KIP-1166): a delayed Fetch is answered as soon as the high watermark is above the one in the request. If the
-/// request has none, it is answered when there are records.
+/// request has none, it is answered when there are records. An observer gets only committed ones.
 @Test func highWatermarkWakesTheFetchThatDoesNotKnowIt() {
   var bench = RaftBench()
   #expect(!bench.lead().isEmpty)
@@ -100,16 +100,17 @@ import Testing
     })
   let effects = bench.handle(.propose(RequestToken(1), epoch: nil, batches: [[1]]))
   #expect(effects.contains { if case .reply(informed, _) = $0 { true } else { false } })
-  #expect(effects.contains { if case .reply(silent, _) = $0 { true } else { false } })
+  #expect(!effects.contains { if case .reply(silent, _) = $0 { true } else { false } })
   // Now all nodes have the record, and only the high watermark changes.
   let waiting = RequestToken(103)
-  #expect(bench.handle(.request(waiting, bench.fetch(from: 8, offset: 2, lastEpoch: 1, highWatermark: 1))).isEmpty)
+  #expect(bench.handle(.request(waiting, bench.fetch(from: 7, offset: 2, lastEpoch: 1, highWatermark: 1))).isEmpty)
   #expect(bench.handle(.request(RequestToken(104), bench.fetch(from: 9, offset: 2, lastEpoch: 1))).isEmpty)
   let commit = bench.handle(.request(RequestToken(105), bench.fetch(from: 2, offset: 2, lastEpoch: 1)))
   #expect(commit.contains(.committed(upTo: Offset(2))))
+  #expect(commit.contains { if case .reply(silent, _) = $0 { true } else { false } })
   #expect(commit.contains { if case .reply(waiting, _) = $0 { true } else { false } })
   #expect(!commit.contains { if case .reply(RequestToken(104), _) = $0 { true } else { false } })
-  #expect(bench.node.observerProgress.map(\.replica.id) == [BrokerID(8), BrokerID(9)])
+  #expect(bench.node.observerProgress.map(\.replica.id) == [BrokerID(7), BrokerID(8), BrokerID(9)])
   #expect(bench.node.voterProgress.map(\.endOffset) == [Offset(2), Offset(1)])
 }
 

@@ -91,8 +91,8 @@ private let last = LeaderEpoch(.max)
       for _ in 0..<4 { _ = bench.confirm(bench.search(), epoch: 1, end: others) }
     }
     let ask = RequestToken(80)
-    let request = bench.vote(epoch: 2, end: OffsetAndEpoch(offset: Offset(5), epoch: LeaderEpoch(1)))
-    let effects = bench.confirm(bench.handle(.request(ask, request)), epoch: 2)
+    let end = OffsetAndEpoch(offset: Offset(5), epoch: LeaderEpoch(1))
+    let effects = bench.confirm(bench.handle(.request(ask, bench.vote(epoch: 2, end: end))), epoch: 2, end: end)
     #expect(effects.vote(ask)?.isGranted == isGranted, "\(others.map { "\($0)" } ?? "no reports")")
   }
 }

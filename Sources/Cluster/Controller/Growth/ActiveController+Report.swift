@@ -61,7 +61,7 @@ extension ActiveController {
         for replica in partition.replicas where !partition.addingReplicas.contains(replica) {
           guard let place = places[replica] else { continue }
           nodes[place].replicas += 1
-          nodes[place].leaders += partition.leader == replica ? 1 : 0
+          if partition.leader == replica { nodes[place].leaders += 1 }
           nodes[place].replicasBehind += partition.isr.contains(replica) ? 0 : 1
           nodes[place].bytes += load?.bytes ?? 0
           nodes[place].bytesPerSecond += load?.bytesPerSecond ?? 0

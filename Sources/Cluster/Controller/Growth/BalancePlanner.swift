@@ -12,7 +12,7 @@ import Primitives
 /// sum of the squared loads, so they end. Only the result counts: a replica that moves twice in the model is copied
 /// once.
 struct BalancePlanner: Sendable {
-  enum Step: Int { case drains, racks, disks, replicas, leaders, done }
+  enum Step: Int, CaseIterable { case drains, racks, disks, replicas, leaders, done }
 
   private(set) var placement: Placement
   private(set) var step = Step.drains
@@ -42,7 +42,7 @@ struct BalancePlanner: Sendable {
     while step != .done, work < 100_000 {
       work += placement.brokers.count + 1
       guard !continueStep() else { continue }
-      step = step == lastStep ? .done : Step(rawValue: step.rawValue + 1) ?? .done
+      step = step == lastStep ? .done : Step.allCases.first { $0.rawValue > step.rawValue } ?? .done
       (cursor, hasBegun, stuck, hasMovedSinceStuck) = (0, false, [], false)
     }
   }
