@@ -63,7 +63,9 @@ def start(engine, port, scratch, request):
     with contextlib.ExitStack() as stack:
 
         def start(*options):
-            cluster = Growing(PROGRAM, engine, port, scratch / request.node.name, options=("--dashboard-port", 0, *options))
+            cluster = Growing(
+                PROGRAM, engine, port, scratch / request.node.name, options=("--dashboard-port", 0, *options)
+            )
             stack.callback(cluster.down)
             cluster.up()
             return cluster
@@ -163,15 +165,27 @@ def test_kafkas_tools_change_voters_and_throttle_a_move(start, kafka_tools, tmp_
     cluster = start()
     cluster.ask("balance", "off")
     cluster.create_topic("moved", partitions=1, replication_factor=1)
-    ok(PROGRAM, "produce", "moved", "-b", cluster.bootstrap, given="".join(os.urandom(500).hex() + "\n" for _ in range(8000)))
+    ok(
+        PROGRAM,
+        "produce",
+        "moved",
+        "-b",
+        cluster.bootstrap,
+        given="".join(os.urandom(500).hex() + "\n" for _ in range(8000)),
+    )
     cluster.ask("nodes", "add", "--roles", "broker,controller")
     place = ("--bootstrap-server", cluster.bootstrap)
     settings = cluster.directory / "broker-4" / "server.properties"
     kafka_tools.run("kafka-metadata-quorum", *place, "--command-config", settings, "add-controller")
     assert cluster.voters() == [1, 2, 3, 4]
-    rows = [row.split() for row in kafka_tools.run("kafka-metadata-quorum", *place, "describe", "--replication").splitlines()]
+    rows = [
+        row.split()
+        for row in kafka_tools.run("kafka-metadata-quorum", *place, "describe", "--replication").splitlines()
+    ]
     directory = next(row[1] for row in rows if row and row[0] == "1")
-    kafka_tools.run("kafka-metadata-quorum", *place, "remove-controller", "-i", 1, f"--controller-directory-id={directory}")
+    kafka_tools.run(
+        "kafka-metadata-quorum", *place, "remove-controller", "-i", 1, f"--controller-directory-id={directory}"
+    )
     assert cluster.voters() == [2, 3, 4]
 
     plan = tmp_path / "plan.json"
@@ -187,7 +201,8 @@ def test_kafkas_tools_change_voters_and_throttle_a_move(start, kafka_tools, tmp_
 def test_controllers_and_brokers_that_are_set_up_by_hand(port, tmp_path):
     """The files are those that one writes for Apache Kafka, plus the cluster's id."""
     common = [
-        "cluster.id=c2V0IHVwIGJ5IGhhbmQuLg", "controller.listener.names=CONTROLLER",
+        "cluster.id=c2V0IHVwIGJ5IGhhbmQuLg",
+        "controller.listener.names=CONTROLLER",
         "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
         f"controller.quorum.voters=1@127.0.0.1:{port + 10}",
     ]
@@ -205,7 +220,11 @@ def test_controllers_and_brokers_that_are_set_up_by_hand(port, tmp_path):
             listed = run(PROGRAM, "nodes", "list", "-o", "json", *place)
             return listed.code == 0 and [(one["broker"], one["voter"], one["live"]) for one in json.loads(listed.text)]
 
-        until(lambda: roles() == [(False, True, True), (True, False, True), (True, False, True)], 30, "all have their roles")
+        until(
+            lambda: roles() == [(False, True, True), (True, False, True), (True, False, True)],
+            30,
+            "all have their roles",
+        )
         ok(PROGRAM, "topics", "create", "posts", "--replication-factor", 2, *place)
         ok(PROGRAM, "produce", "posts", *place, given="hello\n")
         assert ok(PROGRAM, "consume", "posts", "-e", "--values", *place).text == "hello\n"

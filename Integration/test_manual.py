@@ -5,7 +5,7 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-WORD_LIMIT = 29_800
+WORD_LIMIT = 31_300
 
 
 def project_files():

@@ -45,7 +45,9 @@ def grow(options: argparse.Namespace) -> dict[str, float]:
             figures["seconds until it is balanced"] = time.monotonic() - began
             figures["p99 meanwhile, ms"] = writer.milliseconds(began, 0.99)
             sizes = [node["bytes"] for node in cluster.ask("nodes", "list")]
-            figures["% of the furthest broker from the mean"] = max(abs(6 * one / sum(sizes) - 1) for one in sizes) * 100
+            figures["% of the furthest broker from the mean"] = (
+                max(abs(6 * one / sum(sizes) - 1) for one in sizes) * 100
+            )
             copied = sum(map(written_bytes, (cluster.process_ids()[node] for node in (4, 5, 6))))
             figures["bytes that the new brokers wrote, by half of all bytes"] = copied / (sum(sizes) / 2)
             began = time.monotonic()

@@ -1,24 +1,28 @@
 """Apache Kafka on the directories that our nodes have left."""
 
 import contextlib
+import pathlib
 import shutil
 import subprocess
+from collections.abc import Iterable, Iterator
 
-from .cluster import clean_environment
+from .cluster import Cluster, clean_environment
 from .commands import run
 from .waiting import until
 
 
 @contextlib.contextmanager
-def started_on_copy(cluster, nodes, servers, home, folder):
+def started_on_copy(
+    cluster: Cluster, nodes: Iterable[int], servers: str, home: pathlib.Path, folder: pathlib.Path
+) -> Iterator[None]:
     """`cluster` must be down. Apache Kafka serves all partitions during the block, on the same ports."""
     shutil.copytree(cluster.directory, folder / "copy", ignore=shutil.ignore_patterns("*.sock"))
     environment = clean_environment(KAFKA_HEAP_OPTS="-Xmx256M", LOG_DIR=str(folder / "logs"))
-    processes = []
+    processes: list[subprocess.Popen[bytes]] = []
 
-    def serves():
+    def serves() -> bool:
         assert not any(process.poll() for process in processes), f"exit codes: {[one.poll() for one in processes]}"
-        return run(cluster.program, "status", "-b", servers).code == 0
+        return bool(run(cluster.program, "status", "-b", servers).code == 0)
 
     try:
         for node in nodes:
