@@ -64,7 +64,7 @@ def written_bytes(process: int) -> int:
 
 
 def reassign(options: argparse.Namespace) -> dict[str, float]:
-    """Both engines get the same plans from Kafka's tool: all replicas on three brokers, and then half on three others."""
+    """Both engines get the same plans from Kafka's tool: all replicas on three brokers, then half on three others."""
     figures = {}
     for engine, name in ENGINES.items():
         with running(options.port, 6, engine) as cluster:
