@@ -64,6 +64,11 @@ struct GrownCluster {
       voters: voters.map { .init(id: $0, lastFetchAt: dead.contains($0) ? at - 60_000 : at) })
     var report = ClusterReport()
     (report.nodes, report.movesLeft) = (nodes, Int32(moves.count))
+    report.moves = moves.map {
+      var move = ClusterReport.Move()
+      (move.topic, move.partition, move.from, move.to) = ($0.topic, $0.partition, $0.from, $0.to)
+      return move
+    }
     report.balancing = moves.isEmpty ? "balanced" : "moving"
     memory.note([topic])
     memory.note(listed: moves)
