@@ -99,7 +99,11 @@ package struct MirrorStatus: Sendable {
       guard let row = rows[place] else { return "\(place) has no leader here" }
       if let trouble = row.trouble { return "\(place) \(trouble.explanation)" }
       guard row.isVerified else { return "\(place) has not reached its leader at the source" }
-      guard row.highWatermark == end || flaw("a switch does not wait for the last records") else {
+      // This module is not optimized, so the compiler would keep the flaw's name.
+      #if PlantedFlaws
+        if flaw("a switch does not wait for the last records"), row.openTransactions.isEmpty { continue }
+      #endif
+      guard row.highWatermark == end else {
         return "\(place) ends at \(row.highWatermark) here, and at \(end) at the source"
       }
       if let producer = row.openTransactions.first { return "producer \(producer) has an open transaction in \(place)" }
