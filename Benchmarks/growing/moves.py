@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import os
 import pathlib
 import subprocess
 import time
@@ -21,6 +22,8 @@ ENGINES = {"embedded": "StreamSocial", "kafka": "Apache Kafka"}
 def fill(cluster: Cluster, gigabytes: float) -> tuple[Generator, int]:
     generator, events = Generator(cluster.directory.parent), int(gigabytes * 1e9 / EVENT_BYTES)
     generator.run("write", cluster.servers, "old", events, EVENT_BYTES, 0)
+    # Old data is on the disk. Otherwise the system would write it during the measurement.
+    os.sync()
     return generator, events
 
 
@@ -59,8 +62,9 @@ def grow(options: argparse.Namespace) -> dict[str, float]:
 
 
 def written_bytes(process: int) -> int:
+    """To files and sockets. `write_bytes` would count a page again after each sync."""
     lines = pathlib.Path(f"/proc/{process}/io").read_text().splitlines()
-    return int(dict(line.split(": ") for line in lines)["write_bytes"])
+    return int(dict(line.split(": ") for line in lines)["wchar"])
 
 
 def reassign(options: argparse.Namespace) -> dict[str, float]:
