@@ -21,6 +21,7 @@ class Writer:
             "bootstrap.servers": servers,
             "enable.idempotence": True,
             "linger.ms": 1,
+            "allow.auto.create.topics": False,
             # The settings that the page on connecting recommends.
             "socket.timeout.ms": 500,
             "retry.backoff.ms": 20,
