@@ -1,4 +1,4 @@
-import CICU
+import CUnicode
 
 /// The library for Unicode.
 public enum UnicodeLibrary {
@@ -14,49 +14,41 @@ public enum UnicodeLibrary {
 public struct Script: Equatable, Sendable {
   fileprivate let code: Int32
 
-  public static let latin = Script(code: USCRIPT_LATIN.rawValue)
-  public static let greek = Script(code: USCRIPT_GREEK.rawValue)
-  public static let cyrillic = Script(code: USCRIPT_CYRILLIC.rawValue)
-  public static let arabic = Script(code: USCRIPT_ARABIC.rawValue)
-  public static let hebrew = Script(code: USCRIPT_HEBREW.rawValue)
-  public static let syriac = Script(code: USCRIPT_SYRIAC.rawValue)
+  public static let latin = Script(code: cicu_latin)
+  public static let greek = Script(code: cicu_greek)
+  public static let cyrillic = Script(code: cicu_cyrillic)
+  public static let arabic = Script(code: cicu_arabic)
+  public static let hebrew = Script(code: cicu_hebrew)
+  public static let syriac = Script(code: cicu_syriac)
   /// Characters that several scripts use.
-  public static let common = Script(code: USCRIPT_COMMON.rawValue)
+  public static let common = Script(code: cicu_common)
 }
 
 extension Unicode.Scalar {
   private var code: Int32 { Int32(truncatingIfNeeded: value) }
-  private func property(_ which: UProperty) -> Int32 { cicu_property(code, which) }
 
-  public var script: Script { Script(code: property(UCHAR_SCRIPT)) }
-  public var isLetter: Bool { cicu_category_mask(code) & cicu_letters != 0 }
+  public var script: Script { Script(code: cicu_script(code)) }
+  public var isLetter: Bool { cicu_has(code, cicu_letter) }
   /// Accents, vowel signs and other characters that change the one before them.
-  public var isMark: Bool { cicu_category_mask(code) & cicu_marks != 0 }
-  public var isNumeral: Bool { cicu_category_mask(code) & cicu_numbers != 0 }
+  public var isMark: Bool { cicu_has(code, cicu_mark) }
+  public var isNumeral: Bool { cicu_has(code, cicu_number) }
   /// Letters, and symbols that stand for them, such as ⓐ.
-  public var isAlphabetic: Bool { property(UCHAR_ALPHABETIC) != 0 }
-  public var isSpace: Bool { property(UCHAR_WHITE_SPACE) != 0 }
+  public var isAlphabetic: Bool { cicu_has(code, cicu_alphabetic) }
+  public var isSpace: Bool { cicu_has(code, cicu_space) }
   /// Characters that are not drawn, such as joiners and soft hyphens.
-  public var isInvisible: Bool { property(UCHAR_DEFAULT_IGNORABLE_CODE_POINT) != 0 }
+  public var isInvisible: Bool { cicu_has(code, cicu_ignorable) }
   /// Emoji, and the code points that are reserved for future ones.
-  public var isPictograph: Bool { property(UCHAR_EXTENDED_PICTOGRAPHIC) != 0 }
-  public var isSkinTone: Bool { property(UCHAR_EMOJI_MODIFIER) != 0 }
+  public var isPictograph: Bool { cicu_has(code, cicu_pictograph) }
+  public var isSkinTone: Bool { cicu_has(code, cicu_skin_tone) }
   /// Two of these make a flag.
-  public var isFlagLetter: Bool { property(UCHAR_REGIONAL_INDICATOR) != 0 }
+  public var isFlagLetter: Bool { cicu_has(code, cicu_flag_letter) }
   /// Whether it belongs to a script of South or Southeast Asia, in which vowels are signs on consonants.
-  public var hasVowelSigns: Bool { property(UCHAR_INDIC_SYLLABIC_CATEGORY) != 0 }
+  public var hasVowelSigns: Bool { cicu_has(code, cicu_indic) }
 
   /// The value of a decimal digit of any script. Nil for other characters.
   public var digit: UInt8? { UInt8(exactly: cicu_digit(code)) }
 
   /// Whether words with this letter have no spaces around them (Chinese, Japanese, Thai, Lao, Khmer, Burmese), or have
   /// endings attached (Korean). These are the letters between which a line may break.
-  public var isUnspaced: Bool {
-    switch ULineBreak(rawValue: UInt32(truncatingIfNeeded: property(UCHAR_LINE_BREAK))) {
-    case U_LB_COMPLEX_CONTEXT, U_LB_IDEOGRAPHIC, U_LB_CONDITIONAL_JAPANESE_STARTER, U_LB_NONSTARTER, U_LB_H2, U_LB_H3,
-      U_LB_JL, U_LB_JV, U_LB_JT:
-      script != .latin
-    default: false
-    }
-  }
+  public var isUnspaced: Bool { cicu_has(code, cicu_breaks_anywhere) && script != .latin }
 }

@@ -1,4 +1,4 @@
-import CICU
+import CUnicode
 import Synchronization
 
 extension String {

@@ -1,8 +1,8 @@
-import CICU
+import CUnicode
 
 /// Converts the times on the clocks of one time zone. Only one thread may use it at a time.
 public final class ZoneCalendar {
-  private let calendar: UnsafeMutablePointer<UCalendar?>
+  private let calendar: UnsafeMutableRawPointer
 
   /// `zone` is a name such as `Europe/Berlin`. Nil if there is no such zone.
   public init?(zone: String) {
