@@ -123,7 +123,10 @@ public final class MonitorService: MonitorSource {
   public func group(named name: String) -> GroupView? { state.withLock { $0.health.group(named: name) } }
 
   public func mark(_ kind: Marker.Kind, broker: Int32?, text: String) {
-    state.withLock { $0.timeline.mark(kind, broker: broker, text: text, at: WallClock.milliseconds) }
+    state.withLock { state in
+      state.timeline.mark(kind, broker: broker, text: text, at: WallClock.milliseconds)
+      state.latest?.timeline = state.timeline.timeline
+    }
   }
 
   /// The target rate of a running load test, in events per second. Nil if none runs.
