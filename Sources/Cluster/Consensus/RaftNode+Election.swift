@@ -66,9 +66,12 @@ extension RaftNode {
       if request.epoch > epoch { becomeUnattached(epoch: request.epoch, &effects) }
       try log.flushIfBehind()
       let isUpToDate = request.logEnd >= log.end || flaw("candidates with older logs get votes")
-      isGranted =
-        isUpToDate && mayJudge(request) && (request.isPreVote ? mayGrantPreVote : mayGrantVote(request.candidate))
-      if isGranted && !request.isPreVote {
+      let isOpen =
+        request.isPreVote ? mayGrantPreVote && !goesBefore(request, log.end) : mayGrantVote(request.candidate)
+      isGranted = isUpToDate && mayJudge(request) && isOpen
+      if isGranted && request.isPreVote {
+        giveWay()
+      } else if isGranted {
         become(
           .unattached(Unattached(electionDeadline: now + electionTimeout(), search: FetchSchedule(due: nil))),
           QuorumState(epoch: epoch, votedFor: request.candidate), &effects)
@@ -95,6 +98,27 @@ extension RaftNode {
     case .leader: false
     case .follower(let following): !following.hasFetched || following.leaderIsGone
     case .unattached, .prospective, .candidate, .resigned: true
+    }
+  }
+
+  /// Two voters that ask each other at the same time would both become candidates, and split the votes. So with equal
+  /// logs, only the one with the lower id goes on.
+  private func goesBefore(_ request: VoteRequest, _ logEnd: OffsetAndEpoch) -> Bool {
+    guard case .prospective(let ballot) = state, ballot.undecided.contains(request.candidate.id) else { return false }
+    return request.logEnd == logEnd && identity.id < request.candidate.id
+  }
+
+  /// Leaves the voter that got a pre-vote some time to ask for the vote, before this one starts an election.
+  private mutating func giveWay() {
+    let earliest = now + configuration.electionTimeout / 4
+    switch state {
+    case .follower(var following):
+      following.fetchDeadline = max(following.fetchDeadline, earliest)
+      state = .follower(following)
+    case .unattached(var unattached):
+      unattached.electionDeadline = max(unattached.electionDeadline, earliest)
+      state = .unattached(unattached)
+    default: break
     }
   }
 

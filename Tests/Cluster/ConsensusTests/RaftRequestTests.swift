@@ -163,3 +163,14 @@ import Testing
   answer(effects)
   #expect(bench.node.leaderID == leader)
 }
+
+/// Goal: two voters that ask for pre-votes at the same time do not both become candidates.
+@Test func ofTwoVotersThatAskAtOnceTheLowerIdGoesOn() {
+  let better = OffsetAndEpoch(offset: Offset(1), epoch: .zero)
+  for (other, end, isGranted) in [(Int32(2), OffsetAndEpoch.zero, false), (0, .zero, true), (2, better, true)] {
+    var bench = RaftBench(voters: [0, 1, 2])
+    for _ in 0..<50 where bench.node.role != .prospective { _ = bench.timer() }
+    #expect(bench.node.role == .prospective)
+    #expect(bench.ask(bench.vote(epoch: 0, candidate: other, end: end, isPreVote: true)).isGranted == isGranted)
+  }
+}
