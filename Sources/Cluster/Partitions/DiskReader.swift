@@ -17,6 +17,7 @@ final class DiskReader {
   /// Pieces that somebody waits for, and pieces that are only read ahead.
   private var (needed, ahead): (ArraySlice<LogPiece>, ArraySlice<LogPiece>) = ([], [])
   private var running = 0
+  private var lastPortion = Instant.zero
 
   /// Syncs need the other threads.
   private static let threads = 2
@@ -24,6 +25,12 @@ final class DiskReader {
   private static let lifetime = TimeSpan.seconds(3)
 
   init(_ loop: any Loop) { self.loop = loop }
+
+  /// How many old bytes the next response may take. Writers wait while the loop copies them. So a reader that comes back
+  /// at once gets little each time, and one with a long round trip gets much: 200 bytes for each microsecond.
+  var portion: Int { Int(min(max(1250, (loop.wokenAt - lastPortion).nanoseconds / 1000), 20_000)) * 200 }
+
+  func notePortion() { lastPortion = loop.wokenAt }
 
   /// Loads those of the pieces that are not there. Returns their number, and calls `done` once for each of them.
   func load(_ wanted: [LogPiece], then done: @escaping () -> Void) -> Int {

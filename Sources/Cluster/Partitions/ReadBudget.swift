@@ -4,8 +4,8 @@ import Primitives
 /// How much one response to a Fetch may take of records that are old or throttled. Recent records for consumers and
 /// in-sync replicas never come here.
 package struct ReadBudget {
-  /// A response with more would hold up the loop, and with it the writers.
-  private var oldBytes = 4 << 20
+  /// What is left of `DiskReader.portion`. Nil until old records are wanted.
+  private var oldBytes: Int?
   private var throttledBytes = 0
   /// How many loads from the disk the response waits for.
   package private(set) var loads = 0
@@ -15,7 +15,7 @@ package struct ReadBudget {
   package init() {}
 
   /// Whether the response should go now, because it cannot get any more old records.
-  package var isSpent: Bool { oldBytes <= 0 }
+  package var isSpent: Bool { oldBytes ?? 1 <= 0 }
 
   /// The most bytes to read from `offset` on. Nil if nothing may be read now.
   ///
@@ -33,8 +33,10 @@ package struct ReadBudget {
       guard retryAt == nil, limit > 0 else { return nil }
     }
     guard offset < partition.cachedFrom.now else { return (limit, isThrottled) }
-    limit = min(limit, oldBytes)
-    guard oldBytes > 0 else { return nil }
+    let left = oldBytes ?? data.disk.portion
+    oldBytes = left
+    limit = min(limit, left)
+    guard left > 0 else { return nil }
     var missing = data.disk.load(partition.log.piecesToFind(offset), then: loaded)
     // After an error, the read itself finds and reports the damage.
     if missing == 0, let pieces = try? partition.log.piecesToRead(from: offset, maxBytes: limit) {
@@ -43,14 +45,16 @@ package struct ReadBudget {
     }
     guard missing > 0 else { return (limit, isThrottled) }
     loads += missing
-    oldBytes -= min(limit, partition.log.sizeInBytes)
+    oldBytes? -= min(limit, partition.log.sizeInBytes)
     return nil
   }
 
   /// So many bytes were found within an allowance.
   package mutating func spend(_ bytes: Int, of partition: HostedPartition, from offset: Offset, isThrottled: Bool) {
     if isThrottled { throttledBytes += bytes }
-    if offset < partition.cachedFrom.now { oldBytes -= max(bytes, 1) }
+    guard offset < partition.cachedFrom.now else { return }
+    oldBytes? -= max(bytes, 1)
+    partition.data.disk.notePortion()
   }
 }
 
