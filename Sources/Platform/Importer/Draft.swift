@@ -37,7 +37,11 @@ struct Draft {
     if let visibility = row[.visibility], visibility.lowercased() != "public" {
       throw Mistake("visibility: \(Mistake.quoted(visibility)) is not possible, because everybody can read all posts")
     }
-    if row[.withdrawn] != nil { throw Mistake("it is marked as deleted or private") }
+    // A user's row is rejected later, together with the user's other rows.
+    if row[.withdrawn] != nil, named != .profile { throw Mistake("it is marked as deleted or private") }
+    if named == .profile, row[.type] == nil, given == nil, row[.text] ?? row[.post] ?? row[.target] != nil {
+      throw Mistake("the file's name means users, but this looks like something else. Say what with --type")
+    }
     type = named == .post && row[.parent] != nil ? .comment : named
     user = try Self.user(row[.user] ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
     if named == .post, let id = row[.id] ?? row[.post] { own = (try Self.id(id, "id"), .post) }
@@ -133,9 +137,9 @@ struct Draft {
     case (.accountDeleted, _): return .deleteAccount
     case (.profile, _):
       let parts: [ProfileField: String?] = [
-        .name: row[.name] ?? "", .handle: row[.handle], .picture: row[.picture], .bio: row[.bio],
+        .name: row[.name], .handle: row[.handle], .picture: row[.picture], .bio: row[.bio],
       ]
-      return .profile(parts.compactMapValues { $0 })
+      return .profile(parts.values.contains { $0 != nil } ? parts.compactMapValues { $0 } : [.name: ""])
     default: break
     }
     let target = try Self.user(row[.target], "target_id")

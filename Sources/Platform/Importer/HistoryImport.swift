@@ -43,6 +43,8 @@ public final class HistoryImport {
     var type: EventType?
     var times: TimeReader
     var content = SavedFile()
+    /// Whether one of its comments has had a `post_id`. Otherwise their `parent_id` means a post.
+    var namesPosts = false
   }
 
   /// In the second round all dates can be read, and in the third all posts are known.
@@ -52,6 +54,8 @@ public final class HistoryImport {
   private let ledger: Ledger
   private var files: [File] = []
   private var round = Round.first
+  /// Users who are marked as deleted or private.
+  private var withheld: Set<UserID> = []
   /// The numbers of the waiting rows that this round still has to try.
   private var turn: (after: Int64, last: Int64) = (0, 0)
 
@@ -144,11 +148,21 @@ public final class HistoryImport {
     do throws(Mistake) { draft = try Draft(row, given: options.type, guessed: files[file].type) } catch {
       throw .mistake(error)
     }
+    if row[.withdrawn] != nil { withheld.insert(draft.user) }
+    guard !withheld.contains(draft.user) else {
+      let others = row[.withdrawn] == nil ? "" : ". So are the user's later rows in this import, but no others"
+      throw .mistake(Mistake("the user is marked as deleted or private, and left out" + others))
+    }
     let id = draft.id(at: try time(of: draft, in: file))
     guard id.milliseconds <= options.now + 5 * 60_000 else {
       throw .mistake(Mistake("created_at: is in the future. Is --time-zone right?"))
     }
-    let about = try post(for: draft.about)
+    var reference = draft.about
+    if draft.type == .comment, row[.post] != nil { files[file].namesPosts = true }
+    if draft.type == .comment, reference?.kind == .comment, !files[file].namesPosts {
+      if round == .first { reference = nil } else { reference?.kind = .post }
+    }
+    let about = try post(for: reference)
     let own = PostID(author: draft.user, id: id)
     let event: Event
     // A row that must wait is checked with a stand-in, because its own id must be known to its replies.

@@ -20,6 +20,8 @@ struct TimeReader {
     case sign(UInt8)
   }
 
+  /// Korean, Chinese and Japanese put these before the time.
+  private static let halves = ["오전": " am", "오후": " pm", "上午": " am", "下午": " pm", "午前": " am", "午後": " pm"]
   private static let months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
   private static let fillers: Set = [
     "mon", "tue", "wed", "thu", "fri", "sat", "sun", "t", "at", "st", "nd", "rd", "th",
@@ -42,7 +44,8 @@ struct TimeReader {
 
   /// Unix milliseconds.
   mutating func milliseconds(_ text: String) throws(Fault) -> Int64 {
-    var tokens = try Self.tokens(text)
+    let half = text.utf8.allSatisfy { $0 < 0x80 } ? nil : Self.halves.first { text.firstRange(of: $0.key) != nil }
+    var tokens = try Self.tokens(text + (half?.value ?? ""))
     if let time = counted(tokens) { return time }
     tokens = Self.spreading(tokens)
     let clock = try Self.takeClock(&tokens)

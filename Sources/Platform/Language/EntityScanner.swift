@@ -143,14 +143,15 @@ struct EntityScanner {
 
   /// The punctuation of the sentence around a link is not part of it.
   private func endOfPath(from start: Int) -> Int {
+    func joins(_ scalar: Unicode.Scalar) -> Bool { ["・", "·", "–", "\u{200c}"].contains(scalar) }
     var depth = 0
     var end = end(from: start) { scalar in
-      guard scalar.isASCII else { return scalar.isLetter || scalar.isMark || scalar.isNumeral }
+      guard scalar.isASCII else { return scalar.isLetter || scalar.isMark || scalar.isNumeral || joins(scalar) }
       if scalar == "(" || scalar == "[" { depth += 1 }
       if scalar == ")" || scalar == "]" { depth -= 1 }
       return depth >= 0 && scalar > " " && !"<>\"\\\u{7f}".unicodeScalars.contains(scalar)
     }
-    while end > start, ".,:;!?'*#([".unicodeScalars.contains(text[end - 1]) { end -= 1 }
+    while end > start, ".,:;!?'*#([".unicodeScalars.contains(text[end - 1]) || joins(text[end - 1]) { end -= 1 }
     return end
   }
 }

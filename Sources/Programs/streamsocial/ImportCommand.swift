@@ -52,7 +52,7 @@ enum ImportCommand {
       (name: $0 == "-" ? "standard input" : $0, source: try InputSource($0))
     }
     let servers = try SharedOptions.servers(arguments)
-    let counts = try await PlatformTopics.counts(on: servers, creating: true)
+    let counts = try await PlatformTopics.counts(on: servers, creating: true, new: results.newCounts)
     let directory = SupervisorDirectory.ofPlatform(in: arguments[SharedOptions.dataDirectory]).path
     SinkDirectory.create(directory)
     let history = try HistoryImport(ledger: directory + "/import.db", options)
@@ -61,12 +61,19 @@ enum ImportCommand {
         SocialTopic.userActions.nameInCluster, servers: servers, clientID: "streamsocial-import", codec: .lz4),
       counts: counts, reader: arguments[noWait] ? nil : SocialReader(results))
     defer { run.clearProgress() }
+    // The ledger already has the ids of the other files, so their rows must still be written.
+    var failure: HistoryImport.Failure?
     for (name, source) in inputs {
       try history.open(name)
-      while true {
-        let piece = try await source.chunk()
-        try await run.take(history.read(piece))
-        if piece.isEmpty { break }
+      do {
+        while true {
+          let piece = try await source.chunk()
+          try await run.take(history.read(piece))
+          if piece.isEmpty { break }
+        }
+      } catch let error as HistoryImport.Failure {
+        failure?.description += "\n\(error)"
+        failure = failure ?? error
       }
     }
     while let output = try history.finish() { try await run.take(output) }
@@ -74,7 +81,10 @@ enum ImportCommand {
     let isShown = try await run.waitForSearch()
     try await run.waitForTimelines()
     run.clearProgress()
-    Terminal.print(arguments[SharedOptions.output] == "json" ? run.json(isShown).text() : run.summary(isShown))
+    if failure == nil || inputs.count > 1 {
+      Terminal.print(arguments[SharedOptions.output] == "json" ? run.json(isShown).text() : run.summary(isShown))
+    }
+    if let failure { throw failure }
     return run.rejected == 0 ? .success : .failure
   }
 

@@ -92,7 +92,7 @@ private let clean = """
   "Fri, 05 Mar 2021 14:04:05 GMT", "Fri Mar 05 14:04:05 +0000 2021", "March 5th, 2021 at 2:04:05 pm",
   "5-Mar-21 14:04:05",
   "Fri Mar 05 2021 19:34:05 GMT+0530 (India Standard Time)", "2021年3月5日 14:04:05", "20210305T140405Z", "20210305140405",
-  "1614953045", "1614953045000000", "44260.5861689815",
+  "1614953045", "1614953045000000", "44260.5861689815", "2021-03-05 오후 2:04:05", "2021/3/5 下午2:04:05",
 ])
 func spellingsOfATimeAreRead(_ text: String) throws {
   var reader = try #require(TimeReader(zone: "UTC", order: nil))
@@ -176,6 +176,23 @@ func otherTextsAreNoTimes(_ text: String) throws {
 func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
   let failure = #expect(throws: HistoryImport.Failure.self) { try Bench().run(text) }
   #expect(failure?.description.contains(cause) == true)
+}
+
+@Test func aParentIsAPostIfTheFileNamesNoOtherPosts() throws {
+  let bench = Bench()
+  let post = try #require(try bench.run(clean).first).postID
+  let flat = "id,parent_id,user_id,text,created_at\n1,1,7,a,2021-04-01\n2,1,7,b,2021-04-02"
+  #expect(try bench.run(flat, as: "comments.csv").map(\.about) == [post, post])
+  let nested = "id,post_id,parent_id,user_id,text,created_at\n4,,2,7,d,2021-04-04\n3,1,,7,c,2021-04-03"
+  #expect(try bench.run(nested, as: "comments.csv").map(\.about?.author) == [post.author, 7])
+}
+
+@Test func rowsAboutUsersEraseAndPublishNothing() throws {
+  let bench = Bench()
+  #expect(try bench.run("user_id,bio\n7,rain", as: "profiles.csv").map(\.action) == [.profile([.bio: "rain"])])
+  #expect(try bench.run(clean, as: "posts_by_user.csv").isEmpty && bench.rejections.count == 2)
+  let files = [("users.csv", "id,name,is_private\n7,Seven,true"), ("posts.csv", clean)]
+  #expect(try bench.run(files.map { ($0, Array($1.utf8)) }).map(\.appID) == ["1"])
 }
 
 @Test func onlyBlanksAreTrimmed() throws {

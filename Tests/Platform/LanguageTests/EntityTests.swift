@@ -31,6 +31,7 @@ func mentionsAreNotAddresses(_ text: String, _ handles: [String]) { #expect(foun
 
 @Test(
   arguments: [
+    ("https://example.org/東京・大阪・ https://example.org/1–2", ["https://example.org/東京・大阪", "https://example.org/1–2"]),
     ("see https://example.org/a?b=c#d.", ["https://example.org/a?b=c#d"]),
     (
       "(https://example.org/wiki/Tea_(meal)), HTTP://EXAMPLE.ORG:8080!",

@@ -9,6 +9,11 @@ public enum ResultPlace: Sendable, CustomStringConvertible {
 
   public var database: PostgresStore? { if case .database(let store) = self { store } else { nil } }
 
+  /// For new topics. The numbers can only change by a copy, and a database has no cost for each partition.
+  public var newCounts: PartitionCounts {
+    database == nil ? .standard : PartitionCounts(userActions: 48, contentInteractions: 3, systemEvents: 1)
+  }
+
   public var description: String {
     switch self {
     case .files(let directory): directory
