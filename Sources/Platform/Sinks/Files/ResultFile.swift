@@ -51,6 +51,10 @@ final class ResultFile {
 final class ResultFiles: @unchecked Sendable {
   private let folder: SinkDirectory
   private var open: [PartitionName: ResultFile] = [:]
+  /// The same in the order of their names.
+  private var ordered: [ResultFile] = []
+  /// While the folder has this stamp, `open` has its newest files.
+  private var stamp: Int64?
 
   init(_ directory: String, _ sink: Sink) { folder = SinkDirectory(directory, sink) }
 
@@ -60,13 +64,15 @@ final class ResultFiles: @unchecked Sendable {
     only partitions: Set<PartitionName>?, _ body: ([ResultFile]) throws(DatabaseError) -> Result
   ) throws(DatabaseError) -> Result {
     try refresh()
-    let files = open.values.filter { partitions?.contains($0.partition) ?? true }.sorted { $0.partition < $1.partition }
+    let files = partitions.map { $0.sorted().compactMap { open[$0] } } ?? ordered
     defer { for file in files { file.connection.rollBack() } }
-    for file in files { try file.connection.execute("BEGIN") }
+    for file in files { try file.statement("BEGIN").run() }
     return try body(files)
   }
 
   private func refresh() throws(DatabaseError) {
+    let present = folder.stamp
+    guard present == nil || present != stamp else { return }
     let found = try folder.generations()
     for (partition, generations) in found {
       for generation in generations {
@@ -83,6 +89,9 @@ final class ResultFiles: @unchecked Sendable {
       }
     }
     for partition in open.keys where found[partition] == nil { open[partition] = nil }
+    ordered = open.values.sorted { $0.partition < $1.partition }
+    // A generation becomes ready without a change of the folder.
+    stamp = found.allSatisfy { open[$0.key]?.generation == $0.value.first } ? present : nil
   }
 }
 

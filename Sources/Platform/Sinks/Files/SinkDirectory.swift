@@ -47,6 +47,9 @@ public struct SinkDirectory: Sendable {
     PosixFileSystem().serial(of: file(partition, generation: generation)) ?? 0
   }
 
+  /// Changes when a file is created or removed. Nil just after that, because file systems keep coarse times.
+  var stamp: Int64? { PosixFileSystem().lastWrite(to: path).flatMap { $0 / 1000 < Int64(time(nil)) - 2 ? $0 : nil } }
+
   /// Creates the folder if it is missing.
   func create() { Self.create(path) }
 
