@@ -131,6 +131,23 @@ def test_a_machine_joins_comes_back_and_is_removed_for_good(start, tmp_path):
     assert taken.code != 0 and "4" in taken.error and not (tmp_path / "other" / "server.properties").exists()
 
 
+@pytest.mark.kafka_tools
+def test_a_broker_that_kafkas_tool_has_unregistered_can_be_removed(start, kafka_tools):
+    cluster = start("--brokers", 4)
+    cluster.create_topic("wide", partitions=8)
+    cluster.ask("nodes", "add")
+    cluster.await_share(5)
+    cluster.kill(5)
+    kafka_tools.run("kafka-cluster", "unregister", "--bootstrap-server", cluster.bootstrap, "--id", 5)
+    cluster.ask("nodes", "remove", 5)
+    assert sum(node["replicas"] for node in cluster.nodes().values()) == 24
+
+    # While somebody's script restarts one node, no other one may stop.
+    restart = f"{PROGRAM} nodes restart 2 --wait-limit 1 --data-dir {cluster.directory}"
+    assert "node 1 is about to restart" in cluster.refusal("nodes", "restart", 1, "--run", restart)
+    assert cluster.ask("nodes", "restart", 2) == {"restarted": [2]}
+
+
 def test_a_removal_that_cannot_work_is_refused_at_once(start):
     cluster = start("--racks", 3)
     cluster.create_topic("posts")
@@ -150,13 +167,24 @@ def test_only_an_administrator_lets_a_node_into_a_secure_cluster(start, tmp_path
     ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="kept\n")
     join = ("join", cluster.servers(1), "--data-dir", tmp_path / "node", "--port", cluster.port + 60)
     assert run(PROGRAM, *join, "--timeout", 2).code != 0
+    join += ("--command-config", cluster.directory / "client.properties")
+    ok(PROGRAM, "certificates", "127.0.0.1", "--first-node", 4, "--directory", tmp_path / "other")
+    assert "not issued" in run(PROGRAM, *join, "--certificate", tmp_path / "other" / "node-4.pem").error
     assert list(cluster.nodes()) == [1, 2, 3]
-    with running(tmp_path / "log", *join, "--command-config", cluster.directory / "client.properties"):
+    with running(tmp_path / "log", *join):
         assert cluster.await_share(4)["replicas"] >= 5
         cluster.ask("nodes", "add")
         cluster.await_share(5)
         cluster.ask("voters", "replace", 1, 5)
         cluster.ask("nodes", "remove", 1, 4)
+    # A node that is removed while it is dead has no right to learn of it.
+    cluster.ask("nodes", "add")
+    cluster.await_share(6)
+    cluster.kill(6)
+    cluster.ask("nodes", "remove", 6, "--no-wait")
+    until(lambda: 6 not in cluster.nodes(), 60, "the dead node is removed")
+    cluster.down()
+    cluster.up()
     assert ok(PROGRAM, "consume", "posts", "-e", "--values", "--data-dir", cluster.directory).text == "kept\n"
 
 

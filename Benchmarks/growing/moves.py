@@ -3,9 +3,10 @@
 import argparse
 import json
 import os
-import pathlib
+import re
 import subprocess
 import time
+import urllib.request
 
 from comparison.brokers import ApacheKafka, environment
 from comparison.failure import Failure
@@ -42,7 +43,8 @@ def grow(options: argparse.Namespace) -> dict[str, float]:
         writer = create_topics(cluster)
         fill(cluster, options.moved_gigabytes)
         with writer.writing():
-            figures, began = {"p99 before, ms": writer.quiet_p99()}, time.monotonic()
+            figures = {"p99 before, ms": writer.quiet_p99()}
+            copied, began = copied_bytes(cluster, 3), time.monotonic()
             cluster.run("nodes", "add", "--count", 3)
             cluster.run("balance", "--wait")
             figures["seconds until it is balanced"] = time.monotonic() - began
@@ -51,8 +53,7 @@ def grow(options: argparse.Namespace) -> dict[str, float]:
             figures["% of the furthest broker from the mean"] = (
                 max(abs(6 * one / sum(sizes) - 1) for one in sizes) * 100
             )
-            copied = sum(map(written_bytes, (cluster.process_ids()[node] for node in (4, 5, 6))))
-            figures["bytes that the new brokers wrote, by half of all bytes"] = copied / (sum(sizes) / 2)
+            figures["bytes moved, by half of all bytes"] = (copied_bytes(cluster, 6) - copied) / (sum(sizes) / 2)
             began = time.monotonic()
             for old in (1, 2, 3):
                 cluster.run("voters", "replace", old, old + 3)
@@ -61,10 +62,16 @@ def grow(options: argparse.Namespace) -> dict[str, float]:
         return figures
 
 
-def written_bytes(process: int) -> int:
-    """To files and sockets. `write_bytes` would count a page again after each sync."""
-    lines = pathlib.Path(f"/proc/{process}/io").read_text().splitlines()
-    return int(dict(line.split(": ") for line in lines)["wchar"])
+def copied_bytes(cluster: Cluster, brokers: int) -> float:
+    """What followers have fetched, without the two copies of each new record."""
+    weights = {"replicationbytesin": 1, "bytesin": -2}
+    total = 0.0
+    for node in range(brokers):
+        with urllib.request.urlopen(f"http://127.0.0.1:{cluster.port + 312 + node}/metrics", timeout=10) as answer:
+            page = answer.read().decode()
+        for name, value in re.findall(r"^kafka_server_brokertopicmetrics_(\w+)_total (\S+)$", page, re.MULTILINE):
+            total += weights.get(name, 0) * float(value)
+    return total
 
 
 def reassign(options: argparse.Namespace) -> dict[str, float]:

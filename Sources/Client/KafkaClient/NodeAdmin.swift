@@ -46,8 +46,12 @@ package final class NodeAdmin {
 
   /// Tells a node to restart. Throws NOT_ENOUGH_REPLICAS while the cluster cannot spare it, and POLICY_VIOLATION if it
   /// never can.
-  package func restart(_ node: ClusterReport.Node, allowsOutage: Bool, onlyChecks: Bool) async throws(BrokerError) {
-    let order = "\(node.incarnation)" + (allowsOutage ? NodeSettings.allowsOutage : "")
+  package func restart(_ node: ClusterReport.Node, isExternal: Bool, allowsOutage: Bool, onlyChecks: Bool)
+    async throws(BrokerError)
+  {
+    let order =
+      "\(node.incarnation)" + (isExternal ? NodeSettings.isExternal : "")
+      + (allowsOutage ? NodeSettings.allowsOutage : "")
     try await alter([(NodeSettings.restart.name, order)], onlyChecks: onlyChecks)
   }
 

@@ -127,7 +127,7 @@ public final class Node: @unchecked Sendable {
       // If the mark cannot be written, the next start finds the same in the metadata.
       try? files.replace(NodeDirectory.removalMark(in: configuration.logDirectory), with: [], durable: true)
       delays.after(.zero) { self.stop("it is removed from the cluster") }
-    } else if quorum.image.restarting == incarnation {
+    } else if quorum.image.restarting == incarnation, !quorum.image.isRestartExternal {
       delays.after(.zero) { self.stop("restart: asked for by an operator", restarts: true) }
     }
   }

@@ -61,7 +61,7 @@ struct ReplicaPlacer {
         for step in all.indices {
           let candidate = (step + shift) % all.count
           if replicas.contains(candidate) { continue }
-          let isRackUsed = replicas.contains { racks[$0] == racks[candidate] }
+          let isRackUsed = racks[candidate] != nil && replicas.contains { racks[$0] == racks[candidate] }
           let score = (isActive[candidate] ? 0 : 1, isRackUsed ? 1 : 0, load[candidate], replicaCounts[candidate])
           if score < bestScore {
             bestScore = score

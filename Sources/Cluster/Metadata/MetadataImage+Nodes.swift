@@ -27,6 +27,10 @@ extension MetadataImage {
     configs[.clusterDefault]?[NodeSettings.restart.name].flatMap { UUID128(String($0.prefix { $0 != "," })) }
   }
 
+  package var isRestartExternal: Bool {
+    configs[.clusterDefault]?[NodeSettings.restart.name]?.firstRange(of: NodeSettings.isExternal) != nil
+  }
+
   /// Whether the node is a controller now. The registration of a former one stays in the metadata.
   package func isController(_ id: BrokerID) -> Bool {
     guard let controller = controllers[id] else { return false }

@@ -18,4 +18,16 @@ public struct CertificateNames: Sendable {
       X509_check_ip_asc(found[0], $0, 0) == 1 || X509_check_host(found[0], $0, 0, 0, nil) == 1
     }
   }
+
+  /// Whether one of the authorities is in the chain, or has signed one of its certificates. Both texts are in PEM.
+  public static func isSigned(_ chain: String, byOneOf authorities: String) throws(TLSError) -> Bool {
+    let own = try PEM.certificates(chain)
+    defer { for one in own { X509_free(one) } }
+    let trusted = try PEM.certificates(authorities)
+    defer { for one in trusted { X509_free(one) } }
+    defer { ERR_clear_error() }
+    return own.contains { one in
+      trusted.contains { X509_cmp(one, $0) == 0 || X509_verify(one, X509_get0_pubkey($0)) == 1 }
+    }
+  }
 }

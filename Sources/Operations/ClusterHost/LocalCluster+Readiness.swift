@@ -1,11 +1,18 @@
 import KafkaClient
+import Wire
 
 extension LocalCluster {
   /// Waits until every broker accepts connections, and one of them reaches the controller and knows all brokers.
   func waitUntilWhole() async throws(ClusterError) {
-    let expected = brokerIDs
+    var expected = brokerIDs
+    var lookAt = ContinuousClock.now + .seconds(2)
     var waiting = expected[...]
     let whole = try await Waiting.until(launcher.startLimit) { () async throws(ClusterError) -> Bool? in
+      if .now >= lookAt {
+        await forgetRemovedNodes()
+        (expected, lookAt) = (brokerIDs, .now + .seconds(2))
+        waiting = waiting.filter(expected.contains)[...]
+      }
       for broker in expected { if let error = managed(broker)?.earlyEnd { throw error } }
       while let broker = waiting.first {
         guard Ports.accepts(options.clientPort(of: broker)) else { return nil }
@@ -21,6 +28,17 @@ extension LocalCluster {
         : "no connection to \(missing.map { "broker \($0)" }.joined(separator: ", "))"
       let log = managed(missing.first ?? expected[0]).map { LogTail.of($0.program.logFile) } ?? ""
       throw ClusterError(.timeout, "the brokers did not start in time: \(which)\n\(log)")
+    }
+  }
+
+  /// A node that was removed while it was down may never learn of it, because it has lost its rights.
+  private func forgetRemovedNodes() async {
+    guard options.engine == .embedded else { return }
+    let report = try? await NodeAdmin(servers: bootstrapServers, patience: .milliseconds(500)).report()
+    for node in report?.nodes ?? [] where node.isRemoved {
+      guard let process = managed(node.id) else { continue }
+      await ManagedProcess.end([process])
+      forget(node.id)
     }
   }
 

@@ -16,7 +16,9 @@ package enum NodeSettings {
 
   /// The node with this incarnation restarts. The controller accepts a value only if the cluster can spare the node.
   package static let restart = Setting("streamsocial.restart", .string, nil, .anyTime)
-  /// After the incarnation: partitions and a quorum that can never spare the node do not count.
+  /// After the incarnation: somebody else restarts the node. The order only keeps other nodes from restarting meanwhile.
+  package static let isExternal = ",external"
+  /// At the end: partitions and a quorum that can never spare the node do not count.
   package static let allowsOutage = ",outage"
 
   /// The name of the setting with a node's `NodeStanding`.

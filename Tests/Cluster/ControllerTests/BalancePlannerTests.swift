@@ -52,6 +52,16 @@ private func copies(in placement: Placement) -> Int {
     #expect(result.partitions.allSatisfy { Set($0.replicas.map { racks[$0] }).count == 3 })
   }
 
+  @Test func aBurstCountsByItsShareOfTheLastMinutes() {
+    var load = ClusterLoads.Load(at: .zero)
+    load.note(bytes: 0, bytesPerSecond: 1000, at: .zero)
+    #expect(load.usualRate(at: .zero) == 1000)
+    // The new leader of a partition that has moved reports the same silence as the old one.
+    for second in [Int64(10), 20] { load.note(bytes: 10_000, bytesPerSecond: 0, at: .zero + .seconds(second)) }
+    #expect(load.usualRate(at: .zero + .seconds(40)) == 250)
+    #expect(load.usualRate(at: .zero + .seconds(400)) == 0)
+  }
+
   @Test func pinnedPartitionsMoveOnlyForADrain() {
     #expect(copies(in: planned(crowded(racks: Array(0..<6), sizes: equal, isPinned: true)).placement) == 0)
     let drained = planned(crowded(racks: Array(0..<6), sizes: equal, retiring: 1, isPinned: true)).placement

@@ -71,7 +71,7 @@ extension ActiveController {
   }
 
   mutating func note(_ report: LoadReport, of broker: BrokerID, at now: Instant) {
-    loads.note(report, of: broker, image)
+    loads.note(report, of: broker, image, at: now)
     if now >= balancer.checkAt || balancer.progress != nil || !balancer.isIdle || isDraining {
       balancer.dueAt = min(balancer.dueAt, now + .milliseconds(100))
     }
@@ -106,7 +106,7 @@ extension ActiveController {
     let mayEvenOut = isBalancingOn && obstacleToBalancing(at: now) == nil
     if !mayEvenOut, balancer.waiting.contains(where: { !$0.isDrain }) { balancer.waiting.removeAll { !$0.isDrain } }
     if balancer.planning != nil {
-      if balancer.continuePlanning(image, loads, random: &random) { planned(at: now, into: &effects) }
+      if balancer.continuePlanning(image, loads, at: now, random: &random) { planned(at: now, into: &effects) }
     } else if balancer.isIdle, mayEvenOut, now >= balancer.checkAt {
       balancer.beginPlanning(upTo: configuration.balancesLeaders ? .leaders : .replicas, image, loads)
     } else if balancer.isIdle, hasReplicasToDrain, image.liveBrokers.allSatisfy({ loads.complete.contains($0.id) }) {

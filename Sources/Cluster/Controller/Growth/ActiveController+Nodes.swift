@@ -16,6 +16,7 @@ extension ActiveController {
 
   private func isKnown(_ id: BrokerID) -> Bool {
     image.standings[id] != nil || image.brokers[id] != nil || image.controllers[id] != nil || quorum.voters.contains(id)
+      || image.partitionsByBroker[id] != nil
   }
 
   private var hasRoomForNode: Bool {
@@ -68,7 +69,7 @@ extension ActiveController {
         throw refused("too few of the other voters run. Remove the lost ones first")
       }
     }
-    guard image.brokers[id] != nil else { return }
+    guard image.brokers[id] != nil || image.partitionsByBroker[id] != nil else { return }
     let staying = image.sortedBrokers.map(\.id).filter(stays)
     let takers = staying.filter { image.isActive($0) && image.takesReplicas($0) }
     for place in image.partitions(on: id) {
@@ -154,7 +155,8 @@ extension ActiveController {
       }
     }
     if let other = nodes.first(where: { $0 != id && isLive($0) && image.incarnation(of: $0) == image.restarting }) {
-      obstacle = refused("node \(other) is about to restart", isForGood: false)
+      obstacle = refused(
+        "node \(other) is about to restart; if that was interrupted, restart it first", isForGood: false)
     }
     if let obstacle { throw obstacle }
   }

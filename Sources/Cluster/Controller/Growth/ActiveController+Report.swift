@@ -44,15 +44,20 @@ extension ActiveController {
     if isDraining, let id = balancer.stranded, let topic = image.topic(id.topic) {
       obstacle = "no running broker in a suitable rack has room for \(topic.name)-\(id.partition)"
     }
+    let leaving = image.standings.filter { $0.value == .draining }.keys.sorted().flatMap(image.partitions(on:))
+    if let id = leaving.first(where: { image.partition($0)?.hasLeader == false }), let topic = image.topic(id.topic) {
+      obstacle = "\(topic.name)-\(id.partition) has no leader from which to copy it"
+    }
     if isMoving { return ("moving", obstacle) }
     if isDraining { return (obstacle.isEmpty ? "planning" : "waiting", obstacle) }
     guard isBalancingOn else { return ("off", "") }
-    guard now >= balancer.checkAt else { return ("balanced", "") }
+    guard now >= balancer.checkAt || now < balancer.heldUntil else { return ("balanced", "") }
     return obstacleToBalancing(at: now).map { ("waiting", $0) } ?? ("planning", "")
   }
 
   private func reportedNodes() -> [ClusterReport.Node] {
     let ids = Set(image.brokers.keys).union(image.controllers.keys).union(image.standings.keys).union(quorum.voters)
+      .union(image.partitionsByBroker.keys)
     var nodes = ids.sorted().map(reportedNode)
     let places = Dictionary(uniqueKeysWithValues: zip(nodes.map { BrokerID($0.id) }, 0...))
     for topic in image.topics.values {

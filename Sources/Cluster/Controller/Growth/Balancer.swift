@@ -49,14 +49,16 @@ struct Balancer: Sendable {
   }
 
   /// Reads some partitions into the model, or plans a little. Returns true once `waiting` has the result.
-  mutating func continuePlanning(_ image: MetadataImage, _ loads: ClusterLoads, random: inout RandomSource) -> Bool {
+  mutating func continuePlanning(
+    _ image: MetadataImage, _ loads: ClusterLoads, at now: Instant, random: inout RandomSource
+  ) -> Bool {
     switch planning.take() {
     case nil: return false
     case .reading(var placement, var topics, let lastStep):
       let limit = placement.partitions.count + 2000
       let indexes = Dictionary(uniqueKeysWithValues: zip(placement.brokers.map(\.id), 0...))
       while placement.partitions.count < limit, let id = topics.popFirst() {
-        if let topic = image.topic(id) { Self.read(topic, into: &placement, indexes, image, loads, &random) }
+        if let topic = image.topic(id) { Self.read(topic, into: &placement, indexes, image, loads, now, &random) }
       }
       planning =
         topics.isEmpty
@@ -75,12 +77,19 @@ struct Balancer: Sendable {
 
   mutating func beginPlanning(upTo lastStep: BalancePlanner.Step, _ image: MetadataImage, _ loads: ClusterLoads) {
     let registered = image.sortedBrokers
-    let brokers = registered.enumerated().map { index, broker in
+    var brokers = registered.enumerated().map { index, broker in
       let disk = loads.disks[broker.id]
       return Placement.Broker(
         id: broker.id, rack: broker.rack == nil ? index : registered.firstIndex { $0.rack == broker.rack } ?? index,
         isRetiring: image.isRetiring(broker.id), takesReplicas: broker.isActive && image.takesReplicas(broker.id),
         diskBytes: Double(disk?.total ?? 0), usedBytes: Double(disk.map { $0.total - $0.free } ?? 0))
+    }
+    // Kafka's tool unregisters a dead broker, and leaves its replicas to it.
+    let unregistered = image.partitionsByBroker.keys.filter { image.brokers[$0] == nil && image.isRetiring($0) }
+    for id in unregistered.sorted() {
+      brokers.append(
+        Placement.Broker(
+          id: id, rack: brokers.count, isRetiring: true, takesReplicas: false, diskBytes: 0, usedBytes: 0))
     }
     planning = .reading(Placement(brokers), topics: image.topics.keys.sorted()[...], upTo: lastStep)
     evensOut = lastStep != .drains
@@ -92,17 +101,17 @@ struct Balancer: Sendable {
 
   private static func read(
     _ topic: TopicRegistration, into placement: inout Placement, _ indexes: [BrokerID: Int], _ image: MetadataImage,
-    _ loads: ClusterLoads, _ random: inout RandomSource
+    _ loads: ClusterLoads, _ now: Instant, _ random: inout RandomSource
   ) {
     let isPinned = isPinned(topic.name, in: image)
     for (number, partition) in topic.partitions.enumerated() {
       let id = TopicIDPartition(topic.id, PartitionID(Int32(truncatingIfNeeded: number)))
       let replicas = partition.targetReplicas.compactMap { indexes[$0] }
       guard !replicas.isEmpty else { continue }
-      let load = loads.partitions[id] ?? (0, 0)
+      let load = loads.partitions[id] ?? ClusterLoads.Load(at: now)
       placement.partitions.append(
         Placement.Partition(
-          id: id, bytes: Double(load.bytes), weight: Weight(1, Double(load.bytes), Double(load.bytesPerSecond)),
+          id: id, bytes: Double(load.bytes), weight: Weight(1, Double(load.bytes), load.usualRate(at: now)),
           original: replicas, replicas: replicas,
           canMove: partition.hasLeader && !partition.isReassigning && replicas.count == partition.replicas.count,
           isPinned: isPinned, lot: random.next()))

@@ -8,8 +8,8 @@ struct LoadMeter {
   private var bytesPerSecond = 0.0
   private var told: (bytes: Int64, bytesPerSecond: Int64, isLeader: Bool) = (0, 0, false)
 
-  /// The rate is a mean over about so many seconds.
-  private static let memory = 20.0
+  /// The rate is a mean over about so many seconds. They are few, so that a new replica soon agrees with the others.
+  private static let memory = 3.0
 
   mutating func measure(after seconds: Double) {
     bytesPerSecond += (Double(written) / seconds - bytesPerSecond) * min(1, seconds / Self.memory)

@@ -52,7 +52,9 @@ package struct JoiningNode {
     settings.host = host ?? OwnAddress.toward(seed) ?? OwnAddress.name
     let authority = settings.needsCertificate ? try trustedAuthority() : nil
     var id = id
-    if authority != nil, let certificate { (id, settings.host) = try identity(in: certificate, address: settings.host) }
+    if let authority, let certificate {
+      (id, settings.host) = try identity(in: certificate, address: settings.host, authority: authority.file)
+    }
     _ = try settings.text()
 
     settings.id = try await admin.reserveID(id)
@@ -93,14 +95,17 @@ package struct JoiningNode {
     else {
       throw ClusterError(
         .notPossible,
-        "the node needs a certificate. Where authority.key is, run `\(Shell.command("certificates HOST --first-node ID"))` "
-          + "with an id that the cluster never had. Then add: --certificate node-ID.pem")
+        "the node needs a certificate. In the folder with authority.key, run "
+          + "`\(Shell.command("certificates HOST --first-node ID --directory ."))` with an id that the cluster never had. "
+          + "Then add: --certificate node-ID.pem")
     }
     return (file, issuer)
   }
 
   /// The node's id and host according to its certificate.
-  private func identity(in file: String, address: String) throws(ClusterError) -> (id: Int32?, host: String) {
+  private func identity(in file: String, address: String, authority: String) throws(ClusterError) -> (
+    id: Int32?, host: String
+  ) {
     guard let text = LocalFiles.read(file) else { throw .system("cannot read \(file)") }
     let hosts = host.map { [$0] } ?? [OwnAddress.name, address]
     let names: CertificateNames
@@ -108,6 +113,9 @@ package struct JoiningNode {
       throw ClusterError(.environment, "\(file) must have a certificate in PEM: \(error)")
     }
     guard text.contains("PRIVATE KEY") else { throw ClusterError(.environment, "\(file) lacks the private key") }
+    guard (try? CertificateNames.isSigned(text, byOneOf: LocalFiles.read(authority) ?? "")) == true else {
+      throw ClusterError(.environment, "\(file) was not issued by the cluster's authority, \(authority)")
+    }
     guard let valid = names.hosts.first else {
       throw ClusterError(
         .environment, "\(file) is not valid for \(hosts.joined(separator: " or ")). Name one of its hosts with --host")

@@ -73,7 +73,7 @@ struct NodeRestart {
     }
     try await commands.wait(atMost: limit) { report in
       guard present(in: report)?.incarnation == node.incarnation else { return nil }
-      if let reason = try await obstacle(to: node, onlyChecks: script != nil) {
+      if let reason = try await obstacle(to: node, onlyChecks: false) {
         return "\(name) cannot stop yet: \(reason)."
       }
       if let script { try await execute(script, for: node) }
@@ -86,11 +86,12 @@ struct NodeRestart {
     }
   }
 
-  /// Why the node must wait. Nil if it may restart; unless `onlyChecks`, it then does.
+  /// Why the node must wait. Nil if it may restart; unless `onlyChecks`, it is then its turn.
   private func obstacle(to node: ClusterReport.Node, onlyChecks: Bool) async throws -> String? {
     do throws(BrokerError) {
       try await commands.admin.despiteCanary { () throws(BrokerError) in
-        try await commands.admin.restart(node, allowsOutage: allowsOutage, onlyChecks: onlyChecks)
+        try await commands.admin.restart(
+          node, isExternal: script != nil, allowsOutage: allowsOutage, onlyChecks: onlyChecks)
       }
       return nil
     } catch {
@@ -113,6 +114,7 @@ struct NodeRestart {
     let process = try ChildProcess(ChildProcess.Command("/bin/sh", ["-c", line], outputFile: "/dev/stderr"))
     let exit = try await process.ended(within: limit)
     guard exit == .code(0) else {
+      try? await commands.admin.alter([(NodeSettings.restart.name, nil)])
       throw ClusterError(
         .environment, "`\(line)` \(exit.map { "failed: \($0)" } ?? "did not end"). No other node was touched")
     }

@@ -49,10 +49,13 @@ final class GrowthWorkload {
 
   func disturb() {
     lookAfterLostMachine()
-    let index = storm.anyPresent()
+    let order = Int.random(in: 0..<12, using: &storm.chance)
+    // A loss is hardest while replicas move to that machine.
+    let targets = image.reassigning.sorted().flatMap { image.partition($0)?.addingReplicas ?? [] }
+    let index = (order == 5 ? storm.present.first { targets.contains(id($0)) } : nil) ?? storm.anyPresent()
     // A quorum of three or more survives the faults.
     let maySpareVote = !voters.contains(id(index)) || voters.count { !image.isRetiring($0) } > 3
-    switch Int.random(in: 0..<12, using: &storm.chance) {
+    switch order {
     case 0, 1, 2:
       let next = (NodeCluster.nodeCount..<storm.cluster.hosts.count - 1).first {
         !storm.present.contains($0) && !gone.contains($0)
