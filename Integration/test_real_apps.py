@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import re
 import subprocess
 import time
 import urllib.parse
@@ -110,11 +111,31 @@ def test_an_offline_phone_catches_up(app):
     ]
     app.send("post", 21, text="landed")
     app.send("unfollow", 21, target_id=22)
+    stream = Stream(app, "/v1/stream?user=21&type=post")
     for _ in range(3):
         app.note(app.post(*waiting))
     posts = app.read("users", 21, "timeline")["posts"]
     assert [post["text"] for post in posts] == ["landed", "on the plane"] and posts[1]["time"] == int(then * 1000)
     assert app.read("users", 21, "following")["following"] == []
+    app.send("post", 21, text="home")
+    seen = [stream.next()[1]["event"]["text"]]
+    while seen[-1] != "home":
+        seen.append(stream.next()[1]["event"]["text"])
+    stream.close()
+    assert seen.count("on the plane") == 1
+
+
+def test_a_stream_from_a_region_with_more_records_gets_a_gap_and_goes_on(app):
+    stream = Stream(app, "/v1/stream?user=23")
+    app.send("post", 23, text="before")
+    stream.next()
+    stream.close()
+    ahead = re.sub(r"\d+", lambda number: str(int(number[0]) + 500), stream.id)
+    stream = Stream(app, "/v1/stream?user=23", ahead)
+    assert stream.next()[0] == "gap"
+    app.send("post", 23, text="after")
+    assert stream.next()[1]["event"]["text"] == "after"
+    stream.close()
 
 
 def test_a_share_of_a_share_counts_for_the_post(app):
@@ -185,7 +206,11 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
         first.stdin.flush()
         until(lambda: app.texts("search", q="#past"), 30, "a part is imported")
         first.kill()
-    ended = app.command("import", scratch / "likes.jsonl", scratch / "posts.csv", "-o", "json")
+    (scratch / "comments.csv").touch()
+    files = [scratch / name for name in ("likes.jsonl", "comments.csv", "posts.csv")]
+    ended = app.command("import", *files, "-o", "json")
+    assert "comments.csv: it is empty" in ended.stderr.decode()
+    assert app.read("posts", count + 1, status=404)
     report = json.loads(ended.stdout)
     assert (ended.returncode, report["stored"], report["rejected"], report["searchable"]) == (1, count + 9, 1, True)
     assert f"posts.csv: line {count + 3}: created_at: “never”" in ended.stderr.decode()

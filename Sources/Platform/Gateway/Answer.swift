@@ -47,7 +47,10 @@ extension Question {
   }
 
   private static func missing(_ reference: PostReference) -> Refusal {
-    guard case .app = reference else { return Refusal(404, "not_found", "there is no such post, or it was deleted") }
+    // Programs expect 400 for a text that is no post's id. Most apps' ids are numbers or UUIDs.
+    guard case .app(let text) = reference, !text.allSatisfy(\.isNumber), text.utf8.count != 36 else {
+      return Refusal(404, "not_found", "there is no such post, or it was deleted")
+    }
     return .invalid("post", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post")
   }
 }

@@ -43,6 +43,13 @@ struct Batch {
     }
   }
 
+  /// For when the results cannot be read. Shares are then written as they came, but an app's own id means nothing yet.
+  mutating func putOffImportedPosts() {
+    for case (let number, .app) in references {
+      entries[number].result = .failure(.notReady("imported posts cannot be looked up now; send this again later"))
+    }
+  }
+
   /// Makes the events name these posts instead, and checks them again.
   mutating func resolve(_ originals: [PostReference: PostID], _ check: EventCheck) {
     for (number, reference) in references {

@@ -24,6 +24,7 @@ struct GatewayMetrics: Sendable {
   var writing: Writing?
   /// What the probe has found.
   var writesFail = false
+  var standsBy = false
   var stale: Set<Sink> = []
   var streaming: Streaming?
   var answers: [Sink: Int] = [:]
@@ -40,6 +41,8 @@ struct GatewayMetrics: Sendable {
     var page = PrometheusWriter(reserving: 16 << 10)
     page.metric("streamsocial_gateway_ready", .gauge, "Whether writes through the gateway succeed.")
     page.sample(writing == nil || writesFail ? 0 : 1)
+    page.metric("streamsocial_gateway_standby", .gauge, "1 while writes are refused because the topics are a mirror's.")
+    page.sample(standsBy ? 1 : 0)
     if let writing { write(writing, now, to: &page) }
     if let streaming { write(streaming, to: &page) }
     page.metric("streamsocial_gateway_answers_total", .counter, "Requests that were answered from a consumer's results.")

@@ -80,6 +80,7 @@ final class GatewayService: @unchecked Sendable {
         case .read(let entry):
           answers.freshness.saw(streams.partitions.names[entry.partition], entry.next - 1, at: now)
           if entry.type == .accountDeleted { facts.noteDeletion(of: entry.user) }
+          if let share = entry.post, let post = entry.shared { facts.noteShare(share, of: post) }
         }
       }
       streams.take(events)
@@ -197,6 +198,7 @@ final class GatewayService: @unchecked Sendable {
       .init(streams: $0.count, replays: $0.replayCount, sent: $0.sent, ringBytes: $0.ring.bytes)
     }
     metrics.writesFail = writeTrouble != nil
+    metrics.standsBy = writeTrouble?.contains(ErrorCode.policyViolation.name) == true
     metrics.stale = Set(Sink.allCases.filter { !probe.core.results(of: $0).isCurrent })
     metrics.answers = answers.answered
     metrics.failures = answers.failures

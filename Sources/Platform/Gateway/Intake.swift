@@ -117,7 +117,8 @@ final class Intake {
     eventsUnderWay += batch.entries.count
     bytesUnderWay += body.count
     guard !batch.references.isEmpty else { return accept(batch, began: began, responder) }
-    facts.findOriginals(Set(batch.references.values)) { [self] originals in
+    facts.findOriginals(Set(batch.references.values)) { [self] originals, areRead in
+      if !areRead { batch.putOffImportedPosts() }
       batch.resolve(originals, check(caller, at: batch.timestamp))
       accept(batch, began: began, responder)
     }

@@ -13,7 +13,7 @@ final class KnownFacts: @unchecked Sendable {
   /// Users who have deleted their accounts.
   private(set) var gone: Set<UserID> = []
   private var needsDeletions = true
-  /// The posts of the last shares that this gateway has accepted, in two generations.
+  /// The posts of the last shares that any gateway has accepted, in two generations.
   private var shared: [PostID: PostID] = [:]
   private var sharedBefore: [PostID: PostID] = [:]
 
@@ -23,15 +23,16 @@ final class KnownFacts: @unchecked Sendable {
     loadDeletions()
   }
 
-  /// Call it regularly, because the results may be unreadable at the start.
+  /// Call it regularly, because the results may be unreadable or incomplete at the start.
   func loadDeletions() {
     guard needsDeletions else { return }
     needsDeletions = false
     loop.offload { [reader] in
-      try? reader.allGone()
-    } then: { [self] in
-      needsDeletions = $0 == nil
-      gone.formUnion($0 ?? [])
+      let actions = (try? reader.progress(of: .timeline))?.filter { $0.key.topic == .userActions } ?? [:]
+      return (actions.first?.value.partitions == Int64(actions.count), try? reader.allGone())
+    } then: { [self] isComplete, users in
+      needsDeletions = !isComplete || users == nil
+      gone.formUnion(users ?? [])
     }
   }
 
@@ -42,16 +43,18 @@ final class KnownFacts: @unchecked Sendable {
     shared[share] = post
   }
 
-  /// Finds the posts that references stand for. If the results cannot be read, events are written as they came.
-  func findOriginals(_ references: Set<PostReference>, then done: @escaping ([PostReference: PostID]) -> Void) {
+  /// Finds the posts that references stand for. `done` also learns whether the results could be read.
+  func findOriginals(
+    _ references: Set<PostReference>, then done: @escaping ([PostReference: PostID], _ areRead: Bool) -> Void
+  ) {
     loop.offload { [reader] in
-      (try? reader.originals(references)) ?? [:]
+      try? reader.originals(references)
     } then: { [self] found in
-      var originals = found
+      var originals = found ?? [:]
       for case .id(let id) in references {
         if let post = shared[id] ?? sharedBefore[id] { originals[.id(id)] = post }
       }
-      done(originals)
+      done(originals, found != nil)
     }
   }
 }

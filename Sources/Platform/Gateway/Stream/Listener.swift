@@ -1,4 +1,5 @@
 import Sinks
+import Social
 
 /// One stream: its position in the ring, and the unsent rest of an event.
 final class Listener {
@@ -13,6 +14,7 @@ final class Listener {
   private var sent = 0
   /// The number of events that were sent.
   private(set) var events = 0
+  private var recent: (new: Set<EventID>, old: Set<EventID>) = ([], [])
 
   /// Nil if ids are the positions themselves. It returns nil until the position has an id.
   var shortID: ((StreamPosition) -> String?)?
@@ -59,9 +61,15 @@ final class Listener {
     // The stream has already seen it, perhaps at another gateway, where the order of partitions was different.
     guard entry.next > position.next[entry.partition] else { return false }
     position.next[entry.partition] = entry.next
-    guard filter.takes(entry) else { return false }
+    guard filter.takes(entry), entry.id.map(isFirst) ?? true else { return false }
     events += 1
     return send(entry.lines)
+  }
+
+  /// A client's retry may store an event again.
+  private func isFirst(_ id: EventID) -> Bool {
+    if recent.new.count == 500 { recent = (new: [], old: recent.new) }
+    return !recent.old.contains(id) && recent.new.insert(id).inserted
   }
 
   func resume() {
@@ -76,9 +84,11 @@ final class Listener {
     let id = shortID?(position)
     unnamed = shortID != nil && id == nil ? lines : nil
     guard !isStalled else { return false }
-    waiting.append(contentsOf: "id: ".utf8)
-    if let id { waiting.append(contentsOf: id.utf8) } else { position.write(partitions, to: &waiting) }
-    waiting.append(0x0a)
+    if id != "" {
+      waiting.append(contentsOf: "id: ".utf8)
+      if let id { waiting.append(contentsOf: id.utf8) } else { position.write(partitions, to: &waiting) }
+      waiting.append(0x0a)
+    }
     waiting.append(contentsOf: lines)
     return true
   }

@@ -6,12 +6,14 @@ import Social
 
 /// A record for streams: the values for filters, and the lines to send.
 ///
-/// A record is decoded only when a stream needs it, because most are never needed. Deletions are decoded at once.
+/// A record is decoded only when a stream needs it, because most are never needed. Deletions and shares are decoded
+/// at once, for `KnownFacts`.
 struct StreamEntry: Sendable {
   /// The partition's number.
   var partition: Int
   /// The offset after this record.
   var next: Int64
+  var id: EventID?
   var type = EventType.post
   /// The acting user.
   var user = UserID.nobody
@@ -23,6 +25,8 @@ struct StreamEntry: Sendable {
   var mentions: [String] = []
   /// The post, comment or share that it creates, edits or deletes.
   var post: PostID?
+  /// The post that it shares.
+  var shared: PostID?
   /// True if this entry stands for records that can no longer be read.
   var isGap = false
   /// The lines of a server-sent event without its id, and an empty line. Empty if the record is not a valid event, or is
@@ -46,21 +50,19 @@ struct StreamEntry: Sendable {
     let value = record.value ?? []
     self.record = (value, name, partitions)
     stamp = record.timestamp
-    if Self.mayDelete(value) { decode() }
+    if Self.mayDeleteOrShare(value) { decode() }
   }
 
-  /// Whether a record may delete a post or an account. JSON can also have a letter as `\u0064`.
-  private static func mayDelete(_ value: [UInt8]) -> Bool {
-    var rest = value[...]
-    while let start = rest.firstIndex(where: { $0 == UInt8(ascii: "d") || $0 == UInt8(ascii: "\\") }) {
-      rest = rest[start...]
-      if signs.contains(where: { rest.starts(with: $0) }) { return true }
-      rest = rest.dropFirst()
+  /// JSON can also have a letter as `\u0064`.
+  private static func mayDeleteOrShare(_ value: [UInt8]) -> Bool {
+    value.withUnsafeBytes { bytes in
+      bytes.indices.dropLast(3).contains { start in
+        // The four bytes `dele`, `hare` and `\u00`.
+        let word = UInt32(bigEndian: bytes.loadUnaligned(fromByteOffset: start, as: UInt32.self))
+        return word == 0x6465_6c65 || word == 0x6861_7265 || word == 0x5c75_3030
+      }
     }
-    return false
   }
-
-  private static let signs = ["delete", "\\u006", "\\u007"].map { Array($0.utf8) }
 
   mutating func decode() {
     guard let (value, name, partitions) = record else { return }
@@ -68,10 +70,11 @@ struct StreamEntry: Sendable {
     guard let event = try? Event(json: value), event.topic == name.topic else { return }
     // Consumers set an action aside that is not in its user's partition.
     guard name.topic != .userActions || event.user.partition(of: partitions) == name.partition else { return }
-    type = event.type
+    (id, type) = (event.id, event.type)
     user = event.user
     other = event.other ?? .nobody
     post = Self.post(event)
+    if case .share(let original) = event.action { shared = original }
     stamp = event.stamp(arrival: stamp)
     if event.isImported { return }
     if let text = event.writing?.text { mentions = Entity.mentions(in: text).map(\.key) }

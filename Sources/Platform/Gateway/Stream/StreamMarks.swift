@@ -1,6 +1,7 @@
 import EventLoop
 import JSON
 import KafkaClient
+import Primitives
 import Sinks
 import Social
 
@@ -11,7 +12,7 @@ import Social
 final class StreamMarks: @unchecked Sendable {
   enum Reading: Sendable {
     case position(StreamPosition)
-    /// The log no longer has the mark.
+    /// The log no longer has the mark, or only another region has it.
     case expired
     case invalid
     case unreachable
@@ -32,6 +33,8 @@ final class StreamMarks: @unchecked Sendable {
   /// This gateway's, the newest first.
   private var own: [(mark: StreamMark, time: Int64)] = []
   private var writing: StreamPosition?
+  /// The region stands by, so no mark can be written.
+  private var isRefused = false
   /// Marks that were read from the log, and those that are being read. After a gateway's death, its clients name few.
   private var others: [Int64: StreamMark] = [:]
   private var reading: [Int64: [(String, (Reading) -> Void)]] = [:]
@@ -40,13 +43,13 @@ final class StreamMarks: @unchecked Sendable {
     (self.loop, self.producer, self.bootstrapServers, self.partitions) = (loop, producer, bootstrapServers, partitions)
   }
 
-  /// Nil if the position needs a new mark. Ask again when `take` has returned true.
+  /// Nil if the position needs a new mark. Ask again when `take` has returned true. Empty if it cannot get one.
   func id(of position: StreamPosition) -> String? {
     let now = EventLoop.wallClockMilliseconds
     for (mark, time) in own.prefix(8) where now - time < Self.lifetimeMilliseconds {
       if let id = mark.id(of: position) { return id }
     }
-    guard writing == nil else { return nil }
+    guard writing == nil else { return isRefused ? "" : nil }
     var random = SystemRandomNumberGenerator()
     var value = Array(#"{"id":"\#(EventID(milliseconds: now, using: &random))","type":"stream_mark","position":""#.utf8)
     position.write(partitions, to: &value)
@@ -57,14 +60,15 @@ final class StreamMarks: @unchecked Sendable {
         number: Self.number)
     }
     if isQueued == true { writing = position }
-    return nil
+    return isRefused ? "" : nil
   }
 
-  /// True if the reports say that a mark was stored.
+  /// True if the reports say that a mark was stored, or that none can be.
   func take(_ reports: [DeliveryReport]) -> Bool {
     guard let position = writing, let report = reports.first(where: { $0.number == Self.number }) else { return false }
     writing = nil
-    guard report.error == 0 else { return false }
+    isRefused = report.error == ErrorCode.policyViolation.rawValue
+    guard report.error == 0 else { return isRefused }
     let mark = StreamMark(offset: report.offset, position: position)
     own = [(mark, EventLoop.wallClockMilliseconds)] + own.prefix(Self.keptCount - 1)
     return true
@@ -98,14 +102,14 @@ final class StreamMarks: @unchecked Sendable {
         SocialTopic.systemEvents.nameInCluster, servers: bootstrapServers, clientID: "streamsocial-gateway",
         patience: .init(silence: .seconds(1), recovery: .seconds(5)))
       if try await offset < topic.offset(of: 0, at: .earliest) ?? 0 { return .expired }
-      if try await offset >= topic.offset(of: 0, at: .latest) ?? 0 { return .invalid }
+      if try await offset >= topic.offset(of: 0, at: .latest) ?? 0 { return .expired }
       var text: String?
       _ = try await topic.read(0, from: offset, maxBytes: 1 << 20).records(at: offset..<offset + 1) { record, _ in
         let json = try? JSON(parsing: String(decoding: record.value ?? .init(start: nil, count: 0), as: UTF8.self))
         if json?["type"]?.string == "stream_mark" { text = json?["position"]?.string }
         return true
       }
-      return text.flatMap { StreamPosition($0, partitions) }.map(Reading.position) ?? .invalid
+      return text.flatMap { StreamPosition($0, partitions) }.map(Reading.position) ?? .expired
     } catch { return .unreachable }
   }
 }

@@ -2,6 +2,7 @@ import Database
 import EventLoop
 import HTTPServer
 import KafkaClient
+import Primitives
 import Sinks
 import Social
 
@@ -35,9 +36,6 @@ final class Streams: @unchecked Sendable {
   private static let maximumReplays = 4
   /// The largest size of records from the log that wait for a stream.
   private static let replayBytes = 256 << 10
-  /// A position that is further ahead of the log than this belongs to another log. It can be slightly ahead if it is
-  /// from another gateway.
-  private static let maximumLead: Int64 = 100_000
 
   init(_ loop: EventLoop, _ reader: SocialReader, _ producer: Producer, bootstrapServers: String, _ partitions: PartitionNumbers) {
     self.loop = loop
@@ -64,16 +62,32 @@ final class Streams: @unchecked Sendable {
       let filter = try StreamFilter(request, caller)
       guard let end = ring.position else { throw .notReady("some partitions of the log have not been read yet") }
       guard let text = request.lastEventID, !text.isEmpty else { return prepare(filter, end, responder) }
-      if let position = StreamPosition(text, partitions) { return prepare(filter, position, responder) }
+      if let position = StreamPosition(text, partitions) { return check(filter, position, responder) }
       marks.read(text) { [self] reading in
         switch reading {
-        case .position(let position): prepare(filter, position, responder)
+        case .position(let position): check(filter, position, responder)
         case .expired: prepare(filter, end, hasGap: true, responder)
         case .invalid: responder.respond(Refusal.invalid("Last-Event-ID", "must be the id of an event of this stream").response)
         case .unreachable: responder.respond(Refusal.notReady("the stream's position cannot be read now").response)
         }
       }
     } catch { responder.respond(error.response) }
+  }
+
+  /// A position that is ahead of the ring is from a faster gateway. One that is ahead of the log is from a region whose
+  /// last records are not here.
+  private func check(_ filter: StreamFilter, _ position: StreamPosition, _ responder: HTTPResponder) {
+    let ahead = position.next.indices.filter { position.next[$0] > ring.next[$0] ?? .max }
+    guard !ahead.isEmpty else { return prepare(filter, position, responder) }
+    let places = ahead.map { partitions.names[$0] }.map { TopicPartition($0.topic.nameInCluster, PartitionID($0.partition)) }
+    Task.detached { [self] in
+      let ends = try? await Admin.connect(to: bootstrapServers).offsets(of: places, at: .latest, timeout: .seconds(2))
+      loop.submit { [self] in
+        var possible = position
+        for (number, place) in zip(ahead, places) { possible.next[number] = min(position.next[number], ends?[place] ?? .max) }
+        prepare(filter, possible, hasGap: possible.next != position.next, responder)
+      }
+    }
   }
 
   private func prepare(_ filter: StreamFilter, _ position: StreamPosition, hasGap: Bool = false, _ responder: HTTPResponder) {
@@ -109,9 +123,6 @@ final class Streams: @unchecked Sendable {
     let listener = Listener(filter, partitions, at: position)
     if partitions.count > StreamMarks.plainCount { listener.shortID = { [marks] in marks.id(of: $0) } }
     let id = ObjectIdentifier(listener)
-    for (partition, offset) in position.next.enumerated() {
-      if let end = ring.next[partition], offset > end + Self.maximumLead { listener.moveBack(partition, to: end) }
-    }
     if hasGap { listener.sayGap() }
     open[id] = (listener, stream)
     stream.next = { [unowned self, unowned listener] space in write(listener, to: space) }
