@@ -6,6 +6,7 @@ import json
 import os
 import signal
 import subprocess
+import time
 
 import pytest
 
@@ -49,6 +50,7 @@ def machines(start):
     """A platform with SQLite that has a past, and two machines with the database that start beside it."""
     files = start(0, database="")
     files.posts = society.live(files.gateway, 600, seed=1)
+    files.gateway.post({"type": "account_deleted", "user_id": "long gone"})
     both = [start(1), start(2)]
     both[0].wait_until_current()
     return files, *both
@@ -82,6 +84,11 @@ def test_both_stores_give_the_same_answers(machines):
     until(lambda: recommendations(one) == recommendations(files), 90, "both have trained on all events", every=0.5)
     assert "because" in json.dumps(recommendations(one))
     files.down()
+
+
+def test_a_gateway_that_starts_before_its_results_learns_of_old_deletions(machines):
+    event = {"type": "post", "user_id": "long gone", "text": "back"}
+    machines[1].gateway.post(event, status=403)
 
 
 def test_any_gateway_shows_what_another_has_written(machines):
@@ -200,6 +207,12 @@ def test_lost_commits_are_repeated_from_the_log(machines, primary, stack, port):
             in two.gateway.get("/v1/users/7/timeline?after=user-actions-0@99999", 503)["error"]["message"]
         )
         post(two, "meanwhile")
+        two.gateway.post({"type": "like", "user_id": 7, "post_id": "imported-1"}, status=503)
+        # Without results, only the log tells one gateway of the other's share.
+        original = post(one, "passed on")["post_id"]
+        shared = one.gateway.post({"type": "share", "user_id": 8, "post_id": original})["post_id"]
+        time.sleep(1)
+        two.gateway.post({"type": "share", "user_id": 9, "post_id": shared})
     finally:
         for process in frozen:
             os.kill(process, signal.SIGKILL)
@@ -207,6 +220,7 @@ def test_lost_commits_are_repeated_from_the_log(machines, primary, stack, port):
     until(lambda: finds(two, "lost") == [], 10, "the standby answers with what it has")
     standby.promote()
     until(lambda: len(finds(one, "lost") or []) == 9 and finds(one, "meanwhile"), 30, "the consumers repeat the posts")
+    until(lambda: one.gateway.ask("GET", f"/v1/posts/{original}")[2].get("post", {}).get("shares") == 2, 30, "2 shares")
     one.verify()
 
 

@@ -31,7 +31,8 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
     // libpq would take a part of such a password for the host or the database, which messages name. And its own
     // message about a wrong address quotes the address.
     let afterLogin = text.dropFirst(scheme.count).drop { $0 != "@" && $0 != "/" }.dropFirst()
-    guard !afterLogin.contains("@"), let given = Self.parse(text) else {
+    let endsInOption = text.contains("@") && text.prefix { $0 != "@" }.contains("password=")
+    guard !afterLogin.contains("@"), !endsInOption, let given = Self.parse(text) else {
       throw .refused(
         "the address cannot be read. It has the form \(Self.form), and only options of libpq may follow. "
           + "In a name or password, write @ as %40, / as %2F, % as %25 and a space as %20")

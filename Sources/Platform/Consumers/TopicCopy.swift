@@ -19,6 +19,8 @@ public struct TopicCopy {
   private struct Source {
     /// The offset to read next, and the one at which this round ends.
     var range: Range<Int64>
+    /// Where the log ended when the round began.
+    var end: Int64 = 0
     var records: ArraySlice<TopicWriter.Record> = []
   }
 
@@ -38,6 +40,9 @@ public struct TopicCopy {
   public private(set) var (written, read) = (0, 0)
   /// The offsets that the present round still has to read.
   public var remaining: Int { sources.reduce(0) { $0 + $1.range.count } }
+
+  /// Whether an open transaction has kept the last round from its end.
+  public var isHeldBack: Bool { sources.contains { $0.range.upperBound < $0.end } }
 
   /// Reads the whole new topic. `counts` are those of the new topics.
   public init(_ topic: SocialTopic, to prefix: String, _ counts: PartitionCounts, servers: String) async throws {
@@ -68,6 +73,7 @@ public struct TopicCopy {
     for (number, log) in try await logs(of: reader.topic).enumerated() {
       let start = max(sources[number].range.lowerBound, log.lowerBound)
       sources[number].range = start..<max(start, log.upperBound)
+      sources[number].end = log.upperBound
       if let next = try await next(of: number) { order.insert(next) }
     }
     var (batch, bytes) = ([TopicWriter.Record](), 0)

@@ -20,8 +20,9 @@ enum Repartition {
     "repartition", summary: "Copy the platform's events to new topics with more partitions, while it runs",
     discussion: """
       Start a second platform with --topic-prefix and another --data-dir. When it has caught up, send the users to it, and
-      stop the old one. This command copies new events until the old topics have been silent for 12 s. After an
-      interruption, run it again: nothing is copied twice. Do not run two of it at once.
+      stop the old one. This command copies new events until the old topics have been silent for 12 s. An outage
+      looks the same, so run it again with --once before you delete them. Nothing is copied twice, also after an
+      interruption. Do not run two of it at once.
       """,
     options: [partitions.spec, prefix.spec, once.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec]
       + SharedOptions.platform,
@@ -83,8 +84,10 @@ enum Repartition {
         caughtUp()
       }
       let read = copies.reduce(0) { $0 + $1.read }
-      if news?.read != read { news = (read, .now) }
-      if once || news.map({ begun - $0.at >= silence }) == true { return }
+      let isHeldBack = copies.contains(where: \.isHeldBack)
+      if isHeldBack { line.show("Waiting for the end of an open transaction") }
+      if news?.read != read || isHeldBack { news = (read, .now) }
+      if once && !isHeldBack || news.map({ begun - $0.at >= silence }) == true { return }
       try await Task.sleep(for: .milliseconds(200))
     }
   }

@@ -96,4 +96,5 @@ import Testing
     try PostgresStore(address: "postgresql://ada:secret@/x?host=/missing").generations()
   }
   #expect(error?.isAway == true && error?.description.contains("secret") == false)
+  #expect(throws: DatabaseError.self) { try PostgresAddress("postgresql://db1?user=ada&password=se@cret") }
 }

@@ -170,10 +170,21 @@ public final class PostgresWriter: ResultWriter {
       }
     }
     guard !together.isEmpty else { return outcomes }
-    let lost = Result { () throws(DatabaseError) in Set(try write(together)) }
+    let lost = Result { () throws(DatabaseError) in Set(try writeInParts(together)) }
     if lost == .success([]) { return outcomes }
     for (partition, _) in together { outcomes[partition] = lost.map { $0.contains(partition) ? .fenced : .readAgain } }
     return outcomes
+  }
+
+  /// A row that changes again and again in one transaction gets slower each time, because its old versions stay. All
+  /// changes of a user's rows are in one partition, so no transaction gets very many records of one.
+  private func writeInParts(_ work: [(PartitionName, ArraySlice<LogRecord>)]) throws(DatabaseError) -> [PartitionName] {
+    var (rest, lost) = (work, [PartitionName]())
+    while !rest.isEmpty, lost.isEmpty {
+      lost = try write(rest.map { ($0, $1.prefix(1000)) })
+      rest = rest.map { ($0, $1.dropFirst(1000)) }.filter { !$1.isEmpty }
+    }
+    return lost
   }
 
   /// Writes results and offsets in one transaction. If some claims no longer hold, it writes nothing and returns them.
