@@ -92,6 +92,7 @@ def test_a_mirror_keeps_bytes_offsets_and_settings_while_nodes_die(start: Start)
     await_equal_logs(east, west, "latest", 2)
     until(lambda: "123456789" in at(west, "topics", "describe", "latest"), 30, "the setting is copied")
     assert write(west, "posts", [b"refused"]) == [POLICY_VIOLATION]
+    assert write(west, "unborn", [b"refused"], **{"message.timeout.ms": 1500}) != []
     everything = read_committed(west.bootstrap, "posts")
     assert everything == read_committed(east.bootstrap, "posts")
     assert b"commits: True" in everything and b"commits: False" not in everything
@@ -136,6 +137,46 @@ def test_a_mirror_stops_instead_of_losing_records(start: Start, folder: pathlib.
     assert read_committed(west.bootstrap, "overtaken", [0]) == [b"second-2"]
 
 
+def test_compacted_logs_are_copied_and_missed_tombstones_are_not_forgotten(start: Start, folder: pathlib.Path) -> None:
+    east, west = start("east", properties=("log.cleaner.backoff.ms=200",)), start("west")
+    eager = ["cleanup.policy=compact", "segment.ms=100", "min.cleanable.dirty.ratio=0.01", "delete.retention.ms=1000"]
+    at(east, "topics", "create", "latest", "--partitions", 1, *(word for one in eager for word in ("--config", one)))
+
+    def compact(key: bytes) -> None:
+        """Writes one key again and again, until the cleaner has left a gap where it began."""
+        assert write(east, "latest", [key]) == []
+        first = max(batches(east, "latest", 0, east.leader("latest")))
+
+        def has_gap() -> bool:
+            write(east, "latest", [key])
+            return first not in batches(east, "latest", 0, east.leader("latest"))
+
+        until(has_gap, 60, "the source is compacted")
+
+    write(east, "latest", numbered("kept", 3))
+    compact(b"before")
+    mirror(west, "create", "east", "--from", east.bootstrap)
+    mirror(west, "status", "east", "--wait")
+    assert read_committed(west.bootstrap, "latest", [0])[:4] == [*numbered("kept", 3), b"before"]
+    ends = [max(batches(cluster, "latest", 0, cluster.leader("latest"))) for cluster in (east, west)]
+    assert ends[0] == ends[1]
+
+    def stored() -> bytes:
+        return b"".join(batches(west, "__cluster_metadata", 0).values())
+
+    until(lambda: b"mirror.east.complete" in stored(), 30, "the mirror's progress is stored")
+    west.down()
+    compact(b"meanwhile")
+    west.up()
+    until(lambda: b"mirror.east.stale" in stored(), 30, "the doubt is stored")
+    west.down()
+    west.up()
+    until(lambda: "deleted keys" in str(mirror_status(west, "east")["troubles"]), 30, "the doubt is still known")
+    again = ["--rejoin", "--discard", "--save-to", folder / "saved.jsonl"]
+    assert "copied anew: latest" in mirror(west, "create", "east", "--from", east.bootstrap, *again)
+    mirror(west, "status", "east", "--wait")
+
+
 def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, port: int, request: pytest.FixtureRequest) -> None:
     east, west = start("east"), start("west")
     guide = Guide("standby.md", folder, east=east, west=west)
@@ -153,7 +194,7 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, port: int, r
     write(east, "posts", numbered("both", 5))
     teller = ManualProducer(east, "teller", "posts")
     assert teller.init() == 0
-    teller.begin(1, b"never committed")
+    teller.begin(1, b"committed too late")
     write(east, "posts", [b"behind it"], 1)
     first, second = ({"id": new_id(), "type": "post", "user_id": "ada", "text": text} for text in ("first", "second"))
     gateways["east"].post(first)
@@ -169,8 +210,10 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, port: int, r
     until(lambda: posts() == ["first"], 60, "the standby serves reads")
     assert "stands by" in json.dumps(gateways["west"].post(second, status=503))
 
-    # West misses the last records, and then east is gone.
+    # West misses the last records and a commit, and then east is gone.
+    mirror(west, "status", "east", "--wait")
     west.down()
+    assert teller.end(True) == 0
     write(east, "posts", numbered("only-east", 4))
     east.command("down", "--data-dir", folder / "in-east")
     for broker in BROKERS:
@@ -188,7 +231,8 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, port: int, r
     east.make_whole()
     assert "exist only here" in guide.run("--rejoin", code=10)
     saved = [json.loads(line) for line in (folder / "diverged.jsonl").read_text().splitlines()]
-    assert [row["value"].encode() for row in saved if row["topic"] == "posts"] == numbered("only-east", 4)
+    only_east = [row.get("value", "").encode() or row["commit_of_producer"] for row in saved if row["topic"] == "posts"]
+    assert only_east == [*numbered("only-east", 4), teller.id]
     assert write(east, "posts", [b"refused"]) == [POLICY_VIOLATION]
     assert b"only-east-3" in b"".join(batches(east, "posts", 0).values())
     guide.run("--discard")
@@ -197,6 +241,15 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, port: int, r
     assert write(east, "posts", [b"back"], 2) == []
     await_equal_logs(east, west, "posts")
     assert read_committed(west.bootstrap, "posts") == [*survivors, b"back"]
+
+    # The order to discard must not apply again to a log that has become empty.
+    end = len(numbered("both", 5) + numbered("only-west", 6))
+    client = AdminClient({"bootstrap.servers": east.bootstrap})
+    for future in client.delete_records([TopicPartition("posts", 0, end)]).values():
+        future.result()
+    east.down()
+    east.up()
+    assert write(east, "posts", [b"after all"]) == [] and max(batches(east, "posts", 0, east.leader("posts"))) == end
     assert guide.lines == []
 
 
@@ -238,6 +291,7 @@ def test_the_guide_to_a_blue_green_upgrade(start: Start, folder: pathlib.Path) -
     assert "nothing lost" in guide.run("mirror switch")
     assert write(blue, "posts", [b"back"]) == [] and write(green, "posts", [b"refused"]) == [POLICY_VIOLATION]
     await_equal_logs(blue, green, "posts")
+    assert "mirror switch successor" in mirror(green, "switch", "blue", code=1)
     assert guide.lines == []
 
 
@@ -249,10 +303,16 @@ def test_the_guide_from_apache_kafka_and_kafka_on_our_directories(start: Start, 
     old = start("old", "--brokers", "1", engine="kafka", properties=rights)
     new = start("new", properties=rights)
     old.create_topic("posts", replication_factor=1)
+    # Without rights of their own, the fence hides the topics from the mirror, too.
+    mirror(new, "create", "old", "--from", old.bootstrap)
+    assert "allow.everyone" in mirror(new, "switch", "old", code=1)
+    until(lambda: "posts" not in at(old, "acls", "list"), 30, "the fence is lifted")
     at(old, "acls", "allow", "ANONYMOUS", "all", "--topic", "posts")
+    until(lambda: not mirror_status(new, "old")["troubles"], 30, "the mirror reads again")
     guide = Guide("apache-kafka.md", folder, old=old, new=new)
     move_under_load(old, new, guide)
-    assert guide.lines == [] and "ANONYMOUS" in at(new, "acls", "list")
+    copied = at(new, "acls", "list")
+    assert guide.lines == [] and "ANONYMOUS" in copied and "deny" not in copied.lower()
     everything = read_committed(new.bootstrap, "posts")
     old.down()
     new.down()

@@ -477,7 +477,7 @@ groups:
             resume gateway or streamsocial start gateway.
 
       - alert: WritesFailing
-        expr: streamsocial_gateway_ready == 0
+        expr: streamsocial_gateway_ready == 0 unless streamsocial_gateway_standby == 1
         for: 10s
         labels: {severity: page}
         annotations:

@@ -752,6 +752,8 @@ tests:
     interval: 5s
     input_series:
       - {series: 'streamsocial_gateway_ready{job="streamsocial",gateway="http://a"}', values: '1x5 0x5 1x5'}
+      - {series: 'streamsocial_gateway_ready{job="streamsocial",gateway="http://standby"}', values: '0x17'}
+      - {series: 'streamsocial_gateway_standby{job="streamsocial",gateway="http://standby"}', values: '1x17'}
     promql_expr_test:
       - eval_time: 35s
         expr: 'count by (severity) (ALERTS{alertname="WritesFailing",alertstate="firing"})'

@@ -13,12 +13,13 @@ package struct RightsPlan: Sendable {
   /// Their fingerprints must fit into one setting.
   package static let mostEntries = 3500
 
-  /// - Parameters:
-  ///   - copied: the `fingerprints` of the last plan that was carried out.
-  ///   - isSwitching: the source may have a fence then, which must stay there.
-  package init(source: [AccessControlEntry], local: [AccessControlEntry], copied: [String], isSwitching: Bool) {
-    let (present, wanted, known) = (Set(local), Set(source), Set(copied))
-    let entries = source.filter { !isSwitching || $0 != .fence(ofTopic: $0.pattern.name) || present.contains($0) }
+  /// The fence of a switch stays at the source.
+  ///
+  /// - Parameter copied: the `fingerprints` of the last plan that was carried out.
+  package init(source: [AccessControlEntry], local: [AccessControlEntry], copied: [String]) {
+    let fence = Set(AccessControlEntry.fencedTopics(in: source).flatMap(AccessControlEntry.fence))
+    let entries = source.filter { !fence.contains($0) }
+    let (present, wanted, known) = (Set(local), Set(entries), Set(copied))
     creations.creations = entries.filter { !present.contains($0) }.map(CreateAclsRequest.AclCreation.init)
     deletions.filters = local.filter { !wanted.contains($0) && known.contains(Self.fingerprint($0)) }.map {
       DeleteAclsRequest.DeleteAclsFilter(AccessControlFilter($0))

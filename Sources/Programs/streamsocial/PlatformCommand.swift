@@ -68,9 +68,7 @@ enum PlatformCommand {
   }
 
   private static func prepare(_ database: PostgresStore, on servers: String, acceptsPartialLog: Bool) async throws {
-    // The number can only change by a copy, and a database has no cost for each partition.
-    let new = PartitionCounts(userActions: 48, contentInteractions: 3, systemEvents: 1)
-    let counts = try await PlatformTopics.counts(on: servers, creating: true, new: new)
+    let counts = try await PlatformTopics.counts(on: servers, creating: true, new: ResultPlace.database(database).newCounts)
     do throws(ConsumerError) {
       try await database.prepare(Sink.allCases, counts, on: servers, acceptsPartialLog: acceptsPartialLog)
     } catch {
@@ -91,14 +89,15 @@ enum PlatformCommand {
 
   /// Its processes on this machine.
   static func platform(_ options: PlatformOptions) throws(ClusterError) -> LocalPlatform {
-    try LocalPlatform(options) { url in await WorkerThread.run { acceptsEvents(url) } }
+    try LocalPlatform(options) { url in await WorkerThread.run { hasStarted(url) } }
   }
 
-  /// Blocks the calling thread for a second at most.
-  private static func acceptsEvents(_ url: String) -> Bool {
+  /// Whether the gateway accepts events, or stands by. Blocks the calling thread for a second at most.
+  private static func hasStarted(_ url: String) -> Bool {
     var request = WebRequest(url: "\(url)/health/ready", patience: .seconds(1))
     request.usesProxies = false
-    return (try? request.send())?.status == 200
+    guard let answer = try? request.send() else { return false }
+    return answer.status == 200 || answer.body.firstRange(of: "POLICY_VIOLATION".utf8) != nil
   }
 
   /// The platform's port for `up`; 0: no platform. If something prevents the platform from starting, the cluster runs

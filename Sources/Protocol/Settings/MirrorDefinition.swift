@@ -14,7 +14,7 @@ package enum MirrorState: String, Sendable, CaseIterable {
 /// Apache Kafka keeps such settings without knowing them.
 package struct MirrorDefinition: Equatable, Sendable {
   package enum Field: String, Sendable, CaseIterable {
-    case state, servers, source, login, topics, exclude, groups, complete, rights
+    case state, servers, source, login, topics, exclude, groups, complete, rights, stale
   }
 
   package let name: String
@@ -32,6 +32,8 @@ package struct MirrorDefinition: Equatable, Sendable {
   package var completeUntil: Int64?
   /// Fingerprints of the access control entries that came from the source.
   package var rights: [String] = []
+  /// The ids of the copies that may have missed tombstones.
+  package var stale: [String] = []
 
   private static let prefix = "streamsocial.mirror."
 
@@ -44,7 +46,7 @@ package struct MirrorDefinition: Equatable, Sendable {
     (self.name, self.state, servers, source, login) = (name, state, value(.servers), value(.source), value(.login))
     (topics, excluded) = (SettingValue.items(value(.topics)), SettingValue.items(value(.exclude)))
     (groups, rights) = (SettingValue.items(value(.groups)), SettingValue.items(value(.rights)))
-    completeUntil = Int64(value(.complete))
+    (completeUntil, stale) = (Int64(value(.complete)), SettingValue.items(value(.stale)))
   }
 
   /// Sorted by name.
@@ -56,7 +58,9 @@ package struct MirrorDefinition: Equatable, Sendable {
 
   /// The settings that store it. Nil removes one.
   package var settings: [(name: String, value: String?)] {
-    let lists: [(Field, [String])] = [(.topics, topics), (.exclude, excluded), (.groups, groups), (.rights, rights)]
+    let lists: [(Field, [String])] = [
+      (.topics, topics), (.exclude, excluded), (.groups, groups), (.rights, rights), (.stale, stale),
+    ]
     let texts: [(Field, String)] = [
       (.servers, servers), (.source, source), (.login, login), (.complete, completeUntil.map { "\($0)" } ?? ""),
       (.state, state.rawValue),
@@ -87,7 +91,7 @@ package struct MirrorDefinition: Equatable, Sendable {
       case .login: .password
       case .complete: .long(from: 0)
       case .servers, .source: .string
-      case .topics, .exclude, .groups, .rights: .list
+      case .topics, .exclude, .groups, .rights, .stale: .list
       }
     return Setting(key, rule, nil, .anyTime)
   }

@@ -53,11 +53,13 @@ private func row(_ name: String, _ value: String, isOwn: Bool) -> DescribeConfig
   let entries = ["ada", "bob"].map {
     AccessControlEntry(ResourcePattern(.topic, "posts"), principal: "User:\($0)", operation: .read, permission: .allow)
   }
-  let first = RightsPlan(source: [entries[0]], local: [entries[1]], copied: [], isSwitching: false)
+  let first = RightsPlan(source: [entries[0]], local: [entries[1]], copied: [])
   #expect(first.creations.creations.map(\.principal) == ["User:ada"] && first.deletions.filters.isEmpty)
-  let second = RightsPlan(
-    source: [.fence(ofTopic: "posts")], local: entries, copied: first.fingerprints, isSwitching: true)
+  let fence = AccessControlEntry.fence(ofTopic: "posts")
+  let second = RightsPlan(source: fence, local: entries, copied: first.fingerprints)
   #expect(second.creations.creations.isEmpty && second.deletions.filters.map(\.principalFilter) == ["User:ada"])
+  let operators = RightsPlan(source: [fence[0]], local: [], copied: [])
+  #expect(operators.creations.creations.map(\.principal) == ["User:*"])
 }
 
 @Test func filtersAndMarksAreReadAsTheyWereWritten() {

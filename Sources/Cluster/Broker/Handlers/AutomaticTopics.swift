@@ -25,7 +25,9 @@ final class AutomaticTopics {
   /// Asks the controller to create topics that a client named. Clients ask again until they exist. `sender` is that
   /// client; nil for the cluster's own topics.
   func create(_ names: [String], for sender: Sender? = nil) {
-    let fresh = names.filter { underWay.insert($0).inserted }
+    // A mirror may be about to create it as a copy.
+    let mirrors = names.isEmpty ? [] : data.cluster.image.mirrors.filter(\.state.isCopying)
+    let fresh = names.filter { name in !mirrors.contains { $0.copies(topic: name) } && underWay.insert(name).inserted }
     createNext(fresh[...], for: sender, until: data.now + .seconds(5))
   }
 

@@ -121,19 +121,18 @@ final class CatalogCopier {
   }
 
   private func copyRights(from broker: RemoteBroker, _ countdown: Countdown) {
-    guard data.cluster.file.value(.authorizerClassName)?.text?.isEmpty == false else { return }
+    let hasAuthorizer = data.cluster.file.value(.authorizerClassName)?.text?.isEmpty == false
     countdown.expect()
     broker.send(DescribeAclsRequest(AccessControlFilter())) { [weak self] response in
       defer { countdown.arrived() }
       guard let self, let response, let definition = self.definition else { return }
       if response.errorCode == ErrorCode.clusterAuthorizationFailed.rawValue {
-        return self.complain("the mirror's login needs Describe on the source's cluster, to copy its rights")
+        return self.complain("the mirror's login needs Describe on the source's cluster, to find its groups and rights")
       }
-      guard response.errorCode == 0 else { return }
+      guard response.errorCode == 0, hasAuthorizer else { return }
       let local = self.data.cluster.image.security.acls.entries.sorted { $0.key < $1.key }.map(\.value)
       let plan = RightsPlan(
-        source: AccessControlEntry.entries(in: response), local: local, copied: definition.rights,
-        isSwitching: definition.state == .switching)
+        source: AccessControlEntry.entries(in: response), local: local, copied: definition.rights)
       self.carryOut(plan, after: definition.rights, countdown)
     }
   }

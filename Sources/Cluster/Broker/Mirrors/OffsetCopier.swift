@@ -14,7 +14,11 @@ final class OffsetCopier {
   private let name: String
   private var isBusy = false
   /// The offsets that each group last got, so that unchanged ones are not written again, and when.
-  private var copied: [String: (offsets: [TopicPartition: Int64], at: Instant)] = [:]
+  private var copied: [String: (offsets: [TopicIDPartition: Int64], at: Instant)] = [:]
+  /// The offsets of groups that are further here than at the source, and since when they have not changed.
+  private var ahead: [String: (offsets: [TopicPartition: Int64], since: Instant)] = [:]
+  /// A group that the last round was not allowed to read.
+  private(set) var deniedGroup: String?
   /// The last round in which nothing failed.
   private(set) var lastComplete: Round?
 
@@ -27,6 +31,7 @@ final class OffsetCopier {
     fileprivate let hasAllEnds: Bool
     fileprivate let countdown = Countdown()
     fileprivate var isComplete = true
+    fileprivate var deniedGroup: String?
     fileprivate(set) var groups: Set<String> = []
     fileprivate(set) var localGroups: Set<String> = []
 
@@ -63,7 +68,8 @@ final class OffsetCopier {
     }
     round.countdown.then { [weak self] in
       guard let self else { return }
-      self.isBusy = false
+      (self.isBusy, self.deniedGroup) = (false, round.deniedGroup)
+      self.ahead = self.ahead.filter { round.groups.contains($0.key) }
       guard round.isComplete, round.hasAllEnds, round.shards == self.groups.coordinator.partitions else { return }
       self.lastComplete = round
       self.copied = self.copied.filter { round.groups.contains($0.key) }
@@ -78,6 +84,7 @@ final class OffsetCopier {
     broker.send(request, upTo: 7) { [weak self] response in
       defer { round.countdown.arrived() }
       guard let response, response.errorCode == 0 else {
+        if response?.errorCode == ErrorCode.groupAuthorizationFailed.rawValue { round.deniedGroup = group }
         // Groups of other kinds have no such offsets.
         if response?.errorCode != ErrorCode.groupIdNotFound.rawValue { round.isComplete = false }
         return
@@ -116,7 +123,8 @@ final class OffsetCopier {
         // Beyond the end, the group would skip what is written there after a promotion. The source's leader epoch is
         // left out, because this log may not have it.
         let offset = flaw("copied offsets pass the end") ? row.committedOffset : min(row.committedOffset, end)
-        guard offsets.updateValue(offset, forKey: place) != offset, offset > least[place] ?? -1 else { continue }
+        let last = offsets.updateValue(offset, forKey: TopicIDPartition(topic.topicId, place.partition))
+        guard last != offset, offset > least[place] ?? -1 else { continue }
         var partition = OffsetCommitRequest.OffsetCommitRequestPartition()
         (partition.partitionIndex, partition.committedOffset) = (row.partitionIndex, offset)
         partition.committedMetadata = row.metadata
@@ -124,7 +132,7 @@ final class OffsetCopier {
       }
       if !topic.partitions.isEmpty { request.topics.append(topic) }
     }
-    guard !request.topics.isEmpty else { return }
+    guard !request.topics.isEmpty, round.state != .following || mayReplaceOffsets(request, in: shard) else { return }
     let entry = (offsets, known?.at ?? data.now)
     round.countdown.expect()
     ask(.offsetCommit(request), shard) { [weak self] answer in
@@ -139,6 +147,21 @@ final class OffsetCopier {
       if hasMembers { round.localGroups.insert(group) }
       if hasMembers || codes == [0] { self?.copied[group] = entry } else { round.isComplete = false }
     }
+  }
+
+  /// After a switch, a group that is still here may commit and leave before the new source has copied its last offsets.
+  /// So offsets are lowered only after they have stood still for a while.
+  private func mayReplaceOffsets(_ request: OffsetCommitRequest, in shard: PartitionID) -> Bool {
+    guard let local = localOffsets(of: request.groupId, in: shard) else { return false }
+    let lowers = request.topics.contains { topic in
+      topic.partitions.contains {
+        $0.committedOffset < local[TopicPartition(topic.name, PartitionID($0.partitionIndex))] ?? -1
+      }
+    }
+    guard lowers else { return true }
+    let seen = ahead[request.groupId].flatMap { $0.offsets == local ? $0 : nil } ?? (offsets: local, since: data.now)
+    ahead[request.groupId] = seen
+    return data.now - seen.since >= .seconds(3)
   }
 
   /// Nil if the shard does not answer at once.

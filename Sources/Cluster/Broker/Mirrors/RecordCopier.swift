@@ -18,9 +18,12 @@ final class RecordCopier {
   private var busy: Set<BrokerID> = []
   private var lastSearch = Instant.zero
   private var rotation = 0
+  /// A response that does not arrive in time is lost whole, so a thin link needs small ones.
+  private var fetchBytes = RecordCopier.mostBytes
 
   /// An idle partition looks this far behind, at least.
   private static let longPoll = TimeSpan.milliseconds(250)
+  private static let mostBytes: Int32 = 8 << 20
   private static let pause = TimeSpan.milliseconds(20)
 
   init(_ partitions: HostedPartitions, _ link: SourceLink) {
@@ -140,12 +143,14 @@ final class RecordCopier {
     rotation += 1
     let asked = Array(ready[(rotation % ready.count)...] + ready[..<(rotation % ready.count)])
     let wanted = asked.map { Wanted($0, $0.core.epoch, $0.log.end) }
-    let request = Self.request(for: asked, wait: ready.count < all.count ? Self.pause : Self.longPoll)
+    let request = Self.request(
+      for: asked, bytes: fetchBytes, wait: ready.count < all.count ? Self.pause : Self.longPoll)
     // From version 13 on, topics are named by their ids. So a topic that was replaced is never read.
     broker.withVersion(of: FetchRequest.self, upTo: asked.contains { $0.mark.source.isZero } ? 12 : 13) {
       [weak self] version in
       guard let version else { return self?.failed(wanted, at: leader) ?? () }
       broker.channel.sendRaw(request, version: version, timeout: .seconds(30)) { [weak self] result in
+        self?.fitFetchBytes(after: now)
         guard case .success(let frame) = result,
           let response = try? FetchResponse.decodeFrame(UnsafeRawBufferPointer(frame), version: version).response
         else { return self?.failed(wanted, at: leader) ?? () }
@@ -154,9 +159,15 @@ final class RecordCopier {
     }
   }
 
-  private static func request(for copies: [CopiedPartition], wait: TimeSpan) -> FetchRequest {
+  private func fitFetchBytes(after askedAt: Instant) {
+    let took = data.now - askedAt
+    if took > .seconds(10) { fetchBytes = max(64 << 10, fetchBytes / 4) }
+    if took < .seconds(2) { fetchBytes = min(Self.mostBytes, 2 * fetchBytes) }
+  }
+
+  private static func request(for copies: [CopiedPartition], bytes: Int32, wait: TimeSpan) -> FetchRequest {
     var request = FetchRequest()
-    (request.maxWaitMs, request.minBytes, request.maxBytes) = (Int32(clamping: wait.milliseconds), 1, 8 << 20)
+    (request.maxWaitMs, request.minBytes, request.maxBytes) = (Int32(clamping: wait.milliseconds), 1, bytes)
     request.topics = copies.byTopic.map { list in
       var topic = FetchRequest.FetchTopic()
       (topic.topic, topic.topicId) = (list[0].partition.name.topic, list[0].mark.source)

@@ -68,6 +68,7 @@ final class RunningMirror {
     self.status = status
     guard definition.state != .promoted else { return }
     if status.state == definition.state.rawValue { offsets.copy(definition, status, began: began) }
+    if isSteward, definition.state.isCopying { storeStaleTopics(status) }
     guard isSteward, began - lastStored >= .seconds(2) else { return }
     if definition.state == .switched, began - stateSince > Self.graceOfGroups {
       catalog.store(.state, MirrorState.promoted.rawValue)
@@ -82,6 +83,14 @@ final class RunningMirror {
     lastStored = began
   }
 
+  /// No later leader could find out that tombstones were missed.
+  private func storeStaleTopics(_ status: MirrorStatus) {
+    let names = Set(status.partitions.filter { $0.trouble == .compacted }.map(\.topic))
+    let ids = Set(names.compactMap { data.cluster.topic(named: $0).map { "\($0.id)" } })
+    guard !ids.isSubset(of: definition.stale) else { return }
+    catalog.store(.stale, ids.union(definition.stale).sorted().joined(separator: ","))
+  }
+
   func close() { link.close() }
 
   var report: MirrorReport {
@@ -93,8 +102,9 @@ final class RunningMirror {
     )
     (report.topicCount, report.partitionCount) = (Int32(clamping: counts.topics), Int32(clamping: counts.partitions))
     (report.contactAge, report.topicsAge) = (now.age(of: link.lastContact), now.age(of: catalog.completeAt))
+    let denial = offsets.deniedGroup.map { "the mirror's login needs Describe on the group \($0)" }
     report.troubles =
-      [link.trouble].compactMap(\.self) + (isSteward ? catalog.topicTroubles + catalog.settingTroubles : [])
+      [link.trouble, denial].compactMap(\.self) + (isSteward ? catalog.topicTroubles + catalog.settingTroubles : [])
     report.allGroupShards = Int32(clamping: data.cluster.topic(named: InternalTopics.offsets)?.partitions.count ?? 0)
     if let round = offsets.lastComplete {
       (report.groupsAge, report.groupShards) = (now.age(of: round.began), Int32(clamping: round.shards.count))
@@ -109,6 +119,9 @@ final class RunningMirror {
       row.openTransactions = partition.copiedTransactions.map(\.id.rawValue)
       row.abortedTransactions = partition.abortedAtPromotion.map(\.rawValue)
       copies[partition.id]?.describe(in: &row, at: now)
+      if row.trouble == nil, partition.isMirror, definition.stale.contains("\(partition.id.topic)") {
+        row.troubleName = MirrorReport.Trouble.compacted.rawValue
+      }
       // Records that were written after the promotion do not make up for missing ones.
       if !partition.isMirror, row.sourceEnd >= 0, let end = copies[partition.id]?.copiedEnd {
         row.logEnd = end.rawValue

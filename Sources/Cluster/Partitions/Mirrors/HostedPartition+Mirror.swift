@@ -31,7 +31,7 @@ extension HostedPartition {
     let end = log.logEndOffset
     do throws(LogError) {
       switch mark.cuts[id.partition] {
-      case .tail(let offset, let epoch) where end > offset && lastRecordEpoch ?? .none <= epoch:
+      case .tail(let offset, let epoch) where end > offset && lastRecordEpoch.map({ $0 <= epoch }) == true:
         if !flaw("a cut leaves the old records") { try log.truncate(to: offset) }
       case .restart(let offset) where end < offset: try log.truncateFully(startingAt: offset, now: data.wallClock)
       // This removes only an own epoch without records.

@@ -3,18 +3,24 @@ import Wire
 
 /// Asks the brokers about their mirrors.
 enum MirrorWatch {
-  /// Copies have leader epochs from here on. A cluster without such an epoch is not asked.
+  /// Copies have leader epochs from here on. Without such an epoch, one broker is asked whether there is a mirror.
   private static let leastEpoch: Int32 = 100_000
 
   /// Nil if there are none, or if no broker answers.
   static func mirrors(
     _ observation: ClusterObservation, probes: [Int32: BrokerProbe], by deadline: ContinuousClock.Instant
   ) async -> [MirrorView]? {
-    guard observation.metadata?.topics.contains(where: { $0.partitions.first?.leaderEpoch ?? 0 >= leastEpoch }) == true
-    else { return nil }
+    let all = observation.answers.filter(\.answered).compactMap { probes[$0.broker] }
+    let hasCopies = observation.metadata?.topics.contains { $0.partitions.first?.leaderEpoch ?? 0 >= leastEpoch }
+    if hasCopies != true, await reports(of: Array(all.prefix(1)), by: deadline).isEmpty { return nil }
     let askedAt = WallClock.milliseconds
-    let reports = await withTaskGroup(of: [MirrorReport].self) { group in
-      for probe in observation.answers.filter(\.answered).compactMap({ probes[$0.broker] }) {
+    let reports = await reports(of: all, by: deadline)
+    return reports.isEmpty ? nil : MirrorStatus.all(reports, askedAt: askedAt).map(MirrorView.init)
+  }
+
+  private static func reports(of probes: [BrokerProbe], by deadline: ContinuousClock.Instant) async -> [MirrorReport] {
+    await withTaskGroup(of: [MirrorReport].self) { group in
+      for probe in probes {
         group.addTask {
           let response = await probe.bounded(by: deadline) { probe in
             try? await probe.ask(within: BrokerProbe.left(until: deadline)) {
@@ -27,6 +33,5 @@ enum MirrorWatch {
       }
       return await group.reduce(into: []) { $0 += $1 }
     }
-    return reports.isEmpty ? nil : MirrorStatus.all(reports, askedAt: askedAt).map(MirrorView.init)
   }
 }

@@ -65,6 +65,15 @@ struct DivergedRecords {
     var (batches, next) = (RecordBatchSequence(bytes), first)
     while let (header, batch) = try batches.next() {
       next = header.nextOffset.rawValue
+      // The source has aborted this transaction, even if it has all its records.
+      if header.isControl, next > first, try EndTransactionMarker.read(batch: batch)?.isCommit == true {
+        let commit: JSON = [
+          "topic": place.topic.json, "partition": place.partition.rawValue.json, "offset": (next - 1).json,
+          "commit_of_producer": header.producerID.rawValue.json,
+        ]
+        count += 1
+        try all.add(commit.text())
+      }
       var records = try RecordIterator(batch: batch, maxDecompressedBytes: RecordBatch.maxUnfoldedBytes)
       while !header.isControl, let record = try records.next() {
         guard record.offset.rawValue >= first else { continue }

@@ -36,6 +36,14 @@ struct MirrorCreation {
       Example("streamsocial mirror create west --from west-1:9092 --rejoin -b east-1:9092", "after a promotion"),
     ], run: run)
 
+  /// Topics of this cluster that do not become copies.
+  struct Others {
+    /// They share only their name with one of the source's, and are read-only now.
+    var strangers: [String]
+    /// The source has none of their name.
+    var local: [String]
+  }
+
   let session: MirrorSession
   let source: MirrorAdmin
 
@@ -63,10 +71,10 @@ struct MirrorCreation {
       definition.login = try ClientSecurity.portable(file: arguments[MirrorSession.sourceConfig])
     }
     let creation = MirrorCreation(session: session, source: try await session.source(at: definition.servers).admin)
-    let strangers = try await creation.follow(definition, rejoins: arguments[rejoins])
+    let others = try await creation.follow(definition, rejoins: arguments[rejoins])
     if arguments[rejoins] {
       let outcome = try await MirrorRejoin(session: session).run(
-        strangers, file: arguments[file], discards: arguments[discards])
+        others, file: arguments[file], discards: arguments[discards])
       session.show(outcome.json, or: outcome.lines)
       return outcome.isFollowing ? .success : .unhealthy
     }
@@ -74,8 +82,8 @@ struct MirrorCreation {
   }
 
   /// Stores the definition. With `rejoins`, topics with a common past become copies, and others of the same name become
-  /// read-only. Returns those others.
-  func follow(_ wanted: MirrorDefinition, rejoins: Bool) async throws -> [String] {
+  /// read-only.
+  func follow(_ wanted: MirrorDefinition, rejoins: Bool) async throws -> Others {
     let (there, here) = (try await source.state(), try await session.admin.state())
     var definition = wanted
     definition.source = there.clusterID ?? ""
@@ -124,7 +132,8 @@ struct MirrorCreation {
         (topic.name, fits ? mark : marks[topic.name]?.with(.fenced) ?? MirrorMark(.fenced, mirror: session.name)))
     }
     try await session.admin.set(changes)
-    return strangers
+    let local = here.topics.map(\.name).filter { originals[$0] == nil && definition.copies(topic: $0) }
+    return Others(strangers: strangers, local: local.sorted())
   }
 
   /// Waits until the brokers have reached the source themselves.

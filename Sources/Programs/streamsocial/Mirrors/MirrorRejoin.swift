@@ -19,9 +19,8 @@ struct MirrorRejoin {
   let session: MirrorSession
   private var admin: MirrorAdmin { session.admin }
 
-  /// - Parameter strangers: read-only topics that share only their name with the source's.
-  func run(_ strangers: [String], file: String, discards: Bool) async throws -> Outcome {
-    let status = try await settled()
+  func run(_ others: MirrorCreation.Others, file: String, discards: Bool) async throws -> Outcome {
+    let (status, strangers) = (try await settled(), others.strangers)
     let stopped = status.partitions.filter { $0.trouble.map(Self.mendable.contains) ?? false }
     var ranges = Dictionary(stopped.map { ($0.place, min(max(0, $0.ownFrom), $0.logEnd)..<$0.logEnd) }) { $1 }
     for (place, end) in try await ends(ofFenced: strangers) { ranges[place] = 0..<end }
@@ -41,8 +40,11 @@ struct MirrorRejoin {
       lines.append(
         "The topics are read-only now. To give up these records and follow, repeat the command with --discard.")
     }
+    if !others.local.isEmpty {
+      lines.append("The source lacks these topics, so they stay as they are: \(MirrorSession.list(others.local)).")
+    }
     let json: JSON = [
-      "following": isFollowing.json, "savedRecords": saved.count.json,
+      "following": isFollowing.json, "localTopics": others.local.json, "savedRecords": saved.count.json,
       "file": saved.count == 0 ? .null : saved.path.json,
       "deletions": saved.deletions.json, "deletionsFile": saved.deletionsPath.json,
     ]

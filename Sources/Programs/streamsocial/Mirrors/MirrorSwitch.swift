@@ -54,6 +54,7 @@ struct MirrorSwitch {
         "this cluster takes writes already. To go back, let the source follow it with `mirror create --rejoin`, and switch there"
       )
     }
+    if definition.state == .switched { try await checkTakesWrites(session, definition) }
     let (source, state) = try await session.source(at: definition.servers)
     guard definition.source.isEmpty || state.clusterID == definition.source else {
       throw ClusterError(.refused, "another cluster than the mirror's source answers at \(definition.servers)")
@@ -66,6 +67,17 @@ struct MirrorSwitch {
     return .success
   }
 
+  /// The clients may have moved back since an earlier switch.
+  private static func checkTakesWrites(_ session: MirrorSession, _ definition: MirrorDefinition) async throws {
+    let topics = try await session.admin.state().topics.map(\.name).filter(definition.copies(topic:))
+    guard let mark = try await session.admin.marks(ofTopics: topics).values.first(where: { $0.role != .promoted })
+    else { return }
+    let next = mark.role == .following ? "mirror switch \(mark.mirror)" : "mirror status"
+    throw ClusterError(
+      .refused,
+      "the mirror \(session.name) has ended, and this cluster is read-only again. Next: \(session.place.command(next))")
+  }
+
   private func carryOut() async throws -> ExitCode {
     let arguments = session.arguments
     guard fence != .none || arguments[Self.writersStopped] else {
@@ -75,8 +87,10 @@ struct MirrorSwitch {
     }
     let reverse = try await reverseDefinition()
     var (pause, late): (Int64?, [TopicPartition]) = (nil, [])
+    var localGroups: [String] = []
     if definition.state.isCopying {
-      let (began, ends) = try await drainOrAbort()
+      let (began, ends, status) = try await drainOrAbort()
+      localGroups = status.localGroups
       _ = try await session.admin.promote(session.name, to: .switched)
       pause = WallClock.milliseconds - began
       // Our own brokers may still add a marker of an empty transaction, and let no client pass the fence.
@@ -97,6 +111,10 @@ struct MirrorSwitch {
         "These groups still have members at the source: \(MirrorSession.list(running)). Stop each, then start it here. "
           + "Their offsets follow for ten minutes.")
     }
+    if !localGroups.isEmpty {
+      lines.append(
+        "These groups already run here, so they keep their own offsets: \(MirrorSession.list(localGroups)).")
+    }
     var isReversed = false
     if let reverse {
       let (follows, said) = await self.reverse(reverse)
@@ -105,7 +123,7 @@ struct MirrorSwitch {
     session.show(
       [
         "switched": true, "pauseSeconds": pause.map { Double($0) / 1000 }.json, "groupsWithMembers": running.json,
-        "reversed": isReversed.json, "writtenAfterSwitch": late.map { "\($0)" }.json,
+        "localGroups": localGroups.json, "reversed": isReversed.json, "writtenAfterSwitch": late.map { "\($0)" }.json,
         "notes": Array(lines.dropFirst()).json,
       ], or: lines)
     return !late.isEmpty ? .invariantViolated : reverse != nil && !isReversed ? .unhealthy : .success
@@ -117,7 +135,10 @@ struct MirrorSwitch {
 
   // MARK: the pause
 
-  private func drainOrAbort() async throws -> (began: Int64, ends: [TopicPartition: Int64]) {
+  /// When the source was fenced, where its logs end, and the mirror's last status.
+  private typealias Drained = (began: Int64, ends: [TopicPartition: Int64], status: MirrorStatus)
+
+  private func drainOrAbort() async throws -> Drained {
     do { return try await drain() } catch {
       let kind = (error as? ClusterError)?.kind ?? .environment
       guard (try? await abort()) != nil else {
@@ -128,8 +149,7 @@ struct MirrorSwitch {
     }
   }
 
-  /// Returns when the source was fenced, and where its logs end.
-  private func drain() async throws -> (began: Int64, ends: [TopicPartition: Int64]) {
+  private func drain() async throws -> Drained {
     try await session.admin.set(.switching, of: session.name)
     let asked = WallClock.milliseconds
     // Writers wait only for what they write from now on.
@@ -147,9 +167,17 @@ struct MirrorSwitch {
     let (began, copies) = (WallClock.milliseconds, Set(before.partitions.map(\.topic)))
     var (fenced, ends): ([String], [TopicPartition: Int64]) = ([], [:])
     var (isFenceKnown, drainedAt): (Bool, Int64?) = (false, nil)
-    _ = try await session.wait { status in
+    let last = try await session.wait { status in
       let state = try await source.state()
       let topics = topics(in: state, or: copies)
+      // A first entry for a topic ends `allow.everyone.if.no.acl.found` for it, also for reading.
+      let expected = fenced + status.partitions.filter { $0.trouble != .deleted }.map(\.topic)
+      if let hidden = Set(expected).subtracting(topics.map(\.name)).min() {
+        throw ClusterError(
+          .refused,
+          "the topic \(hidden) has vanished at the source. If it was not deleted, it relies on "
+            + "allow.everyone.if.no.acl.found: give its users their rights there explicitly, and repeat the command")
+      }
       if topics.map(\.name) != fenced {
         (fenced, isFenceKnown, drainedAt) = (topics.map(\.name), false, nil)
         try await fence.put(on: fenced, source)
@@ -165,14 +193,14 @@ struct MirrorSwitch {
       drainedAt = moment
       return status.groupsCopiedAt ?? -1 >= moment ? nil : "the groups' last offsets are not copied yet"
     }
-    return (began, ends)
+    return (began, ends, last)
   }
 
   /// The controller refuses the first step after a promotion, so the two clusters never both take writes.
   private func abort() async throws {
     try await session.admin.set(.following, of: session.name)
     let copies = try await session.admin.statuses().first { $0.name == session.name }?.partitions.map(\.topic) ?? []
-    try await fence.lift(from: topics(in: try await source.state(), or: Set(copies)).map(\.name), source)
+    try await fence.lift(where: { definition.copies(topic: $0) || copies.contains($0) }, source)
   }
 
   // MARK: afterwards
@@ -213,8 +241,8 @@ struct MirrorSwitch {
   private func reverse(_ reverse: MirrorDefinition) async -> (follows: Bool, lines: [String]) {
     do {
       let there = try MirrorSession(session.arguments, name: reverse.name, source, .servers(definition.servers))
-      let strangers = try await MirrorCreation(session: there, source: session.admin).follow(reverse, rejoins: true)
-      let outcome = try await MirrorRejoin(session: there).run(strangers, file: "diverged.jsonl", discards: false)
+      let others = try await MirrorCreation(session: there, source: session.admin).follow(reverse, rejoins: true)
+      let outcome = try await MirrorRejoin(session: there).run(others, file: "diverged.jsonl", discards: false)
       guard !outcome.isFollowing else {
         return (true, ["The source now follows this cluster, as the mirror \(reverse.name)."])
       }

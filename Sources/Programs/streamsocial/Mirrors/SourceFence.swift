@@ -19,13 +19,17 @@ enum SourceFence: Equatable {
       return .mark(mirror)
     } catch { guard case .unsupported = error else { throw error } }
     do throws(BrokerError) {
-      _ = try await source.nodes.call { broker throws(BrokerError) in try await Admin(broker).acls(denials) }
+      _ = try await denials(at: source)
       return .denial
     } catch { guard case .refused(.securityDisabled, _) = error else { throw error } }
     return .none
   }
 
   private static let denials = AccessControlFilter(type: .topic, operation: .write, permission: .deny)
+
+  private static func denials(at source: MirrorAdmin) async throws(BrokerError) -> [AccessControlEntry] {
+    try await source.nodes.call { broker throws(BrokerError) in try await Admin(broker).acls(denials) }
+  }
 
   func put(on topics: [String], _ source: MirrorAdmin) async throws {
     switch self {
@@ -37,21 +41,27 @@ enum SourceFence: Equatable {
       }
       try await source.set(topics.map { ($0, marks[$0]?.with(.fenced) ?? MirrorMark(.fenced, mirror: mirror)) })
     case .denial:
-      let entries = topics.map(AccessControlEntry.fence)
+      // A topic that its operator has made read-only stays so.
+      let present = Set(try await Self.denials(at: source))
+      let entries = topics.map(AccessControlEntry.fence).filter { !present.contains($0[0]) }.flatMap(\.self)
+      guard !entries.isEmpty else { return }
       try await source.nodes.call { broker throws(BrokerError) in try await Admin(broker).addAcls(entries) }
     case .none: break
     }
   }
 
-  func lift(from topics: [String], _ source: MirrorAdmin) async throws {
+  func lift(where isMeant: (_ topic: String) -> Bool, _ source: MirrorAdmin) async throws {
     switch self {
     case .mark:
+      let topics = try await source.state().topics.map(\.name).filter(isMeant)
       let fenced = try await source.marks(ofTopics: topics).filter { $1.role == .fenced }
       try await source.set(fenced.map { ($0, $1.epoch > .zero ? $1.with(.promoted) : nil) })
-    case .denial where !topics.isEmpty:
-      let filters = topics.map { AccessControlFilter(.fence(ofTopic: $0)) }
+    case .denial:
+      let topics = AccessControlEntry.fencedTopics(in: try await Self.denials(at: source)).filter(isMeant)
+      let filters = topics.flatMap(AccessControlEntry.fence).map { AccessControlFilter($0) }
+      guard !filters.isEmpty else { return }
       _ = try await source.nodes.call { broker throws(BrokerError) in try await Admin(broker).deleteAcls(filters) }
-    case .denial, .none: break
+    case .none: break
     }
   }
 
@@ -64,7 +74,7 @@ enum SourceFence: Equatable {
         response?.results.count { MirrorMark($0.configs.first?.value)?.role == .fenced } == topics.count
       }
     case .denial:
-      let wanted = Set(topics.map(AccessControlEntry.fence))
+      let wanted = Set(topics.map { AccessControlEntry.fence(ofTopic: $0)[0] })
       return try await source.askAll(of: state) { _ in DescribeAclsRequest(Self.denials) }.allSatisfy { response in
         response.map { wanted.isSubset(of: AccessControlEntry.entries(in: $0)) } ?? false
       }

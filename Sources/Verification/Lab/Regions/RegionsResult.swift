@@ -26,7 +26,7 @@ public struct RegionsResult: Sendable {
   var holds: Bool {
     var survivors = before
     survivors.lost = 0
-    return reportAgrees && survivors.holds && after.holds
+    return reportAgrees && survivors.holds && after.holds && after.unknown == 0
   }
 
   public var exitCode: ExitCode { holds ? .success : .invariantViolated }

@@ -100,6 +100,7 @@ public struct RegionsRun: Sendable {
       report("east is lost, west takes writes  sent \(second.load.sent)")
       try await Task.sleep(for: .milliseconds(100))
     }
+    if let error = second.load.error { throw error }
     report("checking")
     _ = await WorkerThread.run { second.producer.flush(timeoutMilliseconds: 125_000) }
     let firstWrite = second.producer.deliveries.filter { $0.offset >= 0 }.map(\.nanoseconds).min()
