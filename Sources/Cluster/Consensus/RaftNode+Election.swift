@@ -33,10 +33,10 @@ extension RaftNode {
   }
 
   private mutating func requestVotes(
-    isPreVote: Bool, _ log: inout some RaftLog, _ effects: inout [RaftEffect]
+    isPreVote: Bool, of peer: BrokerID? = nil, _ log: inout some RaftLog, _ effects: inout [RaftEffect]
   ) throws(RaftLogError) {
     try log.flushIfBehind()
-    for voter in voters where voter.id != identity.id {
+    for voter in voters where voter.id != identity.id && (peer ?? voter.id) == voter.id {
       let request = VoteRequest(
         clusterID: clusterID, target: voter, candidate: identity, epoch: epoch, logEnd: log.end, isPreVote: isPreVote)
       _ = send(to: voter.id, .vote(request), &effects)
@@ -62,13 +62,16 @@ extension RaftNode {
       // This applies to pre-votes as well: a sender that has really been in that epoch cannot follow a leader of an
       // older one.
       return try confirm(token, request, &log, &effects)
+    } else if request.isPreVote, request.epoch == epoch, goesBefore(request, log.end) {
+      // Its answer may be a refusal from the time when it still had a leader, so it is asked again.
+      inFlight.removeAll { $0.to == request.candidate.id }
+      try requestVotes(isPreVote: true, of: request.candidate.id, &log, &effects)
     } else {
       if request.epoch > epoch { becomeUnattached(epoch: request.epoch, &effects) }
       try log.flushIfBehind()
       let isUpToDate = request.logEnd >= log.end || flaw("candidates with older logs get votes")
-      let isOpen =
-        request.isPreVote ? mayGrantPreVote && !goesBefore(request, log.end) : mayGrantVote(request.candidate)
-      isGranted = isUpToDate && mayJudge(request) && isOpen
+      isGranted =
+        isUpToDate && mayJudge(request) && (request.isPreVote ? mayGrantPreVote : mayGrantVote(request.candidate))
       if isGranted && request.isPreVote {
         giveWay()
       } else if isGranted {

@@ -18,6 +18,9 @@ final class DiskReader {
   private var (needed, ahead): (ArraySlice<LogPiece>, ArraySlice<LogPiece>) = ([], [])
   private var running = 0
   private var lastPortion = Instant.zero
+  private var lastWritten = 0
+  /// No old records are sent before this time.
+  private(set) var restsUntil = Instant.zero
 
   /// Syncs need the other threads.
   private static let threads = 2
@@ -30,7 +33,12 @@ final class DiskReader {
   /// at once gets little each time, and one with a long round trip gets much: 200 bytes for each microsecond.
   var portion: Int { Int(min(max(1250, (loop.wokenAt - lastPortion).nanoseconds / 1000), 20_000)) * 200 }
 
-  func notePortion() { lastPortion = loop.wokenAt }
+  /// While records are `written`, their writers get most of the loop's time.
+  func notePortion(since began: Instant, written: Int) {
+    lastPortion = loop.now
+    if written != lastWritten { restsUntil = lastPortion + min((lastPortion - began) * 3, .milliseconds(20)) }
+    lastWritten = written
+  }
 
   /// Loads those of the pieces that are not there. Returns their number, and calls `done` once for each of them.
   func load(_ wanted: [LogPiece], then done: @escaping () -> Void) -> Int {

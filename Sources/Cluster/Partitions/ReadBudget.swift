@@ -12,6 +12,8 @@ package struct ReadBudget {
   /// When the throttle lets more through. Nil if it has held nothing back.
   package private(set) var retryAt: Instant?
 
+  package private(set) var hasOldRecords = false
+
   package init() {}
 
   /// Whether the response should go now, because it cannot get any more old records.
@@ -37,6 +39,11 @@ package struct ReadBudget {
     oldBytes = left
     limit = min(limit, left)
     guard left > 0 else { return nil }
+    guard data.turnBegan >= data.disk.restsUntil else {
+      (loads, oldBytes) = (loads + 1, 0)
+      data.deadlines.add(data.disk.restsUntil) { loaded() }
+      return nil
+    }
     var missing = data.disk.load(partition.log.piecesToFind(offset), then: loaded)
     // After an error, the read itself finds and reports the damage.
     if missing == 0, let pieces = try? partition.log.piecesToRead(from: offset, maxBytes: limit) {
@@ -54,7 +61,14 @@ package struct ReadBudget {
     if isThrottled { throttledBytes += bytes }
     guard offset < partition.cachedFrom.now else { return }
     oldBytes? -= max(bytes, 1)
-    partition.data.disk.notePortion()
+    hasOldRecords = true
+  }
+}
+
+extension DataLoop {
+  /// Call it after a response with old records, whose making began at this moment.
+  package func sentOldRecords(since began: Instant) {
+    disk.notePortion(since: began, written: metrics.counts.all.bytesIn + metrics.counts.replicationBytesIn)
   }
 }
 

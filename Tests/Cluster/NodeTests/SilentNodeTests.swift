@@ -20,7 +20,7 @@ extension NodeClusters {
     cluster.nodes[index]?.quorum.image.sortedBrokers.filter(\.fenced).map(\.id.rawValue) ?? []
   }
 
-  /// The rest of two seconds is for the clients. Some of these seeds have a split vote.
+  /// The rest of two seconds is for the clients.
   @Test(arguments: [true, false], [true, false])
   func aSilentNodeIsFencedWithinOneAndAHalfSeconds(isController: Bool, isCutOff: Bool) throws {
     for seed in 1...UInt64(20) {

@@ -128,6 +128,7 @@ struct MetricsTests {
         #"streamsocial_gateway_up{gateway="http://a"} 0"#, #"streamsocial_gateway_up{gateway="http://b"} 1"#,
         #"streamsocial_gateway_ready{gateway="http://b"} 0"#, #"streamsocial_results_stale{group="timeline"} 1"#,
         #"streamsocial_results_behind_seconds{group="timeline"} 12.5"#,
+        #"streamsocial_gateway_standby{gateway="http://b"} 0"#,
       ])
   }
 

@@ -204,7 +204,9 @@ final class FetchOperation {
       if kind != .sessionless { for part in parts { part.watch(in: partitions) } }
       data.loop.nextTurn("answer of a Fetch") { [answers] in self.finish(parts, answers) }
     } else {
+      let began = slow.hasOldRecords ? data.now : nil
       finish(parts, answers)
+      if let began { data.sentOldRecords(since: began) }
     }
     return true
   }

@@ -14,7 +14,7 @@ final class Listener {
   private var sent = 0
   /// The number of events that were sent.
   private(set) var events = 0
-  private var recent: (new: Set<EventID>, old: Set<EventID>) = ([], [])
+  private var recent: (new: Set<PostID>, old: Set<PostID>) = ([], [])
 
   /// Nil if ids are the positions themselves. It returns nil until the position has an id.
   var shortID: ((StreamPosition) -> String?)?
@@ -61,13 +61,14 @@ final class Listener {
     // The stream has already seen it, perhaps at another gateway, where the order of partitions was different.
     guard entry.next > position.next[entry.partition] else { return false }
     position.next[entry.partition] = entry.next
-    guard filter.takes(entry), entry.id.map(isFirst) ?? true else { return false }
+    guard filter.takes(entry), isFirst(entry) else { return false }
     events += 1
     return send(entry.lines)
   }
 
   /// A client's retry may store an event again.
-  private func isFirst(_ id: EventID) -> Bool {
+  private func isFirst(_ entry: StreamEntry) -> Bool {
+    guard let id = entry.id.map({ PostID(author: entry.user, id: $0) }) else { return true }
     if recent.new.count == 500 { recent = (new: [], old: recent.new) }
     return !recent.old.contains(id) && recent.new.insert(id).inserted
   }
