@@ -138,17 +138,19 @@ def test_a_mirror_stops_instead_of_losing_records(start: Start, folder: pathlib.
 
 
 def test_compacted_logs_are_copied_and_missed_tombstones_are_not_forgotten(start: Start, folder: pathlib.Path) -> None:
-    east, west = start("east", properties=("log.cleaner.backoff.ms=200",)), start("west")
+    east, west = start("east", properties=("log.retention.check.interval.ms=300",)), start("west")
     eager = ["cleanup.policy=compact", "segment.ms=100", "min.cleanable.dirty.ratio=0.01", "delete.retention.ms=1000"]
     at(east, "topics", "create", "latest", "--partitions", 1, *(word for one in eager for word in ("--config", one)))
 
     def compact(key: bytes) -> None:
         """Writes one key again and again, until the cleaner has left a gap where it began."""
-        assert write(east, "latest", [key]) == []
+        # The cleaner would keep the last batch of each idempotent producer.
+        plain = {"enable.idempotence": False}
+        assert write(east, "latest", [key], **plain) == []
         first = max(batches(east, "latest", 0, east.leader("latest")))
 
         def has_gap() -> bool:
-            write(east, "latest", [key])
+            write(east, "latest", [key], **plain)
             return first not in batches(east, "latest", 0, east.leader("latest"))
 
         until(has_gap, 60, "the source is compacted")
@@ -306,7 +308,7 @@ def test_the_guide_from_apache_kafka_and_kafka_on_our_directories(start: Start, 
     # Without rights of their own, the fence hides the topics from the mirror, too.
     mirror(new, "create", "old", "--from", old.bootstrap)
     assert "allow.everyone" in mirror(new, "switch", "old", code=1)
-    until(lambda: "posts" not in at(old, "acls", "list"), 30, "the fence is lifted")
+    until(lambda: "deny" not in at(old, "acls", "list").lower(), 30, "the fence is lifted")
     at(old, "acls", "allow", "ANONYMOUS", "all", "--topic", "posts")
     until(lambda: not mirror_status(new, "old")["troubles"], 30, "the mirror reads again")
     guide = Guide("apache-kafka.md", folder, old=old, new=new)
@@ -374,4 +376,4 @@ def test_the_demo_loses_a_region(port: int, folder: pathlib.Path) -> None:
         "json",
     ]
     result = json.loads(Cluster(ROOT / "streamsocial", "embedded", port, folder).command(*words).stdout)
-    assert result["reportAgrees"] and result["east"]["acknowledged"] > 0 and result["west"]["acknowledged"] == 4000
+    assert result["reportAgrees"] and result["east"]["lost"] > 0 and result["west"]["acknowledged"] == 4000

@@ -85,10 +85,14 @@ public struct RegionsRun: Sendable {
       report("east takes writes, west is \(lag) ms behind  sent \(first.load.sent)")
       try await Task.sleep(for: .milliseconds(100))
     }
+    // On one machine, the mirror would have everything. So west hears nothing of east's last moments.
+    for id in west.brokerIDs { try west.pause(id) }
+    try await Task.sleep(for: .milliseconds(200))
     // All brokers stand still before any of them dies, as if the region had lost its power.
     for id in east.brokerIDs { try east.pause(id) }
     result.lostAt = WallClock.milliseconds
     for id in east.brokerIDs { try east.kill(id) }
+    for id in west.brokerIDs { try west.resume(id) }
     await first.load.stop()
 
     let promotion = MonotonicClock.nanoseconds
