@@ -125,11 +125,11 @@ final class RaftCluster {
     let flushes = node.log.flushes
     node.effects.removeAll(keepingCapacity: true)
     node.raft?.handle(event, at: now, log: &node.log, into: &node.effects)
-    var effects = node.effects
+    var (effects, isUndone) = (node.effects, false)
     if let before {
       // The process dies during this step: only some effects happened, or not even the log was written.
       effects.removeLast(Int.random(in: 0...effects.count, using: &chance))
-      if effects.isEmpty, chance.chance(0.5) { node.log = before }
+      if effects.isEmpty, chance.chance(0.5) { (node.log, isUndone) = (before, true) }
       counters.tornCrashes += 1
     }
     var wait = TimeSpan.zero
@@ -138,7 +138,8 @@ final class RaftCluster {
       node.busyUntil = max(node.busyUntil, now + wait)
     }
     for effect in effects { carryOut(effect, node, after: wait) }
-    invariants.checkNewRecords(node)
+    // Otherwise the dying node knows of records that its log never got.
+    if !isUndone { invariants.checkNewRecords(node) }
     if tears { return crash(node.index) }
     arm(node)
   }
