@@ -82,7 +82,9 @@ struct Simulate {
   ) throws -> ExitCode {
     if arguments.has(seed) { return try tell(Simulation.self, arguments) }
     let first = UInt64(arguments[from])
-    let range = first..<(first + UInt64(arguments[seeds]))
+    // The search for a flaw ends at the first seed that shows it, and some are rare.
+    let isSearch = (arguments[flaws] || arguments.has(flaw)) && !arguments.has(seeds)
+    let range = first..<(first + UInt64(isSearch ? 1000 : arguments[seeds]))
     let share = Share(number: arguments[Self.share], of: arguments[shares])
     let troubled = arguments.has(troubles) ? try named(arguments[troubles], in: Simulation.self) : nil
     if arguments.has(shares) {
