@@ -119,7 +119,9 @@ def test_a_machine_joins_comes_back_and_is_removed_for_good(start, tmp_path):
     with cluster.under_load(readers=(1, 2, 3)):
         with running(log, *join):
             node = cluster.await_share(4)
-            assert node["replicas"] >= 7 and node["leaders"] >= 2 and not node["controller"], node
+            assert node["replicas"] >= 7 and not node["controller"], node
+            # A moved partition gets its preferred leader at the controller's next check, which is every five seconds.
+            until(lambda: cluster.nodes()[4]["leaders"] >= 2, 30, "the new broker leads its share")
         with running(log, *join) as process:
             cluster.await_share(4)
             assert list(cluster.nodes()) == [1, 2, 3, 4]
