@@ -6,7 +6,6 @@ import json
 import os
 import signal
 import subprocess
-import time
 
 import pytest
 
@@ -16,6 +15,7 @@ from support.api import API
 from support.gateway import new_id
 from support.postgres import PASSWORD, Machine, Postgres, address
 from support.waiting import until
+from test_gateway import Stream
 
 
 @pytest.fixture(scope="module")
@@ -210,8 +210,9 @@ def test_lost_commits_are_repeated_from_the_log(machines, primary, stack, port):
         two.gateway.post({"type": "like", "user_id": 7, "post_id": "imported-1"}, status=503)
         # Without results, only the log tells one gateway of the other's share.
         original = post(one, "passed on")["post_id"]
-        shared = one.gateway.post({"type": "share", "user_id": 8, "post_id": original})["post_id"]
-        time.sleep(1)
+        with contextlib.closing(Stream(two.gateway, "/v1/stream?user=8&type=share")) as stream:
+            shared = one.gateway.post({"type": "share", "user_id": 8, "post_id": original})["post_id"]
+            assert stream.next()[1]["event"]["post_id"] == original
         two.gateway.post({"type": "share", "user_id": 9, "post_id": shared})
     finally:
         for process in frozen:
