@@ -34,7 +34,7 @@ import Testing
     let partitions = PartitionNumbers(PartitionCounts(userActions: 1, contentInteractions: 1, systemEvents: 1))
     let listener = Listener(StreamFilter(), partitions, at: StreamPosition(next: [0, 0, 0]))
     var named: Int64 = 1
-    listener.shortID = { $0.next[0] <= named ? "\($0.next[0])" : nil }
+    listener.shortID = { $0.next[0] <= named ? .done("\($0.next[0])") : .pending }
     for next: Int64 in 1...4 {
       var entry = StreamEntry(partition: 0, next: next)
       entry.lines = Array("\n".utf8)
@@ -46,5 +46,8 @@ import Testing
       listener.resume()
       #expect(listener.isStalled == (next == 3) && listener.waitingBytes == 7 * Int(next))
     }
+    listener.shortID = { _ in .done(nil) }
+    listener.sayPosition()
+    #expect(!listener.isStalled && listener.waitingBytes == 7 * 4 + 1, "without an id, only the empty line is sent")
   }
 }

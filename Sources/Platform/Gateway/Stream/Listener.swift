@@ -16,8 +16,8 @@ final class Listener {
   private(set) var events = 0
   private var recent: (new: Set<PostID>, old: Set<PostID>) = ([], [])
 
-  /// Nil if ids are the positions themselves. It returns nil until the position has an id.
-  var shortID: ((StreamPosition) -> String?)?
+  /// Nil if ids are the positions themselves.
+  var shortID: ((StreamPosition) -> StreamMarks.Naming)?
   /// The lines that wait for the id of the present position, and the entries that came after them.
   private var unnamed: [UInt8]?
   private var backlog: [StreamEntry] = []
@@ -82,12 +82,12 @@ final class Listener {
 
   /// Puts the id of the present position before the lines. False if there is none yet.
   private func send(_ lines: [UInt8]) -> Bool {
-    let id = shortID?(position)
-    unnamed = shortID != nil && id == nil ? lines : nil
+    let naming = shortID?(position)
+    unnamed = naming == .pending ? lines : nil
     guard !isStalled else { return false }
-    if id != "" {
+    if naming != .done(nil) {
       waiting.append(contentsOf: "id: ".utf8)
-      if let id { waiting.append(contentsOf: id.utf8) } else { position.write(partitions, to: &waiting) }
+      if case .done(let id?)? = naming { waiting.append(contentsOf: id.utf8) } else { position.write(partitions, to: &waiting) }
       waiting.append(0x0a)
     }
     waiting.append(contentsOf: lines)

@@ -18,6 +18,13 @@ final class StreamMarks: @unchecked Sendable {
     case unreachable
   }
 
+  enum Naming: Equatable {
+    /// Nil if the position cannot get an id.
+    case done(String?)
+    /// The position needs a new mark. Ask again when `take` has returned true.
+    case pending
+  }
+
   /// With more partitions than this, the offsets themselves might not fit into an id.
   static let plainCount = 64
   /// The number of a mark in the producer's reports.
@@ -43,13 +50,12 @@ final class StreamMarks: @unchecked Sendable {
     (self.loop, self.producer, self.bootstrapServers, self.partitions) = (loop, producer, bootstrapServers, partitions)
   }
 
-  /// Nil if the position needs a new mark. Ask again when `take` has returned true. Empty if it cannot get one.
-  func id(of position: StreamPosition) -> String? {
+  func id(of position: StreamPosition) -> Naming {
     let now = EventLoop.wallClockMilliseconds
     for (mark, time) in own.prefix(8) where now - time < Self.lifetimeMilliseconds {
-      if let id = mark.id(of: position) { return id }
+      if let id = mark.id(of: position) { return .done(id) }
     }
-    guard writing == nil else { return isRefused ? "" : nil }
+    guard writing == nil else { return isRefused ? .done(nil) : .pending }
     var random = SystemRandomNumberGenerator()
     var value = Array(#"{"id":"\#(EventID(milliseconds: now, using: &random))","type":"stream_mark","position":""#.utf8)
     position.write(partitions, to: &value)
@@ -60,7 +66,7 @@ final class StreamMarks: @unchecked Sendable {
         number: Self.number)
     }
     if isQueued == true { writing = position }
-    return isRefused ? "" : nil
+    return isRefused ? .done(nil) : .pending
   }
 
   /// True if the reports say that a mark was stored, or that none can be.
