@@ -166,6 +166,7 @@ final class GatewayService: @unchecked Sendable {
     json.member("ready", writeTrouble == nil)
     json.member("reason", writeTrouble ?? "")
     json.member("starting", intake == nil && probe.core.isStarting)
+    json.member("standby", probe.core.isStandby)
     probe.report(to: &json)
     json.close("}")
     responder.respond(.json(json.bytes, status: writeTrouble == nil ? 200 : 503))
@@ -198,7 +199,7 @@ final class GatewayService: @unchecked Sendable {
       .init(streams: $0.count, replays: $0.replayCount, sent: $0.sent, ringBytes: $0.ring.bytes)
     }
     metrics.writesFail = writeTrouble != nil
-    metrics.standsBy = writeTrouble?.contains(ErrorCode.policyViolation.name) == true
+    metrics.standsBy = probe.core.isStandby
     metrics.stale = Set(Sink.allCases.filter { !probe.core.results(of: $0).isCurrent })
     metrics.answers = answers.answered
     metrics.failures = answers.failures

@@ -1,6 +1,7 @@
 import ClusterHost
 import CommandLineTool
 import Consumers
+import JSON
 import KafkaClient
 import Monitor
 import Postgres
@@ -97,7 +98,8 @@ enum PlatformCommand {
     var request = WebRequest(url: "\(url)/health/ready", patience: .seconds(1))
     request.usesProxies = false
     guard let answer = try? request.send() else { return false }
-    return answer.status == 200 || answer.body.firstRange(of: "POLICY_VIOLATION".utf8) != nil
+    let json = try? JSON(parsing: String(decoding: answer.body, as: UTF8.self))
+    return answer.status == 200 || json?["standby"]?.bool == true
   }
 
   /// The platform's port for `up`; 0: no platform. If something prevents the platform from starting, the cluster runs

@@ -115,7 +115,7 @@ struct MetricsTests {
   @Test func whatUsersFindHasMetrics() async throws {
     var report = StandInSource.report(1)
     report.model.platform = PlatformView(gateways: [
-      .init(url: "http://a", state: .down), .init(url: "http://b", state: .failing),
+      .init(url: "http://a", state: .down), .init(url: "http://b", state: .failing, isStandby: true),
       .init(url: "http://c", state: .starting),
     ])
     var consumer = ConsumerView(name: "timeline", state: ConsumerView.elsewhere)
@@ -128,7 +128,7 @@ struct MetricsTests {
         #"streamsocial_gateway_up{gateway="http://a"} 0"#, #"streamsocial_gateway_up{gateway="http://b"} 1"#,
         #"streamsocial_gateway_ready{gateway="http://b"} 0"#, #"streamsocial_results_stale{group="timeline"} 1"#,
         #"streamsocial_results_behind_seconds{group="timeline"} 12.5"#,
-        #"streamsocial_gateway_standby{gateway="http://b"} 0"#,
+        #"streamsocial_gateway_standby{gateway="http://b"} 1"#,
       ])
   }
 

@@ -49,6 +49,12 @@ import Testing
     #expect(failing.verdict.sentence.contains("no topics\u{FFFD}[2J"))
   }
 
+  @Test(arguments: [true, false]) mutating func aStandbyMayRefuseWrites(isStandby: Bool) {
+    var model = judge([Self.answer(ready: false, #""reason":"refused","standby":\#(isStandby)"#)])
+    model.mirrors = [MirrorView(name: "east", source: "east-1:9092", state: "following")]
+    #expect(PlatformProblem.all(in: model, health.commands).map(\.kind) == (isStandby ? [] : [.writesFailing]))
+  }
+
   @Test mutating func staleResultsNameTheirConsumer() {
     let stale = Self.answer(#""results":[{"consumer":"timeline","behind_ms":12000,"stale":true,"readable":true}]"#)
     let remote = judge([stale])

@@ -44,9 +44,11 @@ private func progress(next: Int64, asides: Int64 = 0) -> [PartitionName: SocialR
     #expect(core.writeTrouble == "the brokers have not acknowledged a probe for 5 s")
     core.failed("timed out")
     #expect(core.tick(partitions: 3) == first)
-    #expect(core.writeTrouble == "timed out")
+    #expect(core.writeTrouble == "timed out" && !core.isStandby)
+    core.failed("refused", isStandby: true)
+    #expect(core.isStandby)
     core.stored(at: LogPlace(first, offset: 0))
-    #expect(core.writeTrouble == nil)
+    #expect(core.writeTrouble == nil && !core.isStandby)
   }
 
   @Test mutating func aConsumerThatStandsStillIsStaleWithoutAnyUser() {

@@ -15,7 +15,7 @@ extension MonitorMetrics {
     for (gateway, labels) in gateways where gateway.answers { page.sample(gateway.state == .ready ? 1 : 0, labels) }
     page.metric("streamsocial_gateway_standby", .gauge, "1 while writes are refused because the topics are a mirror's.")
     for (gateway, labels) in gateways where gateway.answers {
-      page.sample(gateway.trouble?.contains("POLICY_VIOLATION") == true ? 1 : 0, labels)
+      page.sample(gateway.isStandby == true ? 1 : 0, labels)
     }
     let consumers = (report.model.consumers ?? []).map { ($0, PrometheusLabels("group", $0.name)) }
     page.metric(

@@ -48,6 +48,8 @@ public struct PlatformView: Codable, Sendable, Equatable {
     public var trouble: String?
     /// The state of its process: running, starting, paused, stopped. Absent if it runs on another machine.
     public var process: String?
+    /// True while writes are refused because the topics are a mirror's copies. Otherwise absent.
+    public var isStandby: Bool?
 
     /// Whether users can read through it.
     public var answers: Bool { state == .ready || state == .failing }

@@ -43,6 +43,7 @@ struct GatewayReport: Sendable, Equatable {
     let state: PlatformView.Gateway.State = isReady ? .ready : json["starting"]?.bool == true ? .starting : .failing
     self.init(down: url, "")
     gateway = .init(url: url, state: state, trouble: isReady ? nil : Self.text(json["reason"]))
+    if json["standby"]?.bool == true { gateway.isStandby = true }
     consumers = (json["results"]?.array ?? []).map(Self.consumer)
     database = json["database"].map(Self.database)
     if let aside = json["set_aside"], let count = aside["count"]?.integer, let partition = aside["partition"]?.integer,

@@ -31,7 +31,7 @@ struct PlatformProblem: Equatable {
     let servers = model.servers
     // In a region that stands by, the brokers refuse the gateway's probe on purpose.
     let standsBy = model.mirrors?.contains(where: \.isCopying) == true
-    let gateways = platform.gateways.filter { !standsBy || $0.trouble?.contains("POLICY_VIOLATION") != true }
+    let gateways = platform.gateways.filter { !standsBy || $0.isStandby != true }
     return gateways.compactMap { of($0, among: platform.gateways, commands, servers) }
       + (model.consumers ?? []).compactMap { of($0, commands) }
       + [platform.setAside].compactMap { $0.map { of($0, commands, servers) } }

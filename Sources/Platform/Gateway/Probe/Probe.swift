@@ -65,7 +65,9 @@ final class Probe {
     guard let report = reports.first(where: { $0.number == Self.number }) else { return }
     let partition = PartitionName(.userActions, report.partition)
     guard report.error != 0 else { return core.stored(at: LogPlace(partition, offset: report.offset)) }
-    fail("the brokers did not store a probe (\(ClientError.name(of: report.error)))")
+    fail(
+      "the brokers did not store a probe (\(ClientError.name(of: report.error)))",
+      isStandby: report.error == ErrorCode.policyViolation.rawValue)
   }
 
   private func tick() {
@@ -90,8 +92,8 @@ final class Probe {
     if let trouble { fail(trouble) }
   }
 
-  private func fail(_ reason: String) {
-    core.failed(reason)
+  private func fail(_ reason: String, isStandby: Bool = false) {
+    core.failed(reason, isStandby: isStandby)
     if let error = cluster?.producer.finalError { failed(error) }
   }
 

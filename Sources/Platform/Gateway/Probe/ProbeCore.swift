@@ -44,6 +44,8 @@ struct ProbeCore {
   private var dueAt = 0
   private var turn = 0
   private var failure: String?
+  /// The last probe was refused because the topics are a mirror's copies.
+  private(set) var isStandby = false
   private var readers: [Sink: Reader] = [:]
 
   var isStarting: Bool { seconds < Self.startPatience }
@@ -64,7 +66,7 @@ struct ProbeCore {
   }
 
   mutating func stored(at place: LogPlace) {
-    (sentAt, failure) = (nil, nil)
+    (sentAt, failure, isStandby) = (nil, nil, false)
     dueAt = seconds + Self.interval
     turn += 1
     for sink in Sink.allCases {
@@ -77,7 +79,9 @@ struct ProbeCore {
   }
 
   /// The next tick tries the same partition again.
-  mutating func failed(_ reason: String) { (sentAt, failure) = (nil, reason) }
+  mutating func failed(_ reason: String, isStandby: Bool = false) {
+    (sentAt, failure, self.isStandby) = (nil, reason, isStandby)
+  }
 
   /// - Parameters:
   ///   - progress: nil if the results cannot be read.
