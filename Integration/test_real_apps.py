@@ -1,5 +1,6 @@
 """The platform as a team with an existing app uses it: their ids, their history, their offline phones."""
 
+import contextlib
 import gzip
 import json
 import re
@@ -164,6 +165,16 @@ def test_a_block_holds_in_streams_and_answers(app, viewer, other):
     assert app.texts("search", q=f"from:{other}", **{"as": viewer}) == []
     assert [one["names"] for one in app.read("users", viewer, "notifications")["notifications"]] == [[other + 3]]
     assert app.read("users", 41, "blocks")["blocks"] == [42]
+
+
+def test_a_mention_reaches_one_of_two_ids_that_differ_in_case(app):
+    for name in ("Alice", "alice"):
+        app.read("posts", app.send("post", name, text="hello"))
+    with contextlib.closing(Stream(app, "/v1/stream?home=Alice&user=45")) as stream:
+        posts = [app.send("post", 45, text=text) for text in ("@alice", "@Alice")]
+        assert stream.next()[1]["event"]["text"] == "@Alice"
+    for name, post in zip(("alice", "Alice"), posts):
+        assert [one["post_id"] for one in app.read("users", name, "notifications")["notifications"]] == [post]
 
 
 def test_a_deleted_account_cannot_write(app):

@@ -23,6 +23,11 @@ public struct Entity: Equatable, Sendable {
   /// The mentions of a text, each once.
   public static func mentions(in text: String) -> [Entity] { mayHave("@", text) ? distinct(.mention, in: text) : [] }
 
+  /// The mentions of a text in all their spellings, which may be the ids of different users.
+  public static func allMentions(in text: String) -> [Entity] {
+    mayHave("@", text) ? EntityScanner(text).entities().filter { $0.kind == .mention } : []
+  }
+
   /// The same for all spellings of a tag or a handle.
   public var key: String { Self.key(of: text) }
 

@@ -77,6 +77,18 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(try world.inbox(user("grace")) == [] && world.differences() == [])
 }
 
+@Test(arguments: Store.allCases) func aMentionNotifiesOnlyTheUserItLinksTo(_ store: Store) throws {
+  let world = try World(store)
+  for name in ["Alice", "alice", "bob"] { try world.add(user(name), .post(text: "hello")) }
+  let posts = try ["@alice", "@Alice", "@alice @Alice", "@Bob"].map { try world.add(1, .post(text: $0)) }
+  #expect(try world.inbox(user("alice")).map(\.post) == [posts[2], posts[0]])
+  #expect(try world.inbox(user("Alice")).map(\.post) == [posts[2], posts[1]])
+  #expect(try world.inbox(user("bob")).map(\.post) == [posts[3]] && world.inbox(user("Bob")).isEmpty)
+  let relations = try ["alice", "Alice", "bob"].map { try world.reader.relations(of: user($0)) }
+  #expect(relations.map(\.mentionTexts) == [["alice", "ALICE"], ["Alice"], ["bob", "Bob", "BOB"]])
+  #expect(relations.flatMap(\.mentionKeys).isEmpty)
+}
+
 @Test(arguments: Store.allCases) func anEditChangesTheTextEverywhere(_ store: Store) throws {
   let world = try World(store)
   for person in users(1...5) {

@@ -23,6 +23,8 @@ struct StreamEntry: Sendable {
   var stamp: Int64 = 0
   /// The keys of the mentions in its text, or of the handle in a profile.
   var mentions: [String] = []
+  /// The mentions as they were written.
+  var mentionTexts: [String] = []
   /// The post, comment or share that it creates, edits or deletes.
   var post: PostID?
   /// The post that it shares.
@@ -77,7 +79,10 @@ struct StreamEntry: Sendable {
     if case .share(let original) = event.action { shared = original }
     stamp = event.stamp(arrival: stamp)
     if event.isImported { return }
-    if let text = event.writing?.text { mentions = Entity.mentions(in: text).map(\.key) }
+    if let text = event.writing?.text {
+      let found = Entity.allMentions(in: text)
+      (mentions, mentionTexts) = (found.map(\.key), found.map(\.text))
+    }
     if case .profile(let parts) = event.action, let handle = parts[.handle] { mentions = [Entity.key(of: handle)] }
     lines.reserveCapacity(value.count + 64)
     lines.append(contentsOf: "data: {\"at\":\"".utf8)

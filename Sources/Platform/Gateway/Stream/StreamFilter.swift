@@ -74,7 +74,9 @@ struct StreamFilter: Equatable {
   private func concerns(_ user: UserID, _ entry: StreamEntry) -> Bool {
     switch entry.type {
     case .like, .follow, .share: entry.other == user
-    case .post, .comment, .edit: entry.other == user || !relations.mentionKeys.isDisjoint(with: entry.mentions)
+    case .post, .comment, .edit:
+      entry.other == user || !relations.mentionKeys.isDisjoint(with: entry.mentions)
+        || !relations.mentionTexts.isDisjoint(with: entry.mentionTexts)
     default: false
     }
   }

@@ -1,4 +1,5 @@
 import Database
+import Language
 import Social
 
 /// One notification: "7, 12 and 40 others liked your post".
@@ -65,13 +66,13 @@ private struct Inbox {
     var mentioning: Set<PostID?> = []
     return try .filled(to: limit, from: list, position: \.notice.newest) { entries throws(DatabaseError) in
       // A post may have the user's handle and id.
-      try visible(entries.map(\.notice)).map { notice in
+      try visible(entries.map(\.notice), keys: keys).map { notice in
         notice.flatMap { $0.kind != .mention || mentioning.insert($0.post).inserted ? $0 : nil }
       }
     }
   }
 
-  private func visible(_ notices: [Notice]) throws(DatabaseError) -> [Notice?] {
+  private func visible(_ notices: [Notice], keys: [String]) throws(DatabaseError) -> [Notice?] {
     let ids = notices.compactMap(\.post)
     let (posts, timeline) = try view.storedWithProgress(ids)
     let missing = ids.filter { posts[$0] == nil }
@@ -79,9 +80,10 @@ private struct Inbox {
     let deleted = try rows.own(
       "SELECT 1 FROM amend WHERE user = ?1 AND id = ?2 AND text IS NULL", each: missing, { [$0.author, $0.id] }
     ) { post, _ in post }
+    let mentioning = try naming(notices.filter { $0.kind == .mention }.compactMap { $0.post.flatMap { posts[$0] } }, keys: keys)
     return notices.map { notice in
       guard let id = notice.post else { return notice }
-      if notice.kind == .mention, id.author == user || view.hidden.contains(id.author) { return nil }
+      if notice.kind == .mention, id.author == user || !mentioning.contains(id) { return nil }
       if let post = posts[id] {
         // The author of a post already hears of each comment.
         return notice.kind == .mention && (post.about?.author == user || view.hides(post)) ? nil : notice
@@ -91,6 +93,13 @@ private struct Inbox {
       guard let own = own[id.author], let timeline = timeline[id.author] else { return notice }
       return timeline.next >= own.next || timeline.time > notice.newest.milliseconds + 1000 ? nil : notice
     }
+  }
+
+  /// Those of the posts that mention the user. The table has only keys, which `Alice` and `alice` share, so the text decides.
+  private func naming(_ posts: [ShownPost], keys: [String]) throws(DatabaseError) -> Set<PostID> {
+    let texts = posts.map { post in Entity.allMentions(in: post.text).filter { keys.contains($0.key) }.map(\.text) }
+    let meant = try view.users(mentionedAs: Set(texts.joined()))
+    return Set(zip(posts, texts).filter { _, texts in texts.contains { meant[$0] == user } }.map { $0.0.post })
   }
 
   private func mentions(_ key: String, _ before: EventID, count: Int) throws(DatabaseError) -> [Entry] {

@@ -29,8 +29,10 @@ public struct Relations: Sendable, Equatable {
 
   /// The user's follows, mutes and blocks, also ended ones, and others' blocks of the user.
   public var bonds: [Bond: State] = [:]
-  /// The keys of the mentions that mean this user.
+  /// The keys of the user's handles, which mean this user in every spelling.
   public var mentionKeys: Set<String> = []
+  /// The usual spellings of the user's id that mean this user. Another spelling may be another user's id.
+  public var mentionTexts: Set<String> = []
 
   public init() {}
 }
@@ -153,7 +155,7 @@ extension TimelineView {
   }
 
   /// A mention means the owner of this handle, or else the user with this id.
-  fileprivate func users(mentionedAs texts: Set<String>) throws(DatabaseError) -> [String: UserID] {
+  func users(mentionedAs texts: Set<String>) throws(DatabaseError) -> [String: UserID] {
     let keys = texts.map { (text: $0, key: Entity.key(of: $0)) }
     let owners = try owners(ofKeys: keys.map(\.key))
     var meant: [String: UserID] = [:]
@@ -175,7 +177,7 @@ extension TimelineView {
     return meant
   }
 
-  /// The keys of the mentions that mean a user.
+  /// The keys of the mentions that may mean a user. Several ids can have one key.
   func mentionKeys(of user: UserID) throws(DatabaseError) -> Set<String> {
     let names = [user.description, try people([user])[0].parts[.handle]].compactMap { $0.map(Entity.key) }
     let owners = try owners(ofKeys: names)
@@ -190,7 +192,10 @@ extension TimelineView {
       }
     }
     var relations = Relations()
-    relations.mentionKeys = try mentionKeys(of: user)
+    relations.mentionKeys = Set(try owners(ofKeys: Array(mentionKeys(of: user))).keys)
+    let id = user.description
+    let meant = try users(mentionedAs: [id, id.uppercased(), id.prefix(1).uppercased() + id.dropFirst()])
+    relations.mentionTexts = Set(meant.filter { $0.value == user }.keys)
     // A bond that holds comes after its last end.
     try states("ended WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: false, to: &relations)
     try states("bond WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: true, to: &relations)
