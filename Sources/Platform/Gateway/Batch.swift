@@ -20,6 +20,8 @@ struct Batch {
   /// The posts that must be looked up, by the number of their entry: what a share names may be a share itself, and a
   /// `post_id` that has not our form may be that of an imported post.
   private(set) var references: [Int: PostReference] = [:]
+  /// The users whose events were refused because they have deleted their accounts.
+  private(set) var gone: Set<UserID> = []
 
   init(_ body: [UInt8], _ list: EventList, _ check: EventCheck, ids: inout AscendingIDs) {
     self.body = body
@@ -36,6 +38,8 @@ struct Batch {
         case .failure(let refusal) where refusal.field == "post_id":
           let reference = Event.postReference(in: bytes).map { PostReference($0.text) }
           if case .app = reference { references[entries.count] = reference }
+        case .failure(let refusal) where refusal.code == "account_deleted":
+          if let event = try? Event(json: bytes, withoutID: newID) { gone.insert(event.user) }
         default: break
         }
         entries.append(Entry(range: range, newID: newID, result: result))

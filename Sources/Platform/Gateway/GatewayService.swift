@@ -73,13 +73,15 @@ final class GatewayService: @unchecked Sendable {
       let now = MonotonicClock.nanoseconds / 1_000_000
       for event in events {
         switch event {
-        case .began(let partition, _, let unread):
+        case .began(let partition, let offset, let unread):
+          facts.began(streams.partitions.names[partition], at: offset)
           answers.freshness.began(streams.partitions.names[partition], at: unread)
         case .found(let partition, let offset):
           answers.freshness.found(streams.partitions.names[partition], offset)
         case .read(let entry):
-          answers.freshness.saw(streams.partitions.names[entry.partition], entry.next - 1, at: now)
-          if entry.type == .accountDeleted { facts.noteDeletion(of: entry.user) }
+          let name = streams.partitions.names[entry.partition]
+          answers.freshness.saw(name, entry.next - 1, at: now)
+          if entry.type == .accountDeleted { facts.noteDeletion(of: entry.user, partition: name.partition, offset: entry.next - 1) }
           if let share = entry.post, let post = entry.shared { facts.noteShare(share, of: post) }
         }
       }

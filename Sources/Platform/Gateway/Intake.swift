@@ -113,11 +113,24 @@ final class Intake {
       if wait > 0 { throw Self.tooFast(wait) }
     }
 
-    var batch = Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), ids: &ids)
+    let batch = self.batch(body, list, from: caller)
     eventsUnderWay += batch.entries.count
     bytesUnderWay += body.count
+    guard !batch.gone.isEmpty else { return resolve(batch, from: caller, began: began, responder) }
+    facts.reviewDeletions(of: batch.gone) { [self, list] isAnyBack in
+      resolve(isAnyBack ? self.batch(body, list, from: caller) : batch, from: caller, began: began, responder)
+    }
+  }
+
+  private func batch(_ body: [UInt8], _ list: EventList, from caller: Caller) -> Batch {
+    Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), ids: &ids)
+  }
+
+  /// Looks up the posts that the events name, if that is needed, and accepts them.
+  private func resolve(_ batch: Batch, from caller: Caller, began: Instant, _ responder: HTTPResponder) {
     guard !batch.references.isEmpty else { return accept(batch, began: began, responder) }
     facts.findOriginals(Set(batch.references.values)) { [self] originals, areRead in
+      var batch = batch
       if !areRead { batch.putOffImportedPosts() }
       batch.resolve(originals, check(caller, at: batch.timestamp))
       accept(batch, began: began, responder)
@@ -125,7 +138,7 @@ final class Intake {
   }
 
   private func check(_ caller: Caller, at now: Int64) -> EventCheck {
-    EventCheck(counts: counts, now: now, caller: caller, gone: facts.gone)
+    EventCheck(counts: counts, now: now, caller: caller, gone: facts.gone.users)
   }
 
   private func accept(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
@@ -216,7 +229,7 @@ final class Intake {
       let place = report.number & (1 << Self.placeBits - 1)
       let leaver = leaving.isEmpty ? nil : leaving.removeValue(forKey: report.number)
       if report.error == 0 {
-        if let leaver { facts.noteDeletion(of: leaver) }
+        if let leaver { facts.noteDeletion(of: leaver, partition: report.partition, offset: report.offset) }
         kept += 1
         submission.ended(place, .kept(partition: report.partition, offset: report.offset))
       } else {

@@ -10,8 +10,7 @@ final class KnownFacts: @unchecked Sendable {
   private let loop: EventLoop
   /// A reader of its own, so that writes wait for no long query.
   private let reader: SocialReader
-  /// Users who have deleted their accounts.
-  private(set) var gone: Set<UserID> = []
+  private(set) var gone = DeletedAccounts()
   private var needsDeletions = true
   /// The posts of the last shares that any gateway has accepted, in two generations.
   private var shared: [PostID: PostID] = [:]
@@ -32,11 +31,27 @@ final class KnownFacts: @unchecked Sendable {
       return (actions.first?.value.partitions == Int64(actions.count), try? reader.allGone())
     } then: { [self] isComplete, users in
       needsDeletions = !isComplete || users == nil
-      gone.formUnion(users ?? [])
+      gone.add(stored: users ?? [])
     }
   }
 
-  func noteDeletion(of user: UserID) { gone.insert(user) }
+  func began(_ name: PartitionName, at offset: Int64) {
+    if name.topic == .userActions { gone.began(name.partition, at: offset) }
+  }
+
+  func noteDeletion(of user: UserID, partition: Int32, offset: Int64) {
+    gone.add(user, partition: partition, offset: offset)
+  }
+
+  /// Asks the results whether these users are really gone. `done` learns whether one of them is not.
+  func reviewDeletions(of users: Set<UserID>, then done: @escaping (Bool) -> Void) {
+    loop.offload { [reader] in
+      (try? reader.living(users)) ?? [:]
+    } then: { [self] living in
+      gone.review(living: living)
+      done(!users.isSubset(of: gone.users))
+    }
+  }
 
   func noteShare(_ share: PostID, of post: PostID) {
     if shared.count == Self.recentCount { (sharedBefore, shared) = (shared, [:]) }

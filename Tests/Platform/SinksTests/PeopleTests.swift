@@ -55,6 +55,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect([profile.posts, profile.followers, profile.following] == [1, 4, 1])
   #expect(try pages { try world.reader.followers(of: 1, limit: 2, before: $0) } == [[6, 5], [4, 2]])
   #expect(try world.reader.profile(of: 3) == nil)
+  #expect(try Array(world.reader.living([1, 3]).keys) == [1])
 }
 
 @Test(arguments: Store.allCases) func aMentionNotifiesItsUserOnce(_ store: Store) throws {

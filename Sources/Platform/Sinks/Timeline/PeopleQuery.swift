@@ -93,6 +93,15 @@ extension SocialReader {
     try view { view throws(DatabaseError) in try view.rows.gone(among: users) }
   }
 
+  /// Those of the users who have not deleted their accounts, each with an offset up to which this is certain.
+  public func living(_ users: Set<UserID>) throws(DatabaseError) -> [UserID: Progress] {
+    try view { view throws(DatabaseError) in
+      let progress = try view.rows.progress(around: users)
+      let gone = try view.rows.gone(among: users)
+      return progress.filter { !gone.contains($0.key) }
+    }
+  }
+
   /// All who deleted their accounts.
   public func allGone() throws(DatabaseError) -> Set<UserID> {
     try view { view throws(DatabaseError) in
