@@ -202,6 +202,27 @@ def test_a_stream_continues_at_another_gateway(cluster, gateway, scratch, port):
         assert other.end() == 0
 
 
+def test_reactions_to_a_share_reach_the_post_at_any_gateway(cluster, gateway, scratch, port):
+    original = gateway.post(post(550, "pass it on"))["post_id"]
+    share = gateway.post({"type": "share", "user_id": 551, "post_id": original})["post_id"]
+
+    def react(through, kind, **fields):
+        at = through.post({"type": kind, "user_id": 551, "post_id": share, **fields})["at"]
+        found = through.ask("GET", f"/v1/posts/{original}?after={at}")[2].get("post", {})
+        return found.get("likes"), found.get("comments")
+
+    react(gateway, "like")
+    react(gateway, "comment", text="agreed")
+    path = f"/v1/posts/{original}"
+    until(lambda: gateway.ask("GET", path)[2].get("post", {}).get("comments") == 1, 30, "the comment is there")
+    assert gateway.get(path)["post"]["likes"] == 1
+    other = Gateway(cluster.bootstrap, scratch, port + 81)
+    try:
+        until(lambda: react(other, "unlike") == (0, 1), 30, "a new gateway has read the older shares")
+    finally:
+        assert other.end() == 0
+
+
 def test_streams_that_do_not_read_delay_nobody(cluster, gateway, scratch, port):
     """Four streams are far behind and do not read. A fifth one still gets all events, except for the deleted post."""
     stream = Stream(gateway, "/v1/stream?user=600")

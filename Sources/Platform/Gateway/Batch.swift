@@ -17,13 +17,13 @@ struct Batch {
   /// The time of its arrival in Unix milliseconds.
   let timestamp: Int64
   private(set) var entries: [Entry] = []
-  /// The posts that must be looked up, by the number of their entry: what a share names may be a share itself, and a
+  /// The posts that must be looked up, by the number of their entry: an event may name a share instead of its post, and a
   /// `post_id` that has not our form may be that of an imported post.
   private(set) var references: [Int: PostReference] = [:]
   /// The users whose events were refused because they have deleted their accounts.
   private(set) var gone: Set<UserID> = []
 
-  init(_ body: [UInt8], _ list: EventList, _ check: EventCheck, ids: inout AscendingIDs) {
+  init(_ body: [UInt8], _ list: EventList, _ check: EventCheck, shares: ShareFilter, ids: inout AscendingIDs) {
     self.body = body
     isSingle = list.isSingle
     timestamp = check.now
@@ -33,8 +33,13 @@ struct Batch {
         let (bytes, newID) = (UnsafeBufferPointer(rebasing: body[range]), ids.next(at: check.now))
         let result = check.check(bytes, newID: newID)
         switch result {
-        case .success(let accepted) where accepted.event.type == .share || accepted.event.type == .unshare:
-          references[entries.count] = accepted.event.about.map(PostReference.id)
+        case .success(let accepted):
+          switch accepted.event.action {
+          case .share(let post), .unshare(let post): references[entries.count] = .id(post)
+          case .like(let post), .unlike(let post), .comment(let post, _):
+            if shares.mayContain(post) { references[entries.count] = .id(post) }
+          default: break
+          }
         case .failure(let refusal) where refusal.field == "post_id":
           let reference = Event.postReference(in: bytes).map { PostReference($0.text) }
           if case .app = reference { references[entries.count] = reference }
@@ -47,7 +52,7 @@ struct Batch {
     }
   }
 
-  /// For when the results cannot be read. Shares are then written as they came, but an app's own id means nothing yet.
+  /// For when the results cannot be read. Events are then written as they came, but an app's own id means nothing yet.
   mutating func putOffImportedPosts() {
     for case (let number, .app) in references {
       entries[number].result = .failure(.notReady("imported posts cannot be looked up now; send this again later"))

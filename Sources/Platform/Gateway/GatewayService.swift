@@ -42,7 +42,7 @@ final class GatewayService: @unchecked Sendable {
     facts = KnownFacts(loop, options.results)
     probe = Probe(loop, reader, answers, name: options.name, say: say) { failed(.kafka($0)) }
     probe.eachSecond = { [unowned self] in
-      facts.loadDeletions()
+      facts.load()
       streams?.resume()
     }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }

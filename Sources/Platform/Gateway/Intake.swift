@@ -123,7 +123,7 @@ final class Intake {
   }
 
   private func batch(_ body: [UInt8], _ list: EventList, from caller: Caller) -> Batch {
-    Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), ids: &ids)
+    Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), shares: facts.shares, ids: &ids)
   }
 
   /// Looks up the posts that the events name, if that is needed, and accepts them.

@@ -9,6 +9,19 @@ import Testing
     [7: .init(next: next, time: 0, asides: 0, partitions: 3)]
   }
 
+  @Test func onlyReactionsToSharesAreLookedUp() throws {
+    let now: Int64 = 1_766_000_000_000
+    let posts = (0..<1000).map { PostID(author: 8, id: EventID(milliseconds: now, random: (0, $0))) }
+    var (shares, stored, ids) = (ShareFilter(), ShareFilter(), AscendingIDs(seed: 1))
+    shares.insert(posts[3])
+    stored.insert(posts[5])
+    shares.formUnion(stored)
+    let body = Array(posts.map { #"{"type":"like","user_id":7,"post_id":"\#($0)"}"# }.joined(separator: "\n").utf8)
+    let list = try body.withUnsafeBufferPointer { try EventList($0, maximum: 1000) }
+    let batch = Batch(body, list, EventCheck(counts: .standard, now: now), shares: shares, ids: &ids)
+    #expect(batch.references == [3: .id(posts[3]), 5: .id(posts[5])])
+  }
+
   @Test func aDeletionHoldsUntilResultsHavePassedItWithoutHavingIt() {
     var gone = DeletedAccounts()
     gone.began(1, at: 10)
