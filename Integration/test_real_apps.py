@@ -239,6 +239,15 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
     assert [one["kind"] for one in app.read("users", "old17", "notifications")["notifications"]] == ["comment"]
 
 
+def test_a_deletion_by_an_imported_id_can_be_retried(app):
+    app.read("posts", app.send("post", 55, text="regretted", imported=True, app_id="old-55"))
+    deletion = {"id": new_id(), "type": "delete", "user_id": 55, "post_id": "old-55"}
+    for _ in range(2):
+        app.note([app.post(deletion)])
+        assert app.texts("users", 55, "posts") == []
+    assert app.post({**deletion, "id": new_id(), "post_id": "mistyped"}, status=400)["error"]["field"] == "post_id"
+
+
 def test_a_command_shows_what_was_set_aside(app):
     assert app.command("aside").stdout.decode() == "No event was set aside.\n"
     astray = json.dumps({"id": new_id(), "type": "post", "user_id": 61, "text": "astray"})

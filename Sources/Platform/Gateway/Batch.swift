@@ -20,6 +20,8 @@ struct Batch {
   /// The posts that must be looked up, by the number of their entry: an event may name a share instead of its post, and a
   /// `post_id` that has not our form may be that of an imported post.
   private(set) var references: [Int: PostReference] = [:]
+  /// Those of these entries that delete an imported post.
+  private(set) var deletions: [Int: (id: EventID, user: UserID)] = [:]
   /// The users whose events were refused because they have deleted their accounts.
   private(set) var gone: Set<UserID> = []
 
@@ -42,7 +44,9 @@ struct Batch {
           }
         case .failure(let refusal) where refusal.field == "post_id":
           let reference = Event.postReference(in: bytes).map { PostReference($0.text) }
-          if case .app = reference { references[entries.count] = reference }
+          guard case .app = reference else { break }
+          references[entries.count] = reference
+          deletions[entries.count] = Event.deletion(in: bytes)
         case .failure(let refusal) where refusal.code == "account_deleted":
           if let event = try? Event(json: bytes, withoutID: newID) { gone.insert(event.user) }
         default: break
@@ -60,9 +64,16 @@ struct Batch {
   }
 
   /// Makes the events name these posts instead, and checks them again.
-  mutating func resolve(_ originals: [PostReference: PostID], _ check: EventCheck) {
+  ///
+  /// A deletion that was `applied` has removed its post's imported id. Its retry names a post that nobody has instead,
+  /// and consumers skip it like every retry.
+  mutating func resolve(_ originals: [PostReference: PostID], applied: Set<EventID>, _ check: EventCheck) {
     for (number, reference) in references {
-      guard let original = originals[reference], reference != .id(original) else { continue }
+      var original = originals[reference]
+      if original == nil, let (id, user) = deletions[number], applied.contains(id) {
+        original = PostID(author: user, id: EventID(atLeast: 0))
+      }
+      guard let original, reference != .id(original) else { continue }
       var value = Array(body[entries[number].range])
       guard let place = value.withUnsafeBufferPointer({ Event.postReference(in: $0)?.place }) else { continue }
       value.replaceSubrange(place, with: original.description.json.text().utf8)

@@ -89,18 +89,20 @@ final class KnownFacts: @unchecked Sendable {
     shares.insert(share)
   }
 
-  /// Finds the posts that references stand for. `done` also learns whether the results could be read.
+  /// Finds the posts that references stand for. `done` also learns which of the events were already applied,
+  /// which is nil if the results cannot be read.
   func findOriginals(
-    _ references: Set<PostReference>, then done: @escaping ([PostReference: PostID], _ areRead: Bool) -> Void
+    _ references: Set<PostReference>, events: [EventID],
+    then done: @escaping ([PostReference: PostID], _ applied: Set<EventID>?) -> Void
   ) {
     loop.offload { [reader] in
-      try? reader.originals(references)
+      try? (originals: reader.originals(references), applied: reader.applied(events))
     } then: { [self] found in
-      var originals = found ?? [:]
+      var originals = found?.originals ?? [:]
       for case .id(let id) in references {
         if let post = shared[id] ?? sharedBefore[id] { originals[.id(id)] = post }
       }
-      done(originals, found != nil)
+      done(originals, found?.applied)
     }
   }
 }

@@ -90,6 +90,14 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(relations.flatMap(\.mentionKeys).isEmpty)
 }
 
+@Test(arguments: Store.allCases) func aRetryIsToldFromANewEvent(_ store: Store) throws {
+  let world = try World(store)
+  let late = world.event(1, .post(text: "late"))
+  world.wait(hours: 1)
+  let sent = try [world.send(late).id, world.add(2, .post(text: "prompt")).id]
+  #expect(try world.reader.applied(sent + [world.event(2, .post(text: "unsent")).id]) == Set(sent))
+}
+
 @Test(arguments: Store.allCases) func anEditChangesTheTextEverywhere(_ store: Store) throws {
   let world = try World(store)
   for person in users(1...5) {
