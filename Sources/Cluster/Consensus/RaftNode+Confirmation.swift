@@ -49,13 +49,13 @@ extension RaftNode {
   /// Asks a voter for its epoch, its leader and the end of its log, unless such a request is already in flight. Sends a
   /// Fetch that requests no records and acknowledges none.
   mutating func inquire(
-    _ peer: BrokerID, _ log: inout some RaftLog, _ effects: inout [RaftEffect]
+    _ peer: BrokerID, maxWait: TimeSpan = .zero, _ log: inout some RaftLog, _ effects: inout [RaftEffect]
   ) throws(RaftLogError) {
     guard !inquiries.contains(where: { $0.to == peer }) else { return }
     if mayVote { try log.flushIfBehind() }
     let request = FetchRequest(
       clusterID: clusterID, replica: ReplicaKey(id: .none), currentLeaderEpoch: epoch, fetchOffset: log.endOffset,
-      lastFetchedEpoch: log.lastEpoch, maxWait: .zero, maxBytes: 0)
+      lastFetchedEpoch: log.lastEpoch, maxWait: maxWait, maxBytes: 0)
     _ = send(to: peer, .fetch(request), &effects)
     // Unlike other requests, this one stays valid when the role changes.
     inquiries.append(inFlight.removeLast())

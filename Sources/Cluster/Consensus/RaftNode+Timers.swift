@@ -7,6 +7,7 @@ extension RaftNode {
     var next = Instant.distantFuture
     for request in inFlight { next = min(next, request.deadline) }
     for request in inquiries { next = min(next, request.deadline) }
+    for search in searches { next = min(next, search.deadline) }
     switch state {
     case .unattached(let unattached): next = min(next, unattached.electionDeadline, unattached.search.due ?? next)
     case .prospective(let ballot), .candidate(let ballot): next = min(next, ballot.deadline)

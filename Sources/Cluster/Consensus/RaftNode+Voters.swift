@@ -119,14 +119,4 @@ extension RaftNode {
     guard !voters.isEmpty else { return }
     for (peer, report) in reports where !report.voters.isEmpty { reports[peer]?.voters = [] }
   }
-
-  /// Asks all nodes that may know the leader at once. An observer must not wait for one that is silent, or its broker
-  /// would lose its session. Returns when to ask again.
-  mutating func askAllForLeader(
-    _ log: inout some RaftLog, _ effects: inout [RaftEffect]
-  ) throws(RaftLogError) -> Instant {
-    for peer in searchable { try inquire(peer, &log, &effects) }
-    searchRounds += 1
-    return now + configuration.retryBackoff * min(1 + searchRounds / 20, 10)
-  }
 }

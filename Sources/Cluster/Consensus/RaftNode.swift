@@ -63,6 +63,8 @@ public struct RaftNode: Sendable {
   var unconfirmed: [UnconfirmedVote] = []
   /// Requests that ask voters about themselves, at most one for each voter.
   var inquiries: [InFlight] = []
+  /// Observers' inquiries that wait for a leader.
+  var searches: [ParkedFetch] = []
   var allowance: EpochAllowance
   /// The index, among the other voters, of the last one that was asked for the leader.
   var searched = 0
@@ -154,6 +156,7 @@ public struct RaftNode: Sendable {
       case .snapshotCreated(let id, let bound): try handleSnapshotCreated(id, deleteLogBefore: bound, &log)
       case .resign: resign(log, &effects)
       }
+      try answerSearches(&log, &effects)
       persistIfChanged(&effects)
     } catch {
       fail(.storage("\(error)"), &effects)
@@ -167,7 +170,7 @@ public struct RaftNode: Sendable {
     case .vote(let request): try handleVote(token, request, &log, &effects)
     case .beginQuorumEpoch(let request): try handleBeginQuorumEpoch(token, request, &log, &effects)
     case .endQuorumEpoch(let request): try handleEndQuorumEpoch(token, request, &log, &effects)
-    case .fetch(let request): try handleFetch(token, request, &log, &effects)
+    case .fetch(let request): if !holdSearch(token, request) { try handleFetch(token, request, &log, &effects) }
     case .fetchSnapshot(let request): try handleFetchSnapshot(token, request, log, &effects)
     }
   }
@@ -240,6 +243,7 @@ public struct RaftNode: Sendable {
     inFlight = []
     inquiries = []
     unconfirmed = []
+    searches = []
     state = .unattached(Unattached(electionDeadline: .distantFuture, search: FetchSchedule()))
     effects.append(.failed(failure))
   }

@@ -114,6 +114,29 @@ import Testing
   #expect(bench.node.voterProgress.map(\.endOffset) == [Offset(2), Offset(1)])
 }
 
+/// Goal: a broker that looks for the leader gets its answer after the first commit, or when it has waited long enough.
+@Test func aSearchForTheLeaderWaitsForTheElection() {
+  var bench = RaftBench()
+  func search(milliseconds: Int64) -> RaftRequest {
+    .fetch(
+      FetchRequest(
+        clusterID: "here", replica: ReplicaKey(id: .none), currentLeaderEpoch: .zero, fetchOffset: .zero,
+        lastFetchedEpoch: .zero, maxWait: .milliseconds(milliseconds), maxBytes: 0))
+  }
+  func answers(_ effects: [RaftEffect], to token: UInt64) -> [BrokerID?] {
+    effects.compactMap { if case .reply(RequestToken(token), .fetch(let answer)) = $0 { .some(answer.leaderID) } else { nil } }
+  }
+  #expect(bench.ask(search(milliseconds: 0)) != nil)
+  #expect(bench.handle(.request(RequestToken(101), search(milliseconds: 1))).isEmpty)
+  #expect(bench.node.nextDeadline <= bench.now + .milliseconds(1))
+  #expect(answers(bench.search(), to: 101) == [nil])
+  #expect(!bench.lead().isEmpty)
+  #expect(bench.handle(.request(RequestToken(102), search(milliseconds: 100))).isEmpty)
+  let commit = bench.handle(.request(RequestToken(103), bench.fetch(offset: 1, lastEpoch: 1)))
+  #expect(answers(commit, to: 102) == [BrokerID(1)])
+  #expect(bench.ask(search(milliseconds: 100)) != nil)
+}
+
 /// Goal: if its disk fails, the node stops at once and acknowledges nothing more.
 @Test func failingDiskSilencesTheNode() {
   var bench = RaftBench()
