@@ -5,14 +5,15 @@ import Primitives
 /// Finds out at once whether a broker without a vote has died. Voters watch each other's connections instead.
 ///
 /// When the connection of a broker's heartbeats ends, the active controller connects to the broker's port. If that is
-/// refused, the process is gone. A dying process closes its sockets one by one, so there are several attempts.
+/// refused, the process is gone. A dying process closes its sockets one by one, which can take most of a second on a busy
+/// machine. So there are many attempts.
 final class BrokerProbes {
   private let loop: any Loop
   private let delays: Delays
   /// The name of the listener that brokers use for each other.
   private let listener: String
   private var probed: Set<BrokerID> = []
-  private static let pauses: [Int64] = [1, 2, 5, 10, 20, 50, 100]
+  private static let pauses: [Int64] = [1, 2, 5] + repeatElement(10, count: 20) + repeatElement(25, count: 40)
 
   init(_ loop: any Loop, listener: String) {
     (self.loop, self.listener) = (loop, listener)

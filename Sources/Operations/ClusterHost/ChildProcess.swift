@@ -29,6 +29,8 @@ public final class ChildProcess: Sendable {
     public var hasInputPipe: Bool
     /// Whether it gets its own session, without a terminal and its signals.
     public var isDetached: Bool
+    /// Whether other processes go first when processors are short.
+    var givesWay = false
 
     public init(
       _ executable: String, _ arguments: [String], environment: [(name: String, value: String)] = [],
@@ -158,6 +160,8 @@ public final class ChildProcess: Sendable {
         "cannot start \(command.executable) with its output in \(command.outputFile): "
           + errorText(failure))
     }
+    // On Linux this reaches only the first thread, but the others start later and inherit it. 0 is `PRIO_PROCESS`.
+    if command.givesWay { _ = setpriority(0, id_t(processID), 5) }
     return (processID, input[1])
   }
 

@@ -26,10 +26,13 @@ struct EmbeddedLauncher: BrokerLauncher {
 
   func command(for broker: Int32, _ options: ClusterOptions) throws(ClusterError) -> ChildProcess.Command {
     let directory = options.directory(of: broker)
-    return ChildProcess.Command(
+    var command = ChildProcess.Command(
       try Self.executable(), ["--config", "\(directory)/server.properties"],
       // The broker starts a new file when this one is full.
       environment: [("STREAMSOCIAL_LOG_FILE", "\(directory)/broker.log")],
       outputFile: "\(directory)/broker.log", hasInputPipe: true)
+    // Among dozens of busy brokers, the few controllers would wait long for a processor, and all others for them.
+    command.givesWay = options.nodes.count >= 10 && !options.controllerIDs.contains(broker)
+    return command
   }
 }
