@@ -31,7 +31,10 @@ final class DiskReader {
 
   /// How many old bytes the next response may take. Writers wait while the loop copies them. So a reader that comes back
   /// at once gets little each time, and one with a long round trip gets much: 200 bytes for each microsecond.
-  var portion: Int { Int(min(max(1250, (loop.wokenAt - lastPortion).nanoseconds / 1000), 20_000)) * 200 }
+  /// A rest does not count, or each portion would make the next one larger.
+  var portion: Int {
+    Int(min(max(1250, (loop.wokenAt - max(lastPortion, restsUntil)).nanoseconds / 1000), 20_000)) * 200
+  }
 
   /// While records are `written`, their writers get most of the loop's time.
   func notePortion(since began: Instant, written: Int) {
