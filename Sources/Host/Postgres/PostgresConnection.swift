@@ -112,7 +112,9 @@ public final class PostgresConnection {
 
   private func send(_ query: PostgresQuery) -> Bool {
     // One more byte gives an empty parameter an address. Without one, it would be null.
-    let joined = query.parameters.flatMap(\.self) + [0]
+    var joined: [UInt8] = []
+    for parameter in query.parameters { joined += parameter }
+    joined.append(0)
     return joined.withUnsafeBytes { bytes in
       var place = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
       let values = query.parameters.map { parameter in

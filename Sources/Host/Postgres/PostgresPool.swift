@@ -30,7 +30,7 @@ public final class PostgresPool: Sendable {
   /// The pool's lock guards it.
   private struct Idle: @unchecked Sendable {
     var connection: PostgresConnection
-    var plannedAt: ContinuousClock.Instant
+    var plans: Int
   }
 
   private struct State {
@@ -38,6 +38,8 @@ public final class PostgresPool: Sendable {
     var roles: [Role?]
     var chosen: Int?
     var epoch = 0
+    /// Increases when the plans of queries must be made again.
+    var plans = 0
     var idle: [Idle] = []
 
     var isKnown: Bool { !roles.contains(nil) || roles.contains { $0?.isPrimary == true } }
@@ -50,8 +52,6 @@ public final class PostgresPool: Sendable {
   private let createdAt = ContinuousClock.now
 
   private static let silenceMilliseconds = 1500
-  /// A plan that was made for nearly empty tables is bad for full ones.
-  private static let planLifetime = Duration.seconds(10)
 
   /// `settings` are statements that each connection runs first.
   public init(_ address: PostgresAddress, name: String, settings: String) {
@@ -72,6 +72,9 @@ public final class PostgresPool: Sendable {
 
   /// Increases when another server is chosen, or none. What was read before may be lost then.
   public var epoch: Int { state.withLock { $0.epoch } }
+
+  /// Makes each lent connection plan its queries again.
+  public func discardPlans() { state.withLock { $0.plans += 1 } }
 
   /// The last known role of each server. Does not block.
   public var roles: [Role?] { state.withLock { $0.roles } }
@@ -100,12 +103,12 @@ public final class PostgresPool: Sendable {
   ) throws(DatabaseError) -> Result {
     while true {
       let choice = try choice(needsPrimary: needsPrimary)
-      let old = state.withLock { $0.epoch == choice.epoch ? $0.idle.popLast() : nil }
-      var lent = if let old { old } else { Idle(connection: try connect(to: choice, name: name), plannedAt: .now) }
+      let (old, plans) = state.withLock { ($0.epoch == choice.epoch ? $0.idle.popLast() : nil, $0.plans) }
+      var lent = if let old { old } else { Idle(connection: try connect(to: choice, name: name), plans: plans) }
       defer { state.withLock { if $0.epoch == choice.epoch, !lent.connection.isLost { $0.idle.append(lent) } } }
       do throws(DatabaseError) {
-        if .now - lent.plannedAt > Self.planLifetime {
-          lent.plannedAt = .now
+        if lent.plans != plans {
+          lent.plans = plans
           try lent.connection.execute("DISCARD PLANS")
         }
         return try body(lent.connection)

@@ -34,7 +34,7 @@ public struct ConsumerProcess: Sendable {
   /// Each fetch and each refresh names all partitions.
   private static func fewFetches(_ counts: PartitionCounts) -> [ClientSetting] {
     [
-      ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", counts.areMany ? "100" : "30"),
+      ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", counts.makeFetchesCostly ? "100" : "30"),
       ClientSetting("topic.metadata.refresh.interval.ms", counts.areMany ? "3000" : "300"),
     ]
   }

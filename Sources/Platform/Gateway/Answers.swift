@@ -145,7 +145,8 @@ final class Answers {
           answer: try key.question.answer(from: reader, limit: key.limit, now: now), progress: progress, time: time)
       }
     } then: { [self] result in
-      idle[sink, default: []].append(reader)
+      // The shared reader stays the last choice.
+      if reader === self.reader { idle[sink]?.insert(reader, at: 0) } else { idle[sink]?.append(reader) }
       if case .success(let found) = result, key.question.isAboutEverybody {
         cache = cache.filter { time - $0.value.time < Self.cacheNanoseconds }
         cache[key] = found

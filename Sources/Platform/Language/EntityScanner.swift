@@ -92,7 +92,7 @@ struct EntityScanner {
     var script: Script?
     var end = end(from: start + 1) { scalar in
       guard scalar.isLetter, scalar.script != .common else {
-        return scalar.isLetter || scalar.isMark || scalar.digit != nil || "_.-".unicodeScalars.contains(scalar)
+        return scalar.isLetter || scalar.isMark || scalar.digit != nil || scalar.isOne(of: "_.-")
       }
       if script == nil, !scalar.isUnspaced || self[start + 1] == scalar { script = scalar.script }
       return scalar.script == script
@@ -108,7 +108,7 @@ struct EntityScanner {
   private func mayPrecedeMention(_ start: Int) -> Bool {
     if has("rt", at: start - 2), !self[start - 3].isASCIIAlphanumeric { return true }
     let before = visible(before: start)
-    if before.isASCII { return !before.isASCIIAlphanumeric && !"_!@#$%&*".unicodeScalars.contains(before) }
+    if before.isASCII { return !before.isASCIIAlphanumeric && !before.isOne(of: "_!@#$%&*") }
     return before.isUnspaced || before == Self.keycap || !(before.isLetter || before.isMark || before == "＠")
   }
 
@@ -118,7 +118,7 @@ struct EntityScanner {
   private func endOfLink(at start: Int) -> Int? {
     guard !self[start - 1].isASCIIAlphanumeric else { return nil }
     let scheme = has("https://", at: start) ? 8 : has("http://", at: start) ? 7 : 0
-    guard scheme > 0 || !"@._-/".unicodeScalars.contains(self[start - 1]) else { return nil }
+    guard scheme > 0 || !self[start - 1].isOne(of: "@._-/") else { return nil }
     var hostEnd = end(from: start + scheme) { scalar in
       if scalar.isASCII { return scalar.isASCIIAlphanumeric || scalar == "." || scalar == "-" || scalar == "_" }
       return scheme > 0 && (scalar.isLetter || scalar.isMark) && !scalar.isUnspaced
@@ -127,7 +127,7 @@ struct EntityScanner {
     guard hostEnd > start + scheme, self[hostEnd] != "@", scheme > 0 || isDomain(start..<hostEnd) else { return nil }
     var end = hostEnd
     if self[end] == ":", self[end + 1].digit != nil { end = self.end(from: end + 1) { $0.digit != nil } }
-    return "/?#".unicodeScalars.contains(self[end]) ? endOfPath(from: end) : end
+    return self[end].isOne(of: "/?#") ? endOfPath(from: end) : end
   }
 
   /// Addresses with another scheme, a login or an unusual host are no links, but have no tags or mentions either.
@@ -149,13 +149,18 @@ struct EntityScanner {
       guard scalar.isASCII else { return scalar.isLetter || scalar.isMark || scalar.isNumeral || joins(scalar) }
       if scalar == "(" || scalar == "[" { depth += 1 }
       if scalar == ")" || scalar == "]" { depth -= 1 }
-      return depth >= 0 && scalar > " " && !"<>\"\\\u{7f}".unicodeScalars.contains(scalar)
+      return depth >= 0 && scalar > " " && !scalar.isOne(of: "<>\"\\\u{7f}")
     }
-    while end > start, ".,:;!?'*#([".unicodeScalars.contains(text[end - 1]) || joins(text[end - 1]) { end -= 1 }
+    while end > start, text[end - 1].isOne(of: ".,:;!?'*#([") || joins(text[end - 1]) { end -= 1 }
     return end
   }
 }
 
 extension Unicode.Scalar {
   var isASCIIAlphanumeric: Bool { (48...57).contains(value) || (97...122).contains(value | 0x20) }
+
+  /// `signs` are ASCII.
+  fileprivate func isOne(of signs: StaticString) -> Bool {
+    isASCII && signs.withUTF8Buffer { $0.contains(UInt8(value)) }
+  }
 }

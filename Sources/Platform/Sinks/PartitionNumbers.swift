@@ -25,4 +25,6 @@ public struct PartitionNumbers: Equatable, Sendable {
 extension PartitionCounts {
   /// Whether requests that name every partition cost more than the records, so that clients should make fewer.
   public var areMany: Bool { self[.userActions] > 200 }
+  /// Whether that is true of fetches already, which are far more frequent than other requests.
+  public var makeFetchesCostly: Bool { self[.userActions] > 20 }
 }

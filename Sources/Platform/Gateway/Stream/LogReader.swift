@@ -24,10 +24,12 @@ final class LogReader {
   private var nextTry: Int64 = 0
 
   private static let pause: Int64 = 500_000_000
-  private static let fewRequests = [
-    ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", "200"),
-    ClientSetting("topic.metadata.refresh.interval.ms", "3000"),
-  ]
+
+  private static func fewRequests(_ counts: PartitionCounts) -> [ClientSetting] {
+    guard counts.makeFetchesCostly else { return [] }
+    return [ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", counts.areMany ? "200" : "50")]
+      + (counts.areMany ? [ClientSetting("topic.metadata.refresh.interval.ms", "3000")] : [])
+  }
 
   /// - Parameter position: the next offsets. If nil, `begin` asks for them.
   init(
@@ -36,7 +38,7 @@ final class LogReader {
   ) throws(ClientError) {
     client = try GroupMember(
       bootstrapServers: bootstrapServers, readingAlone: SocialTopic.allCases.map(\.nameInCluster), onlyValues: true,
-      settings: settings + (partitions.counts.areMany ? Self.fewRequests : []))
+      settings: settings + Self.fewRequests(partitions.counts))
     self.partitions = partitions
     waiting = partitions.names.map { .init(topic: $0.topic.rawValue, partition: $0.partition) }
     for (place, offset) in zip(waiting, position?.next ?? []) { positions[place] = offset }

@@ -65,7 +65,7 @@ final class ResultFiles: @unchecked Sendable {
   ) throws(DatabaseError) -> Result {
     try refresh()
     let files = partitions.map { $0.sorted().compactMap { open[$0] } } ?? ordered
-    defer { for file in files { file.connection.rollBack() } }
+    defer { for file in files where file.connection.isInTransaction { try? file.statement("ROLLBACK").run() } }
     for file in files { try file.statement("BEGIN").run() }
     return try body(files)
   }
@@ -121,6 +121,13 @@ extension [ResultFile]: SinkRows {
         try run(number, inFile: place)
       }
     }
+  }
+
+  func lookUpWithNext(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any Row) -> Void)
+    throws(DatabaseError) -> Bool
+  {
+    try lookUp(sql, keys, isOwn: isOwn, row)
+    return true
   }
 
   func scan(_ sql: String, _ row: (any Row) -> Void) throws(DatabaseError) {

@@ -13,6 +13,11 @@ protocol SinkRows {
   /// - Parameter isOwn: the first parameter is a user, and all rows are in this user's partition.
   func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any Row) -> Void)
     throws(DatabaseError)
+  /// The same, but the rows may come only during the next `lookUp`, so that both need one round trip. Returns whether
+  /// they have come already.
+  @discardableResult
+  func lookUpWithNext(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: @escaping (Int, any Row) -> Void)
+    throws(DatabaseError) -> Bool
   /// Reads any number of rows in little memory.
   func scan(_ sql: String, _ row: (any Row) -> Void) throws(DatabaseError)
   /// How far the partitions of these users are. Users of partitions without results are missing.
@@ -50,7 +55,6 @@ extension SinkRows {
     _ sql: String, _ keys: [Key], isOwn: Bool, _ parameters: (Key) -> [any QueryValue], _ read: (Key, any Row) -> Value?
   ) throws(DatabaseError) -> [Value] {
     var values: [Value] = []
-    guard !keys.isEmpty else { return values }
     try lookUp(sql, keys.map(parameters), isOwn: isOwn) { if let value = read(keys[$0], $1) { values.append(value) } }
     return values
   }

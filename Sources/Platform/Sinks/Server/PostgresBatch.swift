@@ -112,26 +112,29 @@ final class PostgresBatch: CommonTables {
   }
 
   private func load(_ events: [Event], _ connection: PostgresConnection) throws(DatabaseError) {
-    func read<Key: Hashable, Value>(
-      _ sql: String, _ keys: [Key], _ parameters: (Key) -> [any QueryValue], _ value: (PostgresRows) -> Value
-    ) throws(DatabaseError) -> [Key: Value] {
+    let ids = events.filter { !$0.isImported }.map(\.id)
+    (seen, gone, leaving, ends, amendments) = (SeenIDs(), [], [], [:], [:])
+    var reads: [(query: PostgresQuery, row: (PostgresRows) -> Void)] = []
+    func read<Key: Hashable>(
+      _ sql: String, _ keys: [Key], _ parameters: (Key) -> [any QueryValue],
+      _ row: @escaping (Key, PostgresRows) -> Void
+    ) {
       let keys = Array(Set(keys))
-      guard !keys.isEmpty else { return [:] }
-      return Dictionary(
-        try connection.lookUp(sql, in: nil, keys.map(parameters)).all { (keys[$0.keyNumber], value($0)) }
-      ) { $1 }
+      if !keys.isEmpty { reads.append((.lookUp(sql, in: nil, keys.map(parameters)), { row(keys[$0.keyNumber], $0) })) }
     }
-    try seen.load(events.filter { !$0.isImported }.map(\.id), from: connection)
-    let users = events.filter { $0.topic == .userActions }.map(\.user)
-    gone = Set(try read("SELECT 1 FROM gone WHERE user = ?1", users, { [$0] }, { _ in true }).keys)
-    leaving = []
-    ends = try read(
+    if !ids.isEmpty { reads.append((SeenIDs.query(for: ids), { self.seen.add($0) })) }
+    read("SELECT 1 FROM gone WHERE user = ?1", events.filter { $0.topic == .userActions }.map(\.user), { [$0] }) {
+      user, _ in self.gone.insert(user)
+    }
+    read(
       "SELECT stamp FROM ended WHERE user = ?1 AND kind = ?2 AND target = ?3",
       events.compactMap { Precedence.bond(of: $0, in: sink)?.bond }, { [$0.user, $0.kind.rawValue, $0.target] },
-      { $0.integer(0) })
-    amendments = try read(
+      { self.ends[$0] = $1.integer(0) })
+    read(
       "SELECT stamp, text, attachments FROM amend WHERE user = ?1 AND id = ?2", events.compactMap(Precedence.post),
-      { [$0.author, $0.id] }, { Amendment($0) })
+      { [$0.author, $0.id] }, { self.amendments[$0] = Amendment($1) })
+    guard !reads.isEmpty else { return }
+    for (rows, read) in zip(try connection.run(reads.map(\.query)), reads) { rows.eachRow(read.row) }
   }
 
   // MARK: - The common tables

@@ -79,9 +79,9 @@ extension PostgresRows: Row {
   func user(_ column: Int32) -> UserID { UserID(stored: bytes(column)) ?? .nobody }
 }
 
-extension PostgresConnection {
+extension PostgresQuery {
   /// See `SinkRows.lookUp`. All keys need one statement.
-  func lookUp(_ sql: String, in schema: String?, _ keys: [[any QueryValue]]) throws(DatabaseError) -> PostgresRows {
+  static func lookUp(_ sql: String, in schema: String?, _ keys: [[any QueryValue]]) -> PostgresQuery {
     let types = keys.first?.map(\.postgresType) ?? []
     let parameters = ParameterArrays(types)
     for key in keys {
@@ -93,7 +93,7 @@ extension PostgresConnection {
         AS keys(\(types.indices.map { "p\($0 + 1), " }.joined())key_number),
         LATERAL (\(PostgresSQL.dialect(sql, schema: schema)) OFFSET 0) AS found
       """
-    return try run([PostgresQuery(query, parameters.arrays.map(\.bytes))])[0]
+    return PostgresQuery(query, parameters.arrays.map(\.bytes))
   }
 }
 

@@ -13,6 +13,8 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
     var schema = ""
     var epoch = 0
     var turn: Int64 = 0
+    /// The number of events for which queries were planned.
+    var plannedFor: Int64 = 0
     var progress: [PartitionName: SocialReader.Progress] = [:]
   }
 
@@ -51,18 +53,30 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
 }
 
 extension PostgresStore: ResultStore {
-  private struct Tables: SinkRows {
-    let store: PostgresStore
-    let generation: PostgresGeneration
+  private final class Tables: SinkRows {
+    private let store: PostgresStore
+    private let generation: PostgresGeneration
+    private var waiting: [(query: PostgresQuery, row: (Int, any Row) -> Void)] = []
+
+    init(store: PostgresStore, generation: PostgresGeneration) { (self.store, self.generation) = (store, generation) }
 
     func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any Row) -> Void)
       throws(DatabaseError)
     {
-      guard !keys.isEmpty else { return }
-      let rows = try store.pool.with { server throws(DatabaseError) in
-        try server.lookUp(sql, in: generation.schema, keys)
-      }
-      rows.eachRow { row($0.keyNumber, $0) }
+      let earlier = waiting
+      waiting = []
+      let queries = earlier.map(\.query) + (keys.isEmpty ? [] : [.lookUp(sql, in: generation.schema, keys)])
+      guard !queries.isEmpty else { return }
+      let answers = try store.pool.with { server throws(DatabaseError) in try server.run(queries) }
+      for (rows, question) in zip(answers, earlier) { rows.eachRow { question.row($0.keyNumber, $0) } }
+      if !keys.isEmpty { answers[earlier.count].eachRow { row($0.keyNumber, $0) } }
+    }
+
+    func lookUpWithNext(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: @escaping (Int, any Row) -> Void)
+      -> Bool
+    {
+      if !keys.isEmpty { waiting.append((.lookUp(sql, in: generation.schema, keys), row)) }
+      return keys.isEmpty
     }
 
     func scan(_ sql: String, _ row: (any Row) -> Void) throws(DatabaseError) {
@@ -130,6 +144,11 @@ extension PostgresStore: ResultStore {
         next: row.integer(1), time: row.integer(2), asides: row.integer(3),
         partitions: Int64(generation.counts[name.topic]))
       copy.turn = max(copy.turn, row.integer(4))
+    }
+    // A plan that was made for nearly empty tables is bad for full ones.
+    if case let events = copy.progress.values.reduce(0, { $0 &+ $1.next }), events / 2 > copy.plannedFor {
+      copy.plannedFor = max(500, events)
+      pool.discardPlans()
     }
     cursors.withLock { [copy] in $0[sink] = copy }
     return copy.progress

@@ -32,21 +32,22 @@ struct SeenIDs {
     EventID(atLeast: id.milliseconds / periodMilliseconds * periodMilliseconds)
   }
 
-  /// Reads what is needed to answer `insert` for these ids.
-  mutating func load(_ ids: [EventID], from connection: PostgresConnection) throws(DatabaseError) {
-    self = SeenIDs()
-    guard !ids.isEmpty else { return }
+  /// Reads the rows that `insert` needs for these ids.
+  static func query(for ids: [EventID]) -> PostgresQuery {
     let keys = ParameterArrays([.uuid])
-    for key in Set(ids.map(Self.period)) + (flaw("the ids of late events are not looked up") ? [] : ids) {
+    for key in Set(ids.map(period)) + (flaw("the ids of late events are not looked up") ? [] : ids) {
       keys.bind(1, key)
     }
-    try connection.run("SELECT ids FROM seen WHERE key = ANY ($1::uuid[])", keys.arrays[0].bytes).eachRow { row in
-      let bytes = row.bytes(0)
-      for start in stride(from: 0, through: bytes.count - Self.entryBytes, by: Self.entryBytes) {
-        guard let id = EventID(stored: bytes, at: start) else { continue }
-        let partition = Int32(bigEndian: bytes.loadUnaligned(fromByteOffset: start + 16, as: Int32.self))
-        known.insert(Entry(id: id, partition: partition))
-      }
+    return PostgresQuery("SELECT ids FROM seen WHERE key = ANY ($1::uuid[])", [keys.arrays[0].bytes])
+  }
+
+  /// Takes one of those rows.
+  mutating func add(_ row: PostgresRows) {
+    let bytes = row.bytes(0)
+    for start in stride(from: 0, through: bytes.count - Self.entryBytes, by: Self.entryBytes) {
+      guard let id = EventID(stored: bytes, at: start) else { continue }
+      let partition = Int32(bigEndian: bytes.loadUnaligned(fromByteOffset: start + 16, as: Int32.self))
+      known.insert(Entry(id: id, partition: partition))
     }
   }
 

@@ -6,6 +6,12 @@ import Social
 public struct Person: Sendable, Equatable {
   public var user: UserID
   public var parts: [ProfileField: String] = [:]
+
+  fileprivate static let query = "SELECT part, value FROM profile WHERE user = ?1 AND value <> ''"
+
+  fileprivate mutating func add(_ row: any Row) {
+    if let part = ProfileField(rawValue: row.text(0)) { parts[part] = row.text(1) }
+  }
 }
 
 /// All that a user's own page shows.
@@ -47,10 +53,17 @@ extension SocialReader {
   public func people(_ users: Set<UserID>, mentions: Set<String>, as viewer: UserID? = nil) throws(DatabaseError)
     -> (people: [Person], mentioned: [String: UserID])
   {
-    try view(as: viewer) { view throws(DatabaseError) in
+    try view { view throws(DatabaseError) in
+      var hidden: Set<UserID> = []
+      if let viewer, !mentions.isEmpty {
+        try view.rows.lookUpWithNext(TimelineView.blocked(orMuted: true), [[viewer]], isOwn: false) {
+          hidden.insert($1.user(0))
+        }
+      }
+      var people = users.sorted().map { Person(user: $0) }
+      try view.rows.lookUpWithNext(Person.query, people.map { [$0.user] }, isOwn: true) { people[$0].add($1) }
       let meant = try view.users(mentionedAs: mentions)
-      let unfit = try view.rows.gone(among: Set(meant.values)).union(view.hidden)
-      return (try view.people(users.sorted()).filter { !$0.parts.isEmpty }, meant.filter { !unfit.contains($0.value) })
+      return (people.filter { !$0.parts.isEmpty }, meant.filter { !hidden.contains($0.value) })
     }
   }
 
@@ -122,13 +135,10 @@ extension TimelineView {
     return users.filter { !gone.contains($0) }
   }
 
-  fileprivate func people(_ users: [UserID]) throws(DatabaseError) -> [Person] {
-    var people = users.map { Person(user: $0) }
-    try rows.lookUp("SELECT part, value FROM profile WHERE user = ?1 AND value <> ''", users.map { [$0] }, isOwn: true)
-    {
-      if let part = ProfileField(rawValue: $1.text(0)) { people[$0].parts[part] = $1.text(1) }
-    }
-    return people
+  private func person(_ user: UserID) throws(DatabaseError) -> Person {
+    var person = Person(user: user)
+    try rows.lookUp(Person.query, [[user]], isOwn: true) { person.add($1) }
+    return person
   }
 
   fileprivate func profile(of user: UserID) throws(DatabaseError) -> Profile? {
@@ -148,7 +158,7 @@ extension TimelineView {
     }
     let followers = try rows.all("SELECT n FROM tally WHERE target = ?1 AND kind = 2", user) { $0.integer(0) }
     return Profile(
-      person: try people([user])[0], posts: posts.reduce(0, +),
+      person: try person(user), posts: posts.reduce(0, +),
       followers: followers.reduce(0, +) - Int64(suspended.count),
       following: Int64(try living(targets(of: user, .follow)).count { !blocked.contains($0) }), bonds: bonds)
   }
@@ -163,7 +173,7 @@ extension TimelineView {
     return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues(\.1)
   }
 
-  /// A mention means the owner of this handle, or else the user with this id.
+  /// A mention means the owner of this handle, or else the user with this id, unless the account was deleted.
   func users(mentionedAs texts: Set<String>) throws(DatabaseError) -> [String: UserID] {
     let keys = texts.map { (text: $0, key: Entity.key(of: $0)) }
     let owners = try owners(ofKeys: keys.map(\.key))
@@ -183,12 +193,14 @@ extension TimelineView {
     for (text, written, lower) in doubtful where !known.contains(written) && known.contains(lower) {
       meant[text] = lower
     }
-    return meant
+    // A deleted account has no handle.
+    let gone = try rows.gone(among: Set(meant.values).subtracting(owners.values))
+    return meant.filter { !gone.contains($0.value) }
   }
 
   /// The keys of the mentions that may mean a user. Several ids can have one key.
   func mentionKeys(of user: UserID) throws(DatabaseError) -> Set<String> {
-    let names = [user.description, try people([user])[0].parts[.handle]].compactMap { $0.map(Entity.key) }
+    let names = [user.description, try person(user).parts[.handle]].compactMap { $0.map(Entity.key) }
     let owners = try owners(ofKeys: names)
     return Set(names.filter { key in owners[key].map { $0 == user } ?? (key == names[0]) })
   }

@@ -49,7 +49,7 @@ public struct Page<Item: Sendable & Equatable, Position: Sendable & Equatable>: 
     var (list, page, tries) = (list, Page(), 0)
     while tries < maximumTries {
       // Some will be hidden, and looking at too many costs less than asking again.
-      let entries = try list.next(max((limit - page.items.count) * 3 / 2 + 5, (tries - page.items.count) / 2))
+      let entries = try list.next(max((limit - page.items.count) * 9 / 8 + 5, (tries - page.items.count) / 2))
       if entries.isEmpty { return Page(items: page.items) }
       tries += entries.count
       for (entry, item) in zip(entries, try items(entries)) {

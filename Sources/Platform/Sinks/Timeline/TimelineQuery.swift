@@ -15,8 +15,14 @@ public enum PostReference: Hashable, Sendable {
 extension SocialReader {
   /// The posts and shares of a user and of followed users. `limit` is at most 200.
   public func timeline(of user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError) -> TimelinePage {
-    try view(as: user) { view throws(DatabaseError) in
-      try view.page(of: [user] + view.followed(by: user), limit: limit, before: before)
+    try store.read(.timeline) { rows throws(DatabaseError) in
+      var first: [UserID] = []
+      let key: [any QueryValue] = [user, Bond.Kind.follow.rawValue, TimelineView.maximumFollowed]
+      try rows.lookUpWithNext(TimelineView.targets, [key], isOwn: true) { first.append($1.user(0)) }
+      let view = try TimelineView(rows, viewer: user)
+      let areAll = first.count < TimelineView.maximumFollowed
+      let followed = areAll ? first.filter { !view.hidden.contains($0) } : try view.followed(by: user)
+      return try view.page(of: [user] + followed, limit: limit, before: before)
     }
   }
 

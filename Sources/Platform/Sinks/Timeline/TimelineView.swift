@@ -29,20 +29,22 @@ struct TimelineView {
   func targets(ofEach users: [UserID], _ kind: Bond.Kind, limit: Int) throws(DatabaseError)
     -> [(user: UserID, target: UserID)]
   {
-    try rows.own(
-      "SELECT target FROM bond WHERE user = ?1 AND kind = ?2 ORDER BY target LIMIT ?3", each: users,
-      { [$0, kind.rawValue, limit] }, read: { ($0, $1.user(0)) })
+    try rows.own(Self.targets, each: users, { [$0, kind.rawValue, limit] }, read: { ($0, $1.user(0)) })
   }
+
+  static let targets = "SELECT target FROM bond WHERE user = ?1 AND kind = ?2 ORDER BY target LIMIT ?3"
 
   /// Those whom a user has blocked, and those who have blocked the user.
   func blocked(around user: UserID, orMuted: Bool = false) throws(DatabaseError) -> Set<UserID> {
-    let users = try rows.all(
-      """
-      SELECT user FROM bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1
-      UNION ALL SELECT target FROM bond WHERE user = ?1 AND kind IN (\(orMuted ? "3, 6" : "6"))
-      """, user
-    ) { $0.user(0) }
-    return Set(users)
+    Set(try rows.all(Self.blocked(orMuted: orMuted), user) { $0.user(0) })
+  }
+
+  /// The query for them.
+  static func blocked(orMuted: Bool) -> String {
+    """
+    SELECT user FROM bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1
+    UNION ALL SELECT target FROM bond WHERE user = ?1 AND kind IN (\(orMuted ? "3, 6" : "6"))
+    """
   }
 
   /// Those of the bonds that hold.
@@ -114,23 +116,21 @@ struct TimelineView {
   /// Adds the counts and the viewer's marks.
   func counted(_ posts: [ShownPost]) throws(DatabaseError) -> [ShownPost] {
     var posts = posts
-    let tallies = try rows.all(
-      "SELECT kind, n FROM tally WHERE target = ?1", each: posts.indices, { [posts[$0].post] },
-      read: {
-        ($0, TimelineTables.TallyKind(rawValue: $1.integer(0)), $1.integer(1))
-      })
-    for (place, kind, count) in tallies {
-      switch kind {
-      case .likes: posts[place].likes += count
-      case .comments: posts[place].comments += count
-      case .shares: posts[place].shares += count
+    let keys = posts.map { [$0.post as any QueryValue] }
+    let areCounted = try rows.lookUpWithNext("SELECT kind, n FROM tally WHERE target = ?1", keys, isOwn: false) {
+      switch TimelineTables.TallyKind(rawValue: $1.integer(0)) {
+      case .likes: posts[$0].likes += $1.integer(1)
+      case .comments: posts[$0].comments += $1.integer(1)
+      case .shares: posts[$0].shares += $1.integer(1)
       case .followers, nil: break
       }
     }
-    guard let viewer else { return posts }
-    let (like, share) = ({ Bond(viewer, .like, .post($0)) }, { Bond(viewer, .share, .post($0)) })
+    let (like, share) = ({ Bond(viewer ?? .nobody, .like, .post($0)) }, { Bond(viewer ?? .nobody, .share, .post($0)) })
+    let own = viewer == nil ? [] : posts
     let marks = try held(
-      posts.filter { $0.likes > 0 }.map { like($0.post) } + posts.filter { $0.shares > 0 }.map { share($0.post) })
+      own.filter { !areCounted || $0.likes > 0 }.map { like($0.post) }
+        + own.filter { !areCounted || $0.shares > 0 }.map { share($0.post) })
+    guard viewer != nil else { return posts }
     for place in posts.indices {
       let id = posts[place].post
       posts[place].marks = ShownPost.Marks(isLiked: marks.contains(like(id)), isShared: marks.contains(share(id)))
