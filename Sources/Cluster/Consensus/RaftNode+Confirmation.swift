@@ -53,9 +53,11 @@ extension RaftNode {
   ) throws(RaftLogError) {
     guard !inquiries.contains(where: { $0.to == peer }) else { return }
     if mayVote { try log.flushIfBehind() }
-    let request = FetchRequest(
+    var request = FetchRequest(
       clusterID: clusterID, replica: ReplicaKey(id: .none), currentLeaderEpoch: epoch, fetchOffset: log.endOffset,
       lastFetchedEpoch: log.lastEpoch, maxWait: maxWait, maxBytes: 0)
+    // A leader of an older release would wait for records, unless it has news of the high watermark.
+    if maxWait > .zero { request.highWatermark = .none }
     _ = send(to: peer, .fetch(request), &effects)
     // Unlike other requests, this one stays valid when the role changes.
     inquiries.append(inFlight.removeLast())

@@ -9,7 +9,7 @@ extension RaftNode {
     _ log: inout some RaftLog, _ effects: inout [RaftEffect]
   ) throws(RaftLogError) -> Instant {
     // A controller may have a vote that it does not know of yet, and then needs its inquiries for the election.
-    let wait = mayVote ? .zero : configuration.fetchTimeout / 2
+    let wait = mayVote ? .zero : min(configuration.fetchTimeout, configuration.requestTimeout) / 2
     for peer in searchable { try inquire(peer, maxWait: wait, &log, &effects) }
     searchRounds += 1
     return now + configuration.retryBackoff * min(mayVote ? 1 + searchRounds / 20 : searchRounds, 5)
