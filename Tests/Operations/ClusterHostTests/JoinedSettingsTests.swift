@@ -29,8 +29,19 @@ import Testing
   }
 
   @Test mutating func aControllerListensOnlyAsOne() throws {
+    for name in ["nodes", "controller"] { settings.model["listener.name.\(name).ssl.client.auth"] = "required" }
     settings.roles = .controller
     #expect(try lines().contains("listeners=CONTROLLER://kafka-4:9102"))
+    #expect(
+      try lines().filter { $0.hasPrefix("listener.name.") } == ["listener.name.controller.ssl.client.auth=required"])
+  }
+
+  @Test mutating func givenCertificatesStayWhereTheyAre() throws {
+    settings.givenFiles = ("/etc/node-4.pem", "/etc/authority.pem")
+    #expect(
+      try lines().isSuperset(of: [
+        "ssl.keystore.location=/etc/node-4.pem", "ssl.truststore.location=/etc/authority.pem",
+      ]))
   }
 
   @Test mutating func aSecretMustBeGiven() throws {

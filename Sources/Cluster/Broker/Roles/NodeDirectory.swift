@@ -28,8 +28,8 @@ struct NodeDirectory {
     let (loop, path) = (machine.control, configuration.logDirectory)
     guard !machine.files.exists(Self.removalMark(in: path)) else {
       throw ConfigurationError(
-        "the node in \(path) was removed from its cluster. To use this machine again, delete that folder and the node's "
-          + "settings, and run `streamsocial join`")
+        "the node in \(path) was removed from its cluster. To use this machine again, empty that folder, delete the "
+          + "node's settings, and run `streamsocial join`")
     }
     let reserve = DiskReserve(machine.files, in: path)
     if let missing = reserve.missingToStart {

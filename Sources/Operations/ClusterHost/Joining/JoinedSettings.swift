@@ -19,6 +19,8 @@ package struct JoinedSettings {
   package var fixedVoters: String?
   /// The administrator who adds the node, if the other brokers may know the password only from their files.
   package var fileUser: (mechanism: String, user: String, password: String)?
+  /// The operator's own files. They are used where they are, so that they can be renewed there.
+  package var givenFiles: (certificate: String, authority: String)?
   /// These win over everything else.
   package var overrides: [BrokerProperty] = []
   var isTaken: (Int) -> Bool = Ports.isTaken
@@ -63,8 +65,8 @@ package struct JoinedSettings {
       && !overrides.contains { $0.name.contains("ssl.keystore.") }
   }
 
-  package var certificateFile: String { "\(directory)/node.pem" }
-  package var authorityFile: String { "\(directory)/authority.pem" }
+  package var certificateFile: String { givenFiles?.certificate ?? "\(directory)/node.pem" }
+  package var authorityFile: String { givenFiles?.authority ?? "\(directory)/authority.pem" }
 
   /// Throws if a secret is missing.
   package func text() throws(ClusterError) -> String {
@@ -80,9 +82,12 @@ package struct JoinedSettings {
       lines += [("ssl.keystore.type", "PEM"), ("ssl.keystore.location", certificateFile)]
       lines += [("ssl.truststore.type", "PEM"), ("ssl.truststore.location", authorityFile)]
     }
+    let absent = roles.hasBroker ? [] : listeners.dropLast().map { "listener.name.\($0.name.lowercased())." }
     for (name, value) in model.sorted(by: { $0.key < $1.key }) where !Self.ofEachNode.contains(name) {
       let isStore = ["ssl.keystore.", "ssl.truststore.", "ssl.key."].contains { name.contains($0) }
-      guard !isStore, !overrides.contains(where: { $0.name == name }) else { continue }
+      guard !isStore, !absent.contains(where: name.hasPrefix), !overrides.contains(where: { $0.name == name }) else {
+        continue
+      }
       if let value { lines.append((name, value)) } else { lines.append((name, try login(name))) }
     }
     return CommonProperties.text(lines.map { BrokerProperty($0, $1) } + overrides)

@@ -54,17 +54,17 @@ package struct JoiningNode {
     var id = id
     if let authority, let certificate {
       (id, settings.host) = try identity(in: certificate, address: settings.host, authority: authority.file)
+      // A link stays one, because a renewal may change its target.
+      let folder = try LocalFiles.absolute(".")
+      func absolute(_ path: String) -> String { path.hasPrefix("/") ? path : "\(folder)/\(path)" }
+      settings.givenFiles = (absolute(certificate), absolute(authority.file))
     }
     _ = try settings.text()
 
     settings.id = try await admin.reserveID(id)
-    if let authority {
+    if let authority, certificate == nil {
       try LocalFiles.write(LocalFiles.read(authority.file) ?? "", to: settings.authorityFile)
-      if let certificate {
-        try LocalFiles.write(LocalFiles.read(certificate) ?? "", to: settings.certificateFile)
-      } else {
-        try authority.issuer.issue(node: settings.id, hosts: [settings.host], to: settings.certificateFile)
-      }
+      try authority.issuer.issue(node: settings.id, hosts: [settings.host], to: settings.certificateFile)
     }
     try LocalFiles.write(try settings.text(), to: settingsFile)
     return (settings.id, report)
