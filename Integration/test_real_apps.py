@@ -177,6 +177,17 @@ def test_a_mention_reaches_one_of_two_ids_that_differ_in_case(app):
         assert [one["post_id"] for one in app.read("users", name, "notifications")["notifications"]] == [post]
 
 
+def test_reactions_to_a_share_of_the_same_batch_reach_the_post(app):
+    original, share = app.send("post", 46, text="pass it on"), new_id()
+    events = [{"id": share, "type": "share", "user_id": 47, "post_id": original}] + [
+        {"type": kind, "user_id": 47 + (kind == "share"), "post_id": f"47-{share}", **fields}
+        for kind, fields in [("like", {}), ("comment", {"text": "agreed"}), ("share", {})]
+    ]
+    app.note(app.post(*events)["results"])
+    found = app.read("posts", original)["post"]
+    assert (found["likes"], found["comments"], found["shares"]) == (1, 1, 2)
+
+
 def test_a_deleted_account_cannot_write(app):
     for _ in range(2):
         app.send("account_deleted", "leaver")

@@ -30,6 +30,7 @@ struct Batch {
     isSingle = list.isSingle
     timestamp = check.now
     entries.reserveCapacity(list.ranges.count)
+    var ownShares: Set<PostID> = []
     body.withUnsafeBufferPointer { body in
       for range in list.ranges {
         let (bytes, newID) = (UnsafeBufferPointer(rebasing: body[range]), ids.next(at: check.now))
@@ -37,9 +38,12 @@ struct Batch {
         switch result {
         case .success(let accepted):
           switch accepted.event.action {
-          case .share(let post), .unshare(let post): references[entries.count] = .id(post)
+          case .share(let post):
+            references[entries.count] = .id(post)
+            ownShares.insert(accepted.event.postID)
+          case .unshare(let post): references[entries.count] = .id(post)
           case .like(let post), .unlike(let post), .comment(let post, _):
-            if shares.mayContain(post) { references[entries.count] = .id(post) }
+            if shares.mayContain(post) || ownShares.contains(post) { references[entries.count] = .id(post) }
           default: break
           }
         case .failure(let refusal) where refusal.field == "post_id":
@@ -68,19 +72,32 @@ struct Batch {
   /// A deletion that was `applied` has removed its post's imported id. Its retry names a post that nobody has instead,
   /// and consumers skip it like every retry.
   mutating func resolve(_ originals: [PostReference: PostID], applied: Set<EventID>, _ check: EventCheck) {
-    for (number, reference) in references {
-      var original = originals[reference]
-      if original == nil, let (id, user) = deletions[number], applied.contains(id) {
-        original = PostID(author: user, id: EventID(atLeast: 0))
+    var originals = originals
+    for (number, reference) in references.sorted(by: { $0.key < $1.key }) {
+      if let (id, user) = deletions[number], applied.contains(id) {
+        rewrite(number, about: PostID(author: user, id: EventID(atLeast: 0)), check)
+      } else if let original = originals[reference] {
+        if reference != .id(original) { rewrite(number, about: original, check) }
+      } else if case .app = reference, case .failure(let refusal) = entries[number].result, refusal.status == 400 {
+        entries[number].result = .failure(Self.noSuchPost)
       }
-      guard let original, reference != .id(original) else { continue }
-      var value = Array(body[entries[number].range])
-      guard let place = value.withUnsafeBufferPointer({ Event.postReference(in: $0)?.place }) else { continue }
-      value.replaceSubrange(place, with: original.description.json.text().utf8)
-      let newID = entries[number].newID
-      entries[number].result = value.withUnsafeBufferPointer { check.check($0, newID: newID) }.map { accepted in
-        EventCheck.Accepted(event: accepted.event, route: accepted.route, value: accepted.value ?? value)
+      // Later events of the batch may name this share.
+      if let event = try? entries[number].result.get().event, case .share(let post) = event.action {
+        originals[.id(event.postID)] = post
       }
+    }
+  }
+
+  private static let noSuchPost = Refusal.invalid(
+    "post_id", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post that still exists")
+
+  private mutating func rewrite(_ number: Int, about post: PostID, _ check: EventCheck) {
+    var value = Array(body[entries[number].range])
+    guard let place = value.withUnsafeBufferPointer({ Event.postReference(in: $0)?.place }) else { return }
+    value.replaceSubrange(place, with: post.description.json.text().utf8)
+    let newID = entries[number].newID
+    entries[number].result = value.withUnsafeBufferPointer { check.check($0, newID: newID) }.map { accepted in
+      EventCheck.Accepted(event: accepted.event, route: accepted.route, value: accepted.value ?? value)
     }
   }
 }

@@ -87,7 +87,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(try world.inbox(user("bob")).map(\.post) == [posts[3]] && world.inbox(user("Bob")).isEmpty)
   let relations = try ["alice", "Alice", "bob"].map { try world.reader.relations(of: user($0)) }
   #expect(relations.map(\.mentionTexts) == [["alice", "ALICE"], ["Alice"], ["bob", "Bob", "BOB"]])
-  #expect(relations.flatMap(\.mentionKeys).isEmpty)
+  #expect(relations.map(\.mentionKeys) == [[], [], ["bob"]])
 }
 
 @Test(arguments: Store.allCases) func aRetryIsToldFromANewEvent(_ store: Store) throws {

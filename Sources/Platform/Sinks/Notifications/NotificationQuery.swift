@@ -83,8 +83,9 @@ private struct Inbox {
     let mentioning = try naming(notices.filter { $0.kind == .mention }.compactMap { $0.post.flatMap { posts[$0] } }, keys: keys)
     return notices.map { notice in
       guard let id = notice.post else { return notice }
-      if notice.kind == .mention, id.author == user || !mentioning.contains(id) { return nil }
+      if notice.kind == .mention, id.author == user || view.hidden.contains(id.author) { return nil }
       if let post = posts[id] {
+        if notice.kind == .mention, !mentioning.contains(id) { return nil }
         // The author of a post already hears of each comment.
         return notice.kind == .mention && (post.about?.author == user || view.hides(post)) ? nil : notice
       }

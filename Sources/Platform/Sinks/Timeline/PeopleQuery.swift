@@ -35,7 +35,7 @@ public struct Relations: Sendable, Equatable {
 
   /// The user's follows, mutes and blocks, also ended ones, and others' blocks of the user.
   public var bonds: [Bond: State] = [:]
-  /// The keys of the user's handles, which mean this user in every spelling.
+  /// The keys of the names that mean this user in every spelling.
   public var mentionKeys: Set<String> = []
   /// The usual spellings of the user's id that mean this user. Another spelling may be another user's id.
   public var mentionTexts: Set<String> = []
@@ -217,6 +217,9 @@ extension TimelineView {
     let id = user.description
     let meant = try users(mentionedAs: [id, id.uppercased(), id.prefix(1).uppercased() + id.dropFirst()])
     relations.mentionTexts = Set(meant.filter { $0.value == user }.keys)
+    if id == id.lowercased(), meant.values.allSatisfy({ $0 == user }) {
+      relations.mentionKeys.insert(Entity.key(of: id))
+    }
     // A bond that holds comes after its last end.
     try states("ended WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: false, to: &relations)
     try states("bond WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: true, to: &relations)
