@@ -173,7 +173,7 @@ def test_a_mention_reaches_one_of_two_ids_that_differ_in_case(app):
     with contextlib.closing(Stream(app, "/v1/stream?home=Alice&user=45")) as stream:
         posts = [app.send("post", 45, text=text) for text in ("@alice", "@Alice")]
         assert stream.next()[1]["event"]["text"] == "@Alice"
-    for name, post in zip(("alice", "Alice"), posts):
+    for name, post in zip(("alice", "Alice"), posts, strict=True):
         assert [one["post_id"] for one in app.read("users", name, "notifications")["notifications"]] == [post]
 
 

@@ -123,9 +123,9 @@ final class PostgresBatch: CommonTables {
       if !keys.isEmpty { reads.append((.lookUp(sql, in: nil, keys.map(parameters)), { row(keys[$0.keyNumber], $0) })) }
     }
     if !ids.isEmpty { reads.append((SeenIDs.query(for: ids), { self.seen.add($0) })) }
-    read("SELECT 1 FROM gone WHERE user = ?1", events.filter { $0.topic == .userActions }.map(\.user), { [$0] }) {
-      user, _ in self.gone.insert(user)
-    }
+    read(
+      "SELECT 1 FROM gone WHERE user = ?1", events.filter { $0.topic == .userActions }.map(\.user), { [$0] },
+      { user, _ in self.gone.insert(user) })
     read(
       "SELECT stamp FROM ended WHERE user = ?1 AND kind = ?2 AND target = ?3",
       events.compactMap { Precedence.bond(of: $0, in: sink)?.bond }, { [$0.user, $0.kind.rawValue, $0.target] },
