@@ -183,7 +183,7 @@ def test_reactions_to_a_share_of_the_same_batch_reach_the_post(app):
         {"type": kind, "user_id": 47 + (kind == "share"), "post_id": f"47-{share}", **fields}
         for kind, fields in [("like", {}), ("comment", {"text": "agreed"}), ("share", {})]
     ]
-    app.note(app.post(*events)["results"])
+    app.note(app.post(*events))
     found = app.read("posts", original)["post"]
     assert (found["likes"], found["comments"], found["shares"]) == (1, 1, 2)
 
