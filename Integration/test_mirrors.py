@@ -211,7 +211,8 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, port: int, r
 
     until(lambda: posts() == ["first"], 60, "the standby serves reads")
     assert "stands by" in json.dumps(gateways["west"].post(second, status=503))
-    assert [gateways[name].ask("GET", "/health/ready")[2]["standby"] for name in ("east", "west")] == [False, True]
+    until(lambda: gateways["west"].ask("GET", "/health/ready")[2]["standby"], 30, "the first probe is refused")
+    assert gateways["east"].ask("GET", "/health/ready")[2]["standby"] is False
 
     # West misses the last records and a commit, and then east is gone.
     mirror(west, "status", "east", "--wait")
