@@ -8,6 +8,7 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 import pytest
 
@@ -206,7 +207,8 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
     cluster.down()
     place = ("-b", cluster.bootstrap)
     try:
-        with started_on_copy(cluster, BROKERS, cluster.bootstrap, kafka_tools.home, tmp_path):
+        # A member that is closed while no broker runs can wait for ever.
+        with started_on_copy(cluster, BROKERS, cluster.bootstrap, kafka_tools.home, tmp_path), closing(mixed):
             read = ok(cluster.program, "consume", topic, "-e", "--values", *place).text.split()
             assert sorted(map(int, read)) == list(range(100))
             described = json.loads(ok(cluster.program, "groups", "describe", f"{topic}-g", "-o", "json", *place).text)
@@ -219,7 +221,6 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
             mixed.add(shared)
             mixed.settle(shared, 1, 1, 1)
     finally:
-        mixed.close()
         cluster.up()
 
 
