@@ -46,6 +46,12 @@ struct Complaints {
     if partitions.map({ forget($0) }).contains(true) { note() }
   }
 
+  /// Call it each second. The partition that an error names may work again while others still have that error. And during
+  /// a rebuild, two consumers of one process write the same file.
+  mutating func renew() {
+    if !open.isEmpty { note() }
+  }
+
   /// True if it was the last partition of its error.
   private mutating func forget(_ partition: PartitionName?) -> Bool {
     guard let text = open.first(where: { $0.value.contains(partition) })?.key else { return false }

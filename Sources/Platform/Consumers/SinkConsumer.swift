@@ -90,6 +90,7 @@ package final class SinkConsumer<Source: RecordSource> {
       commit()
       letGoOfTheLost()
       lookForBrokers()
+      complaints.renew()
       eachSecond(held[GroupMember.Partition(topic: 0, partition: 0)] != nil)
     }
     if mustStart { try start() }

@@ -145,6 +145,17 @@ private final class Bench {
   #expect(SinkErrors(of: .searchIndex, in: bench.folder) == SinkErrors(count: 1))
 }
 
+@Test func anErrorThatAnotherConsumerHasClearedIsReportedAgain() throws {
+  let bench = Bench()
+  try Sink.searchIndex.prepare(bench.folder, for: counts)
+  bench.source.isReachable = false
+  bench.assign()
+  try bench.run()
+  SinkErrors(count: 1).note(for: .searchIndex, instance: 1, in: bench.folder)
+  try bench.run(milliseconds: 1500)
+  #expect(SinkErrors(of: .searchIndex, in: bench.folder).present == "user-actions-0: no leader; retrying every second")
+}
+
 /// This also works without new records.
 @Test func theErrorEndsWhenAPartitionHasALeaderAgain() throws {
   let bench = Bench()
