@@ -38,8 +38,28 @@ extension Admin {
   public func openTransactions(
     in partitions: [TopicPartition], timeout: Duration = .seconds(30), skipping: (BrokerError) -> Void = { _ in }
   ) async throws(BrokerError) -> [OpenTransaction] {
+    try await look(at: partitions, timeout: timeout, skipping: skipping).open
+  }
+
+  /// The same for one partition. While coordinators move or load, it waits for them, at most until the timeout.
+  package func settledTransactions(in partition: TopicPartition, timeout: Duration) async throws(BrokerError)
+    -> [OpenTransaction]
+  {
+    let deadline = ContinuousClock.now + timeout
+    while true {
+      var failure: BrokerError?
+      let (open, isSettled) = try await look(at: [partition], timeout: timeout) { failure = $0 }
+      if let failure { throw failure }
+      guard !isSettled, .now < deadline, (try? await Task.sleep(for: .milliseconds(100))) != nil else { return open }
+    }
+  }
+
+  /// `isSettled` is false if an owner is unknown because coordinators did not answer, or changed meanwhile.
+  private func look(
+    at partitions: [TopicPartition], timeout: Duration, skipping: (BrokerError) -> Void
+  ) async throws(BrokerError) -> (open: [OpenTransaction], isSettled: Bool) {
     var open = try await producers(in: partitions, timeout: timeout, skipping: skipping)
-    guard !open.isEmpty else { return [] }
+    guard !open.isEmpty else { return ([], true) }
     let before = try await coordinators(timeout: timeout)
     var isComplete = true
     let ids = Set(open.map(\.producerID)).sorted()
@@ -52,15 +72,16 @@ extension Admin {
       if let found { open[index].owner = .coordinator(found) }
     }
     let strays = Set(open.filter { $0.owner == .unknown }.map(\.partition))
-    guard !strays.isEmpty else { return open }
+    guard !strays.isEmpty else { return (open, true) }
     // Most of them have only ended in the meantime.
     let still = try await producers(in: strays.sorted(), timeout: timeout, skipping: skipping)
     open.removeAll { $0.owner == .unknown && !still.contains(where: $0.isSame) }
-    guard isComplete, open.contains(where: { $0.owner == .unknown }), before.allSatisfy({ $0.leader >= 0 }),
-      try await coordinators(timeout: timeout) == before, try await seesAllTransactionalIDs(timeout: timeout)
-    else { return open }
+    guard open.contains(where: { $0.owner == .unknown }) else { return (open, true) }
+    guard isComplete, before.allSatisfy({ $0.leader >= 0 }), try await coordinators(timeout: timeout) == before
+    else { return (open, false) }
+    guard try await seesAllTransactionalIDs(timeout: timeout) else { return (open, true) }
     for index in open.indices where open[index].owner == .unknown { open[index].owner = .nobody }
-    return open
+    return (open, true)
   }
 
   /// Aborts a transaction that hangs in a partition. It needs the right to alter the cluster.
@@ -70,7 +91,7 @@ extension Admin {
     _ transaction: OpenTransaction, timeout: Duration = .seconds(30)
   ) async throws(BrokerError) {
     let place = transaction.partition
-    let open = try await openTransactions(in: [place], timeout: timeout)
+    let open = try await settledTransactions(in: place, timeout: timeout)
     guard let found = open.first(where: transaction.isSame), found.owner == .nobody else {
       throw .refused(
         code: .invalidTxnState, message: "\(place) has no hanging transaction at \(transaction.firstOffset)")

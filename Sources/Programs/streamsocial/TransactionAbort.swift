@@ -62,9 +62,7 @@ enum TransactionAbort {
     guard arguments[partition] < count else {
       throw ClusterError(.notPossible, "\(name) has no partition \(place.partition), only \(count), numbered from 0")
     }
-    var failure: BrokerError?
-    let open = try await admin.openTransactions(in: [place], timeout: patience) { failure = $0 }
-    if let failure { throw failure }
+    let open = try await admin.settledTransactions(in: place, timeout: patience)
     let hanging = open.filter { $0.owner == .nobody }
     guard !hanging.isEmpty else {
       let why = whyNothingHangs(open.first?.owner, SharedOptions.place(arguments))
