@@ -108,11 +108,16 @@ public struct JSONWriter {
 
   /// Escapes quotation marks, backslashes and control characters.
   private static func escape(_ text: String, to bytes: inout [UInt8]) {
+    var text = text
+    text.withUTF8 { escape($0, to: &bytes) }
+  }
+
+  private static func escape(_ text: UnsafeBufferPointer<UInt8>, to bytes: inout [UInt8]) {
     // Most texts have none of them.
-    guard text.utf8.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }) else {
-      return bytes.append(contentsOf: text.utf8)
+    guard text.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }) else {
+      return bytes.append(contentsOf: text)
     }
-    for byte in text.utf8 {
+    for byte in text {
       switch byte {
       case UInt8(ascii: "\""), UInt8(ascii: "\\"):
         bytes.append(UInt8(ascii: "\\"))

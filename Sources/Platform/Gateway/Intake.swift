@@ -182,20 +182,28 @@ final class Intake {
     let group = queue.next()
     guard !group.isEmpty else { return }
     timer?.start(after: Self.pause)
-    for request in group {
-      request.body.withUnsafeBytes { bytes in
-        for (place, range, event) in request.events {
-          let value = UnsafeRawBufferPointer(rebasing: bytes[range])
-          let number = request.slot << Self.placeBits | place
-          guard let refusal = write(event, value, timestamp: request.timestamp, number: number) else {
-            if event.event.type == .accountDeleted { leaving[number] = event.event.user }
-            continue
-          }
-          refused[refusal.code, default: 0] += 1
-          requests[request.slot]?.submission.ended(place, .refused(refusal))
-        }
+    var order: [(partition: Int, request: Int, event: Int)] = []
+    for (number, request) in group.enumerated() {
+      for (index, (_, _, event)) in request.events.enumerated() {
+        order.append((event.route.topic.rawValue << 32 | Int(event.route.partition), number, index))
       }
-      answer(request.slot)
+    }
+    // One partition after another, so that each gets one request. See `SendQueue`.
+    for (_, request, event) in order.sorted(by: <) { send(event, of: group[request]) }
+    for request in group { answer(request.slot) }
+  }
+
+  private func send(_ index: Int, of request: Unsent) {
+    let (place, range, event) = request.events[index]
+    let number = request.slot << Self.placeBits | place
+    let refusal = request.body.withUnsafeBytes {
+      write(event, UnsafeRawBufferPointer(rebasing: $0[range]), timestamp: request.timestamp, number: number)
+    }
+    if let refusal {
+      refused[refusal.code, default: 0] += 1
+      requests[request.slot]?.submission.ended(place, .refused(refusal))
+    } else if event.event.type == .accountDeleted {
+      leaving[number] = event.event.user
     }
   }
 

@@ -1,9 +1,10 @@
 /// Decides when accepted events go to the producer: at once if there are few, otherwise in groups.
 ///
-/// librdkafka sends a request for each partition, with up to five open requests to a broker. Its thread does not sleep
-/// while more requests are ready. So a few large requests cost far less than many small ones. Therefore a pause follows
-/// each group of events, and the events that arrive during the pause form the next group. After a small group, the
-/// pause ends as soon as all sent events have their results. After a large one, it always takes its full time.
+/// librdkafka sends a request for each partition. While five or more records of a partition have no result, further ones
+/// must wait, and its thread does not sleep meanwhile. So a few large requests cost far less than many small ones.
+/// Therefore a pause follows each group of events, and the events that arrive during the pause form the next group.
+/// After a small group, the pause ends as soon as all sent events have their results. After a large one, it always takes
+/// its full time.
 struct SendQueue<Request> {
   /// The size of a small group.
   static var few: Int { 5 }

@@ -33,16 +33,19 @@ public struct EventID: Hashable, Comparable, Sendable, CustomStringConvertible {
     guard text.count == Self.textCount else { return nil }
     var high: UInt64 = 0
     var low: UInt64 = 0
-    var digits = 0
+    var faults: UInt8 = 0
     for (index, byte) in text.enumerated() {
       if index == 8 || index == 13 || index == 18 || index == 23 {
-        guard byte == UInt8(ascii: "-") else { return nil }
+        faults |= byte ^ UInt8(ascii: "-")
         continue
       }
-      guard let digit = Self.digit(byte) else { return nil }
-      if digits < 16 { high = high << 4 | digit } else { low = low << 4 | digit }
-      digits += 1
+      // Without branches, because no processor can guess whether a digit or a letter comes next.
+      let (isDigit, isLetter) = (byte &- UInt8(ascii: "0") < 10, (byte | 0x20) &- UInt8(ascii: "a") < 6)
+      faults |= isDigit != isLetter ? 0 : 1
+      high = high << 4 | low >> 60
+      low = low << 4 | UInt64(byte & 0xf &+ (byte >> 6) &* 9)
     }
+    guard faults == 0 else { return nil }
     self.init(UUID128(high: high, low: low))
   }
 
@@ -65,20 +68,11 @@ public struct EventID: Hashable, Comparable, Sendable, CustomStringConvertible {
           end += 1
         }
         let word = place < 16 ? bits.high : bits.low
-        let digit = UInt8(truncatingIfNeeded: word >> UInt64(60 - place % 16 * 4) & 0xf)
-        out[end] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") - 10 + digit
+        let digit = Int(word &>> UInt64(60 - place % 16 * 4) & 0xf)
+        out[end] = ("0123456789abcdef" as StaticString).utf8Start[digit]
         end += 1
       }
       text.append(contentsOf: out)
-    }
-  }
-
-  private static func digit(_ byte: UInt8) -> UInt64? {
-    switch byte {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): UInt64(byte - UInt8(ascii: "0"))
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): UInt64(byte - UInt8(ascii: "a") + 10)
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): UInt64(byte - UInt8(ascii: "A") + 10)
-    default: nil
     }
   }
 

@@ -104,6 +104,15 @@ struct JSONScanner {
   /// The position of the next byte that needs a check. Most bytes of an event are plain text.
   private func endOfPlainText(from start: Int) -> Int {
     var place = start
+    while place + 8 <= bytes.count {
+      let word = UInt64(littleEndian: UnsafeRawBufferPointer(bytes).loadUnaligned(fromByteOffset: place, as: UInt64.self))
+      // A subtraction sets the top bit of a byte that is too small. It may also change later bytes, but no earlier one.
+      let each: UInt64 = 0x0101_0101_0101_0101
+      let (quotes, slashes) = (word ^ (each &* 0x22), word ^ (each &* 0x5c))
+      let special = (word | (word &- each &* 0x20) | (quotes &- each) | (slashes &- each)) & (each &* 0x80)
+      if special != 0 { return place + special.trailingZeroBitCount / 8 }
+      place += 8
+    }
     while place < bytes.count {
       let byte = bytes[place]
       guard byte >= 0x20, byte < 0x80, byte != UInt8(ascii: "\""), byte != UInt8(ascii: "\\") else { break }

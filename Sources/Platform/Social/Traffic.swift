@@ -48,6 +48,17 @@ public struct Traffic: Sendable {
 
   /// `sequence` must be below 2^32.
   public func event(_ sequence: Int) -> SocialEvent {
+    let (event, keyNumber) = draw(sequence)
+    let route = event.route(counts)
+    return SocialEvent(
+      event: event, sequence: sequence, topic: route.topic, partition: route.partition, key: route.key,
+      keyNumber: Int32(truncatingIfNeeded: keyNumber + (route.topic == .systemEvents ? Int(route.partition) : 0)),
+      body: event.json,
+      headers: event.headers(source: Self.source).map { .init($0.name, $0.value) })
+  }
+
+  /// The same without its record.
+  package func draw(_ sequence: Int) -> (event: Event, keyNumber: Int) {
     var random = source(sequence)
     let id = id(sequence)
     let event: Event
@@ -74,12 +85,7 @@ public struct Traffic: Sendable {
         keyNumber = 0
       }
     }
-    let route = event.route(counts)
-    return SocialEvent(
-      event: event, sequence: sequence, topic: route.topic, partition: route.partition, key: route.key,
-      keyNumber: Int32(truncatingIfNeeded: keyNumber + (route.topic == .systemEvents ? Int(route.partition) : 0)),
-      body: event.json,
-      headers: event.headers(source: Self.source).map { .init($0.name, $0.value) })
+    return (event, keyNumber)
   }
 
   private func source(_ sequence: Int) -> RandomSource {

@@ -54,13 +54,13 @@ public struct Crowd: Sendable {
         MonotonicClock.sleep(until: MonotonicClock.nanoseconds + Self.tickNanoseconds)
         continue
       }
-      let events = (next..<end).map(traffic.event)
+      let events = (next..<end).map { traffic.draw($0).event }
       // People get their names before they first act, or are followed.
-      let strangers = Set(events.flatMap { [$0.event.user, $0.event.other ?? .nobody] }).subtracting(introduced)
+      let strangers = Set((events.map(\.user) + events.compactMap(\.other)).filter { !introduced.contains($0) })
       let newcomers = strangers.sorted().prefix(Self.eventsOfARequest)
       let isIntroduced = newcomers.isEmpty || send(newcomers.map { traffic.introduction(of: $0).json }, &total)
       if isIntroduced { introduced.formUnion(newcomers) }
-      if isIntroduced, send(events.map(\.body), &total) {
+      if isIntroduced, send(events.map(\.json), &total) {
         next = end
       } else {
         MonotonicClock.sleep(until: MonotonicClock.nanoseconds + Self.pauseNanoseconds)
@@ -82,7 +82,9 @@ public struct Crowd: Sendable {
       total.trouble = reason
       return false
     case .answer(let status, let body):
-      return Self.add(status, try? JSON(parsing: String(decoding: body, as: UTF8.self)), of: events.count, to: &total)
+      // With this status, all events are stored.
+      let json = status == 200 ? nil : try? JSON(parsing: String(decoding: body, as: UTF8.self))
+      return Self.add(status, json, of: events.count, to: &total)
     }
   }
 

@@ -142,3 +142,30 @@ func errorsNameTheField(_ row: (json: String, problem: String)) {
     #expect(system.key.isEmpty && (0..<count).contains(system.partition))
   }
 }
+
+/// Texts are scanned eight bytes at a time.
+@Test func everyByteIsCheckedAtEveryPlaceOfAText() {
+  for place in 0..<20 {
+    for byte in UInt8.min...UInt8.max {
+      var text = [UInt8](repeating: UInt8(ascii: "x"), count: 21)
+      text[place] = byte
+      let json = Array(#"{"id":"\#(id)","type":"post","user_id":7,"text":""#.utf8) + text + Array(#""}"#.utf8)
+      let isPlain = (0x20..<0x80).contains(byte) && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
+      #expect((try? Event(json: json))?.action == (isPlain ? .post(text: String(decoding: text, as: UTF8.self)) : nil))
+    }
+  }
+}
+
+@Test func anIDIsReadLikeFoundationsUUID() {
+  for place in 0..<36 {
+    for byte in UInt8.min...UInt8.max {
+      var text = Array(id.utf8)
+      text[place] = byte
+      let isUUID = text[place] == Array(id.utf8)[place] || Character(Unicode.Scalar(byte)).isHexDigit
+      let wanted = UUID(uuidString: String(decoding: text, as: UTF8.self)).flatMap {
+        isUUID && $0.uuid.6 >> 4 == 7 && $0.uuid.8 >> 6 == 2 ? $0.uuidString.lowercased() : nil
+      }
+      #expect(EventID(text)?.description == wanted)
+    }
+  }
+}
