@@ -82,6 +82,12 @@ extension RaftNode {
     return Set(recent.map(\.replica.id) + [identity.id])
   }
 
+  /// Whether a controller that must copy everything has done so. It is complete only when one more record is committed.
+  public var hasFollowerAwaitingRecord: Bool {
+    guard case .leader(let leadership) = state else { return false }
+    return leadership.parked.contains { $0.request.replica.id == .none }
+  }
+
   /// Up to where a replica may read. A Fetch without an id comes from a controller that must copy everything.
   func readableEnd(for replica: ReplicaKey, _ log: some RaftLog) -> Offset {
     replica.id == .none || voters.contains { $0.id == replica.id } ? log.endOffset : highWatermark

@@ -237,10 +237,13 @@ public struct ActiveController: Sendable {
 
   // MARK: timers
 
+  private var noOpDue: Instant {
+    lastAppend + (quorum.awaitsRecord ? min(configuration.maxIdleInterval, .milliseconds(500)) : configuration.maxIdleInterval)
+  }
+
   var nextDeadline: Instant {
     if hasBacklogDue || hasOpenRequests { return .zero }
-    var deadline = lastAppend + configuration.maxIdleInterval
-    deadline = min(deadline, comparisonsDue, held.nextDeadline, balancer.dueAt)
+    var deadline = min(noOpDue, comparisonsDue, held.nextDeadline, balancer.dueAt)
     if let rebalanceAt { deadline = min(deadline, rebalanceAt) }
     for session in sessions.values { deadline = min(deadline, session.lastContact + configuration.sessionTimeout) }
     return deadline
@@ -261,7 +264,7 @@ public struct ActiveController: Sendable {
     endComparisons(at: now, into: &effects)
     if let due = rebalanceAt, now >= due { rebalance(at: now, into: &effects) }
     if now >= balancer.dueAt, !hasBacklogDue { balance(at: now, into: &effects) }
-    if now >= lastAppend + configuration.maxIdleInterval { append([.noOp(NoOpRecord())], at: now, into: &effects) }
+    if now >= noOpDue { append([.noOp(NoOpRecord())], at: now, into: &effects) }
   }
 
   // MARK: requests

@@ -74,11 +74,11 @@ package final class ControllerHost {
   /// Tells the controller who votes and who follows.
   private func describeQuorum() {
     let raft = quorum.raft
-    step(
-      .quorumChanged(
-        QuorumView(
-          leader: raft.identity.id, voters: raft.voters.map(\.id), observers: raft.observerProgress.map(\.replica.id),
-          inSync: raft.nodesInSync, isStored: quorum.metadataLog.voters != nil)))
+    var view = QuorumView(
+      leader: raft.identity.id, voters: raft.voters.map(\.id), observers: raft.observerProgress.map(\.replica.id),
+      inSync: raft.nodesInSync, isStored: quorum.metadataLog.voters != nil)
+    view.awaitsRecord = raft.hasFollowerAwaitingRecord
+    step(.quorumChanged(view))
   }
 
   // MARK: events of the quorum

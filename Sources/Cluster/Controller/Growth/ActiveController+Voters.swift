@@ -12,6 +12,8 @@ public struct QuorumView: Equatable, Sendable {
   var inSync: Set<BrokerID> = []
   /// Whether the voters are in the log, and not only in the settings.
   var isStored = false
+  /// Whether a new controller can count as in sync only after one more record.
+  package var awaitsRecord = false
 
   init() {}
 
