@@ -12,6 +12,7 @@ from conftest import ROOT
 from support.apache_kafka import started_on_copy
 from support.cluster import Cluster
 from support.commands import ok, run
+from support.gateway import GatewayClient
 from support.traffic import Traffic, check_history, read_everything
 from support.waiting import until
 
@@ -62,9 +63,9 @@ class Growing(Cluster):
 def start(engine, port, scratch, request):
     with contextlib.ExitStack() as stack:
 
-        def start(*options):
+        def start(*options, **more):
             cluster = Growing(
-                PROGRAM, engine, port, scratch / request.node.name, options=("--dashboard-port", 0, *options)
+                PROGRAM, engine, port, scratch / request.node.name, options=("--dashboard-port", 0, *options), **more
             )
             stack.callback(cluster.down)
             cluster.up()
@@ -116,6 +117,8 @@ def test_a_machine_joins_comes_back_and_is_removed_for_good(start, tmp_path):
     cluster.create_topic("wide", partitions=9)
     log = tmp_path / "log"
     join = ("join", cluster.servers(2), "--data-dir", tmp_path / "node", "--port", cluster.port + 60)
+    for wrong in (("--port", cluster.port), ("--host", "0.0.0.0"), ("--broker-property", "node.id=2")):
+        assert run(PROGRAM, *join[:4], *wrong).code != 0 and list(cluster.nodes()) == [1, 2, 3], wrong
     with cluster.under_load(readers=(1, 2, 3)):
         with running(log, *join):
             node = cluster.await_share(4)
@@ -131,6 +134,38 @@ def test_a_machine_joins_comes_back_and_is_removed_for_good(start, tmp_path):
     assert again.code != 0 and "removed" in again.error, again.error
     taken = run(PROGRAM, "join", cluster.servers(1), "--data-dir", tmp_path / "other", "--node-id", 4)
     assert taken.code != 0 and "4" in taken.error and not (tmp_path / "other" / "server.properties").exists()
+
+
+def test_a_machine_joins_as_a_controller_and_votes(start, tmp_path):
+    cluster = start()
+    join = ("join", cluster.servers(1), "--data-dir", tmp_path / "node", "--port", cluster.port + 60)
+    with running(tmp_path / "log", *join, "--roles", "controller"):
+        until(lambda: cluster.nodes().get(4, {}).get("live"), 60, "it joined")
+        cluster.ask("voters", "replace", 1, 4)
+        cluster.kill(2)
+        # Now the quorum needs its vote.
+        ok(PROGRAM, "topics", "create", "later", "--replication-factor", 1, "-b", cluster.servers(3))
+        assert cluster.voters() == [2, 3, 4] and cluster.nodes()[4]["replicas"] == 0
+
+
+def test_the_platform_outlives_its_first_brokers(start, port):
+    cluster = start(platform=("--gateway-port", port + 140))
+    gateway = GatewayClient(port + 140)
+
+    def processes():
+        found = [line.split() for line in subprocess.check_output(["ps", "-eww", "-o", "args"], text=True).splitlines()]
+        return [words[words.index("-b") + 1] for words in found if "--create-topics" in words and directory in words]
+
+    directory = str(cluster.directory)
+    cluster.ask("nodes", "add", "--count", 3)
+    for old in (1, 2, 3):
+        cluster.await_share(old + 3)
+        cluster.ask("voters", "replace", old, old + 3)
+    cluster.ask("nodes", "remove", 1, 2, 3)
+    until(lambda: processes() == [cluster.servers(4, 5, 6)] * 6, 60, "all six processes have the new brokers")
+    cluster.wait_until_healthy(60)
+    written = gateway.post({"type": "post", "user_id": 7, "text": "moved"})
+    until(lambda: gateway.get(f"/v1/search?q=moved&after={written['at']}")["posts"], 30, "search finds it")
 
 
 @pytest.mark.kafka_tools

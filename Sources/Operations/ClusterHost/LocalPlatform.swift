@@ -64,7 +64,12 @@ public final class LocalPlatform: LocalService {
     var processes: [ManagedProcess] = []
     var care = ProcessCare()
     var isStopping = false
+    /// Nil until the brokers have changed.
+    var servers: String?
+    var following: Task<Void, Never>?
   }
+
+  private var servers: String { state.withLock { $0.servers } ?? options.bootstrapServers }
 
   /// `gatewayIsReady` asks the gateway at this URL whether it accepts events. Not needed without a gateway.
   public init(
@@ -85,13 +90,14 @@ public final class LocalPlatform: LocalService {
   public func start() async throws(ClusterError) {
     let lock = try directory.lock()
     if let obstacle = Self.obstacle(gatewayPort: options.gatewayPort) { throw obstacle }
+    let servers = { @Sendable [weak self, options] in self?.servers ?? options.bootstrapServers }
     let gateway = options.gatewayPort.map { [gatewayIsReady, url] port in
       PlatformProgram(
         name: Self.gateway, arguments: ["gateway", "--port", "\(port)"] + options.gatewayWords, options: options,
-        isReady: { await gatewayIsReady(url ?? "") })
+        servers: servers, isReady: { await gatewayIsReady(url ?? "") })
     }
     let consumers = options.groups.map {
-      PlatformProgram(name: $0, arguments: ["consumer", $0], options: options)
+      PlatformProgram(name: $0, arguments: ["consumer", $0], options: options, servers: servers)
     }
     let care = state.withLock { $0.care }
     let processes = ((gateway.map { [$0] } ?? []) + consumers).map { ManagedProcess($0, care: care) }
@@ -104,6 +110,23 @@ public final class LocalPlatform: LocalService {
     } catch {
       await stop()
       throw error
+    }
+    if localServers == options.bootstrapServers { state.withLock { $0.following = Task { await follow(processes) } } }
+  }
+
+  /// The brokers that run in the same directory.
+  private var localServers: String? { try? ClusterDirectory(options.dataDirectory).description()?.bootstrapServers }
+
+  /// A process makes new connections only to the brokers that it was given. When all of these are removed, it restarts.
+  private func follow(_ processes: [ManagedProcess]) async {
+    var knownToAll = Set(options.bootstrapServers.split(separator: ","))
+    while (try? await Task.sleep(for: .seconds(1))) != nil {
+      guard let present = localServers, !present.isEmpty else { continue }
+      state.withLock { $0.servers = present }
+      knownToAll.formIntersection(present.split(separator: ","))
+      guard knownToAll.isEmpty else { continue }
+      knownToAll = Set(present.split(separator: ","))
+      for process in processes where !Task.isCancelled { await process.restart() }
     }
   }
 
@@ -124,7 +147,12 @@ public final class LocalPlatform: LocalService {
 
   /// Stops the gateway first, so that users get no results that consumers no longer update.
   public func stop() async {
-    state.withLock { $0.isStopping = true }
+    let following = state.withLock { state in
+      state.isStopping = true
+      return state.following
+    }
+    following?.cancel()
+    await following?.value
     let processes = state.withLock { $0.processes }
     await ManagedProcess.end(Array(processes.prefix(1)))
     await ManagedProcess.end(Array(processes.dropFirst()))
@@ -133,7 +161,7 @@ public final class LocalPlatform: LocalService {
 
   public var status: PlatformStatus {
     var status = PlatformStatus(url: url, state.withLock { $0.processes }.map { .init($0) })
-    status.bootstrapServers = options.bootstrapServers
+    status.bootstrapServers = servers
     status.isStopping = state.withLock { $0.isStopping }
     return status
   }

@@ -198,6 +198,14 @@ final class ManagedProcess: Sendable {
     }
   }
 
+  /// Replaces a running process by a new one.
+  func restart() async {
+    guard activity == .running else { return }
+    await Self.end([self])
+    state.withLock { $0.isEnding = false }
+    start(after: .zero)
+  }
+
   private func tellToEnd() -> ChildProcess? {
     let process = state.withLock { state in
       state.isEnding = true

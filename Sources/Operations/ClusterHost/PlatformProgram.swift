@@ -6,6 +6,8 @@ struct PlatformProgram: ManagedProgram {
   /// The sub-command and its options.
   let arguments: [String]
   let options: PlatformOptions
+  /// The present addresses of the brokers.
+  let servers: @Sendable () -> String
   /// Whether it serves now. Nil if it is enough that it runs.
   var isReady: (@Sendable () async -> Bool)?
 
@@ -18,7 +20,7 @@ struct PlatformProgram: ManagedProgram {
   func command() throws(ClusterError) -> ChildProcess.Command {
     ChildProcess.Command(
       try Executables.path(Self.executable),
-      arguments + ["-b", options.bootstrapServers, "--data-dir", options.dataDirectory, "--create-topics"],
+      arguments + ["-b", servers(), "--data-dir", options.dataDirectory, "--create-topics"],
       // It starts a new file when this one is full.
       environment: [("STREAMSOCIAL_LOG_FILE", logFile)], outputFile: logFile, hasInputPipe: true)
   }

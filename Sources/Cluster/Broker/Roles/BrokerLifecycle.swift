@@ -112,7 +112,8 @@ final class BrokerLifecycle {
       self.isRegistering = false
       guard let response, response.errorCode == 0 else {
         let code = response.flatMap { ErrorCode(rawValue: $0.errorCode) }
-        let advice = code == .invalidRegistration ? Self.adviceForCopies : ""
+        let isLost = code == nil && self.registrationPause >= .milliseconds(400)
+        let advice = code == .invalidRegistration ? Self.adviceForCopies : isLost ? Self.adviceForTheLost : ""
         self.log.info("not registered yet", "reason=\"\(code?.name ?? "no controller")\"\(advice)")
         self.delays.after(self.registrationPause) { if self.epoch == .none { self.register() } }
         self.registrationPause = min(self.registrationPause * 2, .milliseconds(400))
@@ -131,6 +132,9 @@ final class BrokerLifecycle {
   /// If this goes on, the usual reason is that somebody made a node from another one's disk.
   private static let adviceForCopies =
     " next=\"if log.dirs is a copy of another node's, delete meta.properties and meta.properties.copy there\""
+
+  private static let adviceForTheLost =
+    " next=\"if the cluster runs: was this node removed, or are all of controller.quorum.bootstrap.servers gone?\""
 
   // MARK: heartbeats
 

@@ -68,8 +68,14 @@ package struct JoinedSettings {
   package var certificateFile: String { givenFiles?.certificate ?? "\(directory)/node.pem" }
   package var authorityFile: String { givenFiles?.authority ?? "\(directory)/authority.pem" }
 
-  /// Throws if a secret is missing.
+  /// Throws if a secret is missing, or if the node could not work with what the operator has chosen.
   package func text() throws(ClusterError) -> String {
+    if ["0.0.0.0", "::"].contains(host) {
+      throw ClusterError(.notPossible, "others cannot connect to \(host). Give --host this machine's name or address")
+    }
+    if let fixed = overrides.first(where: { ["node.id", "broker.id"].contains($0.name) }) {
+      throw ClusterError(.notPossible, "\(fixed.name) must be the id that the cluster reserves. Use --node-id")
+    }
     var lines = [
       ("process.roles", roles.rawValue), ("node.id", "\(id)"), ("cluster.id", clusterID),
       ("log.dirs", "\(directory)/data"),
@@ -77,7 +83,7 @@ package struct JoinedSettings {
     ]
     if let rack { lines.append(("broker.rack", rack)) }
     if let fixedVoters, roles == .broker { lines.append(("controller.quorum.voters", fixedVoters)) }
-    lines += addresses()
+    lines += try addresses()
     if needsCertificate {
       lines += [("ssl.keystore.type", "PEM"), ("ssl.keystore.location", certificateFile)]
       lines += [("ssl.truststore.type", "PEM"), ("ssl.truststore.location", authorityFile)]
@@ -93,7 +99,7 @@ package struct JoinedSettings {
     return CommonProperties.text(lines.map { BrokerProperty($0, $1) } + overrides)
   }
 
-  private func addresses() -> [(String, String)] {
+  private func addresses() throws(ClusterError) -> [(String, String)] {
     let metrics = (model["streamsocial.metrics.listener"] ?? nil)?.hostAndNumber(UInt16.self)
     var own = listeners.filter { $0.name == controllerListener ? roles.hasController : roles.hasBroker }
     if let metrics { own.append(("", metrics.0, Int(metrics.1))) }
@@ -102,6 +108,9 @@ package struct JoinedSettings {
       var next = firstPort ?? 1024 + ((listeners.first?.port ?? 0) + 8 * Int(id)) % 60_000
       for index in own.indices {
         while firstPort == nil, next < 65_535, isTaken(next) { next += 1 }
+        guard firstPort == nil || !isTaken(next) else {
+          throw ClusterError(.environment, "port \(next) is taken by \(PortOwner.text(next)). Choose another --port")
+        }
         own[index].port = next
         next += 1
       }

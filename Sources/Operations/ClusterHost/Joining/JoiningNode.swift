@@ -37,6 +37,7 @@ package struct JoiningNode {
       throw ClusterError(.environment, "\(directory) has the data of another node. Choose another --data-dir")
     }
     try LocalFiles.makeDirectory(directory)
+    if let end = settingsFile.lastIndex(of: "/") { try LocalFiles.makeDirectory(String(settingsFile[...end])) }
     (settings.directory, settings.clusterID) = (try LocalFiles.absolute(directory), clusterID ?? "")
     (settings.roles, settings.rack, settings.firstPort) = (roles, rack, firstPort)
     (settings.overrides, settings.fileUser) = (overrides, fileUser)

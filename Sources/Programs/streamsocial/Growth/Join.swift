@@ -53,7 +53,8 @@ enum Join {
   ) { arguments in
     let node = try node(arguments)
     if node.hasJoined {
-      Terminal.printError("This node has joined before. It keeps its settings in \(node.settingsFile).")
+      Terminal.printError(
+        "This node has joined before, so options change nothing. It keeps its settings in \(node.settingsFile).")
     } else {
       do { announce(try await node.prepare(patience: SharedOptions.patience(arguments)), node, arguments) } catch {
         throw explained(error, node)

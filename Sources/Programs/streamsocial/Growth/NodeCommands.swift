@@ -27,9 +27,11 @@ struct NodeCommands {
       guard let id = Int32(word) else {
         throw UsageError("ID must be a node's number; got “\(word)”", path: arguments.path)
       }
-      guard let node = report.nodes.first(where: { $0.id == id }), !node.isRemoved else {
+      let node = report.nodes.first { $0.id == id }
+      guard let node, !node.isRemoved else {
+        let why = node == nil ? "" : ", because it was removed"
         throw ClusterError(
-          .notPossible, "the cluster has no node \(id). To see its nodes: \(place.command("nodes list"))")
+          .notPossible, "the cluster has no node \(id)\(why). To see its nodes: \(place.command("nodes list"))")
       }
       return node
     }

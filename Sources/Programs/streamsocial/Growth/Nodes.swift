@@ -111,12 +111,15 @@ enum Nodes {
   private static func checkRacks(without ids: [Int32], _ report: ClusterReport, _ commands: NodeCommands) async throws {
     func racks(_ brokers: [ClusterReport.Node]) -> Int { Set(brokers.map { $0.rack ?? " \($0.id)" }).count }
     let staying = report.nodes.filter { $0.isBroker && !ids.contains($0.id) && $0.standing != "draining" }
+    let fresh = report.nodes.filter { ids.contains($0.id) && $0.standing != "draining" }.map(\.id)
     let topics = try await commands.admin.call { broker throws(BrokerError) in try await broker.clusterState().topics }
     // If brokers are missing, the controller says so.
     for topic in topics where topic.name != CanarySettings().topic {
-      for partition in topic.partitions where partition.replicas.count <= staying.count {
-        let now = racks(report.nodes.filter { partition.replicas.contains($0.id) })
-        guard now > racks(staying), let id = ids.first(where: partition.replicas.contains) else { continue }
+      // A partition that moves has its old and its new replicas.
+      let factor = topic.partitions.map(\.replicas.count).min() ?? 0
+      for partition in topic.partitions where factor <= staying.count {
+        let now = min(factor, racks(report.nodes.filter { partition.replicas.contains($0.id) }))
+        guard now > racks(staying), let id = fresh.first(where: partition.replicas.contains) else { continue }
         throw ClusterError(
           .refused,
           "Cannot remove node \(id): \(topic.name) is in \(now) racks, and \(racks(staying)) would remain. Let a broker "
