@@ -250,6 +250,14 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
     assert [one["kind"] for one in app.read("users", "old17", "notifications")["notifications"]] == ["comment"]
 
 
+def test_a_private_users_posts_stay_out_in_any_order_of_files(app, tmp_path):
+    (tmp_path / "posts.csv").write_text("id,user_id,text,created_at\nshy-1,shy,unseen,2021-03-05\n")
+    (tmp_path / "users.csv").write_text("id,is_private\nshy,true\n")
+    ended = app.command("import", tmp_path / "posts.csv", tmp_path / "users.csv")
+    assert ended.returncode == 1 and ended.stderr.decode().count("deleted or private") == 2
+    assert app.texts("users", "shy", "posts") == []
+
+
 def test_a_deletion_by_an_imported_id_can_be_retried(app):
     app.read("posts", app.send("post", 55, text="regretted", imported=True, app_id="old-55"))
     deletion = {"id": new_id(), "type": "delete", "user_id": 55, "post_id": "old-55"}

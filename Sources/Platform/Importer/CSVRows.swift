@@ -13,14 +13,18 @@ struct CSVRows: RowSplitter {
   private var line = 1
   private var isSkipping = false
   private var firstLineInWindows1252: Int?
+  private var firstLineWithEscape: Int?
 
   var notes: [String] {
     let ignored = zip(header, columns).filter { $1 == nil && !$0.bytes.isEmpty }
     let encoding = firstLineInWindows1252.map {
       "line \($0) is the first that is not UTF-8; such lines were read as Windows-1252"
     }
+    let escape = firstLineWithEscape.map {
+      #"line \#($0) is the first with \n in a text. It stays as it is; for line breaks, export the table as CSV"#
+    }
     return Self.note(ignoring: ignored.map { String(decoding: $0.0.bytes, as: UTF8.self) })
-      + (encoding.map { [$0] } ?? [])
+      + [encoding, escape].compactMap(\.self)
   }
 
   mutating func split(
@@ -41,10 +45,10 @@ struct CSVRows: RowSplitter {
       } else {
         switch CSVRecord.read(rest, separator: separator, isEnd: isEnd) {
         case .incomplete where !mustEnd: return start
-        case .whole(let fields, let count):
+        case .whole(let fields, let count) where count == lineEnd || !areRowsWithTabs(rest[..<count]):
           used = count
           if let row = row(fields) { take(line, row) }
-        case .incomplete, .wrongQuotes: if let row = unquotedRow(first) { take(line, row) }
+        default: if let row = unquotedRow(first) { take(line, row) }
         }
       }
       line += rest[..<used].count { $0 == 0x0a }
@@ -65,13 +69,20 @@ struct CSVRows: RowSplitter {
       let names = fields.map { String(decoding: $0.bytes, as: UTF8.self) }
       let columns = names.map(Column.named)
       let known = columns.compactMap { $0 }
-      guard known.count > 1, known.contains(where: { [.id, .user, .handle].contains($0.column) }) else { continue }
+      guard known.count > 1, known.contains(where: { [.id, .user, .follower, .handle].contains($0.column) }) else {
+        continue
+      }
       guard Set(known.map { [$0.column.rawValue, $0.rank] }).count == known.count else {
         throw Mistake("the header in line \(line) has a name twice. Rename or remove one of these columns")
       }
       (self.separator, header, self.columns) = (separator, fields, columns)
       return
     }
+  }
+
+  /// Whether each line is a row of its own. Then one text only begins with a quote, and a later one ends with a quote.
+  private func areRowsWithTabs(_ text: Slice<UnsafeBufferPointer<UInt8>>) -> Bool {
+    separator == 0x09 && text.split(separator: 0x0a).allSatisfy { $0.count { $0 == 0x09 } == columns.count - 1 }
   }
 
   /// Files with tabs often have no quoting, so a text may begin with a quote.
@@ -96,6 +107,9 @@ struct CSVRows: RowSplitter {
       let hasSpace = header.last?.bytes.first == 0x20 && field.bytes.first == 0x20 && !field.isQuoted
       guard let text = text(hasSpace ? Array(field.bytes.dropFirst()) : field.bytes) else {
         return .failure(Mistake("it is neither UTF-8 nor Windows-1252. Save the file as UTF-8"))
+      }
+      if separator == 0x09, place.column == .text, firstLineWithEscape == nil, text.firstRange(of: #"\n"#) != nil {
+        firstLineWithEscape = line
       }
       let isPlainAttachment = place.column == .attachments && !text.isEmpty && (try? JSON(parsing: text)) == nil
       row.set(place, to: isPlainAttachment ? text.json.text() : text)

@@ -9,6 +9,8 @@ struct Draft {
   private(set) var own: (id: String, kind: Ledger.Kind)?
   /// The app's id of the post or comment that the row is about, and the table in which to look first.
   private(set) var about: (id: String, kind: Ledger.Kind)?
+  /// Whether this is the row of a user who is deleted or private.
+  let isWithheld: Bool
   private let row: Row
 
   /// The names that apps have for our types. A plural means the same.
@@ -34,16 +36,23 @@ struct Draft {
         }
           ?? "its type is unknown. Add a field “type”, or use --type")
     }
-    if let visibility = row[.visibility], visibility.lowercased() != "public" {
+    let visibility = row[.visibility].flatMap { ["public", "everyone"].contains($0.lowercased()) ? nil : $0 }
+    // A user's row is rejected later, together with the user's other rows.
+    isWithheld = named == .profile && row[.withdrawn] ?? visibility != nil
+    if let visibility, !isWithheld {
       throw Mistake("visibility: \(Mistake.quoted(visibility)) is not possible, because everybody can read all posts")
     }
-    // A user's row is rejected later, together with the user's other rows.
-    if row[.withdrawn] != nil, named != .profile { throw Mistake("it is marked as deleted or private") }
+    if row[.withdrawn] != nil, !isWithheld { throw Mistake("it is marked as deleted, private or not published") }
     if named == .profile, row[.type] == nil, given == nil, row[.text] ?? row[.post] ?? row[.target] != nil {
       throw Mistake("the file's name means users, but this looks like something else. Say what with --type")
     }
+    if named == .post, row[.type] == nil, given == nil, let id = row[.id], row[.post] ?? id != id {
+      throw Mistake("the file's name means posts, but this has an id and another post_id. Say what it is with --type")
+    }
     type = named == .post && row[.parent] != nil ? .comment : named
-    user = try Self.user(row[.user] ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
+    // Beside a follower and without a target, the user is the one who is followed.
+    let actor = row[.target] == nil && type == .follow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
+    user = try Self.user(actor ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
     if named == .post, let id = row[.id] ?? row[.post] { own = (try Self.id(id, "id"), .post) }
     if named == .comment, let id = row[.id] ?? row[.comment] { own = (try Self.id(id, "id"), .comment) }
     switch named {
@@ -82,6 +91,8 @@ struct Draft {
     return user
   }
 
+  private var target: String? { row[.target] ?? (row[.follower] == nil ? nil : row[.user]) }
+
   /// The row's time as it is written.
   var time: String? {
     guard let date = row[.date] else { return row[.time] }
@@ -97,7 +108,7 @@ struct Draft {
     if let id = row[.id].flatMap({ EventID($0) }), id.milliseconds == milliseconds ?? id.milliseconds { return id }
     var (first, second) = (ContentHash(), ContentHash())
     second.add(1)
-    for part in [type.rawValue, user.description, own?.id, about?.id, row[.target], own == nil ? row[.text] : nil] {
+    for part in [type.rawValue, user.description, own?.id, about?.id, target, own == nil ? row[.text] : nil] {
       first.add((part ?? "").utf8)
       first.add(0xff)
       second.add(first.value >> 32)
@@ -142,7 +153,7 @@ struct Draft {
       return .profile(parts.values.contains { $0 != nil } ? parts.compactMapValues { $0 } : [.name: ""])
     default: break
     }
-    let target = try Self.user(row[.target], "target_id")
+    let target = try Self.user(target, "target_id")
     return switch type {
     case .follow: .follow(target)
     case .unfollow: .unfollow(target)

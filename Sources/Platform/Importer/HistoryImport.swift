@@ -68,16 +68,21 @@ public final class HistoryImport {
   /// Our type for a name such as `users` or `reply`. Nil if there is none.
   public static func type(named name: String) -> EventType? { Draft.type(named: name) }
 
+  /// The type that a file's name suggests. Open the files of users first, because they say whose rows to leave out.
+  public static func type(ofFile name: String) -> EventType? {
+    // `post_likes.csv` and `likes_of_posts.csv` have likes.
+    let words = (name.split(separator: "/").last ?? "").lowercased().split { !$0.isLetter }
+    let parts = words.split { ["of", "on", "by", "for", "per", "to", "from", "with"].contains($0) }
+    return parts.compactMap { $0.compactMap { type(named: String($0)) }.last }.first
+  }
+
   /// Begins the next file.
   public func open(_ name: String) throws(Failure) {
     guard let times = TimeReader(zone: options.zone, order: options.dateOrder) else {
       throw Failure(
         description: "there is no time zone \(Mistake.quoted(options.zone)). Use a name such as Europe/Berlin")
     }
-    // The last word counts: `post_likes.csv` has likes.
-    let words = (name.split(separator: "/").last ?? "").split { !$0.isLetter }
-    files.append(
-      File(name: name, type: words.compactMap { Self.type(named: String($0)) }.last, times: times))
+    files.append(File(name: name, type: Self.type(ofFile: name), times: times))
   }
 
   /// Takes the next bytes of the file. An empty piece means its end.
@@ -144,13 +149,10 @@ public final class HistoryImport {
   }
 
   private func event(_ row: Row, in file: Int) throws(Obstacle) -> (Event, [UInt8]) {
-    let draft: Draft
-    do throws(Mistake) { draft = try Draft(row, given: options.type, guessed: files[file].type) } catch {
-      throw .mistake(error)
-    }
-    if row[.withdrawn] != nil { withheld.insert(draft.user) }
+    let draft = try draft(row, in: file)
+    if draft.isWithheld { withheld.insert(draft.user) }
     guard !withheld.contains(draft.user) else {
-      let others = row[.withdrawn] == nil ? "" : ". So are the user's later rows in this import, but no others"
+      let others = draft.isWithheld ? ". So are the user's later rows in this import, but no others" : ""
       throw .mistake(Mistake("the user is marked as deleted or private, and left out" + others))
     }
     let id = draft.id(at: try time(of: draft, in: file))
@@ -174,6 +176,24 @@ public final class HistoryImport {
     guard round == .third else { throw .mustWait }
     throw .mistake(
       Mistake("post_id: no post \(Mistake.quoted(missing)) was imported, now or earlier with this --data-dir"))
+  }
+
+  /// A row may name its user only by the handle that the user's own row has.
+  private func draft(_ row: Row, in file: Int) throws(Obstacle) -> Draft {
+    func read(_ row: Row) throws(Obstacle) -> Draft {
+      do throws(Mistake) { return try Draft(row, given: options.type, guessed: files[file].type) } catch {
+        throw .mistake(error)
+      }
+    }
+    let draft = try read(row)
+    var row = row
+    guard let handle = row[.handle], draft.type == .profile || row[.user] ?? row[.follower] == nil else { return draft }
+    do throws(DatabaseError) {
+      if draft.type == .profile { try ledger.add(handle: handle, of: draft.user) }
+      guard draft.type != .profile, let user = try ledger.user(withHandle: handle) else { return draft }
+      row.set((.user, 0), to: user)
+    } catch { throw .database(error) }
+    return try read(row)
   }
 
   private func time(of draft: Draft, in file: Int) throws(Obstacle) -> Int64? {

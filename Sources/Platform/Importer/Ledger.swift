@@ -1,8 +1,8 @@
 import Database
 import Social
 
-/// Remembers which post each of the app's ids stands for, from one import to the next. It also holds the rows that must
-/// wait for the end of the files. Both are on disk, so the memory does not grow with the import.
+/// Remembers which post each of the app's ids stands for, and which user each handle, from one import to the next. It also
+/// holds the rows that must wait for the end of the files. All is on disk, so the memory does not grow with the import.
 final class Ledger {
   /// Posts and comments often come from two tables, whose ids overlap.
   enum Kind: Int64 { case post, comment }
@@ -16,6 +16,8 @@ final class Ledger {
   private let connection: Connection
   private let find: Statement
   private let insert: Statement
+  private let findUser: Statement
+  private let insertUser: Statement
   private let hold: Statement
   private let release: Statement
 
@@ -26,10 +28,13 @@ final class Ledger {
       """
       PRAGMA synchronous = NORMAL; PRAGMA cache_size = -16384; PRAGMA temp_store = FILE;
       CREATE TABLE IF NOT EXISTS post(app_id TEXT, kind INTEGER, id TEXT NOT NULL, PRIMARY KEY (app_id, kind)) WITHOUT ROWID;
+      CREATE TABLE IF NOT EXISTS user(handle TEXT PRIMARY KEY, id TEXT NOT NULL) WITHOUT ROWID;
       CREATE TEMP TABLE waiting(number INTEGER PRIMARY KEY, file INTEGER, line INTEGER, fields BLOB)
       """)
     find = try connection.prepare("SELECT id FROM post WHERE app_id = ? AND kind = ?")
     insert = try connection.prepare("INSERT OR IGNORE INTO post VALUES (?, ?, ?)")
+    findUser = try connection.prepare("SELECT id FROM user WHERE handle = ?")
+    insertUser = try connection.prepare("INSERT OR IGNORE INTO user VALUES (?, ?)")
     hold = try connection.prepare("INSERT INTO waiting VALUES (NULL, ?, ?, ?)")
     release = try connection.prepare(
       "SELECT number, file, line, fields FROM waiting WHERE number > ? AND number <= ? ORDER BY number LIMIT 5000")
@@ -52,6 +57,18 @@ final class Ledger {
     try insert.run()
     if connection.changes > 0 { return true }
     return try self.post(appID, kind) == post
+  }
+
+  func user(withHandle handle: String) throws(DatabaseError) -> String? {
+    findUser.bind(1, handle)
+    defer { findUser.reset() }
+    return try findUser.step() ? findUser.text(0) : nil
+  }
+
+  func add(handle: String, of user: UserID) throws(DatabaseError) {
+    insertUser.bind(1, handle)
+    insertUser.bind(2, user.description)
+    try insertUser.run()
   }
 
   /// The rows that were held so far. They have the numbers from 1 to this.

@@ -1,14 +1,15 @@
 /// What a column of a CSV file, or a member of a JSON object, means.
 enum Column: Int, CaseIterable {
-  case type, id, user, post, comment, parent, target, text, time, date
-  case name, handle, picture, bio, attachments, visibility, withdrawn
+  case type, id, user, follower, post, comment, parent, target, text, time, date
+  case name, handle, picture, bio, attachments, visibility, withdrawn, isPublic, state
 
   /// Its usual names. If a row has several, the first of this list counts.
   var names: [String] {
     switch self {
     case .type: ["type", "event_type", "kind", "action"]
     case .id: ["id", "app_id", "uuid"]
-    case .user: ["user_id", "author_id", "follower_id", "account_id", "actor_id", "user", "author", "follower"]
+    case .user: ["user_id", "author_id", "account_id", "actor_id", "user", "author"]
+    case .follower: ["follower_id", "follower"]
     case .post: ["post_id", "status_id", "tweet_id"]
     case .comment: ["comment_id"]
     case .parent: ["parent_id", "in_reply_to_id", "reply_to_id", "in_reply_to", "reply_to"]
@@ -25,8 +26,10 @@ enum Column: Int, CaseIterable {
     case .picture: ["picture", "picture_url", "avatar_url", "avatar"]
     case .bio: ["bio"]
     case .attachments: ["attachments"]
-    case .visibility: ["visibility"]
-    case .withdrawn: ["deleted_at", "is_deleted", "deleted", "is_private", "private"]
+    case .visibility: ["visibility", "privacy", "audience"]
+    case .withdrawn: ["deleted_at", "is_deleted", "deleted", "is_private", "private", "protected", "is_draft", "draft"]
+    case .isPublic: ["is_public", "public", "is_published"]
+    case .state: ["status", "state"]
     }
   }
 
@@ -62,11 +65,26 @@ struct Row: Equatable {
 
   mutating func set(_ place: (column: Column, rank: Int), to value: String) {
     let text = place.column == .text ? value : Self.trimmed(value)
+    switch place.column {
     // One of these columns is enough to keep a row out.
-    if place.column == .withdrawn, ["false", "f", "0", "no"].contains(text.lowercased()) { return }
+    case .withdrawn where Self.isFalse(text): return
+    case .isPublic where Self.isFalse(text), .state where Self.hiddenStates.contains(text.lowercased()):
+      return set((.withdrawn, 0), to: "true")
+    case .parent where text == "0": return
+    default: break
+    }
     guard !text.isEmpty, place.rank < ranks[place.column.rawValue] else { return }
     fields[place.column.rawValue] = text
     ranks[place.column.rawValue] = UInt8(clamping: place.rank)
+  }
+
+  private static let hiddenStates: Set = [
+    "draft", "scheduled", "pending", "private", "hidden", "deleted", "removed", "trash", "spam", "suspended", "banned",
+  ]
+
+  /// MySQL has a date of zeros for “never”.
+  private static func isFalse(_ text: String) -> Bool {
+    ["false", "f", "0", "no"].contains(text.lowercased()) || text.hasPrefix("0000-00-00")
   }
 
   /// Other control characters stay, so that an id with one is rejected and not changed.

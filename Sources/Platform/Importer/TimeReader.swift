@@ -22,6 +22,8 @@ struct TimeReader {
 
   /// Korean, Chinese and Japanese put these before the time.
   private static let halves = ["오전": " am", "오후": " pm", "上午": " am", "下午": " pm", "午前": " am", "午後": " pm"]
+  /// Their signs after the numbers of a date, and of a time.
+  private static let (dateSigns, clockSigns) = (Set("年月日秒년월일초"), Set("時时分시분"))
   private static let months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
   private static let fillers: Set = [
     "mon", "tue", "wed", "thu", "fri", "sat", "sun", "t", "at", "st", "nd", "rd", "th",
@@ -44,8 +46,9 @@ struct TimeReader {
 
   /// Unix milliseconds.
   mutating func milliseconds(_ text: String) throws(Fault) -> Int64 {
-    let half = text.utf8.allSatisfy { $0 < 0x80 } ? nil : Self.halves.first { text.firstRange(of: $0.key) != nil }
-    var tokens = try Self.tokens(text + (half?.value ?? ""))
+    // JavaScript and Java add the name of the zone in brackets.
+    let main = text.utf8.prefix { $0 != UInt8(ascii: "(") && $0 != UInt8(ascii: "[") }
+    var tokens = try Self.tokens(Self.inASCII(String(Substring(main))))
     if let time = counted(tokens) { return time }
     tokens = Self.spreading(tokens)
     let clock = try Self.takeClock(&tokens)
@@ -58,10 +61,18 @@ struct TimeReader {
       case .word("z"), .word("utc"), .word("gmt"): offset = offset ?? 0
       case .word(let word):
         if Self.fillers.contains(String(word.prefix(3))) { continue }
-        guard let index = Self.months.firstIndex(of: String(word.prefix(3))) else { throw .unreadable }
+        // This is November in Finnish.
+        guard !word.hasPrefix("marr"), let index = Self.months.firstIndex(of: String(word.prefix(3))) else {
+          throw .unreadable
+        }
         month = Int64(index + 1)
       case .sign: break
       }
+    }
+    guard offset != nil || main.count == text.utf8.count else { throw .unreadable }
+    // The year of 21-03-05 may be at either end.
+    if order == nil, month == nil, tokens.contains(.sign(UInt8(ascii: "-"))), numbers.allSatisfy({ $0.digits == 2 }) {
+      throw .unreadable
     }
     let date = try date(numbers, month: month, hasDots: tokens.contains(.sign(UInt8(ascii: "."))))
     return try time(date, clock.milliseconds, offset: offset)
@@ -116,16 +127,27 @@ struct TimeReader {
     case 9, 10: return whole * 1000 + Int64((fraction * 1000).rounded())
     case 12, 13: return whole
     case 15, 16: return whole / 1000
+    // .NET counts 100 ns from the year 1.
+    case 18 where (6213..<6700).contains(whole / 100_000_000_000_000): return whole / 10_000 - 62_135_596_800_000
     case 18, 19: return whole / 1_000_000
     default: return nil
     }
   }
 
+  /// Unknown words may name a zone or the afternoon, so they are not skipped.
+  private static func inASCII(_ text: String) throws(Fault) -> String {
+    if text.utf8.allSatisfy({ $0 < 0x80 }) { return text }
+    let half = halves.first { text.firstRange(of: $0.key) != nil }
+    let whole = half.map { text.replacing($0.key, with: " ") + $0.value } ?? text
+    let plain = String(whole.map { dateSigns.contains($0) ? " " : clockSigns.contains($0) ? ":" : $0 })
+    guard !plain.contains(where: { !$0.isASCII && ($0.isLetter || $0.isNumber) }) else { throw .unreadable }
+    return plain.replacing("−", with: "-")
+  }
+
   private static func tokens(_ text: String) throws(Fault) -> [Token] {
     var tokens: [Token] = []
     tokens.reserveCapacity(20)
-    // JavaScript adds the name of the zone in brackets.
-    var rest = text.utf8.prefix { $0 != UInt8(ascii: "(") }
+    var rest = text.utf8[...]
     while let first = rest.first {
       if (48...57).contains(first) {
         var (value, digits): (Int64, Int) = (0, 0)
@@ -166,7 +188,8 @@ struct TimeReader {
   /// Removes the time of day, and the offset from UTC that follows it. Both are in milliseconds.
   private static func takeClock(_ tokens: inout [Token]) throws(Fault) -> (milliseconds: Int64, offset: Int64?) {
     guard let colon = tokens.firstIndex(of: .sign(UInt8(ascii: ":"))) else { return (0, nil) }
-    guard colon > 0, case .number(var hour, _) = tokens[colon - 1] else { throw .unreadable }
+    guard colon > 0, case .number(var hour, _) = tokens[colon - 1], !tokens[..<colon].contains(.sign(UInt8(ascii: "+")))
+    else { throw .unreadable }
     var rest = tokens[colon...]
     func number(after sign: Unicode.Scalar) -> (value: Int64, digits: Int)? {
       guard rest.first == .sign(UInt8(ascii: sign)), case .number(let value, let digits) = rest.dropFirst().first else {
@@ -181,13 +204,21 @@ struct TimeReader {
     var (fraction, digits) = second == nil ? (0, 3) : number(after: ".") ?? number(after: ",") ?? (0, 3)
     while digits != 3 { (fraction, digits) = digits > 3 ? (fraction / 10, digits - 1) : (fraction * 10, digits + 1) }
     guard hour < 24, minute < 60, second ?? 0 <= 60 else { throw .unreadable }
-    if word("pm") { hour = hour % 12 + 12 } else if word("am") { hour %= 12 }
+    func half(_ letter: String) -> Bool {
+      guard rest.starts(with: [.word(letter), .sign(0x2e), .word("m")]) else { return word(letter + "m") }
+      rest = rest.dropFirst(3).drop { $0 == .sign(0x2e) }
+      return true
+    }
+    rest = rest.drop { $0 == .sign(UInt8(ascii: ":")) }
+    if half("p") { hour = hour % 12 + 12 } else if half("a") { hour %= 12 }
     var offset: Int64? = word("z") || word("utc") || word("gmt") ? 0 : nil
     let direction: Int64 = rest.first == .sign(UInt8(ascii: "-")) ? -1 : 1
     if let (value, digits) = number(after: "+") ?? number(after: "-") {
       let (hours, minutes) = digits > 2 ? (value / 100, value % 100) : (value, number(after: ":")?.value ?? 0)
       guard hours <= 18, minutes < 60 else { throw .unreadable }
       offset = direction * (hours * 60 + minutes) * 60_000
+      // Go adds the name of the zone.
+      if rest.count == 1, case .word = rest.first { rest.removeFirst() }
     }
     tokens.removeSubrange(colon - 1..<rest.startIndex)
     return (((hour * 60 + minute) * 60 + (second ?? 0)) * 1000 + fraction, offset)

@@ -48,7 +48,9 @@ enum ImportCommand {
     ]
   ) { arguments in
     let (options, results) = (try options(arguments), try SharedOptions.results(arguments))
-    let inputs = try arguments.positionals.map {
+    let hasUsers = { (name: String) in HistoryImport.type(ofFile: name) == .profile }
+    let names = arguments.positionals.filter(hasUsers) + arguments.positionals.filter { !hasUsers($0) }
+    let inputs = try names.map {
       (name: $0 == "-" ? "standard input" : $0, source: try InputSource($0))
     }
     let servers = try SharedOptions.servers(arguments)

@@ -93,6 +93,8 @@ private let clean = """
   "5-Mar-21 14:04:05",
   "Fri Mar 05 2021 19:34:05 GMT+0530 (India Standard Time)", "2021年3月5日 14:04:05", "20210305T140405Z", "20210305140405",
   "1614953045", "1614953045000000", "44260.5861689815", "2021-03-05 오후 2:04:05", "2021/3/5 下午2:04:05",
+  "2021-03-05 15:04:05 +0100 CET", "2021-03-05T15:04:05+01:00[Europe/Berlin]", "March 5, 2021, 2:04:05\u{202f}p.m.",
+  "2021年3月5日 14時04分05秒", "2021년 3월 5일 오후 2시 4분 5초", "637505498450000000", "2021-03-05T09:04:05−05:00",
 ])
 func spellingsOfATimeAreRead(_ text: String) throws {
   var reader = try #require(TimeReader(zone: "UTC", order: nil))
@@ -101,7 +103,8 @@ func spellingsOfATimeAreRead(_ text: String) throws {
 
 @Test(arguments: [
   "2021-02-30", "yesterday", "2021-03-05 25:00", "2021-03-05 14:04 CET", "1.6E+09", "13/13/2021", "2021",
-  "9" + String(repeating: "9", count: 30),
+  "9" + String(repeating: "9", count: 30), "21-03-05 15:04:05", "2021/3/5 晚上8:04", "2021-03-05 15:04 МСК",
+  "2021-03-05 15:04:05 (PST)", "2021/3/5(金) 15:04", "2021-03-05+01:00", "5 marraskuuta 2021",
 ])
 func otherTextsAreNoTimes(_ text: String) throws {
   var reader = try #require(TimeReader(zone: "UTC", order: nil))
@@ -190,7 +193,7 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
 @Test func rowsAboutUsersEraseAndPublishNothing() throws {
   let bench = Bench()
   #expect(try bench.run("user_id,bio\n7,rain", as: "profiles.csv").map(\.action) == [.profile([.bio: "rain"])])
-  #expect(try bench.run(clean, as: "posts_by_user.csv").isEmpty && bench.rejections.count == 2)
+  #expect(try bench.run(clean, as: "user.csv").isEmpty && bench.rejections.count == 2)
   let files = [("users.csv", "id,name,is_private\n7,Seven,true"), ("posts.csv", clean)]
   #expect(try bench.run(files.map { ($0, Array($1.utf8)) }).map(\.appID) == ["1"])
 }
@@ -200,4 +203,40 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
   let events = try bench.run("id,name\n\t7 ,\u{1b}[1mAda\n\u{1b}8,Bob\n", as: "users.csv")
   #expect(events.map(\.user) == [7] && events.map(\.action) == [.profile([.name: "\u{1b}[1mAda"])])
   #expect(bench.rejections.count == 1)
+}
+
+@Test func aFilesNameSaysWhatItsRowsAre() throws {
+  let names = ["post_likes.csv", "a/comments_on_posts.csv", "Posts by user.csv", "export of users.csv", "data.csv"]
+  #expect(names.map(HistoryImport.type(ofFile:)) == [.like, .comment, .post, .profile, nil])
+  let bench = Bench()
+  #expect(
+    try bench.run("id,post_id,user_id,text,created_at\n2,1,7,a,2021-04-01").isEmpty && bench.rejections.count == 1)
+}
+
+@Test(arguments: [
+  ("privacy", "friends", "Everyone"), ("is_public", "f", "t"), ("status", "draft", "published"),
+  ("deleted_at", "2021-04-02", "0000-00-00 00:00:00"),
+])
+func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: String) throws {
+  let posts =
+    "id,user_id,text,created_at,parent_id,\(column)\n1,7,a,2021-04-01,0,\(hidden)\n2,7,b,2021-04-01,0,\(shown)"
+  #expect(try Bench().run(posts).map(\.action) == [.post(text: "b")])
+  let files = [("users.csv", "id,\(column)\n7,\(hidden)"), ("posts.csv", clean)]
+  #expect(try Bench().run(files.map { ($0, Array($1.utf8)) }).map(\.appID) == ["1"])
+}
+
+@Test func rowsMayNameTheirUsersInOtherWays() throws {
+  let bench = Bench()
+  _ = try bench.run("id,username\n7001,zed", as: "users.csv")
+  let posts = try bench.run("id,username,text,created_at\n1,zed,a,2021-04-01\n2,ada,b,2021-04-02")
+  #expect(posts.map(\.user) == [7001, UserID("ada")])
+  let follows = try bench.run("user_id,follower_id\n7,8\n9,8", as: "followers.csv")
+  #expect(follows.map(\.user) == [8, 8] && Set(follows.map(\.other)) == [7, 9])
+}
+
+@Test func quotesInAFileWithTabsDoNotJoinRows() throws {
+  let bench = Bench()
+  let file = "id\tuser_id\ttext\tcreated_at\n1\tann\t\"open\t2021-03-05\n2\tbob\ta\\n5\"\t2021-03-06\n"
+  #expect(try bench.run(file).map(\.action) == [.post(text: "\"open"), .post(text: "a\\n5\"")])
+  #expect(bench.notes.first?.contains("line 3") == true)
 }
