@@ -90,15 +90,16 @@ struct EntityScanner {
   private func endOfMention(at start: Int) -> Int? {
     guard mayPrecedeMention(start) else { return nil }
     var script: Script?
+    let isDID = has("did:", at: start + 1)
     var end = end(from: start + 1) { scalar in
       guard scalar.isLetter, scalar.script != .common else {
-        return scalar.isLetter || scalar.isMark || scalar.digit != nil || scalar.isOne(of: "_.-")
+        return scalar.isLetter || scalar.isMark || scalar.digit != nil || scalar.isOne(of: isDID ? "_.-:%" : "_.-")
       }
       if script == nil, !scalar.isUnspaced || self[start + 1] == scalar { script = scalar.script }
       return scalar.script == script
     }
     if let dots = (start..<end).first(where: { text[$0] == "." && self[$0 + 1] == "." }) { end = dots }
-    while text[end - 1] == "." || text[end - 1] == "-" { end -= 1 }
+    while text[end - 1].isOne(of: ".-:") { end -= 1 }
     let isWhole = !"@＠".unicodeScalars.contains(self[end]) && !has("://", at: end)
     let beginsWell = self[start + 1] != "." && self[start + 1] != "-" && !self[start + 1].isMark
     return isWhole && beginsWell && (1...Self.longestHandle).contains(end - start - 1) ? end : nil

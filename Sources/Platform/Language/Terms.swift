@@ -58,8 +58,16 @@ public struct Terms {
       let first = scalars[start]
       if !first.isASCII, first.isPictograph || first.isFlagLetter {
         start = addEmoji(scalars[start...])
+      } else if let end = Self.endOfKeycap(at: start, in: scalars) {
+        begin(.emoji)
+        append(Self.keycap)
+        append(first == "*" ? "_" : first)
+        start = end
       } else if Self.isInWord(first), first.isASCII || !first.isMark {
-        let end = scalars[start...].firstIndex { !Self.isInWord($0) } ?? scalars.count
+        var end = start + 1
+        while end < scalars.count, Self.isInWord(scalars[end]), Self.endOfKeycap(at: end, in: scalars) == nil {
+          end += 1
+        }
         addRun(scalars[start..<end])
         start = end
       } else {
@@ -68,9 +76,20 @@ public struct Terms {
     }
   }
 
+  private static let keycap: Unicode.Scalar = "\u{20e3}"
+
+  /// Emoji such as 1️⃣ begin with a digit, `#` or `*`.
+  private static func endOfKeycap(at start: Int, in scalars: [Unicode.Scalar]) -> Int? {
+    let first = scalars[start]
+    guard ("0"..."9").contains(first) || first == "#" || first == "*" else { return nil }
+    let frame = scalars[(start + 1)...].prefix(2).firstIndex { $0 != "\u{fe0f}" }
+    return frame.flatMap { scalars[$0] == keycap ? $0 + 1 : nil }
+  }
+
   private static func isInWord(_ scalar: Unicode.Scalar) -> Bool {
     if scalar.isASCII { return scalar.isASCIIAlphanumeric }
-    if scalar.isAlphabetic { return !scalar.isPictograph }
+    // Ukrainian has an apostrophe that counts as a letter, but most people type the usual one.
+    if scalar.isAlphabetic { return !scalar.isPictograph && scalar != "\u{2bc}" }
     return scalar.isMark || scalar.isNumeral || scalar.isInvisible
   }
 
@@ -94,7 +113,7 @@ public struct Terms {
     // Nil between two terms.
     var open: Kind?
     var isInSyllable = false
-    for scalar in Spelling.folded(String(String.UnicodeScalarView(run))).unicodeScalars {
+    for scalar in Self.folded(run) {
       if !scalar.isASCII, scalar.isMark {
         if open != nil { append(scalar) }
         continue
@@ -113,6 +132,18 @@ public struct Terms {
       isInSyllable = kind == .word && !scalar.isASCII && scalar.hasVowelSigns
     }
     if isInSyllable { append(Unicode.Scalar(Self.syllableEnd)) }
+  }
+
+  /// Single Korean letters, as in ㅋㅋㅠㅠ, stay as they are. Folding would join them into syllables.
+  private static func folded(_ run: ArraySlice<Unicode.Scalar>) -> [Unicode.Scalar] {
+    var (rest, folded) = (run, [Unicode.Scalar]())
+    while !rest.isEmpty {
+      let part = rest.prefix { !(0x3131...0x3163).contains($0.value) }
+      folded += Spelling.folded(String(String.UnicodeScalarView(part))).unicodeScalars
+      folded += rest.dropFirst(part.count).prefix(1)
+      rest = rest.dropFirst(part.count + 1)
+    }
+    return folded
   }
 
   /// Adds the first emoji, without skin tones and selectors of style. Returns the place after it.

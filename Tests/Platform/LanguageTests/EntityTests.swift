@@ -25,7 +25,7 @@ func tagsBeginAndEndWhereReadersExpect(_ text: String, _ tags: [String]) { #expe
     ("昨日＠kenjiと会った", ["kenji"]), ("@mina님 안녕", ["mina"]), ("@josé y @Мария", ["josé", "Мария"]),
     ("@田中さん", ["田中"]), ("@42さん", ["42"]), ("mail ada@example.org or josé@example.org", []),
     ("@ada@example.org", []), ("meet @ noon, s*@t", []), ("RT@ada start@ada", ["ada"]),
-    ("https://example.org/@ada", []),
+    ("https://example.org/@ada", []), ("@did:plc:x1: ask @did: or @ada:bob", ["did:plc:x1", "did", "ada"]),
   ] as [(String, [String])])
 func mentionsAreNotAddresses(_ text: String, _ handles: [String]) { #expect(found(.mention, in: text) == handles) }
 
@@ -67,7 +67,7 @@ func spellingsOfATagCountOnce(_ spellings: [String]) {
   let pieces = [
     "#", "@", "＃", "a", "7", ".", "-", "/", ":", "http://", "www.", "(", ")", " ", "\u{301}", "\u{200d}", "\u{fe0f}",
     "・",
-    "雨", "ก", "\u{e49}", "क", "🇩", "👩", "\"", "ﷺ", "½", "゛", "rt", "Ǆ", "ŉ",
+    "雨", "ก", "\u{e49}", "क", "🇩", "👩", "\"", "ﷺ", "½", "゛", "rt", "Ǆ", "ŉ", "*", "\u{20e3}", "ㅋ",
   ]
   var state: UInt64 = 1
   for _ in 0..<20_000 {

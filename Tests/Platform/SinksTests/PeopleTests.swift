@@ -90,6 +90,26 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(relations.map(\.mentionKeys) == [[], [], ["bob"]])
 }
 
+@Test(arguments: Store.allCases) func handlesThatDifferByAnAccentKeepTheirMentions(_ store: Store) throws {
+  let world = try World(store)
+  try world.add(1, .profile([.handle: "rene"]))
+  try world.add(2, .profile([.handle: "René"]))
+  let posts = try ["@RENE", "@rene\u{301}", "@renè"].map { try world.add(3, .post(text: $0)) }
+  #expect(try world.inbox(1).map(\.post) == [posts[2], posts[0]] && world.inbox(2).map(\.post) == [posts[1]])
+  #expect(try world.reader.user(withHandle: "rené") == 2 && world.reader.relations(of: 2).mentionTexts.contains("René"))
+}
+
+/// The mention is hidden, and has the same position as the notice of its comment.
+@Test(arguments: Store.allCases) func commentsThatMentionTheAuthorAreOnOnePageEach(_ store: Store) throws {
+  let world = try World(store)
+  let posts = try (0..<12).map { try world.add(1, .post(text: "\($0)")) }
+  for post in posts { try world.add(2, .comment(post, text: "@1 nice")) }
+  for limit in 1...3 {
+    let notices = try pages { try world.reader.notifications(of: 1, limit: limit, before: $0) }
+    #expect(notices.joined().map(\.post) == posts.reversed())
+  }
+}
+
 @Test(arguments: Store.allCases) func aRetryIsToldFromANewEvent(_ store: Store) throws {
   let world = try World(store)
   let late = world.event(1, .post(text: "late"))

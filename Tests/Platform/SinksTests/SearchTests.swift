@@ -15,6 +15,7 @@ import Testing
     ("𝐛𝐨𝐥𝐝 co\u{ad}operate", ["bold", "cooperate"]),
     ("🎂party👍🏽 ❤️ 🇵🇹", ["party", "🎂", "👍", "❤", "🇵🇹"]), ("می\u{200c}خواهم", ["میخواهم", "مي\u{200c}خواهم"]),
     ((1...12).map { "#t\($0)x" }.joined(separator: " "), ["#t12x", "＃T1X"]), ("नमस्ते दुनिया", ["दुनिया", "दुनि"]),
+    ("좋아ㅋㅋㅠㅠ", ["ㅋㅋ", "ㅠㅠ", "좋아"]), ("мʼяч", ["м'яч"]), ("key#️⃣*️⃣ 15️⃣", ["#️⃣", "*️⃣", "5\u{20e3}", "key"]),
   ]
   for (text, _) in cases { try world.add(1, .post(text: text)) }
   for (text, queries) in cases {
@@ -29,7 +30,7 @@ import Testing
     ("かきを食べる", "かぎを探す", "かき"), ("мой дом", "мои дома", "мой"), ("京都へ行く", "東京、都会です", "京都"),
     ("pet 🐈", "pet 🐕", "pet 🐈"), ("🐈", "🐈‍⬛", "🐈"), ("🇩🇪", "🇮🇩🇪🇸", "🇩🇪"), ("#york", "#new_york york #yorkshire", "#york"),
     ("#road_trip", "#road #trip", "#road_trip"), ("#東京", "#東京都 東京", "#東京"),
-    ("#setup", "https://a.example/#setup", "#setup"),
+    ("#setup", "https://a.example/#setup", "#setup"), ("step 1️⃣", "step 1", "1️⃣"),
   ], Store.allCases)
 func aSearchFindsNoOtherWord(_ texts: (String, String, String), _ store: Store) throws {
   let (world, (text, other, query)) = (try World(store), texts)

@@ -69,7 +69,7 @@ extension SocialReader {
 
   /// The user with this handle. Nil if there is none.
   public func user(withHandle handle: String) throws(DatabaseError) -> UserID? {
-    try view { view throws(DatabaseError) in try view.owners(ofKeys: [Entity.key(of: handle)]).first?.value }
+    try view { view throws(DatabaseError) in try view.owners(of: [handle])[handle] }
   }
 
   /// Followed users who are not hidden and have not deleted their accounts, at most as many as a timeline considers.
@@ -166,22 +166,27 @@ extension TimelineView {
   // MARK: - Mentions
 
   /// Of several users with one handle, it is the first who took it. Nobody can take a number, which is a user's id.
-  fileprivate func owners(ofKeys keys: [String]) throws(DatabaseError) -> [String: UserID] {
+  /// `rene` and `rené` have one key, but each spelling means its own user if there are both.
+  fileprivate func owners(of names: some Sequence<String>) throws(DatabaseError) -> [String: UserID] {
+    let spellings = Dictionary(grouping: names, by: Entity.key)
     let claims = try rows.all(
-      "SELECT since, user FROM profile WHERE key = ?1 ORDER BY since, user LIMIT 1",
-      each: Set(keys).filter { UserID($0)?.isNumber != true }, { [$0] }, read: { ($0, ($1.integer(0), $1.user(1))) })
-    return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues(\.1)
+      "SELECT since, user, value FROM profile WHERE key = ?1 ORDER BY since, user LIMIT 8",
+      each: spellings.keys.filter { UserID($0)?.isNumber != true }, { [$0] },
+      read: { key, row in
+        let handle = row.text(2).lowercased()
+        return spellings[key]?.map { ($0, ($0.lowercased() == handle ? 0 : 1, row.integer(0), row.user(1))) }
+      })
+    return Dictionary(claims.joined()) { $0 < $1 ? $0 : $1 }.mapValues(\.2)
   }
 
   /// A mention means the owner of this handle, or else the user with this id, unless the account was deleted.
   func users(mentionedAs texts: Set<String>) throws(DatabaseError) -> [String: UserID] {
-    let keys = texts.map { (text: $0, key: Entity.key(of: $0)) }
-    let owners = try owners(ofKeys: keys.map(\.key))
+    let owners = try owners(of: texts)
     var meant: [String: UserID] = [:]
     var doubtful: [(text: String, written: UserID, lower: UserID)] = []
-    for (text, key) in keys {
-      meant[text] = owners[key] ?? UserID(text)
-      if owners[key] == nil, let written = UserID(text), let lower = UserID(text.lowercased()), lower != written {
+    for text in texts {
+      meant[text] = owners[text] ?? UserID(text)
+      if owners[text] == nil, let written = UserID(text), let lower = UserID(text.lowercased()), lower != written {
         doubtful.append((text, written, lower))
       }
     }
@@ -200,9 +205,9 @@ extension TimelineView {
 
   /// The keys of the mentions that may mean a user. Several ids can have one key.
   func mentionKeys(of user: UserID) throws(DatabaseError) -> Set<String> {
-    let names = [user.description, try person(user).parts[.handle]].compactMap { $0.map(Entity.key) }
-    let owners = try owners(ofKeys: names)
-    return Set(names.filter { key in owners[key].map { $0 == user } ?? (key == names[0]) })
+    let names = [user.description, try person(user).parts[.handle]].compactMap(\.self)
+    let owners = try owners(of: names)
+    return Set(names.filter { name in owners[name].map { $0 == user } ?? (name == names[0]) }.map(Entity.key))
   }
 
   fileprivate func relations(of user: UserID) throws(DatabaseError) -> Relations {
@@ -213,10 +218,11 @@ extension TimelineView {
       }
     }
     var relations = Relations()
-    relations.mentionKeys = Set(try owners(ofKeys: Array(mentionKeys(of: user))).keys)
+    relations.mentionKeys = Set(try owners(of: mentionKeys(of: user)).filter { $0.value == user }.keys)
     let id = user.description
     let meant = try users(mentionedAs: [id, id.uppercased(), id.prefix(1).uppercased() + id.dropFirst()])
-    relations.mentionTexts = Set(meant.filter { $0.value == user }.keys)
+    let handle = try owners(of: person(user).parts[.handle].map { [$0] } ?? [])
+    relations.mentionTexts = Set(meant.merging(handle) { $1 }.filter { $0.value == user }.keys)
     if id == id.lowercased(), meant.values.allSatisfy({ $0 == user }) {
       relations.mentionKeys.insert(Entity.key(of: id))
     }

@@ -53,10 +53,12 @@ public struct Page<Item: Sendable & Equatable, Position: Sendable & Equatable>: 
       if entries.isEmpty { return Page(items: page.items) }
       tries += entries.count
       for (entry, item) in zip(entries, try items(entries)) {
-        if let item {
-          if page.items.count == limit { return page }
-          page.items.append(item)
+        guard page.items.count < limit else {
+          if item != nil { return page }
+          // `next` stays, because a later entry may have the same position as this hidden one.
+          continue
         }
+        if let item { page.items.append(item) }
         page.next = position(entry)
       }
     }
