@@ -41,7 +41,8 @@ const relative = new Intl.RelativeTimeFormat("en", { numeric: "auto", style: "na
 
 function ago(time) {
   const past = now() - time;
-  if (past > 7 * 86_400_000) return new Date(time).toLocaleDateString("en", { day: "numeric", month: "short" });
+  const year = past > 300 * 86_400_000 ? "numeric" : undefined;
+  if (past > 7 * 86_400_000) return new Date(time).toLocaleDateString("en", { day: "numeric", month: "short", year });
   for (const [unit, length] of units) if (past >= length) return relative.format(-Math.floor(past / length), unit);
   return "now";
 }

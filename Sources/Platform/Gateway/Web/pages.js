@@ -102,22 +102,25 @@ function lines(path, name, key, empty, line) {
 
 const did = { like: "liked", comment: "commented on", share: "shared", mention: "mentioned you in", follow: "followed you" };
 const inboxPath = () => `users/${pathOf(me())}/notifications`;
-/** The time of the newest notification that the user has seen in this browser. */
-const seen = () => Number(localStorage.getItem(`seen:${me()}`));
+const noticeKey = ({ kind, post_id: id, time }) => `${time} ${kind} ${id}`;
+/** The notifications that the user has seen in this browser. A time is not enough, because events can arrive late. */
+const seen = () => new Set(JSON.parse(localStorage.getItem(`read:${me()}`) ?? "[]"));
 
 /** The number of unread notifications, up to 10. */
 export async function unread(after) {
-  return (await ask(query(inboxPath(), { after, limit: 10 }))).notifications.filter(({ time }) => time > seen()).length;
+  const { notifications } = await ask(query(inboxPath(), { after, limit: 10 }));
+  const read = seen();
+  return notifications.filter((notice) => !read.has(noticeKey(notice))).length;
 }
 
 export function inbox() {
   const [user, before] = [me(), seen()];
-  const key = ({ kind, post_id: id, time }) => `${kind} ${id} ${time}`;
-  const notices = lines(inboxPath(), "notifications", key, "Nobody has reacted yet.", ({ kind, post_id: id, people, names, time }) => {
-    if (user === me() && time > seen()) localStorage.setItem(`seen:${user}`, time);
+  const notices = lines(inboxPath(), "notifications", noticeKey, "Nobody has reacted yet.", (notice) => {
+    const { kind, post_id: id, people, names, time } = notice;
+    if (user === me()) localStorage.setItem(`read:${user}`, JSON.stringify([...seen().add(noticeKey(notice))].sort().slice(-500)));
     const who = [person(names[0]), people > 1 && ` and ${count(people - 1, "other")}`];
     const what = id ? [` ${did[kind]} `, make("a", { href: `#/post/${pathOf(id)}` }, kind === "mention" ? "a post" : "your post")] : ` ${did[kind]}`;
-    return make("li", {}, face(names[0]), make("div", {}, who, what, make("small", {}, when(time))), time > before && make("span", { class: "badge" }, "new"));
+    return make("li", {}, face(names[0]), make("div", {}, who, what, make("small", {}, when(time))), !before.has(noticeKey(notice)) && make("span", { class: "badge" }, "new"));
   });
   return card("Inbox", notices);
 }
