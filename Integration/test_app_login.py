@@ -106,6 +106,7 @@ def test_other_tokens_are_refused(gateway, keys):
         token(exp=None),
         token(exp="never"),
         token(nbf=time.time() + 600),
+        token(nbf="9999999999"),
         token(sub=None),
         token(sub=""),
         token(sub=[7]),

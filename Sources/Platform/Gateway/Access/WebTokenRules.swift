@@ -45,7 +45,7 @@ public struct WebTokenRules: Sendable {
     guard claims["iss"]?.string == issuer else { throw .issuer }
     guard (claims["aud"]?.array ?? [claims["aud"] ?? .null]).contains(.string(audience)) else { throw .audience }
     guard let expiry = claims["exp"]?.double, expiry > now else { throw .expiry }
-    guard claims["nbf"]?.double ?? 0 <= now + Self.leeway else { throw .early }
+    if let start = claims["nbf"], start != .null, start.double ?? .infinity > now + Self.leeway { throw .early }
     guard let user = user(in: payload) else { throw .user }
     return user
   }
