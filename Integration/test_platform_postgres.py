@@ -7,6 +7,7 @@ import os
 import signal
 import subprocess
 
+import confluent_kafka.admin
 import pytest
 
 from conftest import ROOT
@@ -184,6 +185,17 @@ def test_a_record_that_the_database_refuses_stops_only_its_partition(machines, p
     two.ok("skip", "search-index", partition)
     until(lambda: finds(two, "behind"), 30, "the partition continues")
     assert finds(two, "poison") == [] and "skipped by an operator" in two.ok("aside")
+    assert "no record stops" in two.command("skip", "search-index", partition).error
+
+
+def test_dropped_results_are_rebuilt(machines, primary):
+    _, one, two = machines
+    before = one.gateway.get("/v1/users/ada/notifications")["notifications"]
+    primary.sql("DROP SCHEMA streamsocial_notifications_1 CASCADE")
+    two.ok("rebuild", "notifications")
+    numbers = "SELECT number FROM streamsocial_platform.generation WHERE sink = 'notifications'"
+    until(lambda: primary.sql(numbers) == "2", 60, "only the new generation is left", every=0.3)
+    until(lambda: one.gateway.ask("GET", "/v1/users/ada/notifications")[2].get("notifications") == before, 30, "same")
 
 
 def test_lost_commits_are_repeated_from_the_log(machines, primary, stack, port):
@@ -270,3 +282,34 @@ def test_a_running_platform_moves_to_a_thousand_partitions(machines, start, clus
         and len({name.split(".")[0] for name, _ in before + after}) > 1
     )
     new.verify()
+
+
+def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_path):
+    def repartition(old, new, *more):
+        words = ["repartition", "--partitions", 2, "--to-prefix", new, "--topic-prefix", old, "--once", *more]
+        return [ROOT / "streamsocial", *map(str, words), "-b", cluster.bootstrap, "--data-dir", tmp_path, "-o", "json"]
+
+    for name in ("user-actions", "content-interactions", "system-events"):
+        cluster.create_topic(f"a.{name}", partitions=1)
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "app"})
+    producer.init_transactions(60)
+
+    def begin(topic):
+        producer.begin_transaction()
+        producer.produce(topic, json.dumps({"id": new_id(), "type": "post", "user_id": 7, "text": "a"}), partition=0)
+        assert producer.flush(30) == 0
+
+    begin("a.user-actions")
+    with subprocess.Popen(repartition("a.", "b."), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as copy:
+        first = copy.stderr.readline()
+        producer.commit_transaction(30)
+        assert "open transaction" in first and json.loads(copy.communicate(timeout=60)[0])["copied"] == 1
+    begin("b.user-actions")
+    assert "open transaction in b.user-actions-0" in commands.run(*repartition("a.", "b.")).error
+    producer.abort_transaction(30)
+
+    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster.bootstrap})
+    for future in admin.delete_records([confluent_kafka.TopicPartition("a.user-actions", 0, 1)]).values():
+        future.result(30)
+    assert "--partial-log" in commands.run(*repartition("a.", "c.")).error
+    commands.ok(*repartition("a.", "c.", "--partial-log"))

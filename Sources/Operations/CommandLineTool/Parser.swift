@@ -90,7 +90,9 @@ public enum Parser {
       throw UsageError("missing: \(needed[result.positionals.count].name)", path: path)
     }
     if result.positionals.count > command.positionals.count, !(command.positionals.last?.repeats ?? false) {
-      throw UsageError("unexpected: \(result.positionals[command.positionals.count])", path: path)
+      // An address may have a password.
+      let word = result.positionals[command.positionals.count].replacing(/:\/\/.*@/, with: "://…@")
+      throw UsageError("unexpected: \(word)", path: path)
     }
   }
 

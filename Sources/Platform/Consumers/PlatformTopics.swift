@@ -31,6 +31,11 @@ public enum PlatformTopics {
       systemEvents: counts[.systemEvents] ?? 0)
   }
 
+  /// Whether `user-actions` still has its first records.
+  package static func haveTheirStart(on bootstrapServers: String) async throws(ConsumerError) -> Bool {
+    try await origin(counts(on: bootstrapServers, creating: false), on: bootstrapServers).1
+  }
+
   /// The cluster's id, and whether `user-actions` still has its first records.
   static func origin(_ counts: PartitionCounts, on bootstrapServers: String) async throws(ConsumerError) -> (String, Bool) {
     let places = (0..<counts[.userActions]).map { TopicPartition(SocialTopic.userActions.nameInCluster, PartitionID($0)) }

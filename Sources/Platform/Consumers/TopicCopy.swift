@@ -54,6 +54,8 @@ public struct TopicCopy {
     copied = sources.map { _ in [:] }
     var target = try await TopicReader(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition")
     for (partition, var range) in try await logs(of: target.topic).enumerated() {
+      let end = range.upperBound
+      var stalls = 0
       while !range.isEmpty {
         try await Self.read(&target, partition, &range) { record in
           let place = Self.headers(of: record).last { $0.name == Self.header }?.value?.split(
@@ -63,6 +65,16 @@ public struct TopicCopy {
           else { return }
           copied[numbers[0]][Int32(partition)] = Int64(numbers[1])
         }
+        guard range.upperBound < end else { continue }
+        (range, stalls) = (range.lowerBound..<end, stalls + 1)
+        guard stalls < 25 else {
+          throw BrokerError.refused(
+            code: .concurrentTransactions,
+            message:
+              "an open transaction in \(prefix + topic.name)-\(partition) hides what was copied. Try again after its end"
+          )
+        }
+        try await Task.sleep(for: .milliseconds(200))
       }
     }
   }

@@ -13,9 +13,11 @@ enum ConsumerRepair {
     "rebuild", summary: "Rebuild a consumer's results from the log",
     discussion: """
       The consumer begins within some seconds, or at its next start. Queries use the old results until the new ones
-      have reached the current end of the log.
+      have reached the current end of the log. Results of events that the log no longer has are lost. With a database,
+      this needs --partial-log, if the brokers are known.
       """,
-    positionals: [consumer], options: SharedOptions.platform,
+    positionals: [consumer],
+    options: [ResultOptions.partialLog.spec, SharedOptions.bootstrapServers.spec] + SharedOptions.platform,
     examples: [Example("streamsocial rebuild search-index", "reads all posts again")]
   ) { arguments in
     let sink = try sink(arguments)
@@ -25,6 +27,11 @@ enum ConsumerRepair {
     case .files(let directory): count = try PartitionFile.rebuild(sink, in: directory).count
     case .database(let store):
       guard let newest = try store.generations(of: sink).last else { break }
+      if !arguments[ResultOptions.partialLog], let servers = try? SharedOptions.servers(arguments),
+        (try? await PlatformTopics.haveTheirStart(on: servers)) == false
+      {
+        throw SinkError.logStartIsGone
+      }
       try store.rebuild(after: newest)
       count = sink.topics.reduce(0) { $0 + Int(newest.counts[$1]) }
     }

@@ -22,10 +22,12 @@ enum Repartition {
       Start a second platform with --topic-prefix and another --data-dir. When it has caught up, send the users to it, and
       stop the old one. This command copies new events until the old topics have been silent for 12 s. An outage
       looks the same, so run it again with --once before you delete them. Nothing is copied twice, also after an
-      interruption. Do not run two of it at once.
+      interruption. Do not run two of it at once. The new topics have the platform's default retention.
       """,
-    options: [partitions.spec, prefix.spec, once.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec]
-      + SharedOptions.platform,
+    options: [
+      partitions.spec, prefix.spec, once.spec, ResultOptions.partialLog.spec, SharedOptions.bootstrapServers.spec,
+      SharedOptions.output.spec,
+    ] + SharedOptions.platform,
     examples: [
       Example(
         "streamsocial repartition --partitions 1000 --to-prefix v2.", "creates and fills v2.user-actions and the others"
@@ -38,6 +40,9 @@ enum Repartition {
       throw UsageError("--to-prefix \(TopicPrefix.rule) It must differ from the present one", path: arguments.path)
     }
     let old = try await PlatformTopics.counts(on: servers, creating: false)
+    if !arguments[ResultOptions.partialLog], try await !PlatformTopics.haveTheirStart(on: servers) {
+      throw SinkError.logStartIsGone
+    }
     let wanted = PartitionCounts(
       userActions: Int32(arguments[partitions]), contentInteractions: old[.contentInteractions],
       systemEvents: old[.systemEvents])
@@ -66,26 +71,30 @@ enum Repartition {
   private static func follow(_ copies: inout [TopicCopy], once: Bool, caughtUp: () -> Void) async throws {
     var (line, printedAt) = (ProgressLine(), ContinuousClock.now)
     defer { line.clear() }
+    var isAnnounced = false
+    func show(_ text: String) {
+      line.show(text)
+      guard !Terminal.errorIsTerminal, .now - printedAt >= .seconds(5) else { return }
+      printedAt = .now
+      Terminal.printError(text)
+    }
     var news: (read: Int, at: ContinuousClock.Instant)?
     while true {
       let begun = ContinuousClock.now
       for (index, topic) in SocialTopic.allCases.enumerated() {
         try await copies[index].copyToTheEnd { copy in
-          let text =
-            "\(topic.name): \(Text.grouped(copy.written)) events copied, \(Text.grouped(copy.remaining)) to read"
-          line.show(text)
-          guard !Terminal.errorIsTerminal, .now - printedAt >= .seconds(5) else { return }
-          printedAt = .now
-          Terminal.printError(text)
+          show("\(topic.name): \(Text.grouped(copy.written)) events copied, \(Text.grouped(copy.remaining)) to read")
         }
-      }
-      if news == nil {
-        line.clear()
-        caughtUp()
       }
       let read = copies.reduce(0) { $0 + $1.read }
       let isHeldBack = copies.contains(where: \.isHeldBack)
-      if isHeldBack { line.show("Waiting for the end of an open transaction") }
+      if isHeldBack {
+        show("Waiting for the end of an open transaction")
+      } else if !isAnnounced {
+        line.clear()
+        caughtUp()
+        isAnnounced = true
+      }
       if news?.read != read || isHeldBack { news = (read, .now) }
       if once && !isHeldBack || news.map({ begun - $0.at >= silence }) == true { return }
       try await Task.sleep(for: .milliseconds(200))

@@ -56,11 +56,13 @@ public final class PostgresSnapshot: Sendable {
   private static let aboutUsers: [String: Set<Int64>] = [
     "bond": [2, 3, 6], "ended": [2, 3, 6], "tally": [2], "told": [4], "notice": [4],
   ]
-  /// A post that a search would not find counts as missing.
+  /// A post that a search would not find counts as missing. `@>` is quick for short lists, but quadratic.
   private static let isIndexed = """
     WHERE EXISTS (SELECT 1 FROM slice s WHERE s.number = doc.slice AND doc.time BETWEEN s.oldest AND s.newest)
-      AND tsvector_to_array(words) @> string_to_array(slice || ':' || replace(ltrim(terms), ' ', ' ' || slice || ':'), ' ')
+      AND CASE WHEN length(words) < 300 THEN tsvector_to_array(words) @> \(wanted)
+        ELSE NOT EXISTS (SELECT unnest(\(wanted)) EXCEPT SELECT unnest(tsvector_to_array(words))) END
     """
+  private static let wanted = "string_to_array(slice || ':' || replace(ltrim(terms), ' ', ' ' || slice || ':'), ' ')"
 
   /// The results that readers see now. Nil if there are none yet.
   public init?(_ sink: Sink, in store: PostgresStore) throws(DatabaseError) {

@@ -148,17 +148,27 @@ extension PostgresStore {
     for unfinished in all where !unfinished.isReady { try drop(unfinished, server) }
   }
 
+  /// False if somebody has dropped them.
+  func hasTables(_ generation: PostgresGeneration, _ server: PostgresConnection) throws(DatabaseError) -> Bool {
+    let names = ["turn", "cursor"].map { "\(generation.schema).\($0)".parameter }
+    return try server.run(
+      "SELECT 1 WHERE num_nulls(to_regclass($1::text), to_regclass($2::text)) = 0", names[0], names[1]
+    )
+    .count == 1
+  }
+
   /// A writer takes the turn first, so this order of locks cannot cross its own.
   func drop(_ generation: PostgresGeneration, _ server: PostgresConnection) throws(DatabaseError) {
+    if try hasTables(generation, server) { try server.execute("LOCK \(generation.schema).turn") }
     try server.execute(
       """
-      LOCK \(generation.schema).turn; DROP SCHEMA \(generation.schema) CASCADE;
+      DROP SCHEMA IF EXISTS \(generation.schema) CASCADE;
       DELETE FROM \(catalog).generation WHERE \(generation.condition)
       """)
   }
 
   /// Skips the next record of a partition in all generations. Returns its offset, or nil if there are no results. If the
-  /// generations are at different records, it is the one with more failed claims.
+  /// generations are at different records, it is the one with more failed claims. Throws if none is stuck.
   public func skip(_ sink: Sink, _ partition: PartitionName) throws(DatabaseError) -> Int64? {
     let all = try generations(of: sink)
     guard let counts = all.first?.counts, partition.partition < counts[partition.topic] else { return nil }
@@ -170,6 +180,9 @@ extension PostgresStore {
           "UPDATE \(generation.schema).cursor SET owner = NULL WHERE partition = $1::bigint RETURNING tries, next",
           Int64(number).parameter)
         if row.integer(0) > stuck.tries { stuck = (row.integer(0), row.integer(1)) }
+      }
+      guard stuck.tries > 1 else {
+        throw .refused("no record stops \(sink.rawValue) in \(partition), so none is skipped")
       }
       for generation in all {
         try server.execute(

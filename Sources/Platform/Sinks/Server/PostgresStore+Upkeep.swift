@@ -95,6 +95,7 @@ extension PostgresStore {
   /// The old generation has moved on meanwhile. So the targets are raised to it, until they are reached at once.
   private func makeReady(_ new: PostgresGeneration, replacing old: PostgresGeneration?) throws(DatabaseError) {
     try change { server throws(DatabaseError) in
+      let old = try old.flatMap { old throws(DatabaseError) in try hasTables(old, server) ? old : nil }
       let isClose = old == nil ? "TRUE" : "raised > now() - interval '1.5s'"
       let switched = try server.run(
         """
