@@ -200,7 +200,7 @@ final class ManagedProcess: Sendable {
 
   /// Replaces a running process by a new one.
   func restart() async {
-    guard activity == .running else { return }
+    guard running != nil else { return }
     await Self.end([self])
     state.withLock { $0.isEnding = false }
     start(after: .zero)

@@ -36,14 +36,18 @@ struct Draft {
         }
           ?? "its type is unknown. Add a field “type”, or use --type")
     }
-    let visibility = row[.visibility].flatMap { ["public", "everyone"].contains($0.lowercased()) ? nil : $0 }
+    let visibility = [row[.visibility], row[.privacy]].compactMap(\.self).first {
+      !["public", "everyone"].contains($0.lowercased())
+    }
     // A user's row is rejected later, together with the user's other rows.
     isWithheld = named == .profile && row[.withdrawn] ?? visibility != nil
     if let visibility, !isWithheld {
       throw Mistake("visibility: \(Mistake.quoted(visibility)) is not possible, because everybody can read all posts")
     }
     if row[.withdrawn] != nil, !isWithheld { throw Mistake("it is marked as deleted, private or not published") }
-    if named == .profile, row[.type] == nil, given == nil, row[.text] ?? row[.post] ?? row[.target] != nil {
+    if named == .profile, row[.type] == nil, given == nil,
+      [.text, .post, .target, .follower].contains(where: { row[$0] != nil })
+    {
       throw Mistake("the file's name means users, but this looks like something else. Say what with --type")
     }
     if named == .post, row[.type] == nil, given == nil, let id = row[.id], row[.post] ?? id != id {
@@ -51,7 +55,7 @@ struct Draft {
     }
     type = named == .post && row[.parent] != nil ? .comment : named
     // Beside a follower and without a target, the user is the one who is followed.
-    let actor = row[.target] == nil && type == .follow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
+    let actor = type == .follow || type == .unfollow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
     user = try Self.user(actor ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
     if named == .post, let id = row[.id] ?? row[.post] { own = (try Self.id(id, "id"), .post) }
     if named == .comment, let id = row[.id] ?? row[.comment] { own = (try Self.id(id, "id"), .comment) }

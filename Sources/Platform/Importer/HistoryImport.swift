@@ -72,7 +72,7 @@ public final class HistoryImport {
   public static func type(ofFile name: String) -> EventType? {
     // `post_likes.csv` and `likes_of_posts.csv` have likes.
     let words = (name.split(separator: "/").last ?? "").lowercased().split { !$0.isLetter }
-    let parts = words.split { ["of", "on", "by", "for", "per", "to", "from", "with"].contains($0) }
+    let parts = words.split { ["of", "on", "by", "for", "per", "from", "with"].contains($0) }
     return parts.compactMap { $0.compactMap { type(named: String($0)) }.last }.first
   }
 
@@ -131,14 +131,16 @@ public final class HistoryImport {
     var output = Output()
     do throws(DatabaseError) {
       try ledger.transaction { () throws(DatabaseError) in
-        for (file, line, row) in rows {
+        for (file, line, found) in rows {
+          var row = Row()
           do throws(Obstacle) {
-            output.events.append(try event(row.mapError(Obstacle.mistake).get(), in: file))
+            row = try found.mapError(Obstacle.mistake).get()
+            output.events.append(try event(&row, in: file))
           } catch {
             switch error {
             case .mistake(let mistake):
               output.rejections.append(Rejection(file: files[file].name, line: line, reason: mistake.reason))
-            case .mustWait: if case .success(let row) = row { try ledger.hold(.init(file: file, line: line, row: row)) }
+            case .mustWait: try ledger.hold(.init(file: file, line: line, row: row))
             case .database(let error): throw error
             }
           }
@@ -148,8 +150,8 @@ public final class HistoryImport {
     return output
   }
 
-  private func event(_ row: Row, in file: Int) throws(Obstacle) -> (Event, [UInt8]) {
-    let draft = try draft(row, in: file)
+  private func event(_ row: inout Row, in file: Int) throws(Obstacle) -> (Event, [UInt8]) {
+    let draft = try draft(&row, in: file)
     if draft.isWithheld { withheld.insert(draft.user) }
     guard !withheld.contains(draft.user) else {
       let others = draft.isWithheld ? ". So are the user's later rows in this import, but no others" : ""
@@ -178,22 +180,28 @@ public final class HistoryImport {
       Mistake("post_id: no post \(Mistake.quoted(missing)) was imported, now or earlier with this --data-dir"))
   }
 
-  /// A row may name its user only by the handle that the user's own row has.
-  private func draft(_ row: Row, in file: Int) throws(Obstacle) -> Draft {
+  /// A row may name people by the handles that their own rows have. These are replaced by their ids.
+  private func draft(_ row: inout Row, in file: Int) throws(Obstacle) -> Draft {
     func read(_ row: Row) throws(Obstacle) -> Draft {
       do throws(Mistake) { return try Draft(row, given: options.type, guessed: files[file].type) } catch {
         throw .mistake(error)
       }
     }
-    let draft = try read(row)
-    var row = row
-    guard let handle = row[.handle], draft.type == .profile || row[.user] ?? row[.follower] == nil else { return draft }
+    let (draft, written) = (try read(row), row)
     do throws(DatabaseError) {
-      if draft.type == .profile { try ledger.add(handle: handle, of: draft.user) }
-      guard draft.type != .profile, let user = try ledger.user(withHandle: handle) else { return draft }
-      row.set((.user, 0), to: user)
+      guard draft.type != .profile else {
+        if let handle = row[.handle] { try ledger.add(handle: handle, of: draft.user) }
+        return draft
+      }
+      for column in [Column.user, .follower, .target] {
+        let isUnnamed = column == .user && row[.user] ?? row[.follower] == nil
+        guard let name = isUnnamed ? row[.handle] : row.mayBeHandle(column) ? row[column] : nil,
+          isUnnamed || UserID(name)?.isNumber != true, let user = try ledger.user(withHandle: name)
+        else { continue }
+        row.set((column, 0), to: user)
+      }
     } catch { throw .database(error) }
-    return try read(row)
+    return row == written ? draft : try read(row)
   }
 
   private func time(of draft: Draft, in file: Int) throws(Obstacle) -> Int64? {

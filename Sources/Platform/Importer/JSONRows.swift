@@ -61,11 +61,15 @@ struct JSONRows: RowSplitter {
         guard let place = column(name), isString || value != "null" else { return }
         if place.column == .attachments { return row.set(place, to: isString ? value.json.text() : value) }
         let isNested = !isString && (value.hasPrefix("{") || value.hasPrefix("["))
-        if isNested { nested[place.column] = name } else { row.set(place, to: value) }
+        guard isNested else { return row.set(place, to: value) }
+        // A user's `status` may be the last post.
+        if place.column != .state, value != "[]" { nested[place.column] = name }
       }
     } catch { return .failure(Mistake(error.description)) }
     // An object `user` does no harm beside a `user_id`.
-    guard let name = nested.filter({ row[$0.key] == nil }).values.min() else { return .success(row) }
+    guard row[.withdrawn] == nil, let name = nested.filter({ row[$0.key] == nil }).values.min() else {
+      return .success(row)
+    }
     return .failure(Mistake("\(Mistake.quoted(name)) must be a string or a number"))
   }
 

@@ -1,7 +1,7 @@
 /// What a column of a CSV file, or a member of a JSON object, means.
 enum Column: Int, CaseIterable {
   case type, id, user, follower, post, comment, parent, target, text, time, date
-  case name, handle, picture, bio, attachments, visibility, withdrawn, isPublic, state
+  case name, handle, picture, bio, attachments, visibility, privacy, withdrawn, isPublic, state
 
   /// Its usual names. If a row has several, the first of this list counts.
   var names: [String] {
@@ -26,7 +26,8 @@ enum Column: Int, CaseIterable {
     case .picture: ["picture", "picture_url", "avatar_url", "avatar"]
     case .bio: ["bio"]
     case .attachments: ["attachments"]
-    case .visibility: ["visibility", "privacy", "audience"]
+    case .visibility: ["visibility", "audience"]
+    case .privacy: ["privacy"]
     case .withdrawn: ["deleted_at", "is_deleted", "deleted", "is_private", "private", "protected", "is_draft", "draft"]
     case .isPublic: ["is_public", "public", "is_published"]
     case .state: ["status", "state"]
@@ -67,7 +68,7 @@ struct Row: Equatable {
     let text = place.column == .text ? value : Self.trimmed(value)
     switch place.column {
     // One of these columns is enough to keep a row out.
-    case .withdrawn where Self.isFalse(text): return
+    case .withdrawn where Self.isFalse(text), .privacy where Self.isFalse(text): return
     case .isPublic where Self.isFalse(text), .state where Self.hiddenStates.contains(text.lowercased()):
       return set((.withdrawn, 0), to: "true")
     case .parent where text == "0": return
@@ -78,13 +79,18 @@ struct Row: Equatable {
     ranks[place.column.rawValue] = UInt8(clamping: place.rank)
   }
 
+  /// Whether the field came by a name such as `author`, which does not say that it is an id.
+  func mayBeHandle(_ column: Column) -> Bool {
+    ranks[column.rawValue] != .max && !column.names[Int(ranks[column.rawValue])].hasSuffix("_id")
+  }
+
   private static let hiddenStates: Set = [
     "draft", "scheduled", "pending", "private", "hidden", "deleted", "removed", "trash", "spam", "suspended", "banned",
   ]
 
   /// MySQL has a date of zeros for “never”.
   private static func isFalse(_ text: String) -> Bool {
-    ["false", "f", "0", "no"].contains(text.lowercased()) || text.hasPrefix("0000-00-00")
+    ["false", "f", "0", "no", "n"].contains(text.lowercased()) || text.hasPrefix("0000-00-00")
   }
 
   /// Other control characters stay, so that an id with one is rejected and not changed.

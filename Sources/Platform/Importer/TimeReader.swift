@@ -22,8 +22,8 @@ struct TimeReader {
 
   /// Korean, Chinese and Japanese put these before the time.
   private static let halves = ["오전": " am", "오후": " pm", "上午": " am", "下午": " pm", "午前": " am", "午後": " pm"]
-  /// Their signs after the numbers of a date, and of a time.
-  private static let (dateSigns, clockSigns) = (Set("年月日秒년월일초"), Set("時时分시분"))
+  /// Signs that follow the numbers of a date, and of a time.
+  private static let (dateSigns, clockSigns) = (Set("年月日号秒년월일초гà"), Set("時时分시분"))
   private static let months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
   private static let fillers: Set = [
     "mon", "tue", "wed", "thu", "fri", "sat", "sun", "t", "at", "st", "nd", "rd", "th",
@@ -47,8 +47,8 @@ struct TimeReader {
   /// Unix milliseconds.
   mutating func milliseconds(_ text: String) throws(Fault) -> Int64 {
     // JavaScript and Java add the name of the zone in brackets.
-    let main = text.utf8.prefix { $0 != UInt8(ascii: "(") && $0 != UInt8(ascii: "[") }
-    var tokens = try Self.tokens(Self.inASCII(String(Substring(main))))
+    let end = text.utf8.dropFirst().firstIndex { $0 == UInt8(ascii: "(") || $0 == UInt8(ascii: "[") } ?? text.endIndex
+    var tokens = try Self.tokens(Self.inASCII(String(text[..<end])))
     if let time = counted(tokens) { return time }
     tokens = Self.spreading(tokens)
     let clock = try Self.takeClock(&tokens)
@@ -69,10 +69,13 @@ struct TimeReader {
       case .sign: break
       }
     }
-    guard offset != nil || main.count == text.utf8.count else { throw .unreadable }
+    if ["(UTC)", "(GMT)"].contains(text[end...]) { offset = offset ?? 0 }
+    guard offset != nil || end == text.endIndex else { throw .unreadable }
     // The year of 21-03-05 may be at either end.
-    if order == nil, month == nil, tokens.contains(.sign(UInt8(ascii: "-"))), numbers.allSatisfy({ $0.digits == 2 }) {
-      throw .unreadable
+    if order == nil, month == nil, numbers.count == 3, (13...99).contains(numbers[0].value), numbers[2].digits <= 2,
+      tokens[1] == .sign(UInt8(ascii: "-"))
+    {
+      throw .ambiguous
     }
     let date = try date(numbers, month: month, hasDots: tokens.contains(.sign(UInt8(ascii: "."))))
     return try time(date, clock.milliseconds, offset: offset)
@@ -140,7 +143,10 @@ struct TimeReader {
     let half = halves.first { text.firstRange(of: $0.key) != nil }
     let whole = half.map { text.replacing($0.key, with: " ") + $0.value } ?? text
     let plain = String(whole.map { dateSigns.contains($0) ? " " : clockSigns.contains($0) ? ":" : $0 })
-    guard !plain.contains(where: { !$0.isASCII && ($0.isLetter || $0.isNumber) }) else { throw .unreadable }
+    let hasShortYear = text.firstIndex { "年년".contains($0) }.map { text[..<$0].count(where: \.isNumber) < 4 } ?? false
+    guard !hasShortYear, !plain.contains(where: { !$0.isASCII && ($0.isLetter || $0.isNumber) }) else {
+      throw .unreadable
+    }
     return plain.replacing("−", with: "-")
   }
 
@@ -218,7 +224,7 @@ struct TimeReader {
       guard hours <= 18, minutes < 60 else { throw .unreadable }
       offset = direction * (hours * 60 + minutes) * 60_000
       // Go adds the name of the zone.
-      if rest.count == 1, case .word = rest.first { rest.removeFirst() }
+      if rest.count == 1, case .word(let name) = rest.first, name.count > 2 { rest.removeFirst() }
     }
     tokens.removeSubrange(colon - 1..<rest.startIndex)
     return (((hour * 60 + minute) * 60 + (second ?? 0)) * 1000 + fraction, offset)

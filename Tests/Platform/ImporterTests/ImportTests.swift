@@ -95,6 +95,7 @@ private let clean = """
   "1614953045", "1614953045000000", "44260.5861689815", "2021-03-05 오후 2:04:05", "2021/3/5 下午2:04:05",
   "2021-03-05 15:04:05 +0100 CET", "2021-03-05T15:04:05+01:00[Europe/Berlin]", "March 5, 2021, 2:04:05\u{202f}p.m.",
   "2021年3月5日 14時04分05秒", "2021년 3월 5일 오후 2시 4분 5초", "637505498450000000", "2021-03-05T09:04:05−05:00",
+  "05.03.21 - 14:04:05", "2021-03-05 14:04:05 (UTC)", "[2021-03-05 14:04:05]", "05.03.2021 г. 14:04:05",
 ])
 func spellingsOfATimeAreRead(_ text: String) throws {
   var reader = try #require(TimeReader(zone: "UTC", order: nil))
@@ -103,7 +104,8 @@ func spellingsOfATimeAreRead(_ text: String) throws {
 
 @Test(arguments: [
   "2021-02-30", "yesterday", "2021-03-05 25:00", "2021-03-05 14:04 CET", "1.6E+09", "13/13/2021", "2021",
-  "9" + String(repeating: "9", count: 30), "21-03-05 15:04:05", "2021/3/5 晚上8:04", "2021-03-05 15:04 МСК",
+  "9" + String(repeating: "9", count: 30), "21年3月5日 14時04分", "2021-03-05 02:04:05 +01:00 PM",
+  "2021/3/5 晚上8:04", "2021-03-05 15:04 МСК",
   "2021-03-05 15:04:05 (PST)", "2021/3/5(金) 15:04", "2021-03-05+01:00", "5 marraskuuta 2021",
 ])
 func otherTextsAreNoTimes(_ text: String) throws {
@@ -115,6 +117,7 @@ func otherTextsAreNoTimes(_ text: String) throws {
   let bench = Bench()
   let file = "id,user_id,text,created_at\n1,7,a,03/07/2021 12:00"
   #expect(try bench.run(file) == [] && bench.rejections.first?.contains("--dates dmy") == true)
+  #expect(try bench.run("id,user_id,text,created_at\n1,7,a,21-03-05") == [] && bench.rejections.count == 1)
   (bench.options.dateOrder, bench.options.zone) = (.dayFirst, "Europe/Berlin")
   #expect(try bench.run(file).map(\.id.milliseconds) == [1_625_306_400_000])
   bench.options.zone = "Europe/Nowhere"
@@ -214,7 +217,8 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
 }
 
 @Test(arguments: [
-  ("privacy", "friends", "Everyone"), ("is_public", "f", "t"), ("status", "draft", "published"),
+  ("privacy", "friends", "Everyone"), ("privacy", "1", "0"), ("protected", "Y", "N"), ("is_public", "f", "t"),
+  ("status", "draft", "published"),
   ("deleted_at", "2021-04-02", "0000-00-00 00:00:00"),
 ])
 func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: String) throws {
@@ -225,6 +229,12 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
   #expect(try Bench().run(files.map { ($0, Array($1.utf8)) }).map(\.appID) == ["1"])
 }
 
+@Test func aUsersLastPostIsNoState() throws {
+  let users = #"{"id":7,"is_private":true,"privacy":{"a":1}}\#n{"id":"ada","status":{"text":"hi"},"audience":[]}"#
+  let files = [("users.jsonl", users), ("posts.csv", clean)]
+  #expect(try Bench().run(files.map { ($0, Array($1.utf8)) }).map(\.user) == [UserID("ada"), UserID("ada")])
+}
+
 @Test func rowsMayNameTheirUsersInOtherWays() throws {
   let bench = Bench()
   _ = try bench.run("id,username\n7001,zed", as: "users.csv")
@@ -232,6 +242,11 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
   #expect(posts.map(\.user) == [7001, UserID("ada")])
   let follows = try bench.run("user_id,follower_id\n7,8\n9,8", as: "followers.csv")
   #expect(follows.map(\.user) == [8, 8] && Set(follows.map(\.other)) == [7, 9])
+  #expect(try bench.run("follower,followee\nada,zed", as: "user_to_user_follows.csv").map(\.action) == [.follow(7001)])
+  #expect(try bench.run("user_id,target_id\n8,zed", as: "blocks.csv").map(\.other) == [UserID("zed")])
+  // This row waits for its post.
+  let files = [("likes.csv", "author,post_id\nzed,3"), ("posts.csv", "id,user_id,text,created_at\n3,8,c,2021-04-03")]
+  #expect(try bench.run(files.map { ($0, Array($1.utf8)) }).map(\.user) == [7001, 8])
 }
 
 @Test func quotesInAFileWithTabsDoNotJoinRows() throws {

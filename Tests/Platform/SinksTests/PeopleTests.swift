@@ -97,6 +97,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   let posts = try ["@RENE", "@rene\u{301}", "@renè"].map { try world.add(3, .post(text: $0)) }
   #expect(try world.inbox(1).map(\.post) == [posts[2], posts[0]] && world.inbox(2).map(\.post) == [posts[1]])
   #expect(try world.reader.user(withHandle: "rené") == 2 && world.reader.relations(of: 2).mentionTexts.contains("René"))
+  #expect(try [1, 2].map { try world.reader.relations(of: $0).mentionKeys.contains("rene") } == [true, false])
 }
 
 /// The mention is hidden, and has the same position as the notice of its comment.

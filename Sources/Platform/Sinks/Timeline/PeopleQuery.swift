@@ -166,15 +166,19 @@ extension TimelineView {
   // MARK: - Mentions
 
   /// Of several users with one handle, it is the first who took it. Nobody can take a number, which is a user's id.
-  /// `rene` and `rené` have one key, but each spelling means its own user if there are both.
-  fileprivate func owners(of names: some Sequence<String>) throws(DatabaseError) -> [String: UserID] {
+  /// `rene` and `rené` have one key, but `bySpelling` each means its own user if there are both.
+  fileprivate func owners(of names: some Sequence<String>, bySpelling: Bool = true) throws(DatabaseError) -> [String:
+    UserID]
+  {
     let spellings = Dictionary(grouping: names, by: Entity.key)
     let claims = try rows.all(
       "SELECT since, user, value FROM profile WHERE key = ?1 ORDER BY since, user LIMIT 8",
       each: spellings.keys.filter { UserID($0)?.isNumber != true }, { [$0] },
       read: { key, row in
         let handle = row.text(2).lowercased()
-        return spellings[key]?.map { ($0, ($0.lowercased() == handle ? 0 : 1, row.integer(0), row.user(1))) }
+        return spellings[key]?.map {
+          ($0, (bySpelling && $0.lowercased() == handle ? 0 : 1, row.integer(0), row.user(1)))
+        }
       })
     return Dictionary(claims.joined()) { $0 < $1 ? $0 : $1 }.mapValues(\.2)
   }
@@ -218,10 +222,11 @@ extension TimelineView {
       }
     }
     var relations = Relations()
-    relations.mentionKeys = Set(try owners(of: mentionKeys(of: user)).filter { $0.value == user }.keys)
+    relations.mentionKeys = Set(
+      try owners(of: mentionKeys(of: user), bySpelling: false).filter { $0.value == user }.keys)
     let id = user.description
     let meant = try users(mentionedAs: [id, id.uppercased(), id.prefix(1).uppercased() + id.dropFirst()])
-    let handle = try owners(of: person(user).parts[.handle].map { [$0] } ?? [])
+    let handle = try owners(of: person(user).parts[.handle].map { [$0, $0.lowercased()] } ?? [])
     relations.mentionTexts = Set(meant.merging(handle) { $1 }.filter { $0.value == user }.keys)
     if id == id.lowercased(), meant.values.allSatisfy({ $0 == user }) {
       relations.mentionKeys.insert(Entity.key(of: id))
