@@ -52,6 +52,25 @@ private func copies(in placement: Placement) -> Int {
     #expect(result.partitions.allSatisfy { Set($0.replicas.map { racks[$0] }).count == 3 })
   }
 
+  @Test(arguments: [1, 3]) func newBrokersGetAPartOfEachTopic(count: Int) {
+    var placement = crowded(racks: Array(0..<3 + count), sizes: [])
+    for (topic, (partitions, bytes)) in [(6, 2e9), (36, 1e9)].enumerated() {
+      placement.partitions += (0..<partitions).map { index in
+        Placement.Partition(
+          id: TopicIDPartition(TopicID(high: 1, low: UInt64(topic)), PartitionID(Int32(index))), bytes: bytes,
+          weight: Weight(1, bytes, 0), original: [index % 3], replicas: [index % 3], canMove: true, isPinned: false,
+          lot: UInt64(index))
+      }
+    }
+    let result = planned(placement).placement
+    for broker in result.brokers {
+      let sizes = broker.partitions.map { result.partitions[$0].bytes }
+      let (large, bytes): (Int, Double) = (sizes.count { $0 == 2e9 }, sizes.reduce(0, +))
+      let mean = 48e9 / Double(3 + count)
+      #expect((1...2).contains(large) && abs(bytes - mean) < mean / 10)
+    }
+  }
+
   @Test func aBurstCountsByItsShareOfTheLastMinutes() {
     var load = ClusterLoads.Load(at: .zero)
     load.note(bytes: 0, bytesPerSecond: 1000, at: .zero)

@@ -150,7 +150,8 @@ struct BalancePlanner: Sendable {
     return true
   }
 
-  /// The partition whose move helps most, among those that narrow the gap in `dimension`.
+  /// The partition whose move helps most, among those that narrow the gap in `dimension`. A topic's partitions get busy
+  /// at the same time, so a move that gathers them counts less.
   private mutating func bestMove(from source: Int, to target: Int, for dimension: Int) -> Int? {
     let gap = excess(of: source) - excess(of: target)
     let candidates = placement.brokers[source].partitions
@@ -167,7 +168,8 @@ struct BalancePlanner: Sendable {
         guard gain > best?.gain ?? 0, weight[dimension] > 0, weight[dimension] * Self.margin < gap[dimension],
           mayMove(index, from: source, to: target)
         else { continue }
-        best = (index, gain)
+        let worth = step == .leaders ? gain : gain * placement.evenness(ofMoving: index, from: source, to: target)
+        if worth > best?.gain ?? 0 { best = (index, worth) }
       }
       if let best { return best.index }
     }

@@ -20,6 +20,8 @@ struct Placement: Sendable {
     var leaderLoad = Weight.zero
     /// Ascending, which is the heaviest first.
     var partitions: [Int] = []
+    /// How many of them each topic has.
+    var topics: [TopicID: Int] = [:]
 
     func fullness(with bytes: Double = 0) -> Double { diskBytes > 0 ? (usedBytes + bytes) / diskBytes : 0 }
   }
@@ -70,6 +72,7 @@ struct Placement: Sendable {
       for broker in partition.replicas {
         brokers[broker].load += partition.weight
         brokers[broker].partitions.append(index)
+        brokers[broker].topics[partition.id.topic, default: 0] += 1
       }
     }
   }
@@ -99,6 +102,13 @@ struct Placement: Sendable {
     return brokers[target].fullness(with: partitions[partition].bytes) <= limit
   }
 
+  /// 1 if the move leaves the topic as evenly spread as it is, or better. The more it gathers the topic, the less.
+  func evenness(ofMoving index: Int, from source: Int, to target: Int) -> Double {
+    let topic = partitions[index].id.topic
+    let ratio = Double(brokers[source].topics[topic] ?? 1) / Double((brokers[target].topics[topic] ?? 0) + 1)
+    return min(1, ratio * ratio)
+  }
+
   mutating func move(_ index: Int, from source: Int, to target: Int) {
     let partition = partitions[index]
     guard let place = partition.replicas.firstIndex(of: source) else { return }
@@ -106,6 +116,8 @@ struct Placement: Sendable {
     if place == 0 { handOver(partition.leaderWeight, from: source, to: target) }
     brokers[source].load -= partition.weight
     brokers[target].load += partition.weight
+    brokers[source].topics[partition.id.topic, default: 1] -= 1
+    brokers[target].topics[partition.id.topic, default: 0] += 1
     brokers[source].usedBytes -= partition.bytes
     brokers[target].usedBytes += partition.bytes
     brokers[source].partitions.remove(at: brokers[source].partitions.binarySearch { $0 >= index })
