@@ -126,7 +126,9 @@ public final class Node: @unchecked Sendable {
     if hasLeft || quorum.image.standings[id] == .removed {
       // If the mark cannot be written, the next start finds the same in the metadata.
       try? files.replace(NodeDirectory.removalMark(in: configuration.logDirectory), with: [], durable: true)
-      delays.after(.zero) { self.stop("it is removed from the cluster") }
+      // Clients should learn from this broker where its work has gone. librdkafka can hang if a coordinator just vanishes.
+      let hasClients = broker != nil && quorum.image.broker(id)?.fenced == false
+      delays.after(hasClients ? .seconds(5) : .zero) { self.stop("it is removed from the cluster") }
     } else if quorum.image.restarting == incarnation, !quorum.image.isRestartExternal {
       delays.after(.zero) { self.stop("restart: asked for by an operator", restarts: true) }
     }
