@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import shutil
 import subprocess
 import time
 
@@ -146,6 +147,20 @@ def test_a_machine_joins_as_a_controller_and_votes(start, tmp_path):
         # Now the quorum needs its vote.
         ok(PROGRAM, "topics", "create", "later", "--replication-factor", 1, "-b", cluster.servers(3))
         assert cluster.voters() == [2, 3, 4] and cluster.nodes()[4]["replicas"] == 0
+
+
+def test_a_single_founder_that_loses_its_disk_founds_no_second_cluster(start):
+    cluster = start("--brokers", 1)
+    cluster.ask("nodes", "add", "--count", 2, "--roles", "broker,controller")
+    for node in (2, 3):
+        cluster.await_share(node)
+        cluster.ask("voters", "add", node)
+    cluster.create_topic("kept", partitions=1)
+    ok(PROGRAM, "produce", "kept", "-b", cluster.servers(2), given="old\n")
+    cluster.kill(1)
+    shutil.rmtree(cluster.log_directory(1))
+    cluster.command("start", 1, "--data-dir", cluster.directory)
+    assert ok(PROGRAM, "consume", "kept", "-e", "--values", "-b", cluster.servers(1)).text == "old\n"
 
 
 def test_the_platform_outlives_its_first_brokers(start, port):

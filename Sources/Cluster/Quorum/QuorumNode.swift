@@ -81,9 +81,12 @@ package final class QuorumNode {
       electionBackoffMax: settings.span(.controllerQuorumElectionBackoffMaxMs), requestTimeout: requestTimeout)
     // A leader may stand still for the rest of the timeout without losing its role.
     configuration.fetchMaxWait = min(configuration.fetchMaxWait, configuration.fetchTimeout / 6)
+    // A single founder that lost its disk would found a second cluster beside the controllers that came later.
+    let rejoins = members.voters.map(\.id) == [members.nodeID] && members.bootstrapServers.count > 1
+    let voters = rejoins && metadataLog.endOffset == .zero ? [] : members.voters
     raft = RaftNode(
       identity: ReplicaKey(id: members.nodeID, directoryID: directoryID), clusterID: members.clusterID,
-      voters: members.voters.map { ReplicaKey(id: $0.id) }, addresses: members.voters + members.bootstrapServers,
+      voters: voters.map { ReplicaKey(id: $0.id) }, addresses: voters + members.bootstrapServers,
       mayVote: members.isController, configuration: configuration,
       // Without the file, the disk is new, and the node may have forgotten what it promised.
       persisted: try stateFile.read() ?? QuorumState(isIncomplete: true), log: metadataLog, random: random,
