@@ -87,7 +87,8 @@ extension AlertRule {
         nil,
         (model.tolerance.writesBlocked == true ? "writes are refused" : "the next broker that fails stops writes")
           + ": \(model.tolerance.reason)",
-        "start the missing broker first, and do not restart another one before that: " + context.command("status"))
+        "start the missing broker first, and do not restart another one before that; if all run, add voters or replicas: "
+          + context.command("status"))
     ]
   }
 

@@ -103,7 +103,7 @@ struct NodeRestart {
         throw ClusterError(
           .refused,
           "cannot restart node \(node.id) without an outage: \(reason). To accept that: "
-            + commands.place.command("nodes restart --allow-outage"))
+            + commands.place.command("nodes restart \(node.id) --allow-outage"))
       default: throw error
       }
     }

@@ -62,6 +62,11 @@ enum Nodes {
         ? (["added": ids] as JSON).text()
         : "Added \(count == 1 ? "node" : "nodes") \(NodeCommands.list(added)). Next: \(ClusterPlace.directory(path).command(next))"
     )
+    if roles != "controller", let founders = try ClusterDirectory(path).description()?.brokerCount, founders < 3 {
+      Terminal.printError(
+        "New topics still get \(founders) replica\(founders == 1 ? "" : "s") by default, as when the cluster was founded. "
+          + "For more: topics create --replication-factor")
+    }
     return .success
   }
 
