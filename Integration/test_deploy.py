@@ -86,8 +86,18 @@ def test_the_tests_of_the_rules_notice_a_wrong_threshold(tmp_path, was, becomes)
     text = ALERTS.read_text()
     assert was in text
     (tmp_path / "alerts.yml").write_text(text.replace(was, becomes))
-    shutil.copy(DEPLOY / "prometheus" / "alerts_test.yml", tmp_path)
-    assert run("promtool", "test", "rules", "alerts_test.yml", directory=tmp_path).returncode != 0
+    changed = [rule["alert"] for rule, new in zip(rules(text), rules(text.replace(was, becomes))) if rule != new and "alert" in rule]
+    tests = yaml.safe_load((DEPLOY / "prometheus" / "alerts_test.yml").read_text())
+
+    def notices(story):
+        (tmp_path / "story.yml").write_text(yaml.safe_dump({**tests, "tests": [story]}))
+        tested = run("promtool", "test", "rules", "story.yml", directory=tmp_path)
+        return tested.returncode != 0 and "got:" in tested.stdout + tested.stderr
+
+    # One story is enough, and all of them together take half a minute.
+    story = next((one for one in tests["tests"] if any(alert in str(one) for alert in changed) and notices(one)), None)
+    (tmp_path / "alerts.yml").write_text(text)
+    assert story and not notices(story)
 
 
 def test_every_alert_says_what_happened_and_what_to_do():
