@@ -80,7 +80,7 @@ struct CSVRows: RowSplitter {
     }
   }
 
-  /// Whether each line is a row of its own. Then one text only begins with a quote, and a later one ends with a quote.
+  /// Whether each line is a row of its own. Then the quotes belong to two texts, and enclose nothing.
   private func areRowsWithTabs(_ text: Slice<UnsafeBufferPointer<UInt8>>) -> Bool {
     separator == 0x09 && text.split(separator: 0x0a).allSatisfy { $0.count { $0 == 0x09 } == columns.count - 1 }
   }

@@ -54,7 +54,6 @@ struct Draft {
       throw Mistake("the file's name means posts, but this has an id and another post_id. Say what it is with --type")
     }
     type = named == .post && row[.parent] != nil ? .comment : named
-    // Beside a follower and without a target, the user is the one who is followed.
     let actor = type == .follow || type == .unfollow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
     user = try Self.user(actor ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
     if named == .post, let id = row[.id] ?? row[.post] { own = (try Self.id(id, "id"), .post) }
@@ -95,6 +94,7 @@ struct Draft {
     return user
   }
 
+  /// Beside a follower and without a target, the user is the one who is followed.
   private var target: String? { row[.target] ?? (row[.follower] == nil ? nil : row[.user]) }
 
   /// The row's time as it is written.

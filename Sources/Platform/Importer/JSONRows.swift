@@ -66,7 +66,7 @@ struct JSONRows: RowSplitter {
         if place.column != .state, value != "[]" { nested[place.column] = name }
       }
     } catch { return .failure(Mistake(error.description)) }
-    // An object `user` does no harm beside a `user_id`.
+    // An object `user` does no harm beside a `user_id`. A private user's row must get through, to withhold the others.
     guard row[.withdrawn] == nil, let name = nested.filter({ row[$0.key] == nil }).values.min() else {
       return .success(row)
     }

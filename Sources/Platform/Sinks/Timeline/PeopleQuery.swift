@@ -166,7 +166,7 @@ extension TimelineView {
   // MARK: - Mentions
 
   /// Of several users with one handle, it is the first who took it. Nobody can take a number, which is a user's id.
-  /// `rene` and `rené` have one key, but `bySpelling` each means its own user if there are both.
+  /// `rene` and `rené` have one key. With `bySpelling`, a user with the exact spelling comes before the first.
   fileprivate func owners(of names: some Sequence<String>, bySpelling: Bool = true) throws(DatabaseError) -> [String:
     UserID]
   {
