@@ -2,14 +2,14 @@
 /// full, the oldest records are removed.
 struct EventRing {
   /// The memory of an entry without its lines.
-  private static let entryBytes = 160
+  private static let entryBytes = MemoryLayout<StreamEntry>.stride
+  private static let chunkCount = 256
 
   private let capacity: Int
-  private var entries: [StreamEntry] = []
-  /// Entries before this index were removed.
-  private var head = 0
-  /// The number of the entry at `head`, counted from the start.
-  private(set) var first = 0
+  /// One array would stop the loop for dozens of milliseconds whenever it grows or moves its entries.
+  private var chunks: [[StreamEntry]] = []
+  /// The numbers of the oldest entry and of the next one, counted from the start.
+  private(set) var (first, end) = (0, 0)
   private(set) var bytes = 0
   /// For each partition, the offset after the last record that was read. Nil before the first read.
   private(set) var next: [Int64?]
@@ -24,19 +24,20 @@ struct EventRing {
     start = Array(repeating: 0, count: partitions)
   }
 
-  /// The number of the next entry.
-  var end: Int { first + entries.count - head }
+  private func place(of number: Int) -> (chunk: Int, index: Int) {
+    (number / Self.chunkCount - first / Self.chunkCount, number % Self.chunkCount)
+  }
 
   /// The decoded entry with this number, from `first` to `end`. If its event was deleted since, the entry has no event.
   subscript(number: Int) -> StreamEntry {
     mutating get {
-      let place = head + number - first
-      if !entries[place].isDecoded {
-        bytes -= entries[place].bytes
-        entries[place].decode()
-        bytes += entries[place].bytes
+      let (chunk, index) = place(of: number)
+      if !chunks[chunk][index].isDecoded {
+        bytes -= chunks[chunk][index].bytes
+        chunks[chunk][index].decode()
+        bytes += chunks[chunk][index].bytes
       }
-      return deletions.visible(entries[place])
+      return deletions.visible(chunks[chunk][index])
     }
   }
 
@@ -54,35 +55,39 @@ struct EventRing {
   mutating func append(_ entry: StreamEntry) {
     next[entry.partition] = entry.next
     deletions.add(entry)
-    entries.append(entry)
-    bytes += entry.bytes + Self.entryBytes
-    while bytes > capacity, head < entries.count - 1 { removeFirst() }
-    if head > 1024, head > entries.count / 2 {
-      entries.removeFirst(head)
-      head = 0
+    if end % Self.chunkCount == 0 {
+      chunks.append([])
+      chunks[chunks.count - 1].reserveCapacity(Self.chunkCount)
     }
+    chunks[chunks.count - 1].append(entry)
+    end += 1
+    bytes += entry.bytes + Self.entryBytes
+    while bytes > capacity, first < end - 1 { removeFirst() }
   }
 
   private mutating func removeFirst() {
-    bytes -= entries[head].bytes + Self.entryBytes
-    start[entries[head].partition] = entries[head].next
-    deletions.remove(entries[head])
-    entries[head] = StreamEntry(partition: entries[head].partition, next: entries[head].next)
-    head += 1
+    let index = first % Self.chunkCount
+    bytes -= chunks[0][index].bytes + Self.entryBytes
+    start[chunks[0][index].partition] = chunks[0][index].next
+    deletions.remove(chunks[0][index])
+    chunks[0][index] = StreamEntry(partition: 0, next: 0)
     first += 1
+    if index == Self.chunkCount - 1 { chunks.removeFirst() }
   }
 
   /// The number of the first entry that a stream at this position has not seen. Nil if some of these entries were
   /// removed.
   func number(after position: StreamPosition) -> Int? {
     for (partition, offset) in position.next.enumerated() where offset < start[partition] { return nil }
+    // Most streams begin at the present, and need not visit every entry.
+    if zip(position.next, next).allSatisfy({ $0 >= $1 ?? 0 }) { return end }
     for number in first..<end where isNew(number, to: position) { return number }
     return end
   }
 
   /// Whether the entry is new for a stream at this position.
   func isNew(_ number: Int, to position: StreamPosition) -> Bool {
-    let place = head + number - first
-    return entries[place].next > position.next[entries[place].partition]
+    let (chunk, index) = place(of: number)
+    return chunks[chunk][index].next > position.next[chunks[chunk][index].partition]
   }
 }
