@@ -30,6 +30,7 @@ final class Exchange {
   private var answer: Answer?
   private var handler: HTTPServer.Handler?
   private var request: HTTPRequest?
+  private var head: RequestHead?
   /// Why the body is rejected. The rest of it is read and discarded.
   private var bodyRefusal: HTTPResponse?
   /// How much this exchange adds to the server's totals: first the received body, then the response. Bytes.
@@ -120,7 +121,7 @@ final class Exchange {
   private func route(_ head: RequestHead, _ user: String?) {
     switch server.router.find(head.method, head.target.segments) {
     case .found(let handler, let parameters):
-      self.handler = handler
+      (self.handler, self.head) = (handler, head)
       request = HTTPRequest(
         method: head.method, path: "/" + head.target.segments.joined(separator: "/"), query: head.target.query,
         headers: head.headers, parameters: parameters, user: user)
@@ -219,6 +220,13 @@ final class Exchange {
     request = nil
     if case .stream(let stream) = answer { stream.ended() }
     answer = nil
+  }
+
+  /// A stream may last longer than its token is valid.
+  func endStreamIfRefused() {
+    guard case .stream(let stream) = answer, let head, server.access.refusal(of: head) != nil else { return }
+    stream.ended()
+    resume()
   }
 
   // MARK: for handlers

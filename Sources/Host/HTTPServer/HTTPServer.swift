@@ -139,6 +139,7 @@ public final class HTTPServer {
   func opened(_ stream: any ResponseStream) { streams.append(stream) }
 
   private func beat() {
+    for visit in visits.values { visit.exchange?.endStreamIfRefused() }
     for stream in streams { stream.beat() }
   }
 

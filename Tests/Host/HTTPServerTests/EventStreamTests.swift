@@ -13,9 +13,9 @@ import Testing
     var lastEventIDs: [String?] = []
   }
 
-  private func serve(limits: HTTPLimits = HTTPLimits()) throws -> (TestServer, Streams) {
+  private func serve(limits: HTTPLimits = HTTPLimits(), access: AccessPolicy = AccessPolicy()) throws -> (TestServer, Streams) {
     let streams = Streams()
-    let server = try TestServer(limits: limits) { server in
+    let server = try TestServer(limits: limits, access: access) { server in
       server.route(.get, "/events") { request, responder in
         streams.lastEventIDs.append(request.lastEventID)
         guard let stream = responder.stream(retryMilliseconds: 1000) else { return }
@@ -131,6 +131,18 @@ import Testing
       #expect(String(decoding: try stays.chunk(), as: UTF8.self) == ":\n\n")
     }
     #expect(server.onLoop { _ in streams.open.map(\.isClosed) } == [false, true])
+  }
+
+  @Test func aStreamEndsWhenItsTokenIsNoLongerValid() throws {
+    var limits = HTTPLimits()
+    limits.heartbeatSeconds = 1
+    let valid = Locked(["short", "long"])
+    let access = AccessPolicy(.tokens { token in valid.withLock { $0.contains(token) } ? "ada" : nil })
+    let (server, streams) = try serve(limits: limits, access: access)
+    let clients = try ["short", "long"].map { try subscribe(server, headers: "Authorization: Bearer \($0)\r\n") }
+    valid.withLock { $0 = ["long"] }
+    for _ in 0..<3 where try clients[0].chunk().isEmpty { break }
+    #expect(server.onLoop { _ in streams.open.map(\.isClosed) == [true, false] && streams.ended == 1 } == true)
   }
 
   @Test func tooManyStreamsAreRefused() throws {
