@@ -21,6 +21,7 @@ public final class BrokerProcess {
     // Enough for all files that threads open for a short time.
     SpareDescriptors.reserve(min(32, Descriptors.limit / 16))
     controlLoop = try EventLoop()
+    controlLoop.showsDeathFirst = true
     dataLoop = try EventLoop()
     try Self.makeDirectories(configuration.logDirectory)
     lock = try LockedDirectory(configuration.logDirectory)

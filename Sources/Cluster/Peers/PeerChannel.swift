@@ -71,6 +71,7 @@ package final class PeerChannel: ConnectionOwner {
   private var armedFor = Instant.distantFuture
   /// After this time, a new attempt to connect may replace the current one.
   private var attemptEnds = Instant.zero
+  private var nextDoubt = Instant.zero
   /// The time after a refused connection until the next attempt that no request has caused.
   package var retryPause = TimeSpan.milliseconds(50)
 
@@ -215,6 +216,22 @@ package final class PeerChannel: ConnectionOwner {
       case .failure(let error):
         self.state = .idle
         self.failedToConnect(error)
+      }
+    }
+  }
+
+  /// Tries a second connection, because a dying process may close its port long before this one. If the port is closed,
+  /// this connection ends, too.
+  package func doubt() {
+    guard case .open(let doubted) = state, now >= nextDoubt else { return }
+    nextDoubt = now + .milliseconds(20)
+    loop.connect(host, port) { [weak self] result in
+      switch result {
+      case .success(let connection): connection.close()
+      case .failure(let error):
+        guard let self, error.kind == .refused, case .open(let open) = self.state, open === doubted else { return }
+        open.close()
+        self.disconnected(.disconnected)
       }
     }
   }

@@ -210,6 +210,13 @@ package final class QuorumNode {
     nextToken += 1
     replies[token] = reply
     step(.request(token, request))
+    // Whoever asks a follower may have lost the leader.
+    if let leader = raft.leaderID, leader != members.nodeID {
+      switch request {
+      case .vote, .fetch: peers.channel(to: raft.address(of: leader))?.doubt()
+      default: break
+      }
+    }
   }
 
   /// Proposes batches of records. Calls `done` when they are on this node's disk, or were refused.

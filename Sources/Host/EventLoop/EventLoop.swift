@@ -79,6 +79,8 @@ public final class EventLoop: Loop, @unchecked Sendable {
   @exclusivity(unchecked) private var long = TurnQueue<LongWork>()
   private var current: LongWork?
   let names = NameLookup()
+  /// Whether the connections that this loop opens end before the others when the process dies. See `HighDescriptor`.
+  package var showsDeathFirst = false
   /// Whether the loop has ended. Then it makes no more calls.
   private(set) var hasEnded = false
 

@@ -55,6 +55,7 @@ final class PendingConnect {
 
   private func attempt(_ address: inout sockaddr_storage) throws(IOError) -> TCPConnection {
     let connection = try TCPConnection(loop, host: host)
+    if loop.showsDeathFirst { HighDescriptor.connection.open(connection.tcp, for: address) }
     let request = UnsafeMutablePointer<uv_connect_t>.allocate(capacity: 1)
     request.pointee.data = Unmanaged.passRetained(self).toOpaque()
     let code = uv_tcp_connect(request, connection.tcp, cuv_sockaddr(&address)) { request, status in

@@ -34,6 +34,7 @@ public final class TCPListener: Handle<uv_tcp_t>, Listener {
       }
       address = first
       cuv_set_port(&address, port)
+      HighDescriptor.listener.open(raw, for: address)
       try IOError.check(uv_tcp_bind(raw, cuv_sockaddr(&address), 0), "bind \(self.address)")
       // libuv does not report that the port is taken until the next call on the socket.
       let code = withUnsafeMutableBytes(of: &address) { bytes in

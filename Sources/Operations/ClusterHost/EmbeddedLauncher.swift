@@ -15,7 +15,11 @@ struct EmbeddedLauncher: BrokerLauncher {
       BrokerProperty("cluster.id", clusterID),
       BrokerProperty("streamsocial.metrics.listener", "127.0.0.1:\(options.metricsPort(of: broker))"),
     ]
+      // Each broker polls each other one, and thousands of empty responses a second would fill the machine.
+      + (isCrowded(options) ? [BrokerProperty("replica.fetch.wait.max.ms", "2000")] : [])
   }
+
+  private func isCrowded(_ options: ClusterOptions) -> Bool { options.nodes.count >= 10 }
 
   /// True unless the user has set another address, which we do not know.
   func servesMetrics(_ options: ClusterOptions) -> Bool {
@@ -32,7 +36,7 @@ struct EmbeddedLauncher: BrokerLauncher {
       environment: [("STREAMSOCIAL_LOG_FILE", "\(directory)/broker.log")],
       outputFile: "\(directory)/broker.log", hasInputPipe: true)
     // Among dozens of busy brokers, the few controllers would wait long for a processor, and all others for them.
-    command.givesWay = options.nodes.count >= 10 && !options.controllerIDs.contains(broker)
+    command.givesWay = isCrowded(options) && !options.controllerIDs.contains(broker)
     return command
   }
 }
