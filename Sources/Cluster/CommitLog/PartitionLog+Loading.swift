@@ -46,6 +46,11 @@ extension PartitionLog {
     return (now, pieces(end..<end + 2 * LogPiece.bytes, of: segment))
   }
 
+  /// The size of the records from an offset on, if all were as large as those of the active segment. It reads nothing.
+  package func estimatedBytes(from offset: Offset) -> Double {
+    Double(active.size) * Double(logEndOffset - offset) / Double(max(1, logEndOffset - active.baseOffset))
+  }
+
   private func pieces(_ range: Range<Int>, of segment: LogSegment) -> [LogPiece] {
     guard range.lowerBound < segment.size else { return [] }
     let first = range.lowerBound - range.lowerBound % LogPiece.bytes

@@ -34,7 +34,7 @@ package struct ReadBudget {
       limit = min(limit, data.leaderThrottle.portion + partition.move.credit - throttledBytes)
       guard retryAt == nil, limit > 0 else { return nil }
     }
-    guard offset < partition.cachedFrom.now else { return (limit, isThrottled) }
+    guard partition.isOld(offset, forConsumer: follower == nil) else { return (limit, isThrottled) }
     let left = oldBytes ?? data.disk.portion
     oldBytes = left
     limit = min(limit, left)
@@ -57,9 +57,11 @@ package struct ReadBudget {
   }
 
   /// So many bytes were found within an allowance.
-  package mutating func spend(_ bytes: Int, of partition: HostedPartition, from offset: Offset, isThrottled: Bool) {
+  package mutating func spend(
+    _ bytes: Int, of partition: HostedPartition, from offset: Offset, forConsumer: Bool, isThrottled: Bool
+  ) {
     if isThrottled { throttledBytes += bytes }
-    guard offset < partition.cachedFrom.now else { return }
+    guard partition.isOld(offset, forConsumer: forConsumer) else { return }
     oldBytes? -= max(bytes, 1)
     hasOldRecords = true
   }
@@ -74,7 +76,15 @@ extension DataLoop {
 
 extension HostedPartition {
   /// Whether a read from this offset needs a `ReadBudget`.
-  package func needsBudget(from offset: Offset) -> Bool { offset < cachedFrom.now || !move.throttledFollowers.isEmpty }
+  package func needsBudget(from offset: Offset, forConsumer: Bool) -> Bool {
+    isOld(offset, forConsumer: forConsumer) || !move.throttledFollowers.isEmpty
+  }
+
+  /// A consumer that is far behind would fill the loop, however new its records are. A busy machine may also have dropped
+  /// them from its cache.
+  fileprivate func isOld(_ offset: Offset, forConsumer: Bool) -> Bool {
+    offset < cachedFrom.now || forConsumer && log.estimatedBytes(from: offset) > 8e6
+  }
 
   /// Call it every ten seconds. What this process wrote in the last ten to twenty counts as being in the system's cache.
   func ageRecords() { cachedFrom = (min(cachedFrom.next, log.logEndOffset), log.logEndOffset) }

@@ -326,7 +326,9 @@ final class FetchOperation {
       fill(&answer, from: partition)
       var limit = min(Int(max(0, part.wanted.partitionMaxBytes)), max(0, budget))
       answer.isUnfinished = from < upTo
-      let needsBudget = from < upTo && from >= partition.logStartOffset && partition.needsBudget(from: from)
+      let forConsumer = !session.isFollower
+      let needsBudget =
+        from < upTo && from >= partition.logStartOffset && partition.needsBudget(from: from, forConsumer: forConsumer)
       if needsBudget {
         guard limit > 0 || isFirst,
           let allowed = slow.allowance(
@@ -339,7 +341,9 @@ final class FetchOperation {
         answer.slice = try partition.log.locate(from: from, maxBytes: limit, upTo: upTo, minOneBatch: isFirst)
         // Without a slice, the rest of the budget is too small for a batch.
         if needsBudget {
-          slow.spend(answer.slice?.length ?? limit, of: partition, from: from, isThrottled: answer.isThrottled)
+          slow.spend(
+            answer.slice?.length ?? limit, of: partition, from: from, forConsumer: forConsumer,
+            isThrottled: answer.isThrottled)
         }
       } catch .offsetOutOfRange {
         fail(&answer, .offsetOutOfRange)

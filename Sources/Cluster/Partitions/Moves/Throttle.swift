@@ -5,17 +5,17 @@ import Primitives
 /// A transfer may begin when all earlier ones are paid for. So the rate is exceeded by one transfer at most.
 struct Throttle {
   var bytesPerSecond = Double.infinity
-  /// Negative after a pause, by one portion at most.
+  /// Negative after a pause, by a tenth of a second at most.
   private var owed = 0.0
   private var paidUntil = Instant.zero
 
-  /// The size of one transfer: what may pass in a tenth of a second.
-  var portion: Int { Int(min(max(1, bytesPerSecond / 10), 1e9)) }
+  /// The size of one transfer. Writers wait while it is copied, so it is small, unless a long round trip has saved more.
+  var portion: Int { Int(min(max(1, bytesPerSecond / 100, -owed), 1e9)) }
 
   /// When to ask again. Nil if a transfer may begin now. The rate may change, so this is never far away.
   mutating func closedUntil(at now: Instant) -> Instant? {
     let seconds = Double(max(0, (now - paidUntil).nanoseconds)) / 1e9
-    if seconds > 0 { (owed, paidUntil) = (max(-Double(portion), owed - seconds * bytesPerSecond), now) }
+    if seconds > 0 { (owed, paidUntil) = (max(-min(bytesPerSecond / 10, 1e9), owed - seconds * bytesPerSecond), now) }
     guard owed > 0, !flaw("moves are not throttled") else { return nil }
     return now + .microseconds(Int64(min(0.25, owed / bytesPerSecond) * 1e6) + 100)
   }
