@@ -16,13 +16,16 @@ final class BrokerWatch: Sendable {
 
   private static let shortestPatience = Duration.milliseconds(100)
   private static let longestPatience = Duration.seconds(1)
+  /// Each answer lists all partitions of its topic. Above this number, that costs more than the client's own work.
+  private static let fewPartitions: Int32 = 300
 
   let sockets = BrokerSockets()
   /// The producer's reports. librdkafka has one pointer for all callbacks, and it points to the watch.
   let book: DeliveryBook?
   /// Nobody waits for a consumer's failover as closely as for a producer's.
   private var interval: Duration { .milliseconds(book == nil ? 300 : 100) }
-  private let topic = Mutex<String?>(nil)
+  /// The client's first topics, each with its number of partitions in the last answer about it.
+  private let topics = Mutex<[(name: String, partitions: Int32)]>([])
   private let handles = Mutex<Handles?>(nil)
   private let isRunning = Atomic<Bool>(false)
 
@@ -47,8 +50,10 @@ final class BrokerWatch: Sendable {
   /// An address without the brackets that some versions put around IPv6 addresses.
   private static func plain(_ address: String) -> String { address.filter { $0 != "[" && $0 != "]" } }
 
-  /// Names a topic that the client uses. The watch's questions are about this topic alone.
-  func use(_ name: String?) { topic.withLock { $0 = $0 ?? name } }
+  /// Names a topic that the client uses. Each of the watch's questions is about one of them.
+  func use(_ name: String) {
+    topics.withLock { all in if all.count < 4, !all.contains(where: { $0.name == name }) { all.append((name, 0)) } }
+  }
 
   func start(_ client: OpaquePointer) {
     guard let pause = rd_kafka_queue_new(client) else { return }
@@ -77,7 +82,10 @@ final class BrokerWatch: Sendable {
     var lastAnswer = ContinuousClock.now
     while handles.withLock({ $0 != nil }) {
       let asked = ContinuousClock.now
-      let brokers = brokers(mine.client, within: patience)
+      // After a broker has left, the answer also tells librdkafka the new leaders.
+      let isCalm = departed.addresses.isEmpty
+      let topic = topics.withLock { all in all.first { !isCalm || $0.partitions <= Self.fewPartitions } ?? all.first }
+      let brokers = brokers(mine.client, about: topic?.name, within: patience)
       let now = ContinuousClock.now
       departed.see(brokers, at: now)
       sockets.bar(departed.addresses)
@@ -88,16 +96,19 @@ final class BrokerWatch: Sendable {
       } else if now > lastAnswer + DepartedBrokers.longestSilence {
         patience = min(patience * 2, Self.longestPatience)
       }
+      let interval = book == nil && topic?.partitions ?? 0 > Self.fewPartitions ? Self.longestPatience : interval
       let rest = Int32(clamping: Int((interval - (now - asked)) / .milliseconds(1)))
       if rest > 0 { rd_kafka_queue_poll(mine.pause, rest) }
     }
   }
 
   /// The addresses of the cluster's brokers. Nil without an answer.
-  private func brokers(_ client: OpaquePointer, within patience: Duration) -> Set<String>? {
-    let name = topic.withLock { $0 }
+  private func brokers(_ client: OpaquePointer, about name: String?, within patience: Duration) -> Set<String>? {
     guard let metadata = streamsocial_metadata(client, name, Int32(patience / .milliseconds(1))) else { return nil }
     defer { rd_kafka_metadata_destroy(metadata) }
+    let count = metadata.pointee.topic_cnt == 1 ? metadata.pointee.topics.pointee.partition_cnt : 0
+    topics.withLock { all in if let index = all.firstIndex(where: { $0.name == name }) { all[index].partitions = count }
+    }
     let brokers = UnsafeBufferPointer(start: metadata.pointee.brokers, count: Int(metadata.pointee.broker_cnt))
     return Set(brokers.map { Self.plain("\(String(cString: $0.host)):\($0.port)") })
   }

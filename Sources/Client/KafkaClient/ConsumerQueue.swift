@@ -72,7 +72,7 @@ final class ConsumerQueue: Sendable {
       throw ClientError(code: -1, "a consumer without a queue")
     }
     self.watch = .passRetained(watch)
-    watch.use(topics.first)
+    topics.forEach(watch.use)
     watch.start(client)
     self.topics = topics
     self.onlyValues = onlyValues

@@ -109,7 +109,7 @@ public final class Producer: Sendable {
     }
     self.book = book
     self.watch = watch
-    watch.use(topics.first)
+    topics.forEach(watch.use)
     watch.start(client)
     self.handles = Handles(client: client, topics: handles)
     let reference = Unmanaged.passRetained(self)

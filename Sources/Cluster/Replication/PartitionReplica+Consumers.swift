@@ -10,8 +10,8 @@ public enum ConsumerFetchDecision: Hashable, Sendable {
 
 extension PartitionReplica {
   /// Handles a consumer's Fetch. The leader and (since KIP-392) followers return records below their own high
-  /// watermark.
-  public func consumerFetch(
+  /// watermark. It changes nothing, but without `mutating` each call would copy the replica.
+  public mutating func consumerFetch(
     currentLeaderEpoch: LeaderEpoch, offset: Offset, log: some ReplicaLog
   ) -> ConsumerFetchDecision {
     guard isLeader || isFollower else { return .error(failure == nil ? .notLeaderOrFollower : .kafkaStorageError) }

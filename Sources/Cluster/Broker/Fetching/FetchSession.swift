@@ -115,6 +115,9 @@ final class FetchSession {
     self.isFollower = isFollower
     usesTopicIDs = version >= 13
     lastRefresh = now
+    let count = request.topics.reduce(0) { $0 + $1.partitions.count }
+    partitions.reserveCapacity(count)
+    pending.reserveCapacity(count)
     add(request.topics)
     named = pending
   }
