@@ -273,7 +273,8 @@ def test_kafkas_tools_change_voters_and_throttle_a_move(start, kafka_tools, tmp_
     reassign = ("kafka-reassign-partitions", *place, "--reassignment-json-file", plan)
     kafka_tools.run(*reassign, "--execute", "--throttle", 10_000)
     assert "still in progress" in kafka_tools.run(*reassign, "--verify")
-    kafka_tools.run(*reassign, "--execute", "--additional", "--throttle", 100_000_000)
+    until(lambda: cluster.ask("balance")["seconds_left"] > 300, 30, "the time left follows the tool's throttle")
+    cluster.ask("balance", "--throttle", 100)
     until(lambda: cluster.partitions("moved")[0]["replicas"] == [4], 30, "the move is complete")
     assert "Clearing broker-level throttles" in kafka_tools.run(*reassign, "--verify")
 

@@ -55,9 +55,11 @@ package final class NodeAdmin {
     try await alter([(NodeSettings.restart.name, order)], onlyChecks: onlyChecks)
   }
 
-  /// Changes settings for all brokers. Nil removes one.
-  package func alter(_ settings: [(name: String, value: String?)], onlyChecks: Bool = false) async throws(BrokerError) {
-    var request = IncrementalAlterConfigsRequest(type: 4, name: "", settings)
+  /// Changes the settings of one broker, or those for all. Nil removes one.
+  package func alter(_ settings: [(name: String, value: String?)], of broker: Int32? = nil, onlyChecks: Bool = false)
+    async throws(BrokerError)
+  {
+    var request = IncrementalAlterConfigsRequest(type: 4, name: broker.map { "\($0)" } ?? "", settings)
     request.validateOnly = onlyChecks
     try await call { broker throws(BrokerError) in
       let results = try await broker.send(request, timeout: patience).responses

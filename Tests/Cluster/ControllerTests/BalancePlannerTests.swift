@@ -52,6 +52,16 @@ private func copies(in placement: Placement) -> Int {
     #expect(result.partitions.allSatisfy { Set($0.replicas.map { racks[$0] }).count == 3 })
   }
 
+  /// Each broker gets only about four replicas.
+  @Test(arguments: UInt64(1)...20) func fewLargePartitionsEndWithinATenthOfTheMean(seed: UInt64) {
+    var random = RandomSource(seed: seed)
+    let sizes = (0..<8).map { _ in Double(random.next() % 100 + 50) * 1e7 }
+    let result = planned(crowded(racks: Array(0..<6), sizes: sizes)).placement
+    let loads = result.brokers.map { broker in broker.partitions.reduce(0) { $0 + result.partitions[$1].bytes } }
+    let mean = sizes.reduce(0, +) / 2
+    #expect(loads.allSatisfy { abs($0 - mean) < mean / 10 })
+  }
+
   @Test(arguments: [1, 3]) func newBrokersGetAPartOfEachTopic(count: Int) {
     var placement = crowded(racks: Array(0..<3 + count), sizes: [])
     for (topic, (partitions, bytes)) in [(6, 2e9), (36, 1e9)].enumerated() {

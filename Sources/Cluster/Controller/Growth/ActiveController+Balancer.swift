@@ -18,9 +18,16 @@ extension ActiveController {
   }
 
   var isBalancingOn: Bool { sharedSettings.flag(.streamsocialBalance) }
-  var throttle: Int64 { Int64(sharedSettings.integer(.followerReplicationThrottledRate)) }
   private var checkInterval: TimeSpan { sharedSettings.span(.streamsocialBalanceIntervalMs) }
   var isDraining: Bool { image.standings.contains { $0.value == .draining } }
+
+  /// How fast a broker may send or receive old records. Kafka's tool sets this for single brokers.
+  func throttle(_ rate: Setting, of id: BrokerID) -> Int64 {
+    let sources = SettingSources(
+      broker: image.configs[.broker(id)] ?? [:], allBrokers: image.configs[.clusterDefault] ?? [:],
+      file: configuration.balancerSettings)
+    return max(1, Int64(sources.integer(rate)))
+  }
 
   /// Brokers that have registered, and wait for their share.
   var newcomers: [BrokerID] { image.standings.filter { $0.value == .joining && isLive($0.key) }.keys.sorted() }
@@ -188,9 +195,11 @@ extension ActiveController {
     var (records, failing): ([MetadataRecord], [TopicIDPartition: Instant]) = ([], [:])
     for id in isDraining ? image.reassigning.sorted() : balancer.running.keys.sorted() {
       guard var builder = builder(id) else { continue }
-      let (before, missing) = (builder.before, loads.bytes(of: id) - (loads.copied[id] ?? 0))
+      let before = builder.before
       let isOurs = balancer.running[id] != nil || before.replicas.contains(where: image.isRetiring)
-      let isFailing = before.addingReplicas.contains { !image.isActive($0) || loads.disks[$0]?.free ?? .max < missing }
+      let isFailing = before.addingReplicas.contains {
+        !image.isActive($0) || loads.disks[$0]?.free ?? .max < loads.missing(of: id, on: $0)
+      }
       if isOurs, isFailing { failing[id] = balancer.failingSince[id] ?? now }
       let isHopeless =
         before.addingReplicas.contains(where: image.isRetiring) || now >= (failing[id] ?? now) + Self.patienceForTarget

@@ -78,7 +78,11 @@ extension ActiveController {
       if staying.count < replicas.count {
         throw refused("\(topic) needs \(replicas.count) brokers, and \(staying.count) would remain")
       }
-      if !partition.hasLeader { throw refused("\(topic)-\(place.partition) has no leader from which to copy it") }
+      if !partition.hasLeader {
+        throw refused(
+          "\(topic)-\(place.partition) has no leader from which to copy it. Start one of its brokers, or delete the topic"
+        )
+      }
       if takers.count(where: { !replicas.contains($0) }) < replicas.count(where: { !stays($0) }) {
         throw refused("the brokers that could take \(topic)-\(place.partition) are down or cordoned")
       }
@@ -151,7 +155,10 @@ extension ActiveController {
       }
       if quorum.voters.count(where: { $0 != id && quorum.inSync.contains($0) }) < min(majority, quorum.voters.count - 1)
       {
-        obstacle = refused("too few of the other voters are in sync", isForGood: false)
+        let behind = quorum.voters.filter { $0 != id && !quorum.inSync.contains($0) }.map { "node \($0)" }
+        obstacle = refused(
+          "too few of the other voters are in sync; start or remove \(behind.joined(separator: " or "))",
+          isForGood: false)
       }
     }
     if let other = nodes.first(where: { $0 != id && isLive($0) && image.incarnation(of: $0) == image.restarting }) {

@@ -11,19 +11,30 @@ extension ActiveController {
     var report = ClusterReport()
     report.nodes = reportedNodes()
     report.hasFixedVoters = image.level(of: .quorum) == 0
-    var missing: [BrokerID: Int64] = [:]
+    var (missing, unsent): ([BrokerID: Int64], [BrokerID: Int64]) = ([:], [:])
     for id in image.reassigning.sorted() {
       guard let partition = image.partition(id) else { continue }
       var move = ClusterReport.Move()
       (move.topic, move.partition) = (image.topic(id.topic)?.name ?? "", id.partition.rawValue)
       (move.from, move.to) = (partition.removingReplicas.map(\.rawValue), partition.addingReplicas.map(\.rawValue))
       move.bytes = loads.bytes(of: id)
-      move.bytesCopied = min(move.bytes, loads.copied[id] ?? 0)
-      for target in partition.addingReplicas { missing[target, default: 0] += move.bytes - move.bytesCopied }
-      report.bytesDone += move.bytesCopied * Int64(move.to.count)
+      var copied: Int64 = 0
+      for target in partition.addingReplicas {
+        let bytes = loads.missing(of: id, on: target)
+        missing[target, default: 0] += bytes
+        unsent[partition.leader, default: 0] += bytes
+        copied += move.bytes - bytes
+      }
+      move.bytesCopied = copied / Int64(max(1, move.to.count))
+      report.bytesDone += copied
       if report.moves.count < Self.mostReportedMoves { report.moves.append(move) }
     }
-    for move in balancer.waiting { for target in move.added { missing[target, default: 0] += move.bytes } }
+    for move in balancer.waiting {
+      for target in move.added {
+        missing[target, default: 0] += move.bytes
+        unsent[move.from[0], default: 0] += move.bytes
+      }
+    }
     report.movesLeft = Int32(clamping: image.reassigning.count + balancer.waiting.count)
     report.bytesLeft = missing.values.reduce(0, +)
     if let progress = balancer.progress {
@@ -32,10 +43,18 @@ extension ActiveController {
       report.bytesPerSecond = Int64(
         Double(report.bytesDone) * 1000 / Double(max(1000, (now - progress.since).milliseconds)))
     }
-    // The broker that gets most cannot be faster than its throttle.
-    let soonest = (missing.values.max() ?? 0) / max(1, throttle)
-    report.secondsLeft = max(soonest, report.bytesPerSecond > 0 ? report.bytesLeft / report.bytesPerSecond : 0)
+    // No broker is faster than its throttle.
+    let limits = [(Setting.followerReplicationThrottledRate, missing), (.leaderReplicationThrottledRate, unsent)]
+      .flatMap { rate, bytes in bytes.map { (seconds: $1 / throttle(rate, of: $0), broker: $0, rate: rate.name) } }
+    let slowest = limits.max { $0 < $1 }
+    report.secondsLeft = max(
+      slowest?.seconds ?? 0, report.bytesPerSecond > 0 ? report.bytesLeft / report.bytesPerSecond : 0)
     (report.balancing, report.obstacle) = state(isMoving: report.movesLeft > 0, at: now)
+    if let slowest, report.obstacle.isEmpty, !balancer.running.isEmpty,
+      image.configs[.broker(slowest.broker)]?[slowest.rate] != nil
+    {
+      report.obstacle = "broker \(slowest.broker) has its own \(slowest.rate), which `balance --throttle` would replace"
+    }
     return report
   }
 
@@ -51,6 +70,9 @@ extension ActiveController {
     if isMoving { return ("moving", obstacle) }
     if isDraining { return (obstacle.isEmpty ? "planning" : "waiting", obstacle) }
     guard isBalancingOn else { return ("off", "") }
+    if let rebalanceAt, rebalanceAt < now + .seconds(10) {
+      return ("waiting", "preferred replicas are about to lead again")
+    }
     guard now >= balancer.checkAt || now < balancer.heldUntil else { return ("balanced", "") }
     return obstacleToBalancing(at: now).map { ("waiting", $0) } ?? ("planning", "")
   }

@@ -146,8 +146,36 @@ struct BalancePlanner: Sendable {
       if flaw("moves need no gain") { return false }
       return true
     }
+    // Two copies are worth it only for bytes, which have no noise, and only far from the mean.
+    for partner in partners.prefix(4) where step == .replicas && dimension == 1 && abs(worst.excess) > Self.trigger / 2
+    {
+      let (source, target) = worst.excess > 0 ? (broker, partner) : (partner, broker)
+      guard let (large, small) = bestSwap(from: source, to: target) else { continue }
+      placement.move(large, from: source, to: target)
+      placement.move(small, from: target, to: source)
+      (hasBegun, hasMovedSinceStuck) = (true, !stuck.isEmpty)
+      return true
+    }
     stuck.insert(worst.load)
     return true
+  }
+
+  /// If each partition is too large to move alone: the one to exchange for a smaller one of the target.
+  private mutating func bestSwap(from source: Int, to target: Int) -> (large: Int, small: Int)? {
+    let gap = excess(of: source) - excess(of: target)
+    let returns = placement.brokers[target].partitions.prefix(64).filter { mayMove($0, from: target, to: source) }
+    var best: (large: Int, small: Int, gain: Double)?
+    for large in placement.brokers[source].partitions.prefix(64) where mayMove(large, from: source, to: target) {
+      work += returns.count
+      for small in returns {
+        let weight = placement.partitions[large].weight - placement.partitions[small].weight
+        let gain = (weight * (gap - weight * Self.margin)).sum()
+        if gain > best?.gain ?? 0, weight.y > Self.aim / 2, weight.y * Self.margin < gap.y {
+          best = (large, small, gain)
+        }
+      }
+    }
+    return best.map { ($0.large, $0.small) }
   }
 
   /// The partition whose move helps most, among those that narrow the gap in `dimension`. A topic's partitions get busy

@@ -40,7 +40,7 @@ struct ClusterLoads: Sendable {
 
   private(set) var partitions: [TopicIDPartition: Load] = [:]
   /// The size of replicas that are being added.
-  var copied: [TopicIDPartition: Int64] = [:]
+  var copied: [TopicIDPartition: [BrokerID: Int64]] = [:]
   private(set) var disks: [BrokerID: Disk] = [:]
   /// The brokers that have reported everything.
   private(set) var complete: Set<BrokerID> = []
@@ -56,7 +56,7 @@ struct ClusterLoads: Sendable {
         partitions[load.id, default: Load(at: now)]
           .note(bytes: bounded(load.bytes), bytesPerSecond: bounded(load.bytesPerSecond), at: now)
       } else if partition.addingReplicas.contains(broker) {
-        copied[load.id] = bounded(load.bytes)
+        copied[load.id, default: [:]][broker] = bounded(load.bytes)
       }
     }
   }
@@ -67,6 +67,11 @@ struct ClusterLoads: Sendable {
   }
 
   func bytes(of id: TopicIDPartition) -> Int64 { partitions[id]?.bytes ?? 0 }
+
+  /// What a replica that is being added still lacks.
+  func missing(of id: TopicIDPartition, on broker: BrokerID) -> Int64 {
+    max(0, bytes(of: id) - (copied[id]?[broker] ?? 0))
+  }
 
   func bytes(on broker: BrokerID, _ image: MetadataImage) -> Int64 {
     (image.partitionsByBroker[broker] ?? []).reduce(0) { $0 + bytes(of: $1) }

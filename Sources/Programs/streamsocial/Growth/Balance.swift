@@ -33,15 +33,18 @@ enum Balance {
       }
       settings.append((Setting.streamsocialBalance.name, "\(word == "on")"))
     }
-    if arguments.has(throttle) {
-      let rates = [Setting.leaderReplicationThrottledRate, .followerReplicationThrottledRate]
-      settings += rates.map { ($0.name, "\(arguments[throttle] * 1_000_000)") }
-    }
+    let rates =
+      arguments.has(throttle) ? [Setting.leaderReplicationThrottledRate, .followerReplicationThrottledRate] : []
+    settings += rates.map { ($0.name, "\(arguments[throttle] * 1_000_000)") }
     let commands = try NodeCommands(arguments)
     // Apache Kafka would store the settings, and do nothing.
     var report = try await commands.admin.report()
     if !settings.isEmpty {
       try await commands.admin.alter(settings)
+      // Kafka's tool leaves rates for single brokers, which would win.
+      for node in report.nodes where node.isBroker && !rates.isEmpty {
+        try await commands.admin.alter(rates.map { ($0.name, nil) }, of: node.id)
+      }
       report = try await commands.admin.report()
     }
     if arguments[wait] { report = try await commands.wait { $0.isAtRest ? nil : $0.sentence } }

@@ -55,6 +55,9 @@ enum Join {
     if node.hasJoined {
       Terminal.printError(
         "This node has joined before, so options change nothing. It keeps its settings in \(node.settingsFile).")
+      if arguments[SharedOptions.output] == "json" {
+        Terminal.print((["config": node.settingsFile.json, "joined_before": true.json] as JSON).text())
+      }
     } else {
       do { announce(try await node.prepare(patience: SharedOptions.patience(arguments)), node, arguments) } catch {
         throw explained(error, node)
