@@ -30,6 +30,9 @@ final class GenerationConsumers {
   private var isPrepared = false
   private var complaint: String?
   private var reachedAt = ContinuousClock.now
+  /// Since when every look has succeeded.
+  private var reachedSince = ContinuousClock.now
+  private let silent: SilentMembers
 
   /// If the primary is away for longer, this process gives up its partitions, because others may still reach it.
   private static let patience = Duration.seconds(10)
@@ -41,6 +44,7 @@ final class GenerationConsumers {
   ) {
     (self.process, self.store, self.counts, self.name) = (process, store, counts, name)
     (self.mark, self.training, self.say) = (mark, training, say)
+    silent = SilentMembers(servers: process.bootstrapServers)
   }
 
   func run(until isStopped: () -> Bool) async throws(ConsumerError) {
@@ -61,14 +65,18 @@ final class GenerationConsumers {
         try await store.prepare(
           [process.sink], counts, on: process.bootstrapServers, acceptsPartialLog: process.acceptsPartialLog)
       }
-      let all = try await WorkerThread.run { [store, process, name] () throws(ConsumerError) in
-        do throws(DatabaseError) { return try Self.upkeep(store, process, name) } catch {
+      let (all, members) = try await WorkerThread.run { [store, process, name] () throws(ConsumerError) in
+        do throws(DatabaseError) { return (try Self.upkeep(store, process, name), (try? store.members()) ?? []) } catch
+        {
           throw .results(.database(error))
         }
       }
       // A failover may have lost the tables.
       isPrepared = !all.isEmpty
+      if complaint != nil || .now - reachedAt > .seconds(2) { reachedSince = .now }
       (complaint, reachedAt) = (nil, .now)
+      let others = members.filter { $0.part == process.sink.rawValue && $0.name != name }
+      silent.remove(among: others, from: all.inUse.map(\.group), listened: .now - reachedSince)
       await follow(all.inUse)
       return .milliseconds(all.last?.isReady == true ? 1000 : 250)
     } catch {
@@ -125,7 +133,7 @@ final class GenerationConsumers {
     for generation in generations where workers[generation.group] == nil {
       if !generation.isReady { say("building generation \(generation.number) of the results") }
       let membership = ConsumerProcess.Membership(
-        group: generation.group, instanceID: String(name.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" }),
+        group: generation.group, instanceID: SilentMembers.instanceID(of: name),
         clientID: "streamsocial-\(process.sink.rawValue)@\(name)", counts: counts, generation: generation)
       let stop = Flag()
       let task = Task.detached { [process, mark, training, say, failure] in
