@@ -312,4 +312,7 @@ def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_pa
     for future in admin.delete_records([confluent_kafka.TopicPartition("a.user-actions", 0, 1)]).values():
         future.result(30)
     assert "--partial-log" in commands.run(*repartition("a.", "c.")).error
+    topics = [ROOT / "streamsocial", "topics"]
+    commands.ok(*topics, "alter", "a.user-actions", "--config", "retention.ms=123456789", "-b", cluster.bootstrap)
     commands.ok(*repartition("a.", "c.", "--partial-log"))
+    assert "123456789" in commands.ok(*topics, "describe", "c.user-actions", "-b", cluster.bootstrap).text

@@ -7,7 +7,8 @@ import Social
 public enum PlatformTopics {
   /// The number of partitions of each topic. `creating` creates missing topics, with the cluster's default replication.
   ///
-  /// - Parameter new: the numbers for topics that are created.
+  /// - Parameter new: the numbers for topics that are created. With another prefix than this process has, they get the
+  ///   settings of its topics.
   public static func counts(
     on bootstrapServers: String, creating: Bool, prefix: String = TopicPrefix.ofThisProcess, new: PartitionCounts = .standard
   ) async throws(ConsumerError) -> PartitionCounts {
@@ -59,10 +60,18 @@ public enum PlatformTopics {
   /// Creates a topic and returns its number of partitions. This may differ, because another process may create the
   /// topic at the same time. Nil if the topic does not appear.
   private static func create(_ topic: SocialTopic, _ prefix: String, _ partitions: Int32, _ admin: Admin) async throws(BrokerError) -> Int32? {
+    var (replicas, settings) = (-1, [("retention.ms", "\(topic.retentionMilliseconds)")])
+    if prefix != TopicPrefix.ofThisProcess {
+      // A partition that moves has its old and its new replicas.
+      replicas = try await admin.topics(named: [topic.nameInCluster]).flatMap(\.partitions).map(\.replicas.count).min() ?? -1
+      // Copies must keep their times, and throttles name the old topic's partitions.
+      settings = try await admin.settings(ofTopic: topic.nameInCluster)
+        .filter { $0.name == "retention.ms" || $0.isOwn && !$0.name.contains("timestamp") && !$0.name.contains("throttled") }
+        .map { ($0.name, $0.value) } + [("message.timestamp.type", "CreateTime")]
+    }
     do throws(BrokerError) {
       try await admin.createTopic(
-        prefix + topic.name, partitions: partitions, replicationFactor: -1,
-        settings: [("retention.ms", "\(topic.retentionMilliseconds)")])
+        prefix + topic.name, partitions: partitions, replicationFactor: Int16(clamping: replicas), settings: settings)
     } catch {
       guard case .refused(code: .topicAlreadyExists, _) = error else { throw error }
     }

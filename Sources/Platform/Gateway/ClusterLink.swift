@@ -73,6 +73,8 @@ struct ClusterLink: Sendable {
       settings: [
         ClientSetting("message.timeout.ms", "\(Self.patience)"), ClientSetting("client.id", "streamsocial-gateway"),
         ClientSetting("linger.ms", "\(Self.linger)"),
+        // A deleted topic would come back with the brokers' retention, and lose its events after a week.
+        ClientSetting("allow.auto.create.topics", "false"),
         ClientSetting("topic.metadata.refresh.interval.ms", counts.areMany ? "3000" : "100"),
       ], reports: reports)
   }
