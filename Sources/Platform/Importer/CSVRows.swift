@@ -7,6 +7,7 @@ struct CSVRows: RowSplitter {
   private static let separators = Array(",;\t|".utf8)
   private static let mostTitleLines = 50
 
+  private let names: ColumnNames
   private var separator = UInt8(ascii: ",")
   private var header: [CSVRecord.Field] = []
   private var columns: [(column: Column, rank: Int)?] = []
@@ -14,6 +15,8 @@ struct CSVRows: RowSplitter {
   private var isSkipping = false
   private var firstLineInWindows1252: Int?
   private var firstLineWithEscape: Int?
+
+  init(_ names: ColumnNames) { self.names = names }
 
   var notes: [String] {
     let ignored = zip(header, columns).filter { $1 == nil && !$0.bytes.isEmpty }
@@ -60,14 +63,13 @@ struct CSVRows: RowSplitter {
 
   private static let noHeader = Mistake(
     "it is neither JSON lines nor CSV with a header. A header has names such as: type, id, user_id, post_id, target_id, "
-      + "text, created_at")
+      + "text, created_at. Explain other names with --column THEIRS=OURS")
 
   private mutating func findHeader(in text: UnsafeBufferPointer<UInt8>) throws(Mistake) {
     guard line <= Self.mostTitleLines else { throw Self.noHeader }
     for separator in Self.separators {
       guard case .whole(let fields, _) = CSVRecord.read(text, separator: separator, isEnd: true) else { continue }
-      let names = fields.map { String(decoding: $0.bytes, as: UTF8.self) }
-      let columns = names.map(Column.named)
+      let columns = fields.map { names[String(decoding: $0.bytes, as: UTF8.self)] }
       let known = columns.compactMap { $0 }
       guard known.count > 1, known.contains(where: { [.id, .user, .follower, .handle].contains($0.column) }) else {
         continue

@@ -9,6 +9,7 @@ public final class HistoryImport {
   public struct Options: Sendable {
     /// The type of rows that name none. Nil: as the file's name says.
     public var type: EventType?
+    public var names = ColumnNames()
     public var dateOrder: DateOrder?
     /// The zone of times that name none.
     public var zone = "UTC"
@@ -42,7 +43,7 @@ public final class HistoryImport {
     var name: String
     var type: EventType?
     var times: TimeReader
-    var content = SavedFile()
+    var content: SavedFile
     /// Whether one of its comments has had a `post_id`. Otherwise their `parent_id` means a post.
     var namesPosts = false
   }
@@ -56,6 +57,8 @@ public final class HistoryImport {
   private var round = Round.first
   /// Users who are marked as deleted or private.
   private var withheld: Set<UserID> = []
+  /// Nil until it is needed.
+  private var idsOverlap: Bool?
   /// The numbers of the waiting rows that this round still has to try.
   private var turn: (after: Int64, last: Int64) = (0, 0)
 
@@ -82,7 +85,7 @@ public final class HistoryImport {
       throw Failure(
         description: "there is no time zone \(Mistake.quoted(options.zone)). Use a name such as Europe/Berlin")
     }
-    files.append(File(name: name, type: Self.type(ofFile: name), times: times))
+    files.append(File(name: name, type: Self.type(ofFile: name), times: times, content: SavedFile(options.names)))
   }
 
   /// Takes the next bytes of the file. An empty piece means its end.
@@ -140,6 +143,10 @@ public final class HistoryImport {
             switch error {
             case .mistake(let mistake):
               output.rejections.append(Rejection(file: files[file].name, line: line, reason: mistake.reason))
+              let type = row[.type].flatMap(Draft.type) ?? options.type ?? files[file].type
+              if let id = row[.id] ?? row[type == .post ? .post : .comment], type == .post || type == .comment {
+                try ledger.reject(id, type == .post ? .post : .comment)
+              }
             case .mustWait: try ledger.hold(.init(file: file, line: line, row: row))
             case .database(let error): throw error
             }
@@ -219,13 +226,16 @@ public final class HistoryImport {
     }
   }
 
-  /// Only at the end is it certain that an id is not in the table that the row means, and may be in the other.
+  /// Only at the end is it certain that an id is not in the table that the row means. It may then be in the other, unless
+  /// each table counts its own ids.
   private func post(for reference: (id: String, kind: Ledger.Kind)?) throws(Obstacle) -> PostID? {
     guard let (id, kind) = reference else { return nil }
     do throws(DatabaseError) {
       if let post = try ledger.post(id, kind) { return post }
       if let post = PostID(id) { return post }
-      return round == .third ? try ledger.post(id, kind == .post ? .comment : .post) : nil
+      guard round == .third, let other = try ledger.post(id, kind == .post ? .comment : .post) else { return nil }
+      if idsOverlap == nil { idsOverlap = try ledger.idsOverlap() }
+      return idsOverlap == true ? nil : other
     } catch { throw .database(error) }
   }
 

@@ -5,6 +5,7 @@ import Social
 struct JSONRows: RowSplitter {
   /// With one object in each line, a mistake in one cannot affect the next.
   private let isByLine: Bool
+  private let names: ColumnNames
   private var line = 1
   /// Whether the rest of a line is skipped, because it is too long.
   private var isSkipping = false
@@ -14,7 +15,8 @@ struct JSONRows: RowSplitter {
   var notes: [String] { Self.note(ignoring: columns.filter { $0.value == nil }.keys.sorted().prefix(20)) }
 
   /// Nil if the text does not begin like JSON.
-  init?(ifItFits start: [UInt8]) {
+  init?(ifItFits start: [UInt8], _ names: ColumnNames) {
+    self.names = names
     let lines = start.prefix(4096).split(separator: 0x0a).map { $0.filter { $0 > 0x20 } }.filter { !$0.isEmpty }
     guard let first = lines.first else { return nil }
     let isArray = first == Array("[".utf8) || first.starts(with: "[{".utf8) || first == Array("[]".utf8)
@@ -62,6 +64,9 @@ struct JSONRows: RowSplitter {
         if place.column == .attachments { return row.set(place, to: isString ? value.json.text() : value) }
         let isNested = !isString && (value.hasPrefix("{") || value.hasPrefix("["))
         guard isNested else { return row.set(place, to: value) }
+        if value.utf8.count < 200, let inner = (try? JSON(parsing: value)).flatMap(Self.unwrapped) {
+          return row.set(place, to: inner)
+        }
         // A user's `status` may be the last post.
         if place.column != .state, value != "[]" { nested[place.column] = name }
       }
@@ -73,9 +78,16 @@ struct JSONRows: RowSplitter {
     return .failure(Mistake("\(Mistake.quoted(name)) must be a string or a number"))
   }
 
+  /// MongoDB writes ids and times as `{"$oid": "…"}` and `{"$date": {"$numberLong": "…"}}`.
+  private static func unwrapped(_ json: JSON) -> String? {
+    guard case .object(let members) = json, members.count == 1, members[0].0.hasPrefix("$") else { return nil }
+    let value = members[0].1
+    return value.string ?? value.integer.map { "\($0)" } ?? unwrapped(value)
+  }
+
   private mutating func column(_ name: String) -> (column: Column, rank: Int)? {
     if let known = columns[name] { return known }
-    let column = Column.named(name)
+    let column = names[name]
     if columns.count < 1000 { columns[name] = .some(column) }
     return column
   }

@@ -16,6 +16,7 @@ final class Ledger {
   private let connection: Connection
   private let find: Statement
   private let insert: Statement
+  private let insertRejected: Statement
   private let findUser: Statement
   private let insertUser: Statement
   private let hold: Statement
@@ -28,11 +29,13 @@ final class Ledger {
       """
       PRAGMA synchronous = NORMAL; PRAGMA cache_size = -16384; PRAGMA temp_store = FILE;
       CREATE TABLE IF NOT EXISTS post(app_id TEXT, kind INTEGER, id TEXT NOT NULL, PRIMARY KEY (app_id, kind)) WITHOUT ROWID;
+      CREATE TABLE IF NOT EXISTS rejected(app_id TEXT, kind INTEGER, PRIMARY KEY (app_id, kind)) WITHOUT ROWID;
       CREATE TABLE IF NOT EXISTS user(handle TEXT PRIMARY KEY, id TEXT NOT NULL) WITHOUT ROWID;
       CREATE TEMP TABLE waiting(number INTEGER PRIMARY KEY, file INTEGER, line INTEGER, fields BLOB)
       """)
     find = try connection.prepare("SELECT id FROM post WHERE app_id = ? AND kind = ?")
     insert = try connection.prepare("INSERT OR IGNORE INTO post VALUES (?, ?, ?)")
+    insertRejected = try connection.prepare("INSERT OR IGNORE INTO rejected VALUES (?, ?)")
     findUser = try connection.prepare("SELECT id FROM user WHERE handle = ?")
     insertUser = try connection.prepare("INSERT OR IGNORE INTO user VALUES (?, ?)")
     hold = try connection.prepare("INSERT INTO waiting VALUES (NULL, ?, ?, ?)")
@@ -57,6 +60,20 @@ final class Ledger {
     try insert.run()
     if connection.changes > 0 { return true }
     return try self.post(appID, kind) == post
+  }
+
+  func reject(_ appID: String, _ kind: Kind) throws(DatabaseError) {
+    insertRejected.bind(1, appID)
+    insertRejected.bind(2, kind.rawValue)
+    try insertRejected.run()
+  }
+
+  /// Whether a post and a comment have the same id, even if one was rejected. It may read all ids.
+  func idsOverlap() throws(DatabaseError) -> Bool {
+    let overlap = ["post", "rejected"].map {
+      "EXISTS (SELECT 1 FROM \($0) a JOIN post b ON a.app_id = b.app_id AND b.kind = 1 - a.kind)"
+    }
+    return try connection.integer("SELECT " + overlap.joined(separator: " OR ")) == 1
   }
 
   func user(withHandle handle: String) throws(DatabaseError) -> String? {

@@ -8,18 +8,27 @@ enum Column: Int, CaseIterable {
     switch self {
     case .type: ["type", "event_type", "kind", "action"]
     case .id: ["id", "app_id", "uuid"]
-    case .user: ["user_id", "author_id", "account_id", "actor_id", "user", "author"]
+    case .user:
+      [
+        "user_id", "author_id", "account_id", "actor_id", "from_user_id", "blocker_id", "muter_id", "user", "author",
+        "post_author",
+      ]
     case .follower: ["follower_id", "follower"]
     case .post: ["post_id", "status_id", "tweet_id"]
     case .comment: ["comment_id"]
-    case .parent: ["parent_id", "in_reply_to_id", "reply_to_id", "in_reply_to", "reply_to"]
+    case .parent: ["parent_id", "in_reply_to_id", "in_reply_to_status_id", "reply_to_id", "in_reply_to", "reply_to"]
     case .target:
       [
-        "target_id", "followee_id", "followed_id", "following_id", "target_account_id", "target", "followee",
+        "target_id", "followee_id", "followed_id", "following_id", "target_account_id", "to_user_id", "blocked_id",
+        "muted_id", "target", "followee",
         "followed",
       ]
-    case .text: ["text", "content", "body", "message", "caption"]
-    case .time: ["created_at", "timestamp", "created", "posted_at", "published_at", "datetime", "time"]
+    case .text: ["full_text", "text", "content", "body", "message", "caption", "post_content"]
+    case .time:
+      [
+        "created_at", "timestamp", "created", "inserted_at", "posted_at", "published_at", "post_date", "datetime",
+        "time",
+      ]
     case .date: ["date"]
     case .name: ["name", "display_name", "full_name"]
     case .handle: ["handle", "username", "screen_name"]
@@ -28,19 +37,33 @@ enum Column: Int, CaseIterable {
     case .attachments: ["attachments"]
     case .visibility: ["visibility", "audience"]
     case .privacy: ["privacy"]
-    case .withdrawn: ["deleted_at", "is_deleted", "deleted", "is_private", "private", "protected", "is_draft", "draft"]
-    case .isPublic: ["is_public", "public", "is_published"]
-    case .state: ["status", "state"]
+    case .withdrawn:
+      [
+        "deleted_at", "discarded_at", "is_deleted", "deleted", "is_private", "private", "protected", "is_draft",
+        "draft",
+      ]
+    case .isPublic: ["is_public", "public", "is_published", "published"]
+    case .state: ["status", "state", "post_status"]
     }
   }
+}
 
-  private static let byName = Dictionary(
-    uniqueKeysWithValues: allCases.flatMap { column in
+/// Finds the column that a name in a file means. `Created At`, `createdAt` and `created_at` are the same name.
+public struct ColumnNames: Sendable {
+  private var byName = Dictionary(
+    uniqueKeysWithValues: Column.allCases.flatMap { column in
       column.names.enumerated().map { (plain($1), (column: column, rank: $0)) }
     })
 
-  /// `Created At`, `createdAt` and `created_at` are the same name.
-  static func named(_ name: String) -> (column: Column, rank: Int)? { byName[plain(name)] }
+  public init() {}
+
+  subscript(name: String) -> (column: Column, rank: Int)? { byName[Self.plain(name)] }
+
+  /// Lets an app's own name mean what a usual one means. False if that is no usual name.
+  public mutating func add(_ own: String, meaning usual: String) -> Bool {
+    byName[Self.plain(own)] = Self()[usual]
+    return self[own] != nil
+  }
 
   private static func plain(_ name: String) -> String { name.lowercased().filter { $0.isLetter || $0.isNumber } }
 }
@@ -85,7 +108,8 @@ struct Row: Equatable {
   }
 
   private static let hiddenStates: Set = [
-    "draft", "scheduled", "pending", "private", "hidden", "deleted", "removed", "trash", "spam", "suspended", "banned",
+    "draft", "auto-draft", "future", "scheduled", "pending", "private", "hidden", "deleted", "removed", "trash", "spam",
+    "suspended", "banned",
   ]
 
   /// MySQL has a date of zeros for “never”.

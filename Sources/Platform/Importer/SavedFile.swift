@@ -10,12 +10,15 @@ struct SavedFile {
   /// So many bytes are enough to recognize the format.
   private static let sampleBytes = 4096
 
+  private let names: ColumnNames
   private var encoding: Encoding?
   private var splitter: (any RowSplitter)?
   /// Bytes that are not decoded yet, and text that is not split yet.
   private var raw: [UInt8] = []
   private var text: [UInt8] = []
   private var wasReturn = false
+
+  init(_ names: ColumnNames) { self.names = names }
 
   var notes: [String] { splitter?.notes ?? [] }
 
@@ -27,7 +30,7 @@ struct SavedFile {
       encoding = try Self.encoding(of: raw)
     }
     append(decoded())
-    if splitter == nil { splitter = JSONRows(ifItFits: text) ?? CSVRows() as any RowSplitter }
+    if splitter == nil { splitter = JSONRows(ifItFits: text, names) ?? CSVRows(names) as any RowSplitter }
     let used = try text.withUnsafeBufferPointer { bytes throws(Mistake) in
       try splitter?.split(bytes, isEnd: piece.isEmpty, take)
     }

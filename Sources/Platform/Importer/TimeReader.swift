@@ -29,6 +29,12 @@ struct TimeReader {
     "mon", "tue", "wed", "thu", "fri", "sat", "sun", "t", "at", "st", "nd", "rd", "th",
   ]
 
+  /// Hours from UTC. Names with several meanings, such as CST and IST, are missing.
+  private static let zones: [String: Int64] = [
+    "z": 0, "utc": 0, "gmt": 0, "est": -5, "edt": -4, "mst": -7, "mdt": -6, "pst": -8, "pdt": -7, "cet": 1, "cest": 2,
+    "eet": 2, "eest": 3, "jst": 9, "kst": 9,
+  ]
+
   private let local: ZoneCalendar
   private let utc: ZoneCalendar
   private var order: DateOrder?
@@ -46,6 +52,17 @@ struct TimeReader {
 
   /// Unix milliseconds.
   mutating func milliseconds(_ text: String) throws(Fault) -> Int64 {
+    do throws(Fault) { return try read(text) } catch {
+      guard error == .unreadable else { throw error }
+    }
+    // Oracle writes `02.30.00.000000 PM`, and Django `2 p.m.` and `noon`.
+    let usual = text.replacing(/\b(midnight|noon)$/) { $0.1 == "noon" ? "12:00" : "0:00" }
+      .replacing(/(\d,? \d\d?)\.(\d\d)\.(\d\d)/) { "\($0.1):\($0.2):\($0.3)" }
+      .replacing(/(\s\d\d?)\s?([apAP]\.?[mM])/) { "\($0.1):00 \($0.2)" }
+    return try read(usual)
+  }
+
+  private mutating func read(_ text: String) throws(Fault) -> Int64 {
     // JavaScript and Java add the name of the zone in brackets.
     let end = text.utf8.dropFirst().firstIndex { $0 == UInt8(ascii: "(") || $0 == UInt8(ascii: "[") } ?? text.endIndex
     var tokens = try Self.tokens(Self.inASCII(String(text[..<end])))
@@ -217,7 +234,10 @@ struct TimeReader {
     }
     rest = rest.drop { $0 == .sign(UInt8(ascii: ":")) }
     if half("p") { hour = hour % 12 + 12 } else if half("a") { hour %= 12 }
-    var offset: Int64? = word("z") || word("utc") || word("gmt") ? 0 : nil
+    var offset: Int64?
+    if case .word(let name) = rest.first, let hours = zones[name] {
+      (offset, rest) = (hours * 3_600_000, rest.dropFirst())
+    }
     let direction: Int64 = rest.first == .sign(UInt8(ascii: "-")) ? -1 : 1
     if let (value, digits) = number(after: "+") ?? number(after: "-") {
       let (hours, minutes) = digits > 2 ? (value / 100, value % 100) : (value, number(after: ":")?.value ?? 0)

@@ -18,6 +18,9 @@ enum ImportCommand {
     "dates", ["auto"] + DateOrder.allCases.map(\.rawValue), default: "auto",
     help: "Whether 03/04/2021 has the day or the month first; auto: as the file's other dates show")
   private static let zone = Option.text("time-zone", "ZONE", default: "UTC", help: "The zone of times that name none")
+  private static let column = Option.repeated(
+    "column", "THEIRS=OURS", kind: .keyValue,
+    help: "What a column or field with another name means, as in poster=user_id")
   private static let noWait = Option.flag(
     "no-wait", help: "Write at full speed, and end before the events are searchable")
 
@@ -38,7 +41,7 @@ enum ImportCommand {
       """,
     positionals: [Positional("FILE", help: "JSON lines or CSV; - for standard input", kind: .path, repeats: true)],
     options: [
-      type.spec, dates.spec, zone.spec, noWait.spec, SharedOptions.bootstrapServers.spec,
+      type.spec, column.spec, dates.spec, zone.spec, noWait.spec, SharedOptions.bootstrapServers.spec,
       SharedOptions.output.spec,
     ] + SharedOptions.platform,
     examples: [
@@ -97,6 +100,13 @@ enum ImportCommand {
     options.zone = arguments[zone]
     guard options.type != nil || arguments[type].isEmpty else {
       throw UsageError("--type must be user, post, comment, like, follow, share, mute or block", path: arguments.path)
+    }
+    for pair in arguments[column] {
+      let names = pair.split(separator: "=", maxSplits: 1).map(String.init)
+      guard names.count == 2, options.names.add(names[0], meaning: names[1]) else {
+        throw UsageError(
+          "--column \(pair): after = must stand one of the fields that --help lists", path: arguments.path)
+      }
     }
     return options
   }

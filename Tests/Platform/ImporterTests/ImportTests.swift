@@ -52,7 +52,7 @@ private let clean = """
   let text = #""Café, \"bon\"\nappétit""#
   let objects = [
     #"{"id":1,"user":{"a":1},"userId":"ada","content":\#(text),"createdAt":1614953045}"#,
-    #"{"id":"2","user_id":7,"text":"second","created_at":1616630400000,"deleted_at":null}"#,
+    #"{"_id":{"$oid":"2"},"user_id":7,"text":"second","created_at":{"$date":1616630400000},"deleted_at":null}"#,
   ]
   let texts = [
     "\u{feff}" + clean.replacing("\n", with: "\r\n"), clean.replacing("\n", with: "\r"),
@@ -96,6 +96,7 @@ private let clean = """
   "2021-03-05 15:04:05 +0100 CET", "2021-03-05T15:04:05+01:00[Europe/Berlin]", "March 5, 2021, 2:04:05\u{202f}p.m.",
   "2021年3月5日 14時04分05秒", "2021년 3월 5일 오후 2시 4분 5초", "637505498450000000", "2021-03-05T09:04:05−05:00",
   "05.03.21 - 14:04:05", "2021-03-05 14:04:05 (UTC)", "[2021-03-05 14:04:05]", "05.03.2021 г. 14:04:05",
+  "Fri, 05 Mar 2021 09:04:05 EST", "Fri Mar  5 15:04:05 CET 2021", "05-MAR-21 02.04.05.000000 PM",
 ])
 func spellingsOfATimeAreRead(_ text: String) throws {
   var reader = try #require(TimeReader(zone: "UTC", order: nil))
@@ -103,7 +104,7 @@ func spellingsOfATimeAreRead(_ text: String) throws {
 }
 
 @Test(arguments: [
-  "2021-02-30", "yesterday", "2021-03-05 25:00", "2021-03-05 14:04 CET", "1.6E+09", "13/13/2021", "2021",
+  "2021-02-30", "yesterday", "2021-03-05 25:00", "2021-03-05 14:04 CST", "1.6E+09", "13/13/2021", "2021",
   "9" + String(repeating: "9", count: 30), "21年3月5日 14時04分", "2021-03-05 02:04:05 +01:00 PM",
   "2021/3/5 晚上8:04", "2021-03-05 15:04 МСК",
   "2021-03-05 15:04:05 (PST)", "2021/3/5(金) 15:04", "2021-03-05+01:00", "5 marraskuuta 2021",
@@ -111,6 +112,13 @@ func spellingsOfATimeAreRead(_ text: String) throws {
 func otherTextsAreNoTimes(_ text: String) throws {
   var reader = try #require(TimeReader(zone: "UTC", order: nil))
   #expect(throws: TimeReader.Fault.unreadable) { try reader.milliseconds(text) }
+}
+
+@Test(arguments: [("2 p.m.", 14), ("noon", 12), ("midnight", 0)]) func aFullHourNeedsNoMinutes(
+  _ text: String, _ hour: Int64
+) throws {
+  var reader = try #require(TimeReader(zone: "UTC", order: nil))
+  #expect(try reader.milliseconds("March 5, 2021, " + text) == 1_614_902_400_000 + hour * 3_600_000)
 }
 
 @Test func datesAreNotGuessed() throws {
@@ -143,6 +151,24 @@ func otherTextsAreNoTimes(_ text: String) throws {
   #expect(bench.notes == ["users.csv: these fields are not imported: “email”"])
   #expect(try bench.run(files) == events)
   #expect(try bench.run(#"{"type":"like","user_id":5,"post_id":1}"#, as: "-").map(\.about) == [post.postID])
+}
+
+@Test func reactionsToAMissingPostReachACommentOnlyIfBothHaveTheSameSeriesOfIDs() throws {
+  func likes(posts: String) throws -> Int {
+    let files = [
+      ("posts.csv", "id,user_id,text,created_at\n1,7,a,2021-04-01\n" + posts),
+      ("comments.csv", "id,post_id,user_id,text,created_at\n2,1,8,b,2021-04-02"), ("likes.csv", "user_id,post_id\n9,2"),
+    ]
+    return try Bench().run(files.map { ($0, Array($1.utf8)) }).count { $0.type == .like }
+  }
+  #expect(try likes(posts: "") == 1 && likes(posts: "2,7,rejected,never") == 0)
+}
+
+@Test func otherNamesOfColumnsCanBeExplained() throws {
+  let bench = Bench()
+  let areKnown = [("Poster", "user_id"), ("blurb", "text"), ("x", "y")].map { bench.options.names.add($0, meaning: $1) }
+  #expect(areKnown == [true, true, false])
+  #expect(try bench.run(clean.replacing("user_id,text", with: "poster,blurb")) == Bench().run(clean))
 }
 
 @Test func eachRejectedLineIsNamedWithItsReason() throws {
@@ -218,7 +244,7 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
 
 @Test(arguments: [
   ("privacy", "friends", "Everyone"), ("privacy", "1", "0"), ("protected", "Y", "N"), ("is_public", "f", "t"),
-  ("status", "draft", "published"),
+  ("status", "draft", "published"), ("published", "false", "true"),
   ("deleted_at", "2021-04-02", "0000-00-00 00:00:00"),
 ])
 func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: String) throws {
