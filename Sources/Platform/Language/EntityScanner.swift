@@ -125,9 +125,10 @@ struct EntityScanner {
       return scheme > 0 && (scalar.isLetter || scalar.isMark) && !scalar.isUnspaced
     }
     while hostEnd > start + scheme, text[hostEnd - 1] == "." { hostEnd -= 1 }
-    guard hostEnd > start + scheme, self[hostEnd] != "@", scheme > 0 || isDomain(start..<hostEnd) else { return nil }
+    guard hostEnd > start + scheme, self[hostEnd] != "@" else { return nil }
     var end = hostEnd
     if self[end] == ":", self[end + 1].digit != nil { end = self.end(from: end + 1) { $0.digit != nil } }
+    guard scheme > 0 || isDomain(start..<hostEnd, hasPath: self[end] == "/") else { return nil }
     return self[end].isOne(of: "/?#") ? endOfPath(from: end) : end
   }
 
@@ -136,17 +137,23 @@ struct EntityScanner {
     text[start] == ":" && has("://", at: start) ? max(start + 1, endOfPath(from: start)) : nil
   }
 
-  private func isDomain(_ host: Range<Int>) -> Bool {
+  private func isDomain(_ host: Range<Int>, hasPath: Bool) -> Bool {
     guard let dot = text[host].lastIndex(of: "."), host.upperBound - dot > 2 else { return false }
     if has("www.", at: host.lowerBound), dot > host.lowerBound + 3 { return true }
-    return self[host.upperBound] == "/" && text[dot + 1..<host.upperBound].allSatisfy(\.isLetter)
+    return hasPath && text[dot + 1..<host.upperBound].allSatisfy(\.isLetter)
   }
 
   /// The punctuation of the sentence around a link is not part of it.
   private func endOfPath(from start: Int) -> Int {
     func joins(_ scalar: Unicode.Scalar) -> Bool { ["・", "·", "–", "\u{200c}"].contains(scalar) }
-    var depth = 0
+    var (depth, previous, isUnspaced) = (0, self[start - 1], false)
     var end = end(from: start) { scalar in
+      defer { previous = scalar }
+      if !scalar.isASCII, scalar.isLetter, scalar.isUnspaced, !isUnspaced {
+        // A sentence without spaces goes on right after a link. A path in its script begins after a sign.
+        if previous.isASCIIAlphanumeric { return false }
+        isUnspaced = true
+      }
       guard scalar.isASCII else { return scalar.isLetter || scalar.isMark || scalar.isNumeral || joins(scalar) }
       if scalar == "(" || scalar == "[" { depth += 1 }
       if scalar == ")" || scalar == "]" { depth -= 1 }

@@ -3,9 +3,9 @@ import ICU
 /// Gives all spellings that readers take for the same word one form.
 public enum Spelling {
   /// Changes with the rules of this module and with ICU. Stored terms of another version must be made again.
-  public static let version = "2, ICU \(UnicodeLibrary.version)"
+  public static let version = "3, ICU \(UnicodeLibrary.version)"
   /// The same as a number that grows with each major version.
-  public static let rank = 2000 + (Int64(UnicodeLibrary.version.prefix { $0 != "." }) ?? 0)
+  public static let rank = 3000 + (Int64(UnicodeLibrary.version.prefix { $0 != "." }) ?? 0)
 
   /// The text without case, width, invisible characters and optional accents. Marks that make another word stay: the
   /// vowel signs and tones of Indic scripts and Thai, and the voicing marks of kana.

@@ -40,6 +40,8 @@ func mentionsAreNotAddresses(_ text: String, _ handles: [String]) { #expect(foun
     ("これhttps://example.orgです。https://example.org/茶。次", ["https://example.org", "https://example.org/茶"]),
     ("www.example.org, example.org/x but not file.txt, 1.5/2 or and/or", ["www.example.org", "example.org/x"]),
     (#"https://example.org/"onclick="x <https://example.org/a>"#, ["https://example.org/", "https://example.org/a"]),
+    ("詳細はhttps://example.org/a/1をご覧 https://example.org/a에서", ["https://example.org/a/1", "https://example.org/a"]),
+    ("example.org:8080/#top at 10:30/11:00", ["example.org:8080/#top"]),
     ("javascript:alert(1) data:text/html,x https:// ada@www.example.org", []),
   ] as [(String, [String])])
 func linksEndBeforeThePunctuationOfTheirSentence(_ text: String, _ links: [String]) {
