@@ -65,20 +65,31 @@ def token(key=SECRET, header=None, **changes):
 
 @pytest.fixture(scope="module")
 def keys(scratch):
-    names = {"rsa": "RS256", "ec": "ES256", "rsa-in-set": "RS256", "ec-in-set": "ES256", "next": "ES256"}
+    names = {
+        "rsa": "RS256",
+        "ec": "ES256",
+        "rsa-in-set": "RS256",
+        "ec-in-set": "ES256",
+        "next": "ES256",
+        "firebase": "ES256",
+    }
     return {name: Key(scratch / name, algorithm) for name, algorithm in names.items()}
 
 
 @pytest.fixture(scope="module")
 def gateway(cluster, scratch, port, keys):
     (scratch / "secret").write_bytes(SECRET + b"\r\n")
-    certificate = openssl("req", "-x509", "-key", keys["ec"].path, "-subj", "/CN=login")
+    certificate, other = (
+        openssl("req", "-x509", "-key", keys[name].path, "-subj", "/CN=a") for name in ("ec", "firebase")
+    )
     (scratch / "keys.pem").write_bytes(b"\xef\xbb\xbf" + keys["rsa"].pem.replace(b"\n", b"\r\n") + certificate)
     foreign = {"kty": "OKP", "crv": "Ed25519", "x": "AA"}
     (scratch / "jwks.json").write_text(
         json.dumps({"keys": [foreign, keys["rsa-in-set"].web_key(), keys["ec-in-set"].web_key()]})
     )
-    files = ["--jwt-secret", scratch / "secret", "--jwt-key", scratch / "keys.pem", "--jwt-key", scratch / "jwks.json"]
+    (scratch / "firebase.json").write_text(json.dumps({"firebase": other.decode()}))
+    files = ["--jwt-secret", scratch / "secret"]
+    files += [word for name in ("keys.pem", "jwks.json", "firebase.json") for word in ("--jwt-key", scratch / name)]
     gateway = Gateway(cluster.bootstrap, scratch, port + 80, "--create-topics", *files, *RULES)
     yield gateway
     assert gateway.end() == 0
@@ -88,7 +99,7 @@ def status(gateway, text, user=CLAIMS["sub"]):
     return gateway.ask("POST", "/v1/events", json.dumps(post(user, "hello")), {"Authorization": f"Bearer {text}"})[0]
 
 
-@pytest.mark.parametrize("name", [None, "rsa", "ec", "rsa-in-set", "ec-in-set"])
+@pytest.mark.parametrize("name", [None, "rsa", "ec", "rsa-in-set", "ec-in-set", "firebase"])
 def test_a_jwt_is_valid_for_its_user_only(gateway, keys, name):
     text = token(keys.get(name, SECRET), aud=["other", "social"])
     assert (status(gateway, text), status(gateway, text, "bob")) == (200, 403)

@@ -94,7 +94,8 @@ public struct UsageError: Error, Sendable, Equatable, CustomStringConvertible {
   public var path: [String]
 
   public init(_ description: String, path: [String] = []) {
-    self.description = description
+    // A quoted argument may be an address with a password.
+    self.description = description.replacing(/(“[^”]*:\/\/)[^”]*@/) { $0.1 + "…@" }
     self.path = path
   }
 }

@@ -49,7 +49,7 @@ struct LoginKey: Sendable {
     return LoginKey(material: .secret(secret))
   }
 
-  /// The keys in a file with PEM blocks, a JSON Web Key, or a set of them (JWKS, RFC 7517).
+  /// The keys in a file with PEM blocks, also inside JSON as with Firebase, a JSON Web Key, or a set of them (JWKS, RFC 7517).
   static func keys(in saved: [UInt8]) throws(Mistake) -> [LoginKey] {
     let text = String(savedText: saved)
     if text.contains("PRIVATE KEY-----") {
@@ -59,7 +59,7 @@ struct LoginKey: Sendable {
     if text.trimmedAsInJava.hasPrefix("{") {
       let json: JSON
       do throws(JSONError) { json = try JSON(parsing: text) } catch { throw Mistake(reason: "\(error)") }
-      keys = (json["keys"]?.array ?? [json]).compactMap(webKey)
+      keys += (json["keys"]?.array ?? [json]).compactMap(webKey)
     }
     guard keys.isEmpty else { return keys }
     throw Mistake(
