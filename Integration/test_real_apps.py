@@ -126,12 +126,13 @@ def test_an_offline_phone_catches_up(app):
     assert seen.count("on the plane") == 1
 
 
-def test_a_stream_from_a_region_with_more_records_gets_a_gap_and_goes_on(app):
+@pytest.mark.parametrize("other", ["{}00", "{}.0"], ids=["more records", "more partitions"])
+def test_a_stream_from_another_log_gets_a_gap_and_goes_on(app, other):
     stream = Stream(app, "/v1/stream?user=23")
     app.send("post", 23, text="before")
     stream.next()
     stream.close()
-    ahead = re.sub(r"\d+", lambda number: str(int(number[0]) + 500), stream.id)
+    ahead = re.sub(r"\d+", lambda number: other.format(int(number[0]) + 5), stream.id)
     stream = Stream(app, "/v1/stream?user=23", ahead)
     assert stream.next()[0] == "gap"
     app.send("post", 23, text="after")
@@ -258,12 +259,13 @@ def test_a_private_users_posts_stay_out_in_any_order_of_files(app, tmp_path):
     assert app.texts("users", "shy", "posts") == []
 
 
-def test_a_deletion_by_an_imported_id_can_be_retried(app):
+def test_events_about_a_deleted_posts_imported_id_can_be_retried(app):
     app.read("posts", app.send("post", 55, text="regretted", imported=True, app_id="old-55"))
     deletion = {"id": new_id(), "type": "delete", "user_id": 55, "post_id": "old-55"}
+    like = {**deletion, "id": new_id(), "type": "like"}
     for _ in range(2):
-        app.note([app.post(deletion)])
-        assert app.texts("users", 55, "posts") == []
+        app.note(app.post(like, deletion))
+        assert app.texts("users", 55, "posts") == [] and app.read("posts", "old-55", status=404)
     assert app.post({**deletion, "id": new_id(), "post_id": "mistyped"}, status=400)["error"]["field"] == "post_id"
 
 

@@ -22,7 +22,7 @@ extension Question {
       try out.page(reader.posts(of: user, as: viewer, limit: limit, before: before))
     case .post(let reference, let before, let viewer):
       guard let (post, comments) = try reader.thread(reference, as: viewer, limit: limit, before: before) else {
-        return Answer(refusal: Self.missing(reference))
+        return Answer(refusal: try Self.missing(reference, reader))
       }
       try out.thread(post, comments)
     case .profile(let user, let viewer):
@@ -46,9 +46,11 @@ extension Question {
     return Answer(members: out.json.bytes)
   }
 
-  private static func missing(_ reference: PostReference) -> Refusal {
+  private static func missing(_ reference: PostReference, _ reader: SocialReader) throws(DatabaseError) -> Refusal {
     // Programs expect 400 for a text that is no post's id. Most apps' ids are numbers or UUIDs.
-    guard case .app(let text) = reference, !text.allSatisfy(\.isNumber), text.utf8.count != 36 else {
+    guard case .app(let text) = reference, !text.allSatisfy(\.isNumber), text.utf8.count != 36,
+      try reader.originals([reference]).isEmpty
+    else {
       return Refusal(404, "not_found", "there is no such post, or it was deleted")
     }
     return .invalid("post", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post")

@@ -13,7 +13,7 @@ struct AnswerWriter {
   private let reader: SocialReader
   private let viewer: UserID?
   /// The users whom the mentions of the answer mean.
-  private var mentioned: [String: UserID] = [:]
+  private var mentioned: [Mention: UserID] = [:]
 
   init(_ reader: SocialReader, viewer: UserID?) {
     self.reader = reader
@@ -40,7 +40,10 @@ struct AnswerWriter {
   private mutating func introduce(_ posts: [ShownPost]) throws(DatabaseError) -> [[Entity]] {
     let entities = posts.map { Entity.all(in: $0.text) }
     let users = posts.flatMap { [$0.post.author, $0.sharedBy, $0.about?.author].compactMap(\.self) }
-    try profiles(of: users, mentions: entities.joined().filter { $0.kind == .mention }.map(\.text))
+    let mentions = zip(posts, entities).flatMap { post, all in
+      all.filter { $0.kind == .mention }.map { Mention($0, in: post) }
+    }
+    try profiles(of: users, mentions: mentions)
     return entities
   }
 
@@ -58,7 +61,7 @@ struct AnswerWriter {
     json.member("time", post.post.id.milliseconds)
     json.member("text", post.text)
     json.name("entities")
-    json.list(entities) { [mentioned] in Self.write($1, mentioned, to: &$0) }
+    json.list(entities) { [mentioned] in Self.write($1, mentioned[Mention($1, in: post)], to: &$0) }
     json.member("likes", post.likes)
     json.member("comments", post.comments)
     json.member("shares", post.shares)
@@ -77,20 +80,20 @@ struct AnswerWriter {
     json.close("}")
   }
 
-  private static func write(_ entity: Entity, _ mentioned: [String: UserID], to json: inout JSONWriter) {
+  private static func write(_ entity: Entity, _ mentioned: UserID?, to json: inout JSONWriter) {
     json.open("{")
     json.member("type", entity.kind.rawValue)
     json.member("start", entity.place.lowerBound)
     json.member("end", entity.place.upperBound)
     json.member("text", entity.text)
     if entity.kind == .link { json.member("url", entity.address) }
-    if entity.kind == .mention { json.member("user_id", mentioned[entity.text]) }
+    if entity.kind == .mention { json.member("user_id", mentioned) }
     json.close("}")
   }
 
   // MARK: - People
 
-  private mutating func profiles(of users: [UserID], mentions: [String] = []) throws(DatabaseError) {
+  private mutating func profiles(of users: [UserID], mentions: [Mention] = []) throws(DatabaseError) {
     let found = try reader.people(
       Set(users.prefix(Self.maximumProfiles)), mentions: Set(mentions.prefix(Self.maximumProfiles)), as: viewer)
     mentioned = found.mentioned

@@ -20,8 +20,6 @@ struct Batch {
   /// The posts that must be looked up, by the number of their entry: an event may name a share instead of its post, and a
   /// `post_id` that has not our form may be that of an imported post.
   private(set) var references: [Int: PostReference] = [:]
-  /// Those of these entries that delete an imported post.
-  private(set) var deletions: [Int: (id: EventID, user: UserID)] = [:]
   /// The users whose events were refused because they have deleted their accounts.
   private(set) var gone: Set<UserID> = []
 
@@ -50,7 +48,6 @@ struct Batch {
           let reference = Event.postReference(in: bytes).map { PostReference($0.text) }
           guard case .app = reference else { break }
           references[entries.count] = reference
-          deletions[entries.count] = Event.deletion(in: bytes)
         case .failure(let refusal) where refusal.code == "account_deleted":
           if let event = try? Event(json: bytes, withoutID: newID) { gone.insert(event.user) }
         default: break
@@ -68,15 +65,10 @@ struct Batch {
   }
 
   /// Makes the events name these posts instead, and checks them again.
-  ///
-  /// A deletion that was `applied` has removed its post's imported id. Its retry names a post that nobody has instead,
-  /// and consumers skip it like every retry.
-  mutating func resolve(_ originals: [PostReference: PostID], applied: Set<EventID>, _ check: EventCheck) {
+  mutating func resolve(_ originals: [PostReference: PostID], _ check: EventCheck) {
     var originals = originals
     for (number, reference) in references.sorted(by: { $0.key < $1.key }) {
-      if let (id, user) = deletions[number], applied.contains(id) {
-        rewrite(number, about: PostID(author: user, id: EventID(atLeast: 0)), check)
-      } else if let original = originals[reference] {
+      if let original = originals[reference] {
         if reference != .id(original) { rewrite(number, about: original, check) }
       } else if case .app = reference, case .failure(let refusal) = entries[number].result, refusal.status == 400 {
         entries[number].result = .failure(Self.noSuchPost)
@@ -89,7 +81,7 @@ struct Batch {
   }
 
   private static let noSuchPost = Refusal.invalid(
-    "post_id", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post that still exists")
+    "post_id", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post")
 
   private mutating func rewrite(_ number: Int, about post: PostID, _ check: EventCheck) {
     var value = Array(body[entries[number].range])

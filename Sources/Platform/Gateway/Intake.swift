@@ -129,10 +129,10 @@ final class Intake {
   /// Looks up the posts that the events name, if that is needed, and accepts them.
   private func resolve(_ batch: Batch, from caller: Caller, began: Instant, _ responder: HTTPResponder) {
     guard !batch.references.isEmpty else { return accept(batch, began: began, responder) }
-    facts.findOriginals(Set(batch.references.values), events: batch.deletions.values.map(\.id)) { [self] originals, applied in
+    facts.findOriginals(Set(batch.references.values)) { [self] originals, areWhole in
       var batch = batch
-      if applied == nil { batch.putOffImportedPosts() }
-      batch.resolve(originals, applied: applied ?? [], check(caller, at: batch.timestamp))
+      if !areWhole { batch.putOffImportedPosts() }
+      batch.resolve(originals, check(caller, at: batch.timestamp))
       accept(batch, began: began, responder)
     }
   }

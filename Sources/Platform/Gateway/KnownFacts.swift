@@ -89,20 +89,16 @@ final class KnownFacts: @unchecked Sendable {
     shares.insert(share)
   }
 
-  /// Finds the posts that references stand for. `done` also learns which of the events were already applied,
-  /// which is nil if the results cannot be read.
-  func findOriginals(
-    _ references: Set<PostReference>, events: [EventID],
-    then done: @escaping ([PostReference: PostID], _ applied: Set<EventID>?) -> Void
-  ) {
+  /// Finds the posts that references stand for. `done` also learns whether the results could be read.
+  func findOriginals(_ references: Set<PostReference>, then done: @escaping ([PostReference: PostID], Bool) -> Void) {
     loop.offload { [reader] in
-      try? (originals: reader.originals(references), applied: reader.applied(events))
+      try? reader.originals(references)
     } then: { [self] found in
-      var originals = found?.originals ?? [:]
+      var originals = found ?? [:]
       for case .id(let id) in references {
         if let post = shared[id] ?? sharedBefore[id] { originals[.id(id)] = post }
       }
-      done(originals, found?.applied)
+      done(originals, found != nil)
     }
   }
 }

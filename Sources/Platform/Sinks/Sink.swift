@@ -23,7 +23,7 @@ public enum Sink: String, CaseIterable, Sendable {
   }
 
   /// Increase this when a schema or the meaning of a table changes, and extend `Migration`.
-  var version: Int64 { 3 }
+  var version: Int64 { 4 }
 
   /// The two search indexes have no statement in common, so the store brings its own.
   func tables(_ prepare: Prepare, search: () throws(DatabaseError) -> any SearchTables) throws(DatabaseError)
@@ -48,8 +48,8 @@ public enum Sink: String, CaseIterable, Sendable {
     switch event.action {
     case .deleteAccount: true
     case .delete: self != .recommendations
-    case .post, .edit: self == .timeline || self == .searchIndex || reacts(to: event)
-    case .comment: self != .notifications && self != .analytics || reacts(to: event)
+    case .post, .edit: self != .recommendations && self != .analytics || reacts(to: event)
+    case .comment: self != .analytics || reacts(to: event)
     case .share, .like, .follow: self == .timeline || self == .recommendations || reacts(to: event)
     case .unlike, .unfollow, .unshare: self == .timeline || self == .notifications || reacts(to: event)
     case .mute, .unmute, .block, .unblock, .profile: self == .timeline || self == .analytics && !event.isImported

@@ -49,12 +49,4 @@ extension Event {
     else { return nil }
     return (text, place)
   }
-
-  /// The id and the user of a `delete`, whatever its `post_id` is. Nil for other values.
-  public static func deletion(in bytes: UnsafeBufferPointer<UInt8>) -> (id: EventID, user: UserID)? {
-    guard let members = try? EventMembers(bytes), (try? members.type()) == .delete, let id = try? members.eventID(),
-      let user = try? members.user(.userID)
-    else { return nil }
-    return (id, user)
-  }
 }

@@ -37,33 +37,46 @@ extension Expected {
         + "\(edited.map { "\($0)" } ?? "NULL")|\(attachments ?? "NULL")|\(event.appID ?? "NULL")"
     }
     let counted = bonds.keys.filter { [1, 2, 5].contains($0.kind) }.map { "\($0.target)|\($0.kind)" }
+    var imported: [String: String] = [:]
+    for event in living where ["post", "comment"].contains(event.type) && imported[event.post] == nil {
+      guard event.offset < outcomes.amendments[event.post]?.deletion ?? .min else { continue }
+      imported[event.post] = event.appID.map { "\(event.user)|\(event.id)|\(event.type == "post" ? 1 : 2)|\($0)" } ?? ""
+    }
+    let (profiles, handles) = profiles
     return [
-      "post": Set(rows), "profile": profiles,
+      "post": Set(rows), "profile": profiles, "former": handles, "erased": Set(imported.values).subtracting([""]),
       "bond": Set(bonds.filter { $0.key.kind != 5 }.map { "\($0.user)|\($0.kind)|\($0.target)|\($1.id)|\($1.stamp)" }),
       "tally": Self.counted(counted + posts.filter { $0.type == "comment" }.map { "\($0.about)|4" }),
     ]
   }
 
-  private var profiles: Set<String> {
-    var parts: [[UInt8]: (row: String, stamp: Int64, key: String?, since: Int64)] = [:]
-    for event in living {
-      for (part, value) in event.profile {
+  private var profiles: (Set<String>, formerHandles: Set<String>) {
+    var parts: [[UInt8]: (row: String?, stamp: Int64, key: String?, since: Int64, value: String)] = [:]
+    var former: [String: String] = [:]
+    for event in events {
+      let isLast = event.type == "account_deleted"
+      for (part, value) in isLast ? ["handle": ""] : event.profile {
         let name = Array("\(event.user)|\(part)".utf8)
-        guard parts[name]?.stamp ?? .min <= event.stamp else { continue }
+        guard isLast || parts[name]?.stamp ?? .min <= event.stamp else { continue }
         let key = part == "handle" && !value.isEmpty ? grammar.key(value) : nil
+        if let old = parts[name], let was = old.key, was != key ?? "" {
+          let until = event.isImported ? event.stamp : event.arrival
+          former.merge(["\(event.user)|\(was)|\(until)": "\(old.since)|\(old.value)"]) { first, _ in first }
+        }
         let since = parts[name].flatMap { $0.key == key ? $0.since : nil } ?? event.arrival
         let claim = key.map { "\($0)|\(since)" } ?? "NULL|NULL"
-        parts[name] = ("\(event.user)|\(part)|\(value)|\(event.stamp)|\(claim)", event.stamp, key, since)
+        let row = gone.contains(event.user) ? nil : "\(event.user)|\(part)|\(value)|\(event.stamp)|\(claim)"
+        parts[name] = (row, event.stamp, key, since, value)
       }
     }
-    return Set(parts.values.map(\.row))
+    return (Set(parts.values.compactMap(\.row)), Set(former.map { "\($0)|\($1)" }))
   }
 
   func notifications(_ outcomes: Outcomes) -> [String: Set<String>] {
     let kinds = ["like": 1, "comment": 2, "share": 3, "follow": 4]
     var told: Set<String> = []
     var groups: [String: (people: Set<CheckedUser>, newest: String)] = [:]
-    for event in living where event.other != event.user && outcomes.lasts(event) {
+    for event in living where event.other != event.user && !event.isImported && outcomes.lasts(event) {
       guard let kind = kinds[event.type] else { continue }
       let slot = event.time / 43_200_000
       told.insert("\(event.user)|\(kind)|\(event.target)|\(event.id)|\(event.other)|\(slot)|\(event.stamp)")
@@ -77,7 +90,8 @@ extension Expected {
       var since: [String: String] = [:]
       for version in versions {
         let keys = grammar.mentions(version.text).prefix(20)
-        since = Dictionary(uniqueKeysWithValues: keys.map { ($0, since[$0] ?? version.id) })
+        let id = version.isImported ? "00000000000070008000000000000000" : version.id
+        since = Dictionary(uniqueKeysWithValues: keys.map { ($0, since[$0] ?? id) })
       }
       mentions.formUnion(since.map { "\(versions[0].user)|\(post.suffix(32))|\($0.key)|\($0.value)" })
     }

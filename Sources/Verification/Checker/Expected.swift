@@ -79,7 +79,7 @@ public struct Expected {
   ]
   /// The same for imported events, where this differs.
   private static let usedOfThePast: [String: Set<String>] = [
-    "notifications": ["delete", "unlike", "unshare", "unfollow"], "analytics": ["delete"],
+    "notifications": ["post", "comment", "edit", "delete", "unlike", "unshare", "unfollow"], "analytics": ["delete"],
   ]
 
   /// The same log without the events that a sink ignores: types that it does not use, second events with the same id,

@@ -181,6 +181,19 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
     #expect(!takes(9, .unblock, 7, at: 6) && takes(9, .like, 7))
   }
 
+  @Test func mentionsOfAFormerHandleEnd() {
+    var filter = StreamFilter()
+    (filter.home, filter.viewer) = (7, 7)
+    (filter.relations.mentionKeys, filter.relations.mentionTexts) = (["7", "ada"], ["ada"])
+    func takes(_ user: UserID, _ type: EventType, _ name: String) -> Bool {
+      var entry = entry(0, 1, user: user, type, other: 0)
+      (entry.mentions, entry.mentionTexts) = ([name], [name])
+      return filter.takes(entry)
+    }
+    #expect(takes(8, .post, "ada") && takes(7, .profile, "grace"))
+    #expect(!takes(8, .post, "ada") && takes(8, .post, "grace") && takes(8, .post, "7"))
+  }
+
   /// Line breaks in a record cannot end the event's line.
   @Test func recordsBecomeOneLine() {
     let name = PartitionName(.userActions, 1)

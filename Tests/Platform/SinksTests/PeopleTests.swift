@@ -70,7 +70,8 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   let first = try world.inbox(1)
   try world.add(4, .edit(post, text: "Hello @ada and @grace"))
   #expect(try world.inbox(1) == first && world.inbox(user("grace")).map(\.names) == [[4]])
-  #expect(try world.reader.people([], mentions: ["ADA", "grace"]).mentioned == ["ADA": 1, "grace": user("grace")])
+  let meant = [Mention("ADA"): 1, Mention("grace"): user("grace")]
+  #expect(try world.reader.people([], mentions: Set(meant.keys)).mentioned == meant)
   try world.add(4, .edit(post, text: "Hello @grace"))
   try world.add(4, .comment(try world.add(1, .post(text: "mine")), text: "Nice, @ada"))
   #expect(try world.inbox(1).map(\.kind) == [.comment])
@@ -111,12 +112,39 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   }
 }
 
-@Test(arguments: Store.allCases) func aRetryIsToldFromANewEvent(_ store: Store) throws {
+@Test(arguments: Store.allCases) func oldMentionsStayWithTheFormerOwnerOfAHandle(_ store: Store) throws {
   let world = try World(store)
-  let late = world.event(1, .post(text: "late"))
-  world.wait(hours: 1)
-  let sent = try [world.send(late).id, world.add(2, .post(text: "prompt")).id]
-  #expect(try world.reader.applied(sent + [world.event(2, .post(text: "unsent")).id]) == Set(sent))
+  try world.add(1, .profile([.handle: "ada"]))
+  let old = try world.add(3, .post(text: "@ada"))
+  try world.add(1, .profile([.handle: "lovelace"]))
+  try world.add(2, .profile([.handle: "Ada"]))
+  try world.add(3, .edit(old, text: "Hello, @ada"))
+  let new = try ["@ada", "@lovelace"].map { try world.add(3, .post(text: $0)) }
+  #expect(try world.inbox(1).map(\.post) == [new[1], old] && world.inbox(2).map(\.post) == [new[0]])
+  let meant: [Mention: UserID] = [Mention("ada", at: old.id.milliseconds): 1, Mention("ada"): 2]
+  #expect(try world.reader.people([], mentions: Set(meant.keys)).mentioned == meant)
+  #expect(try world.reader.relations(of: 1).mentionKeys == ["1", "lovelace"])
+  try world.add(1, .deleteAccount)
+  try world.add(4, .profile([.handle: "lovelace"]))
+  #expect(try world.inbox(4) == [] && world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func anImportedPostKeepsItsIDAndItsSilence(_ store: Store) throws {
+  let world = try World(store)
+  func imported(_ action: Event.Action) throws -> PostID {
+    var event = world.event(1, action)
+    (event.isImported, event.appID) = (true, "17")
+    return try world.send(event)
+  }
+  let post = try imported(.post(text: "helo @2"))
+  _ = try imported(.comment(try world.add(4, .post(text: "other")), text: "@2"))
+  try world.add(1, .edit(post, text: "hello @2 and @3"))
+  #expect(try [2, 3, 4].map { try world.inbox($0).map(\.post) } == [[], [post], []])
+  try world.add(1, .delete(post))
+  #expect(
+    try world.reader.thread(.app("17"), limit: 1)?.post == nil
+      && world.reader.originals([.app("17")]) == [.app("17"): post])
+  #expect(try world.differences() == [])
 }
 
 @Test(arguments: Store.allCases) func anEditChangesTheTextEverywhere(_ store: Store) throws {

@@ -1,4 +1,5 @@
 import HTTPServer
+import Language
 import Sinks
 import Social
 
@@ -42,10 +43,14 @@ struct StreamFilter: Equatable {
     return caller == .anyone || Self.isPublic(entry.type) || concerns(viewer, entry)
   }
 
-  /// Notes the viewer's follows, mutes and blocks, and others' blocks of the viewer. A late one changes nothing.
+  /// Notes the viewer's handle, follows, mutes and blocks, and others' blocks of the viewer. A late one changes nothing.
   mutating func learn(from entry: StreamEntry) {
     guard let viewer, entry.user == viewer || entry.other == viewer else { return }
-    if entry.user == viewer { relations.mentionKeys.formUnion(entry.type == .profile ? entry.mentions : []) }
+    if entry.type == .profile, let handle = entry.mentions.first {
+      let kept = [handle, Entity.key(of: viewer.description)]
+      relations.mentionKeys = relations.mentionKeys.intersection(kept).union([handle])
+      relations.mentionTexts = relations.mentionTexts.filter { kept.contains(Entity.key(of: $0)) }
+    }
     let kind: Bond.Kind
     switch entry.type {
     case .follow, .unfollow: kind = .follow

@@ -25,6 +25,9 @@ struct StreamPosition: Equatable, Sendable {
     }
   }
 
+  /// Whether the text is a position for any numbers of partitions, such as those before `repartition`.
+  static func isAny(_ text: String) -> Bool { text.wholeMatch(of: /[0-9.]+-[0-9.]+-[0-9.]+/) != nil }
+
   func write(_ partitions: PartitionNumbers, to bytes: inout [UInt8]) {
     for (number, offset) in next.enumerated() {
       if number > 0 {

@@ -63,6 +63,7 @@ final class Streams: @unchecked Sendable {
       guard let end = ring.position else { throw .notReady("some partitions of the log have not been read yet") }
       guard let text = request.lastEventID, !text.isEmpty else { return prepare(filter, end, responder) }
       if let position = StreamPosition(text, partitions) { return check(filter, position, responder) }
+      if StreamPosition.isAny(text) { return prepare(filter, end, hasGap: true, responder) }
       marks.read(text) { [self] reading in
         switch reading {
         case .position(let position): check(filter, position, responder)

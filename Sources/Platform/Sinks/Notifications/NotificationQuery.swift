@@ -58,10 +58,12 @@ private struct Inbox {
   private typealias Sum = (people: Int64, newest: EventID)
 
   func page(limit: Int, before: EventID) throws(DatabaseError) -> Page<Notice, EventID> {
-    let keys = try view.mentionKeys(of: user).sorted()
+    let ends = try view.mentionKeys(of: user).mapValues { $0 == .max ? .afterAll : EventID(atLeast: $0) }
+    let keys = ends.keys.sorted()
     let list = Merge<Entry>(lists: 1 + keys.count, count: limit + 5) { list, last, count throws(DatabaseError) in
       let before = last?.notice.newest ?? before
-      return list == 0 ? try reactions(before: before, count: count) : try mentions(keys[list - 1], before, count: count)
+      if list == 0 { return try reactions(before: before, count: count) }
+      return try mentions(keys[list - 1], min(before, ends[keys[list - 1]] ?? before), count: count)
     }
     var mentioning: Set<PostID?> = []
     return try .filled(to: limit, from: list, position: \.notice.newest) { entries throws(DatabaseError) in
@@ -98,13 +100,18 @@ private struct Inbox {
 
   /// Those of the posts that mention the user. The table has only keys, which `Alice` and `alice` share, so the text decides.
   private func naming(_ posts: [ShownPost], keys: [String]) throws(DatabaseError) -> Set<PostID> {
-    let texts = posts.map { post in Entity.allMentions(in: post.text).filter { keys.contains($0.key) }.map(\.text) }
-    let meant = try view.users(mentionedAs: Set(texts.joined()))
-    return Set(zip(posts, texts).filter { _, texts in texts.contains { meant[$0] == user } }.map { $0.0.post })
+    let mentions = posts.map { post in
+      Entity.allMentions(in: post.text).filter { keys.contains($0.key) }.map { Mention($0, in: post) }
+    }
+    let meant = try view.users(mentionedAs: Set(mentions.joined()))
+    return Set(zip(posts, mentions).filter { $1.contains { meant[$0] == user } }.map { $0.0.post })
   }
 
   private func mentions(_ key: String, _ before: EventID, count: Int) throws(DatabaseError) -> [Entry] {
-    try rows.all("SELECT user, post, id FROM mention WHERE key = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3", key, before, count) {
+    try rows.all(
+      "SELECT user, post, id FROM mention WHERE key = ?1 AND id < ?2 AND id > ?3 ORDER BY id DESC LIMIT ?4", key, before,
+      NotificationTables.imported, count
+    ) {
       guard let post = $0.entry(0), let id = $0.eventID(2) else { return nil }
       return Entry(notice: Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id))
     }
@@ -175,8 +182,9 @@ private struct Inbox {
       }
       // A small group was read whole. In a large one, each hidden person is looked up.
       let hidden = try rows.own(
-        "SELECT 1 FROM told WHERE user = ?1 AND about = ?2 AND kind = ?3 AND id >= ?4 AND id < ?5 LIMIT 1",
-        each: large.indices.flatMap { place in view.hidden.map { ($0, place) } }, { [$0.0] + large[$0.1].group.key }
+        "SELECT 1 FROM told WHERE user = ?1 AND about = ?2 AND kind = ?3 AND slot = ?4 LIMIT 1",
+        each: large.indices.flatMap { place in view.hidden.map { ($0, place) } },
+        { [$0.0] + large[$0.1].group.key.prefix(2) + [large[$0.1].group.slot] }
       ) { pair, _ in pair.1 }
       for place in hidden { large[place].notice.people -= 1 }
       notices += large.map(\.notice)

@@ -34,11 +34,13 @@ extension NotificationTables {
     END;
     """
 
+  /// The condition of `told_about` keeps it from queries without an `id`. They would read all reactions to a post to find
+  /// those of one user.
   static let postgresSchema = """
     CREATE TABLE told(
       user bytea, kind smallint, about bytea, id uuid, recipient bytea NOT NULL, slot bigint NOT NULL,
       stamp bigint NOT NULL, PRIMARY KEY (user, kind, about, id));
-    CREATE INDEX told_about ON told(about, kind, id);
+    CREATE INDEX told_about ON told(about, kind, id) WHERE id IS NOT NULL;
     CREATE TABLE notice(
       recipient bytea, slot bigint, kind smallint, about bytea, people bigint NOT NULL, newest uuid NOT NULL,
       PRIMARY KEY (recipient, slot, kind, about)) WITH (fillfactor = 70);

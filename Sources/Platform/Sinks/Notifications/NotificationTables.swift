@@ -17,6 +17,8 @@ struct NotificationTables: SinkTables {
 
   /// The most users that one post notifies by mentions.
   static let maximumMentions = 20
+  /// The id of imported mentions. They notify nobody, also after an edit that keeps them.
+  static let imported = EventID(atLeast: 0)
 
   private let insert: any RowWrite
   private let takeBack: any RowWrite
@@ -35,7 +37,7 @@ struct NotificationTables: SinkTables {
   func apply(_ change: Change) throws(DatabaseError) {
     switch change.event.action {
     case .like(let post): try tell(change, .like, .post(post))
-    case .comment(let post, _): try tell(change, .comment, .post(post))
+    case .comment(let post, _) where !change.event.isImported: try tell(change, .comment, .post(post))
     case .share(let post): try tell(change, .share, .post(post))
     case .follow(let user): try tell(change, .follow, .user(user))
     case .unlike(let post): try takeBack(change, .like, .post(post))
@@ -53,7 +55,7 @@ struct NotificationTables: SinkTables {
     for key in keys {
       mention.bind(keyOf: post)
       mention.bind(3, key)
-      mention.bind(4, change.event.id)
+      mention.bind(4, change.event.isImported ? Self.imported : change.event.id)
       try mention.run()
     }
   }

@@ -27,6 +27,7 @@ public final class PostgresSnapshot: Sendable {
         [
           "post": "user id kind about text stamp edited attachments app_id", "bond": "user kind target id stamp",
           "profile": "user part value stamp key since", "tally": "target kind n",
+          "former": "user key until since value", "erased": "user id kind app_id",
         ]
       case .notifications:
         [

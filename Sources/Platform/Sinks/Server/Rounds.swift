@@ -56,7 +56,9 @@ final class Rounds {
   /// Chooses the round for the statements of this event.
   func begin(_ event: Event) {
     if flaw("changes of one row share a statement") { return }
-    let first = event.type == .profile ? Subject.profile(event.user) : Precedence.post(of: event).map(Subject.post)
+    let first =
+      event.type == .profile || event.type == .accountDeleted
+      ? Subject.profile(event.user) : Precedence.post(of: event).map(Subject.post)
     let second = Bond.of(event).map { Subject.bond($0.bond) }
     current = max(first.flatMap { lastRounds[$0] } ?? -1, second.flatMap { lastRounds[$0] } ?? -1) + 1
     if let first { lastRounds[first] = current }

@@ -1,5 +1,4 @@
 import Database
-import Language
 import Social
 
 /// A user with the parts of the profile that are not empty.
@@ -24,34 +23,15 @@ public struct Profile: Sendable, Equatable {
   public var bonds: Set<Bond.Kind>?
 }
 
-/// What a stream must know about its user.
-public struct Relations: Sendable, Equatable {
-  public struct State: Sendable, Equatable {
-    public var stamp: Int64
-    public var holds: Bool
-
-    public init(stamp: Int64, holds: Bool) { (self.stamp, self.holds) = (stamp, holds) }
-  }
-
-  /// The user's follows, mutes and blocks, also ended ones, and others' blocks of the user.
-  public var bonds: [Bond: State] = [:]
-  /// The keys of the names that mean this user in every spelling.
-  public var mentionKeys: Set<String> = []
-  /// The usual spellings of the user's id that mean this user. Another spelling may be another user's id.
-  public var mentionTexts: Set<String> = []
-
-  public init() {}
-}
-
 extension SocialReader {
   /// Nil if the user has deleted the account or blocked the viewer. Users need not register, so all others exist.
   public func profile(of user: UserID, as viewer: UserID? = nil) throws(DatabaseError) -> Profile? {
     try view(as: viewer) { view throws(DatabaseError) in try view.profile(of: user) }
   }
 
-  /// The people of an answer: these users, and those whom these mentions mean, unless they are hidden or deleted.
-  public func people(_ users: Set<UserID>, mentions: Set<String>, as viewer: UserID? = nil) throws(DatabaseError)
-    -> (people: [Person], mentioned: [String: UserID])
+  /// The people of an answer: these users without their biographies, and those whom these mentions mean, unless they are hidden or deleted.
+  public func people(_ users: Set<UserID>, mentions: Set<Mention>, as viewer: UserID? = nil) throws(DatabaseError)
+    -> (people: [Person], mentioned: [Mention: UserID])
   {
     try view { view throws(DatabaseError) in
       var hidden: Set<UserID> = []
@@ -61,15 +41,12 @@ extension SocialReader {
         }
       }
       var people = users.sorted().map { Person(user: $0) }
-      try view.rows.lookUpWithNext(Person.query, people.map { [$0.user] }, isOwn: true) { people[$0].add($1) }
+      try view.rows.lookUpWithNext(Person.query + " AND part > 'bio'", people.map { [$0.user] }, isOwn: true) {
+        people[$0].add($1)
+      }
       let meant = try view.users(mentionedAs: mentions)
       return (people.filter { !$0.parts.isEmpty }, meant.filter { !hidden.contains($0.value) })
     }
-  }
-
-  /// The user with this handle. Nil if there is none.
-  public func user(withHandle handle: String) throws(DatabaseError) -> UserID? {
-    try view { view throws(DatabaseError) in try view.owners(of: [handle])[handle] }
   }
 
   /// Followed users who are not hidden and have not deleted their accounts, at most as many as a timeline considers.
@@ -123,10 +100,6 @@ extension SocialReader {
       return users
     }
   }
-
-  public func relations(of user: UserID) throws(DatabaseError) -> Relations {
-    try view { view throws(DatabaseError) in try view.relations(of: user) }
-  }
 }
 
 extension TimelineView {
@@ -135,7 +108,7 @@ extension TimelineView {
     return users.filter { !gone.contains($0) }
   }
 
-  private func person(_ user: UserID) throws(DatabaseError) -> Person {
+  func person(_ user: UserID) throws(DatabaseError) -> Person {
     var person = Person(user: user)
     try rows.lookUp(Person.query, [[user]], isOwn: true) { person.add($1) }
     return person
@@ -161,80 +134,5 @@ extension TimelineView {
       person: try person(user), posts: posts.reduce(0, +),
       followers: followers.reduce(0, +) - Int64(suspended.count),
       following: Int64(try living(targets(of: user, .follow)).count { !blocked.contains($0) }), bonds: bonds)
-  }
-
-  // MARK: - Mentions
-
-  /// Of several users with one handle, it is the first who took it. Nobody can take a number, which is a user's id.
-  /// `rene` and `rené` have one key. With `bySpelling`, a user with the exact spelling comes before the first.
-  fileprivate func owners(of names: some Sequence<String>, bySpelling: Bool = true) throws(DatabaseError) -> [String:
-    UserID]
-  {
-    let spellings = Dictionary(grouping: names, by: Entity.key)
-    let claims = try rows.all(
-      "SELECT since, user, value FROM profile WHERE key = ?1 ORDER BY since, user LIMIT 8",
-      each: spellings.keys.filter { UserID($0)?.isNumber != true }, { [$0] },
-      read: { key, row in
-        let handle = row.text(2).lowercased()
-        return spellings[key]?.map {
-          ($0, (bySpelling && $0.lowercased() == handle ? 0 : 1, row.integer(0), row.user(1)))
-        }
-      })
-    return Dictionary(claims.joined()) { $0 < $1 ? $0 : $1 }.mapValues(\.2)
-  }
-
-  /// A mention means the owner of this handle, or else the user with this id, unless the account was deleted.
-  func users(mentionedAs texts: Set<String>) throws(DatabaseError) -> [String: UserID] {
-    let owners = try owners(of: texts)
-    var meant: [String: UserID] = [:]
-    var doubtful: [(text: String, written: UserID, lower: UserID)] = []
-    for text in texts {
-      meant[text] = owners[text] ?? UserID(text)
-      if owners[text] == nil, let written = UserID(text), let lower = UserID(text.lowercased()), lower != written {
-        doubtful.append((text, written, lower))
-      }
-    }
-    let known = try rows.own(
-      """
-      SELECT 1 FROM profile WHERE user = ?1 UNION ALL SELECT 1 FROM post WHERE user = ?1
-      UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
-      """, each: doubtful.flatMap { [$0.written, $0.lower] }, { [$0] }, read: { user, _ in user })
-    for (text, written, lower) in doubtful where !known.contains(written) && known.contains(lower) {
-      meant[text] = lower
-    }
-    // A deleted account has no handle.
-    let gone = try rows.gone(among: Set(meant.values).subtracting(owners.values))
-    return meant.filter { !gone.contains($0.value) }
-  }
-
-  /// The keys of the mentions that may mean a user. Several ids can have one key.
-  func mentionKeys(of user: UserID) throws(DatabaseError) -> Set<String> {
-    let names = [user.description, try person(user).parts[.handle]].compactMap(\.self)
-    let owners = try owners(of: names)
-    return Set(names.filter { name in owners[name].map { $0 == user } ?? (name == names[0]) }.map(Entity.key))
-  }
-
-  fileprivate func relations(of user: UserID) throws(DatabaseError) -> Relations {
-    func states(_ sql: String, isOwn: Bool, holds: Bool, to relations: inout Relations) throws(DatabaseError) {
-      try rows.lookUp("SELECT user, kind, target, stamp FROM " + sql, [[user]], isOwn: isOwn) { _, row in
-        guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
-        relations.bonds[Bond(row.user(0), kind, .user(row.user(2)))] = .init(stamp: row.integer(3), holds: holds)
-      }
-    }
-    var relations = Relations()
-    relations.mentionKeys = Set(
-      try owners(of: mentionKeys(of: user), bySpelling: false).filter { $0.value == user }.keys)
-    let id = user.description
-    let meant = try users(mentionedAs: [id, id.uppercased(), id.prefix(1).uppercased() + id.dropFirst()])
-    let handle = try owners(of: person(user).parts[.handle].map { [$0, $0.lowercased()] } ?? [])
-    relations.mentionTexts = Set(meant.merging(handle) { $1 }.filter { $0.value == user }.keys)
-    if id == id.lowercased(), meant.values.allSatisfy({ $0 == user }) {
-      relations.mentionKeys.insert(Entity.key(of: id))
-    }
-    // A bond that holds comes after its last end.
-    try states("ended WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: false, to: &relations)
-    try states("bond WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: true, to: &relations)
-    try states("bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1", isOwn: false, holds: true, to: &relations)
-    return relations
   }
 }

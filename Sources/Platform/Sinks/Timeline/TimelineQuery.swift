@@ -47,12 +47,12 @@ extension SocialReader {
     }
   }
 
-  /// The posts that these references stand for; for a share it is the shared post. Unknown ones are missing.
+  /// The posts that these references stand for; for a share it is the shared post. Unknown ids of the app are missing.
   public func originals(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
     try view { view throws(DatabaseError) in
       let ids = try view.find(references)
       let originals = try view.originals(ids.values)
-      return ids.compactMapValues { originals[$0]?.post }
+      return ids.mapValues { originals[$0]?.post ?? $0 }
     }
   }
 

@@ -1,7 +1,8 @@
 extension TimelineTables {
   /// `about` is a post, and `target` a post or a user. A share is a row of `post`, because it has an id and a place in
   /// timelines; `tally` counts the people who shared. `profile` has a row for each part. For a handle, `key` is its
-  /// folded form, and `since` says when the user took it. The triggers only count.
+  /// folded form, and `since` says when the user took it. `former` has the handles that users have given up, also with their accounts, and `erased`
+  /// the ids of imported posts that were deleted. So old mentions and ids pass to nobody else. The triggers only count.
   static let schema = """
     CREATE TABLE post(
       user, id BLOB, kind INTEGER NOT NULL, about BLOB, text TEXT NOT NULL, stamp INTEGER NOT NULL, edited INTEGER,
@@ -20,6 +21,12 @@ extension TimelineTables {
       user, part TEXT, value TEXT NOT NULL, stamp INTEGER NOT NULL, key TEXT, since INTEGER, PRIMARY KEY (user, part)
     ) WITHOUT ROWID;
     CREATE INDEX profile_handle ON profile(key, since) WHERE key NOT NULL;
+    CREATE TABLE former(
+      user, key TEXT, until INTEGER, since INTEGER NOT NULL, value TEXT NOT NULL, PRIMARY KEY (user, until, key)
+    ) WITHOUT ROWID;
+    CREATE INDEX former_handle ON former(key, since);
+    CREATE TABLE erased(user, id BLOB, kind INTEGER NOT NULL, app_id TEXT NOT NULL, PRIMARY KEY (user, id)) WITHOUT ROWID;
+    CREATE INDEX erased_app ON erased(app_id);
     CREATE TABLE tally(target, kind INTEGER, n INTEGER NOT NULL, PRIMARY KEY (target, kind)) WITHOUT ROWID;
     CREATE TRIGGER post_insert AFTER INSERT ON post WHEN new.kind = 2 OR new.kind = 3 AND NOT EXISTS (
       SELECT 1 FROM post INDEXED BY post_share WHERE kind = 3 AND about = new.about AND user = new.user AND id <> new.id)
@@ -57,13 +64,19 @@ extension TimelineTables {
       user bytea, part text, value text NOT NULL, stamp bigint NOT NULL, key text COLLATE "C", since bigint,
       PRIMARY KEY (user, part));
     CREATE INDEX profile_handle ON profile(key, since) WHERE key IS NOT NULL;
+    CREATE TABLE former(
+      user bytea, key text COLLATE "C", until bigint, since bigint NOT NULL, value text NOT NULL,
+      PRIMARY KEY (user, until, key));
+    CREATE INDEX former_handle ON former(key, since);
+    CREATE TABLE erased(user bytea, id uuid, kind smallint NOT NULL, app_id bytea NOT NULL, PRIMARY KEY (user, id));
+    CREATE INDEX erased_app ON erased USING hash (app_id);
     CREATE TABLE tally(target bytea, kind smallint, n bigint NOT NULL, PRIMARY KEY (target, kind)) WITH (fillfactor = 70);
     """
 
   /// Delete the rows of the users in `given`.
-  static let postgresRemovals = [
-    removePosts("TRUE"), removeBonds("TRUE"), "DELETE FROM profile p USING given g WHERE p.user = g.user",
-  ]
+  static let postgresRemovals =
+    [removePosts("TRUE"), removeBonds("TRUE")]
+    + ["erased", "profile"].map { "DELETE FROM \($0) t USING given g WHERE t.user = g.user" }
 
   /// All parts of a statement see the tables as they were before it. So a user's last share is gone if all were removed.
   fileprivate static func removePosts(_ condition: String) -> String {
@@ -111,6 +124,12 @@ extension WriteSQL {
       FROM given g WHERE p.user = g.user AND p.id = g.id AND p.kind <> 3
       """)
 
+  static let keepAppID = WriteSQL(
+    sqlite: "INSERT INTO erased SELECT user, id, kind, app_id FROM post WHERE user = ? AND id = ? AND app_id NOT NULL",
+    columns: "user bytea, id uuid",
+    postgres:
+      "INSERT INTO erased SELECT user, id, kind, app_id FROM given JOIN post USING (user, id) WHERE app_id IS NOT NULL")
+
   static let deletePost = WriteSQL(
     sqlite: "DELETE FROM post WHERE user = ? AND id = ?", columns: "user bytea, id uuid",
     postgres: TimelineTables.removePosts("p.id = g.id"))
@@ -137,6 +156,18 @@ extension WriteSQL {
     sqlite: "DELETE FROM bond WHERE user = ? AND kind = ? AND target = ? AND stamp <= ?",
     columns: "user bytea, kind bigint, target bytea, stamp bigint",
     postgres: TimelineTables.removeBonds("b.kind = g.kind AND b.target = g.target AND b.stamp <= g.stamp"))
+
+  /// `key` is that of the next handle.
+  static let keepHandle = WriteSQL(
+    sqlite: """
+      INSERT OR IGNORE INTO former SELECT user, key, ?4, since, value FROM profile
+      WHERE user = ?1 AND part = 'handle' AND key <> ?2 AND stamp <= ?3
+      """,
+    columns: "user bytea, key text, stamp bigint, until bigint",
+    postgres: """
+      INSERT INTO former SELECT p.user, p.key, until, since, value FROM given g JOIN profile p USING (user)
+      WHERE part = 'handle' AND p.key <> g.key AND p.stamp <= g.stamp ON CONFLICT DO NOTHING
+      """)
 
   static let describe = WriteSQL(
     sqlite: """

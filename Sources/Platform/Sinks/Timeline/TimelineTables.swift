@@ -19,19 +19,23 @@ struct TimelineTables: SinkTables {
 
   private let insertPost: any RowWrite
   private let editPost: any RowWrite
+  private let keepAppID: any RowWrite
   private let deletePost: any RowWrite
   private let deleteShares: any RowWrite
   private let insertBond: any RowWrite
   private let deleteBond: any RowWrite
+  private let keepHandle: any RowWrite
   private let describe: any RowWrite
 
   init(_ prepare: Prepare) throws(DatabaseError) {
     insertPost = try prepare(.insertPost)
     editPost = try prepare(.editPost)
+    keepAppID = try prepare(.keepAppID)
     deletePost = try prepare(.deletePost)
     deleteShares = try prepare(.deleteShares)
     insertBond = try prepare(.insertBond)
     deleteBond = try prepare(.deleteBond)
+    keepHandle = try prepare(.keepHandle)
     describe = try prepare(.describe)
   }
 
@@ -47,10 +51,13 @@ struct TimelineTables: SinkTables {
       editPost.bind(5, json: change.event.attachments)
       try editPost.run()
     case .delete(let post):
-      deletePost.bind(keyOf: post)
-      try deletePost.run()
+      for write in [keepAppID, deletePost] {
+        write.bind(keyOf: post)
+        try write.run()
+      }
     case .profile(let parts):
       for (part, value) in parts { try describe(change, part, value) }
+    case .deleteAccount: try giveUpHandle(change, for: "", notAfter: .max)
     default:
       guard let (bond, begins) = Bond.of(change.event) else { return }
       if begins { try begin(bond, change) } else { try end(bond, change) }
@@ -83,15 +90,24 @@ struct TimelineTables: SinkTables {
     try delete.run()
   }
 
+  private func giveUpHandle(_ change: Change, for key: String, notAfter stamp: Int64) throws(DatabaseError) {
+    keepHandle.bind(1, change.event.user)
+    keepHandle.bind(2, key)
+    keepHandle.bind(3, stamp)
+    keepHandle.bind(4, change.event.isImported ? change.stamp : change.arrival)
+    try keepHandle.run()
+  }
+
   private func describe(_ change: Change, _ part: ProfileField, _ value: String) throws(DatabaseError) {
-    let isHandle = part == .handle && !value.isEmpty
+    let key = part == .handle && !value.isEmpty ? Entity.key(of: value) : nil
+    if part == .handle { try giveUpHandle(change, for: key ?? "", notAfter: change.stamp) }
     describe.bind(1, change.event.user)
     describe.bind(2, part.rawValue)
     describe.bind(3, value)
     describe.bind(4, change.stamp)
-    describe.bind(5, optional: isHandle ? Entity.key(of: value) : nil)
+    describe.bind(5, optional: key)
     // Not the event's own time, or a client could take a handle from its owner with an older one.
-    describe.bind(6, optional: isHandle ? change.arrival : nil)
+    describe.bind(6, optional: key == nil ? nil : change.arrival)
     try describe.run()
   }
 }

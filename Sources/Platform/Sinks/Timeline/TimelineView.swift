@@ -142,7 +142,7 @@ struct TimelineView {
     Page(items: try counted(page.items), next: page.next)
   }
 
-  /// What references stand for. An app's id means the imported post with this id, or else the comment.
+  /// What references stand for. An app's id means the imported post with this id, even a deleted one, or else the comment.
   func find(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
     var found: [PostReference: PostID] = [:]
     var texts: [String] = []
@@ -153,7 +153,8 @@ struct TimelineView {
       }
     }
     let imported = try rows.all(
-      "SELECT kind, user, id FROM post WHERE app_id = ?1", each: texts, { [RawText(text: $0)] },
+      "SELECT kind, user, id FROM post WHERE app_id = ?1 UNION ALL SELECT kind, user, id FROM erased WHERE app_id = ?1",
+      each: texts, { [RawText(text: $0)] },
       read: {
         text, row in row.entry(1).map { (text: text, rank: (row.integer(0), $0)) }
       })

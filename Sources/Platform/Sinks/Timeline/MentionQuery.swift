@@ -1,0 +1,139 @@
+import Database
+import Language
+import Social
+
+/// A name after `@`. Whom it means depends on its time, because handles change their owners.
+public struct Mention: Hashable, Sendable {
+  public var text: String
+  /// Unix milliseconds. The default means now.
+  public var time: Int64
+
+  public init(_ text: String, at time: Int64 = .max) { (self.text, self.time) = (text, time) }
+
+  /// An edit does not change whom it means.
+  public init(_ entity: Entity, in post: ShownPost) {
+    self.init(entity.text, at: post.post.id.milliseconds)
+  }
+}
+
+/// What a stream must know about its user.
+public struct Relations: Sendable, Equatable {
+  public struct State: Sendable, Equatable {
+    public var stamp: Int64
+    public var holds: Bool
+
+    public init(stamp: Int64, holds: Bool) { (self.stamp, self.holds) = (stamp, holds) }
+  }
+
+  /// The user's follows, mutes and blocks, also ended ones, and others' blocks of the user.
+  public var bonds: [Bond: State] = [:]
+  /// The keys of the names that mean this user in every spelling.
+  public var mentionKeys: Set<String> = []
+  /// The usual spellings of the user's id that mean this user. Another spelling may be another user's id.
+  public var mentionTexts: Set<String> = []
+
+  public init() {}
+}
+
+extension SocialReader {
+  /// The user with this handle. Nil if there is none.
+  public func user(withHandle handle: String) throws(DatabaseError) -> UserID? {
+    try view { view throws(DatabaseError) in try view.owners(of: [handle])[handle] }
+  }
+
+  public func relations(of user: UserID) throws(DatabaseError) -> Relations {
+    try view { view throws(DatabaseError) in try view.relations(of: user) }
+  }
+}
+
+extension TimelineView {
+  /// The most former handles of a user whose mentions stay in the inbox.
+  private static let mostFormerHandles = 8
+
+  /// Of the users who have a handle at a mention's time or later, it is the first who took it. Nobody can take a number,
+  /// which is a user's id. `rene` and `rené` have one key. With `bySpelling`, a user with the exact spelling comes before
+  /// the first.
+  private func owners(of mentions: some Sequence<Mention>, bySpelling: Bool = true) throws(DatabaseError) -> [Mention:
+    UserID]
+  {
+    let claims = try rows.all(
+      """
+      SELECT since, user, value FROM profile WHERE key = ?1
+      UNION ALL SELECT since, user, value FROM former WHERE key = ?1 AND until > ?2 ORDER BY since, user LIMIT 8
+      """, each: mentions.map { ($0, Entity.key(of: $0.text)) }.filter { UserID($1)?.isNumber != true },
+      { [$0.1, $0.0.time] }
+    ) { key, row in
+      (key.0, (bySpelling && key.0.text.lowercased() == row.text(2).lowercased() ? 0 : 1, row.integer(0), row.user(1)))
+    }
+    return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues(\.2)
+  }
+
+  /// The present ones.
+  fileprivate func owners(of names: [String], bySpelling: Bool = true) throws(DatabaseError) -> [String: UserID] {
+    Dictionary(try owners(of: names.map { Mention($0) }, bySpelling: bySpelling).map { ($0.text, $1) }) { $1 }
+  }
+
+  /// A mention means the owner of this handle, or else the user with this id, unless the account was deleted.
+  func users(mentionedAs mentions: Set<Mention>) throws(DatabaseError) -> [Mention: UserID] {
+    let owners = try owners(of: mentions)
+    var meant: [Mention: UserID] = [:]
+    var doubtful: [(mention: Mention, written: UserID, lower: UserID)] = []
+    for mention in mentions {
+      meant[mention] = owners[mention] ?? UserID(mention.text)
+      if owners[mention] == nil, let written = meant[mention], let lower = UserID(mention.text.lowercased()),
+        lower != written
+      {
+        doubtful.append((mention, written, lower))
+      }
+    }
+    let known = try rows.own(
+      """
+      SELECT 1 FROM profile WHERE user = ?1 UNION ALL SELECT 1 FROM post WHERE user = ?1
+      UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
+      """, each: doubtful.flatMap { [$0.written, $0.lower] }, { [$0] }, read: { user, _ in user })
+    for (mention, written, lower) in doubtful where !known.contains(written) && known.contains(lower) {
+      meant[mention] = lower
+    }
+    let gone = try rows.gone(among: Set(meant.values))
+    return meant.filter { !gone.contains($0.value) }
+  }
+
+  /// The keys of the mentions that may mean a user, each with the time before which they must be. Several ids can have
+  /// one key.
+  func mentionKeys(of user: UserID) throws(DatabaseError) -> [String: Int64] {
+    var keys: [(String, Int64)] = []
+    try rows.lookUpWithNext(
+      "SELECT key, until FROM former WHERE user = ?1 ORDER BY until DESC LIMIT ?2", [[user, Self.mostFormerHandles]],
+      isOwn: true
+    ) { keys.append(($1.text(0), $1.integer(1))) }
+    let names = [user.description, try person(user).parts[.handle]].compactMap(\.self)
+    let owners = try owners(of: names)
+    let present = names.filter { name in owners[name].map { $0 == user } ?? (name == names[0]) }
+    return Dictionary(keys + present.map { (Entity.key(of: $0), .max) }, uniquingKeysWith: max)
+  }
+
+  fileprivate func relations(of user: UserID) throws(DatabaseError) -> Relations {
+    func states(_ sql: String, isOwn: Bool, holds: Bool, to relations: inout Relations) throws(DatabaseError) {
+      try rows.lookUp("SELECT user, kind, target, stamp FROM " + sql, [[user]], isOwn: isOwn) { _, row in
+        guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
+        relations.bonds[Bond(row.user(0), kind, .user(row.user(2)))] = .init(stamp: row.integer(3), holds: holds)
+      }
+    }
+    var relations = Relations()
+    relations.mentionKeys = Set(
+      try owners(of: Array(mentionKeys(of: user).keys), bySpelling: false).filter { $0.value == user }.keys)
+    let id = user.description
+    let spellings = [id, id.uppercased(), id.prefix(1).uppercased() + id.dropFirst()].map { Mention($0) }
+    let meant = Dictionary(try users(mentionedAs: Set(spellings)).map { ($0.text, $1) }) { $1 }
+    let handle = try owners(of: person(user).parts[.handle].map { [$0, $0.lowercased()] } ?? [])
+    relations.mentionTexts = Set(meant.merging(handle) { $1 }.filter { $0.value == user }.keys)
+    if id == id.lowercased(), meant.values.allSatisfy({ $0 == user }) {
+      relations.mentionKeys.insert(Entity.key(of: id))
+    }
+    // A bond that holds comes after its last end.
+    try states("ended WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: false, to: &relations)
+    try states("bond WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: true, to: &relations)
+    try states("bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1", isOwn: false, holds: true, to: &relations)
+    return relations
+  }
+}
