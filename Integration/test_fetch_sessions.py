@@ -189,3 +189,28 @@ def test_partitions_take_turns_within_a_byte_limit(one):
         for epoch in range(1, 7)
     ]
     assert all(first != second for first, second in zip(served, served[1:])), served
+
+
+def test_repeated_requests_without_a_session_get_every_row_and_all_news(cluster):
+    cluster.create_topic("session-repeated", partitions=60)
+    leader = cluster.leader("session-repeated")
+    own = [("session-repeated", index) for index, one in cluster.partitions("session-repeated").items() if one["leader"] == leader]
+    first, offsets = ("session-repeated", 0), dict.fromkeys(own, 0)
+
+    def rows(places=own, **how):
+        answer = fetch(connection, epoch=FINAL_EPOCH, ask=[(*place, offsets[place]) for place in places], **how)
+        assert answer.session == 0 and set(answer.partitions) == set(places)
+        return {place: (row["error"], row["stable"], row["bytes"] > 0) for place, row in answer.partitions.items()}
+
+    idle = dict.fromkeys(own, (NONE, 0, False))
+    with cluster.connect(leader) as connection:
+        assert len(own) >= 16 and rows() == rows() == idle
+        write(connection, first[0], b"a")
+        assert rows(wait=5000) == rows(own[::-1]) == idle | {first: (NONE, 1, True)}
+        offsets[first] = 1
+        assert rows() == rows() == idle | {first: (NONE, 1, False)}
+        offsets[first] = 0
+        assert rows()[first] == (NONE, 1, True)
+        offsets[first] = 2
+        assert rows()[first][0] == rows()[first][0] == OFFSET_OUT_OF_RANGE
+        assert rows([*own[1:], own[1]]) == rows(own[1:]) == dict.fromkeys(own[1:], (NONE, 0, False))

@@ -16,6 +16,8 @@ final class FetchOperation {
     case full
     /// Names only changed partitions, and gets only those with something new.
     case incremental
+    /// Like `sessionless`, with the partitions of the connection's last request. Only those with changes are checked.
+    case repeated
   }
 
   /// The response for one partition. It becomes a row only if it is sent, because a row is large and slow to copy.
@@ -82,11 +84,13 @@ final class FetchOperation {
     rack = request.rackId
   }
 
+  private var continuesSession: Bool { kind == .incremental || kind == .repeated }
+
   // MARK: waiting
 
   /// From time to time, checks partitions without a known change, too.
   func refresh(at now: Instant) {
-    guard kind == .incremental, session.isRefreshDue(at: now, lagMax: partitions.replicaLagTimeMax) else { return }
+    guard continuesSession, session.isRefreshDue(at: now, lagMax: partitions.replicaLagTimeMax) else { return }
     let news = session.partitions.values.filter { !$0.isPending && probe($0).isNews }
     for part in news.sorted(by: { $0.key < $1.key }) { session.markPending(part) }
   }
@@ -179,7 +183,7 @@ final class FetchOperation {
     if loads > 0, !isLast, !session.isFollower { return false }
     let now = data.turnBegan
     var slow = ReadBudget()
-    let parts = kind == .incremental ? session.takePending() : session.takeNamed()
+    let parts = continuesSession ? session.takePending() : session.takeNamed()
     var answers: [Answer] = []
     answers.reserveCapacity(parts.count)
     var bytes = 0
@@ -212,19 +216,20 @@ final class FetchOperation {
   }
 
   private func finish(_ parts: [FetchedPartition], _ answers: [Answer]) {
-    reply(parts, answers)
-    // A session that is not kept ends here.
-    if session.id != 0 { settle(parts, answers, areTold: true) }
-    end()
+    let others = kind == .repeated ? session.others(than: parts) : []
+    reply(others.isEmpty ? parts : parts + others, answers)
+    let isKept = session.id != 0 || context.session.lastFetch?.session === session
+    if isKept { settle(parts, answers, areTold: true) }
+    end(keepsSession: isKept)
   }
 
-  private func end() {
+  private func end(keepsSession: Bool = false) {
     isDone = true
     if isParked { data.metrics.counts.waitingFetches -= 1 }
     isParked = false
     if session.operation === self { session.operation = nil }
     if context.session.waitingFetch === self { context.session.waitingFetch = nil }
-    if session.id == 0 { session.close() }
+    if session.id == 0, !keepsSession { session.close() }
   }
 
   /// Partitions that may have something new become pending, and the others watch for changes. Partitions whose records
@@ -381,6 +386,7 @@ final class FetchOperation {
 
   // MARK: the answer
 
+  /// Partitions beyond the `answers` have not changed since their last rows.
   private func reply(_ parts: [FetchedPartition], _ answers: [Answer]) {
     var response = FetchResponse()
     if kind == .full, sessions.keep(session, at: data.now) { response.sessionId = session.id }
@@ -393,7 +399,10 @@ final class FetchOperation {
     var payloads: [[OutputBuffer]] = []
     for (index, part) in parts.enumerated() {
       let partition = part.partition(in: partitions)
-      var answer = answers[index]
+      var answer =
+        index < answers.count
+        ? answers[index]
+        : Answer(highWatermark: part.toldHighWatermark, lastStableOffset: part.toldLastStable, logStartOffset: part.toldLogStart)
       var payload: OutputBuffer?
       var aborted: [FetchResponse.AbortedTransaction]? = []
       if let slice = answer.slice, slice.length > 0, let found = partition?.read(slice, forFollower: session.isFollower)
@@ -412,7 +421,7 @@ final class FetchOperation {
       partition?.topicMetrics.counters.fetchRequests += 1
       // After an error, the client must get the high watermark again.
       part.toldHighWatermark = answer.errorCode == 0 ? answer.highWatermark : -1
-      part.toldLogStart = answer.logStartOffset
+      (part.toldLogStart, part.toldLastStable) = (answer.logStartOffset, answer.lastStableOffset)
       if answer.leader.rawValue >= 0, let leader = partition?.knownLeader(for: context.listener.name) {
         addNode(leader, &response)
       }

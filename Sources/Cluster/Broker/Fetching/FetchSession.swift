@@ -42,6 +42,9 @@ final class FetchedPartition {
   /// The high watermark that the client last received. −1 if it must get the current one.
   @exclusivity(unchecked) var toldHighWatermark: Int64 = -1
   @exclusivity(unchecked) var toldLogStart: Int64 = -1
+  @exclusivity(unchecked) var toldLastStable: Int64 = -1
+  /// See `FetchSession.repeats`.
+  @exclusivity(unchecked) fileprivate var isMarked = false
   /// How many bytes of this partition the waiting request could get so far.
   @exclusivity(unchecked) var gathered = 0
   @exclusivity(unchecked) fileprivate(set) var isPending = false
@@ -95,6 +98,7 @@ final class FetchSession {
   @exclusivity(unchecked) var epoch = FetchEpoch.initial
   let isFollower: Bool
   let usesTopicIDs: Bool
+  private let reading: (isolationLevel: Int8, rack: String)
   @exclusivity(unchecked) private(set) var partitions: [FetchedPartitionKey: FetchedPartition] = [:]
   /// The request that waits for something new.
   @exclusivity(unchecked) var operation: FetchOperation?
@@ -114,6 +118,7 @@ final class FetchSession {
   init(_ request: FetchRequest, version: Int16, isFollower: Bool, at now: Instant) {
     self.isFollower = isFollower
     usesTopicIDs = version >= 13
+    reading = (request.isolationLevel, request.rackId)
     lastRefresh = now
     let count = request.topics.reduce(0) { $0 + $1.partitions.count }
     partitions.reserveCapacity(count)
@@ -129,6 +134,33 @@ final class FetchSession {
     for topic in request.forgottenTopicsData {
       for index in topic.partitions { forget(key(topic.topic, topic.topicId, index)) }
     }
+  }
+
+  /// Applies a request without a session, if it names the same partitions as the last one. Only those that may have
+  /// something new become pending. After false, the session must be closed.
+  func repeats(_ request: FetchRequest, version: Int16) -> Bool {
+    guard usesTopicIDs == (version >= 13), reading == (request.isolationLevel, request.rackId) else { return false }
+    var count = 0
+    for topic in request.topics {
+      for wanted in topic.partitions {
+        guard let part = partitions[key(topic.topic, topic.topicId, wanted.partition)], !part.isMarked else { return false }
+        part.isMarked = true
+        count += 1
+        guard !part.isWatching || part.wanted != wanted else { continue }
+        part.wanted = wanted
+        part.wanted.unknownTags = UnknownTags()
+        markPending(part)
+      }
+    }
+    return count == named.count
+  }
+
+  /// The partitions of a repeated request besides these.
+  func others(than checked: [FetchedPartition]) -> [FetchedPartition] {
+    for part in checked { part.isMarked = false }
+    let others = named.filter(\.isMarked)
+    for part in others { part.isMarked = false }
+    return others
   }
 
   private func key(_ topic: String, _ id: TopicID, _ partition: Int32) -> FetchedPartitionKey {

@@ -6,6 +6,7 @@ import Wire
 final class FetchHandler {
   private let partitions: HostedPartitions
   private let sessions: FetchSessions
+  private let room = LastFetch.Room()
 
   init(_ partitions: HostedPartitions, _ sessions: FetchSessions) {
     self.partitions = partitions
@@ -43,6 +44,11 @@ final class FetchHandler {
     // A client that sends another Fetch on a connection no longer waits for the last one.
     _ = context.session.waitingFetch?.tryToComplete(isLast: true)
     let isFollower = replica.rawValue >= 0
+    let isSessionless = !isFollower && request.sessionId == 0 && (context.version < 7 || request.sessionEpoch == FetchEpoch.final)
+    if isSessionless, let last = context.session.lastFetch?.session, last.repeats(request, version: context.version) {
+      return .success(FetchOperation(context, request, kind: .repeated, session: last, replica: replica, partitions, sessions))
+    }
+    context.session.lastFetch = nil
     let session: FetchSession
     let kind: FetchOperation.Kind
     switch sessions.find(request, version: context.version, isFollower: isFollower, at: partitions.data.turnBegan) {
@@ -50,6 +56,7 @@ final class FetchHandler {
     case .full(let new, let keeps):
       session = new
       kind = keeps ? .full : .sessionless
+      if isSessionless { context.session.lastFetch = LastFetch(new, in: room) }
     case .incremental(let known):
       session = known
       kind = .incremental

@@ -59,6 +59,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   private static let longestKeptId = 64
   /// This connection's Fetch that waits for records.
   @exclusivity(unchecked) var waitingFetch: FetchOperation?
+  @exclusivity(unchecked) var lastFetch: LastFetch?
 
   /// Ends the pause that `rest(for:)` began.
   private var restTimer: (any Timer)?
