@@ -19,9 +19,12 @@ package final class SinkConsumer<Source: RecordSource> {
   private static var batchRecords: Int { 30_000 }
   private static var batchBytes: Int { 8 << 20 }
   /// When a smaller batch is written. A transaction writes each changed page once, so few large ones cost much less than
-  /// many small ones. After a quiet time, a record waits only for those that arrive with it. With many partitions, it
-  /// has already waited longer in its fetch.
-  private var batchIsDue: Int64 { max(gatheredSince + 5_000_000, writtenAt + (counts.makeFetchesCostly ? 60_000_000 : 90_000_000)) }
+  /// many small ones. After a quiet time, a record waits only for those that arrive with it. With many partitions, each
+  /// broker answers every 100 ms, and most batches should have the answers of all.
+  private var batchIsDue: Int64 {
+    guard counts.makeFetchesCostly else { return max(gatheredSince + 5_000_000, writtenAt + 90_000_000) }
+    return gatheredSince + (gatheredSince - writtenAt < 110_000_000 ? 50_000_000 : 5_000_000)
+  }
   private static var commitNanoseconds: Int64 { 1_000_000_000 }
   /// The pause after a failed claim or transaction, before the partition is tried again.
   private static var pause: Int64 { 1_000_000_000 }

@@ -111,13 +111,14 @@ extension [ResultFile]: SinkRows {
     func run(_ number: Int, inFile place: Int) throws(DatabaseError) {
       let statement = if let known = statements[place] { known } else { try self[place].statement(sql) }
       statements[place] = statement
-      for (index, value) in keys[number].enumerated() { value.bind(to: statement, at: Int32(index) + 1) }
+      let key = keys[number]
+      for index in key.indices { key[index].bind(to: statement, at: Int32(index) + 1) }
       try statement.eachRow { row(number, statement) }
     }
     for number in keys.indices {
       if !isOwn {
         for place in indices { try run(number, inFile: place) }
-      } else if let user = keys[number].first as? UserID, let place = place(ofUser: user) {
+      } else if let user = keys[number][0].asUser, let place = place(ofUser: user) {
         try run(number, inFile: place)
       }
     }

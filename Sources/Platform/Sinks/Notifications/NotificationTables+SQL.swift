@@ -78,11 +78,11 @@ extension WriteSQL {
     sqlite: "INSERT INTO told VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
     columns: "user bytea, kind bigint, about bytea, id uuid, recipient bytea, slot bigint, stamp bigint",
     postgres: """
-      , added AS (INSERT INTO told SELECT * FROM given ON CONFLICT DO NOTHING RETURNING *)
+      , added AS (INSERT INTO told SELECT * FROM given ON CONFLICT DO NOTHING RETURNING *),
+      people AS (SELECT recipient, slot, kind, about, user, max(id::text COLLATE "C") AS id FROM added GROUP BY 1, 2, 3, 4, 5)
       INSERT INTO notice AS c SELECT recipient, slot, kind, about,
-        count(DISTINCT user) FILTER (WHERE NOT EXISTS (SELECT FROM \(NotificationTables.sameGroup) OFFSET 0)),
-        (array_agg(id ORDER BY id DESC))[1]
-      FROM added r GROUP BY 1, 2, 3, 4 ON CONFLICT (recipient, slot, kind, about)
+        count(*) FILTER (WHERE NOT EXISTS (SELECT FROM \(NotificationTables.sameGroup) OFFSET 0)), max(id)::uuid
+      FROM people r GROUP BY 1, 2, 3, 4 ON CONFLICT (recipient, slot, kind, about)
       DO UPDATE SET people = c.people + excluded.people, newest = greatest(c.newest, excluded.newest)
       """)
 

@@ -37,21 +37,22 @@ extension SinkRows {
     try all(sql, each: [key], { $0 }, read: { read($1) })
   }
 
-  func own<Key, Value>(
+  @inline(__always) func own<Key, Value>(
     _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue],
     read: (Key, any Row) -> Value?
   ) throws(DatabaseError) -> [Value] {
     try values(sql, Array(keys), isOwn: true, parameters, read)
   }
 
-  func all<Key, Value>(
+  @inline(__always) func all<Key, Value>(
     _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue],
     read: (Key, any Row) -> Value?
   ) throws(DatabaseError) -> [Value] {
     try values(sql, Array(keys), isOwn: false, parameters, read)
   }
 
-  private func values<Key, Value>(
+  /// The store is not known at compile time, so only inlining gives these functions concrete types.
+  @inline(__always) private func values<Key, Value>(
     _ sql: String, _ keys: [Key], isOwn: Bool, _ parameters: (Key) -> [any QueryValue], _ read: (Key, any Row) -> Value?
   ) throws(DatabaseError) -> [Value] {
     var values: [Value] = []
@@ -70,11 +71,14 @@ extension SinkRows {
 /// A parameter of a query.
 protocol QueryValue {
   var postgresType: PostgresType { get }
+  /// Nil unless it is a user. A cast would take longer than many look-ups.
+  var asUser: UserID? { get }
   func bind(to parameters: any Parameters, at number: Int32)
 }
 
 extension QueryValue {
   var postgresType: PostgresType { .bytea }
+  var asUser: UserID? { nil }
 }
 
 extension Int64: QueryValue {
@@ -98,6 +102,7 @@ extension EventID: QueryValue {
 }
 
 extension UserID: QueryValue {
+  var asUser: UserID? { self }
   func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
 }
 
