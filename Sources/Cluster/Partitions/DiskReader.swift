@@ -36,10 +36,12 @@ final class DiskReader {
     Int(min(max(1250, (loop.wokenAt - max(lastPortion, restsUntil)).nanoseconds / 1000), 20_000)) * 200
   }
 
-  /// While records are `written`, their writers get most of the loop's time.
+  /// While records are `written`, their writers get most of the loop's time. If they write much, readers need more of it
+  /// to catch up.
   func notePortion(since began: Instant, written: Int) {
     lastPortion = loop.now
-    if written != lastWritten { restsUntil = lastPortion + min((lastPortion - began) * 3, .milliseconds(20)) }
+    let rest = (lastPortion - began) * (written - lastWritten > 100_000 ? 3 : 6)
+    if written != lastWritten { restsUntil = lastPortion + min(rest, .milliseconds(20)) }
     lastWritten = written
   }
 

@@ -15,9 +15,13 @@ struct EmbeddedLauncher: BrokerLauncher {
       BrokerProperty("cluster.id", clusterID),
       BrokerProperty("streamsocial.metrics.listener", "127.0.0.1:\(options.metricsPort(of: broker))"),
     ]
-      // Each broker polls each other one, and thousands of empty responses a second would fill the machine.
-      + (isCrowded(options) ? [BrokerProperty("replica.fetch.wait.max.ms", "2000")] : [])
+      + (isCrowded(options) ? Self.fewRequests : [])
   }
+
+  /// Each broker polls each other one, and thousands of empty responses a second would fill the machine.
+  private static let fewRequests = [
+    BrokerProperty("replica.fetch.wait.max.ms", "2000"), BrokerProperty("broker.heartbeat.interval.ms", "250"),
+  ]
 
   private func isCrowded(_ options: ClusterOptions) -> Bool { options.nodes.count >= 10 }
 
