@@ -61,10 +61,11 @@ extension TimelineView {
       SELECT since, user, value FROM profile WHERE key = ?1
       UNION ALL SELECT since, user, value FROM former WHERE key = ?1 AND until > ?2 ORDER BY since, user LIMIT 8
       """, each: mentions.map { ($0, Entity.key(of: $0.text)) }.filter { UserID($1)?.isNumber != true },
-      { [$0.1, $0.0.time] }
-    ) { key, row in
-      (key.0, (bySpelling && key.0.text.lowercased() == row.text(2).lowercased() ? 0 : 1, row.integer(0), row.user(1)))
-    }
+      { [$0.1, $0.0.time] },
+      read: { key, row in
+        let isExact = bySpelling && key.0.text.lowercased() == row.text(2).lowercased()
+        return (key.0, (isExact ? 0 : 1, row.integer(0), row.user(1)))
+      })
     return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues(\.2)
   }
 
