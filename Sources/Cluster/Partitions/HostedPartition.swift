@@ -280,6 +280,7 @@ package final class HostedPartition {
       parts.fetchers.askBounds(of: self)
       return false
     case .append:
+      if !log.isMending, replica.dropUncompared(answer, to: asked, log: &adapter, into: &effects) { return true }
       let start = log.logEndOffset
       defer {
         lag = max(0, Offset(row.highWatermark) - log.logEndOffset)

@@ -86,6 +86,20 @@ extension PartitionReplica {
     return truncate(to: target, log: &log, into: &effects) ? .truncated : .ignore
   }
 
+  /// Empties the log if it ends in an older epoch exactly where the leader's begins. The leader cannot tell where that
+  /// epoch ended, so the records after the high watermark may never have been committed. To hide them is not enough:
+  /// a crash may move the log's start back. Returns whether the response must be dropped.
+  public mutating func dropUncompared(
+    _ answer: FetchAnswer, to request: NextFetch, log: inout some ReplicaLog, into effects: inout [ReplicationEffect]
+  ) -> Bool {
+    let end = request.fetchOffset
+    guard answer.logStartOffset == end, highWatermark < end, request.lastFetchedEpoch != request.currentLeaderEpoch,
+      !isMirror
+    else { return false }
+    restart(at: end, log: &log, into: &effects)
+    return true
+  }
+
   /// Called after the response's records, if any, were appended. Takes over the leader's log start and high watermark.
   public mutating func appendedFromLeader(
     _ answer: FetchAnswer, log: inout some ReplicaLog, into effects: inout [ReplicationEffect]
@@ -117,10 +131,14 @@ extension PartitionReplica {
     if logEndOffset < log.logEndOffset {
       _ = truncate(to: logEndOffset, log: &log, into: &effects)
     } else if logStartOffset > log.logEndOffset {
-      do { try log.truncateFully(startingAt: logStartOffset) } catch { return fail(error, into: &effects) }
-      highWatermark = logStartOffset
-      effects.append(.truncated(to: logStartOffset, belowHighWatermark: false))
+      restart(at: logStartOffset, log: &log, into: &effects)
     }
+  }
+
+  private mutating func restart(at start: Offset, log: inout some ReplicaLog, into effects: inout [ReplicationEffect]) {
+    do { try log.truncateFully(startingAt: start) } catch { return fail(error, into: &effects) }
+    highWatermark = start
+    effects.append(.truncated(to: start, belowHighWatermark: false))
   }
 
   private mutating func truncate(

@@ -41,6 +41,19 @@ import Testing
     #expect(log.logEndOffset == Offset(60))
   }
 
+  @Test(arguments: [(0, 100, true), (1, 100, false), (0, 99, false)])
+  func recordsThatTheLeaderCannotCompareAreRemoved(epoch: Int32, leaderStart: Int64, isRemoved: Bool) throws {
+    var log = Ends(logEndOffset: Offset(100), latestEpoch: LeaderEpoch(epoch))
+    var replica = follower(&log)
+    let asked = try #require(replica.nextFetch(log: log))
+    let answer = FetchAnswer(
+      error: .none, divergingEpoch: .none, divergingEndOffset: .none, highWatermark: Offset(120),
+      logStartOffset: Offset(leaderStart))
+    var effects: [ReplicationEffect] = []
+    let isDropped = replica.dropUncompared(answer, to: asked, log: &log, into: &effects)
+    #expect(isDropped == isRemoved && log.logStartOffset == Offset(isRemoved ? 100 : 0))
+  }
+
   @Test func boundsThatComeLateDoNotCutWhatHasGrownSince() throws {
     var log = Ends(logEndOffset: Offset(100))
     var replica = follower(&log)
