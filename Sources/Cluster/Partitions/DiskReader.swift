@@ -36,12 +36,10 @@ final class DiskReader {
     Int(min(max(1250, (loop.wokenAt - max(lastPortion, restsUntil)).nanoseconds / 1000), 20_000)) * 200
   }
 
-  /// While records are `written`, their writers get most of the loop's time. If they write much, readers need more of it
-  /// to catch up.
+  /// While records are `written`, their writers get most of the loop's time.
   func notePortion(since began: Instant, written: Int) {
     lastPortion = loop.now
-    let rest = (lastPortion - began) * (written - lastWritten > 100_000 ? 3 : 6)
-    if written != lastWritten { restsUntil = lastPortion + min(rest, .milliseconds(20)) }
+    if written != lastWritten { restsUntil = lastPortion + min((lastPortion - began) * 3, .milliseconds(20)) }
     lastWritten = written
   }
 
