@@ -151,7 +151,8 @@ extension PartitionLog {
     for segment in segments[segmentIndex(for: from)...] {
       let isRebuilt =
         from <= segment.baseOffset && (rebuilding.contains(segment.baseOffset) || !segment.hasTransactionIndex)
-      if isRebuilt { try segment.truncateTransactions(to: segment.baseOffset) }
+      // A power failure may leave zeros in the index, which look like markers before the segment.
+      if isRebuilt { try segment.truncateTransactions(to: Offset(Int64.min)) }
       try replay(segment, from: from, isIndexed: isRebuilt)
     }
     try removeStrays(among: snapshots)

@@ -204,6 +204,22 @@ import Testing
 @Suite struct KafkaReadsOurs {
   static let home = ProcessInfo.processInfo.environment["KAFKA_HOME"]
 
+  /// A power failure may leave zeros in a transaction index. They must not pass for aborted transactions.
+  @Test func recoveryReplacesATornTransactionIndex() throws {
+    let folder = try TemporaryFolder()
+    let path = folder.path + "/events-0"
+    let log = try openLog(PosixFileSystem(), LogConfig(), at: path)
+    try log.truncateFully(startingAt: Offset(7))
+    try log.add(try makeBatch(1, producer: 5, epoch: 0, sequence: 0, isTransactional: true))
+    try log.add(try EndTransactionMarkerBatch.abort(producer: 5))
+    try log.close(clean: false)
+    try Data(count: 34).write(to: URL(fileURLWithPath: path + "/00000000000000000007.txnindex"))
+    let opened = try PartitionLog.open(
+      directory: path, config: LogConfig(), fileSystem: PosixFileSystem(), recoveryPoint: .zero, logStartOffset: nil,
+      wasCleanShutdown: false, now: 0)
+    #expect(try opened.abortedTransactions(from: .zero, to: Offset(9)).map(\.firstOffset) == [Offset(7)])
+  }
+
   @Test(.enabled(if: home != nil, "set KAFKA_HOME to let kafka-dump-log.sh check our files"))
   func dumpLogHasNoComplaint() throws {
     let home = try #require(Self.home)
