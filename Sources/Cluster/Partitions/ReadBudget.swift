@@ -1,8 +1,8 @@
 import CommitLog
 import Primitives
 
-/// How much one response to a Fetch may take of records that are old or throttled. Recent records for consumers and
-/// in-sync replicas never come here.
+/// How much one response to a Fetch may take of records that are old or throttled. In-sync replicas and consumers
+/// near the log's end never come here.
 package struct ReadBudget {
   /// What is left of `DiskReader.portion`. Nil until old records are wanted.
   private var oldBytes: Int?
