@@ -2,6 +2,7 @@
 
 #include <unicode/ucal.h>
 #include <unicode/uchar.h>
+#include <unicode/udat.h>
 #include <unicode/unorm2.h>
 #include <unicode/uscript.h>
 #include <unicode/utrans.h>
@@ -77,4 +78,16 @@ double cicu_time(void *calendar, int year, int month, int day, int hour, int min
   ucal_clear(calendar);
   ucal_setDateTime(calendar, year, month - 1, day, hour, minute, second, &error);
   return ucal_getMillis(calendar, &error);
+}
+
+int32_t cicu_month_names(const char *language, uint16_t *out, int32_t space) {
+  const UDateFormatSymbolType forms[] = {UDAT_MONTHS, UDAT_SHORT_MONTHS, UDAT_STANDALONE_MONTHS};
+  UErrorCode error = U_ZERO_ERROR;
+  UDateFormat *format = udat_open(UDAT_NONE, UDAT_LONG, language, u"UTC", -1, NULL, 0, &error);
+  int32_t count = 0;
+  for (int name = 0; name < 3 * 12 && U_SUCCESS(error) && count < space; name++) {
+    count += udat_getSymbols(format, forms[name / 12], name % 12, out + count, space - count, &error) + 1;
+  }
+  udat_close(format);
+  return U_SUCCESS(error) && count <= space ? count : 0;
 }

@@ -13,6 +13,13 @@ public final class ZoneCalendar {
 
   deinit { cicu_close_calendar(calendar) }
 
+  /// The long and short names of the months, in a date and alone. `language` is a code such as `de`.
+  public static func monthNames(in language: String) -> [(name: String, month: Int)] {
+    var units = [UInt16](repeating: 0, count: 2000)
+    let count = Int(cicu_month_names(language, &units, Int32(units.count)))
+    return units[..<count].split(separator: 0).enumerated().map { (String(decoding: $1, as: UTF16.self), $0 % 12 + 1) }
+  }
+
   /// Unix milliseconds. Months and days begin at 1.
   public func milliseconds(year: Int32, month: Int32, day: Int32, hour: Int32, minute: Int32, second: Int32) -> Int64 {
     Int64(exactly: cicu_time(calendar, year, month, day, hour, minute, second)) ?? 0

@@ -46,7 +46,7 @@ struct CSVRows: RowSplitter {
       } else if columns.isEmpty {
         try findHeader(in: first)
       } else {
-        switch CSVRecord.read(rest, separator: separator, isEnd: isEnd) {
+        switch record(rest, isEnd: isEnd) {
         case .incomplete where !mustEnd: return start
         case .whole(let fields, let count) where count == lineEnd || !areRowsWithTabs(rest[..<count]):
           used = count
@@ -59,6 +59,19 @@ struct CSVRows: RowSplitter {
     }
     if isEnd, columns.isEmpty { throw line == 1 && text.isEmpty ? Mistake("it is empty") : Self.noHeader }
     return start
+  }
+
+  /// MySQL writes a backslash before a quote. Its rows are not valid CSV then, so no valid row is misread.
+  private func record(_ text: UnsafeBufferPointer<UInt8>, isEnd: Bool) -> CSVRecord {
+    let record = CSVRecord.read(text, separator: separator, isEnd: isEnd)
+    switch record {
+    case .whole: return record
+    case .incomplete where !isEnd: return record
+    default: break
+    }
+    let escaped = CSVRecord.read(text, separator: separator, isEnd: isEnd, hasEscapes: true)
+    if case .whole(let fields, _) = escaped, fields.count != columns.count { return record }
+    return escaped
   }
 
   private static let noHeader = Mistake(
@@ -147,20 +160,34 @@ enum CSVRecord {
   case incomplete
   case wrongQuotes
 
-  static func read(_ text: UnsafeBufferPointer<UInt8>, separator: UInt8, isEnd: Bool) -> CSVRecord {
-    let quote = UInt8(ascii: "\"")
+  /// With `hasEscapes`, a backslash in a quoted field protects a quote, a line break or another backslash.
+  static func read(_ text: UnsafeBufferPointer<UInt8>, separator: UInt8, isEnd: Bool, hasEscapes: Bool = false)
+    -> CSVRecord
+  {
+    let (quote, backslash) = (UInt8(ascii: "\""), UInt8(ascii: "\\"))
     var fields: [Field] = []
     var start = 0
     while true {
       var end = text[start...].firstIndex { $0 != 0x20 } ?? text.count
       if end < text.count, text[end] == quote {
         var field = Field(bytes: [], isQuoted: true)
-        repeat {
-          guard let closing = text[(end + 1)...].firstIndex(of: quote) else { return .incomplete }
-          field.bytes += text[end + 1..<closing]
-          end = closing + 1
-          if end < text.count, text[end] == quote { field.bytes.append(quote) }
-        } while end < text.count && text[end] == quote
+        end += 1
+        while true {
+          guard let sign = text[end...].firstIndex(where: { $0 == quote || hasEscapes && $0 == backslash }) else {
+            return .incomplete
+          }
+          field.bytes += text[end..<sign]
+          end = sign + 1
+          let next = text[end...].first
+          if next == quote || text[sign] == backslash && (next == backslash || next == 0x0a) {
+            field.bytes.append(text[end])
+            end += 1
+          } else if text[sign] == backslash {
+            field.bytes.append(backslash)
+          } else {
+            break
+          }
+        }
         end = text[end...].firstIndex { $0 != 0x20 } ?? text.count
         guard end == text.count || text[end] == separator || text[end] == 0x0a else { return .wrongQuotes }
         fields.append(field)

@@ -25,9 +25,10 @@ struct Draft {
 
   static func type(named name: String) -> EventType? { types[name] ?? types[name.lowercased()] }
 
-  /// `given` is the type that the user gave, and `guessed` that of the file's name.
-  init(_ row: Row, given: EventType?, guessed: EventType?) throws(Mistake) {
+  /// `guessed` is the type of the file's name.
+  init(_ row: Row, _ options: HistoryImport.Options, guessed: EventType?) throws(Mistake) {
     self.row = row
+    let given = options.type
     // A type that we do not know may be a private message, so a file's name is not enough to make it a post.
     guard let named = row[.type].flatMap(Self.type) ?? given ?? (row[.type] == nil ? guessed : nil) else {
       throw Mistake(
@@ -37,12 +38,14 @@ struct Draft {
           ?? "its type is unknown. Add a field “type”, or use --type")
     }
     let visibility = [row[.visibility], row[.privacy]].compactMap(\.self).first {
-      !["public", "everyone"].contains($0.lowercased())
+      !options.publicVisibilities.contains($0.lowercased())
     }
     // A user's row is rejected later, together with the user's other rows.
     isWithheld = named == .profile && row[.withdrawn] ?? visibility != nil
     if let visibility, !isWithheld {
-      throw Mistake("visibility: \(Mistake.quoted(visibility)) is not possible, because everybody can read all posts")
+      let advice = Int(visibility) == nil ? "" : ". If this number means public, use --public"
+      throw Mistake(
+        "visibility: \(Mistake.quoted(visibility)) is not possible, because everybody can read all posts" + advice)
     }
     if row[.withdrawn] != nil, !isWithheld { throw Mistake("it is marked as deleted, private or not published") }
     if named == .profile, row[.type] == nil, given == nil,
@@ -53,9 +56,15 @@ struct Draft {
     if named == .post, row[.type] == nil, given == nil, let id = row[.id], row[.post] ?? id != id {
       throw Mistake("the file's name means posts, but this has an id and another post_id. Say what it is with --type")
     }
-    type = named == .post && row[.parent] != nil ? .comment : named
+    // Many apps keep shares and replies among their posts. A share with words of its own is a post.
+    let isShare = row[.shared] != nil && (named == .share || named == .post && row[.text]?.hasPrefix("RT @") != false)
+    type = isShare ? .share : named == .post && row[.parent] != nil ? .comment : named
     let actor = type == .follow || type == .unfollow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
     user = try Self.user(actor ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
+    if isShare {
+      about = try Self.reference(post: row[.shared], comment: nil)
+      return
+    }
     if named == .post, let id = row[.id] ?? row[.post] { own = (try Self.id(id, "id"), .post) }
     if named == .comment, let id = row[.id] ?? row[.comment] { own = (try Self.id(id, "id"), .comment) }
     switch named {

@@ -13,6 +13,8 @@ public final class HistoryImport {
     public var dateOrder: DateOrder?
     /// The zone of times that name none.
     public var zone = "UTC"
+    /// In lower case.
+    public var publicVisibilities: Set = ["public", "everyone"]
     /// Unix milliseconds. Later times are rejected.
     public var now: Int64
 
@@ -144,7 +146,9 @@ public final class HistoryImport {
             case .mistake(let mistake):
               output.rejections.append(Rejection(file: files[file].name, line: line, reason: mistake.reason))
               let type = row[.type].flatMap(Draft.type) ?? options.type ?? files[file].type
-              if let id = row[.id] ?? row[type == .post ? .post : .comment], type == .post || type == .comment {
+              // A comment on nothing is rather a post with a wrong --type.
+              let isComment = type == .comment && row[.post] ?? row[.parent] != nil
+              if let id = row[.id] ?? row[type == .post ? .post : .comment], type == .post || isComment {
                 try ledger.reject(id, type == .post ? .post : .comment)
               }
             case .mustWait: try ledger.hold(.init(file: file, line: line, row: row))
@@ -190,7 +194,7 @@ public final class HistoryImport {
   /// A row may name people by the handles that their own rows have. These are replaced by their ids.
   private func draft(_ row: inout Row, in file: Int) throws(Obstacle) -> Draft {
     func read(_ row: Row) throws(Obstacle) -> Draft {
-      do throws(Mistake) { return try Draft(row, given: options.type, guessed: files[file].type) } catch {
+      do throws(Mistake) { return try Draft(row, options, guessed: files[file].type) } catch {
         throw .mistake(error)
       }
     }

@@ -1,6 +1,6 @@
 /// What a column of a CSV file, or a member of a JSON object, means.
 enum Column: Int, CaseIterable {
-  case type, id, user, follower, post, comment, parent, target, text, time, date
+  case type, id, user, follower, post, comment, parent, shared, target, text, time, date
   case name, handle, picture, bio, attachments, visibility, privacy, withdrawn, isPublic, state
 
   /// Its usual names. If a row has several, the first of this list counts.
@@ -17,6 +17,7 @@ enum Column: Int, CaseIterable {
     case .post: ["post_id", "status_id", "tweet_id"]
     case .comment: ["comment_id"]
     case .parent: ["parent_id", "in_reply_to_id", "in_reply_to_status_id", "reply_to_id", "in_reply_to", "reply_to"]
+    case .shared: ["reblog_of_id", "repost_of_id", "retweet_of_id", "retweeted_status_id", "shared_post_id"]
     case .target:
       [
         "target_id", "followee_id", "followed_id", "following_id", "target_account_id", "to_user_id", "blocked_id",
@@ -40,7 +41,7 @@ enum Column: Int, CaseIterable {
     case .withdrawn:
       [
         "deleted_at", "discarded_at", "is_deleted", "deleted", "is_private", "private", "protected", "is_draft",
-        "draft",
+        "draft", "post_password",
       ]
     case .isPublic: ["is_public", "public", "is_published", "published"]
     case .state: ["status", "state", "post_status"]
@@ -94,7 +95,7 @@ struct Row: Equatable {
     case .withdrawn where Self.isFalse(text), .privacy where Self.isFalse(text): return
     case .isPublic where Self.isFalse(text), .state where Self.hiddenStates.contains(text.lowercased()):
       return set((.withdrawn, 0), to: "true")
-    case .parent where text == "0": return
+    case .parent where text == "0", .shared where text == "0": return
     default: break
     }
     guard !text.isEmpty, place.rank < ranks[place.column.rawValue] else { return }
@@ -110,6 +111,8 @@ struct Row: Equatable {
   private static let hiddenStates: Set = [
     "draft", "auto-draft", "future", "scheduled", "pending", "private", "hidden", "deleted", "removed", "trash", "spam",
     "suspended", "banned",
+    // WordPress keeps all versions of a post with this state, also those of drafts.
+    "inherit",
   ]
 
   /// MySQL has a date of zeros for “never”.

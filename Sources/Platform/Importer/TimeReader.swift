@@ -24,7 +24,6 @@ struct TimeReader {
   private static let halves = ["오전": " am", "오후": " pm", "上午": " am", "下午": " pm", "午前": " am", "午後": " pm"]
   /// Signs that follow the numbers of a date, and of a time.
   private static let (dateSigns, clockSigns) = (Set("年月日号秒년월일초гà"), Set("時时分시분"))
-  private static let months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
   private static let fillers: Set = [
     "mon", "tue", "wed", "thu", "fri", "sat", "sun", "t", "at", "st", "nd", "rd", "th",
   ]
@@ -59,7 +58,10 @@ struct TimeReader {
     let usual = text.replacing(/\b(midnight|noon)$/) { $0.1 == "noon" ? "12:00" : "0:00" }
       .replacing(/(\d,? \d\d?)\.(\d\d)\.(\d\d)/) { "\($0.1):\($0.2):\($0.3)" }
       .replacing(/(\s\d\d?)\s?([apAP]\.?[mM])/) { "\($0.1):00 \($0.2)" }
-    return try read(usual)
+    do throws(Fault) { return try read(usual) } catch {
+      guard error == .unreadable else { throw error }
+    }
+    return try read(MonthNames.inEnglish(usual))
   }
 
   private mutating func read(_ text: String) throws(Fault) -> Int64 {
@@ -78,8 +80,8 @@ struct TimeReader {
       case .word("z"), .word("utc"), .word("gmt"): offset = offset ?? 0
       case .word(let word):
         if Self.fillers.contains(String(word.prefix(3))) { continue }
-        // This is November in Finnish.
-        guard !word.hasPrefix("marr"), let index = Self.months.firstIndex(of: String(word.prefix(3))) else {
+        guard month == nil, word.count > 2, let index = MonthNames.english.firstIndex(where: { $0.hasPrefix(word) })
+        else {
           throw .unreadable
         }
         month = Int64(index + 1)

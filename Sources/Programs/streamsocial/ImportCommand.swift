@@ -21,6 +21,8 @@ enum ImportCommand {
   private static let column = Option.repeated(
     "column", "THEIRS=OURS", kind: .keyValue,
     help: "What a column or field with another name means, as in poster=user_id")
+  private static let open = Option.text(
+    "public", "VALUE", default: "public", help: "The visibility that means public, as 0 does in Mastodon")
   private static let noWait = Option.flag(
     "no-wait", help: "Write at full speed, and end before the events are searchable")
 
@@ -41,7 +43,7 @@ enum ImportCommand {
       """,
     positionals: [Positional("FILE", help: "JSON lines or CSV; - for standard input", kind: .path, repeats: true)],
     options: [
-      type.spec, column.spec, dates.spec, zone.spec, noWait.spec, SharedOptions.bootstrapServers.spec,
+      type.spec, column.spec, dates.spec, zone.spec, open.spec, noWait.spec, SharedOptions.bootstrapServers.spec,
       SharedOptions.output.spec,
     ] + SharedOptions.platform,
     examples: [
@@ -98,6 +100,7 @@ enum ImportCommand {
     options.type = HistoryImport.type(named: arguments[type])
     options.dateOrder = DateOrder(rawValue: arguments[dates])
     options.zone = arguments[zone]
+    options.publicVisibilities.insert(arguments[open].lowercased())
     guard options.type != nil || arguments[type].isEmpty else {
       throw UsageError("--type must be user, post, comment, like, follow, share, mute or block", path: arguments.path)
     }

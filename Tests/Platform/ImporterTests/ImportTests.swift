@@ -107,7 +107,7 @@ func spellingsOfATimeAreRead(_ text: String) throws {
   "2021-02-30", "yesterday", "2021-03-05 25:00", "2021-03-05 14:04 CST", "1.6E+09", "13/13/2021", "2021",
   "9" + String(repeating: "9", count: 30), "21年3月5日 14時04分", "2021-03-05 02:04:05 +01:00 PM",
   "2021/3/5 晚上8:04", "2021-03-05 15:04 МСК",
-  "2021-03-05 15:04:05 (PST)", "2021/3/5(金) 15:04", "2021-03-05+01:00", "5 marraskuuta 2021",
+  "2021-03-05 15:04:05 (PST)", "2021/3/5(金) 15:04", "2021-03-05+01:00", "5 brumaire 2021",
 ])
 func otherTextsAreNoTimes(_ text: String) throws {
   var reader = try #require(TimeReader(zone: "UTC", order: nil))
@@ -245,6 +245,7 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
 @Test(arguments: [
   ("privacy", "friends", "Everyone"), ("privacy", "1", "0"), ("protected", "Y", "N"), ("is_public", "f", "t"),
   ("status", "draft", "published"), ("published", "false", "true"),
+  ("post_status", "inherit", "publish"), ("post_password", "sesame", ""),
   ("deleted_at", "2021-04-02", "0000-00-00 00:00:00"),
 ])
 func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: String) throws {
@@ -280,4 +281,52 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
   let file = "id\tuser_id\ttext\tcreated_at\n1\tann\t\"open\t2021-03-05\n2\tbob\ta\\n5\"\t2021-03-06\n"
   #expect(try bench.run(file).map(\.action) == [.post(text: "\"open"), .post(text: "a\\n5\"")])
   #expect(bench.notes.first?.contains("line 3") == true)
+}
+
+@Test func sharesMayStandAmongThePosts() throws {
+  let file = """
+    id,account_id,text,reblog_of_id,created_at
+    1,7,a,,2021-04-01
+    2,8,,1,2021-04-02
+    3,9,RT @7: a,1,2021-04-03
+    4,9,so true,1,2021-04-04
+    """
+  let events = try Bench().run(file, as: "statuses.csv")
+  let post = try #require(events.first).postID
+  #expect(events.map(\.action) == [.post(text: "a"), .share(post), .share(post), .post(text: "so true")])
+}
+
+@Test(arguments: [7, 1 << 16]) func aBackslashMayProtectAQuote(_ pieceBytes: Int) throws {
+  let fields = [#""say \"hi\" \\o/""#, #""C:\""#, #""a ""b"" \n""#, #""5\"""#, "\"two\\\n\\\"lines\\\"\"", #""6\"""#]
+  let texts = [#"say "hi" \o/"#, #"C:\"#, #"a "b" \n"#, #"5""#, "two\n\"lines\"", #"6""#]
+  let rows = fields.enumerated().map { "\($0 + 1),7,\($1),\"2021-04-01\"\n" }
+  let file = "id,user_id,text,created_at" + String(repeating: "\n", count: 5000) + rows.joined()
+  let events = try Bench().run([("posts.csv", Array(file.utf8))], pieceBytes: pieceBytes)
+  #expect(events.map(\.action) == texts.map { .post(text: $0) })
+}
+
+@Test func aWrongTypeDoesNotSpoilLaterImports() throws {
+  let bench = Bench()
+  #expect(try bench.run(clean, as: "comments.csv").isEmpty)
+  _ = try bench.run(clean)
+  let comment = try bench.run("id,post_id,user_id,text,created_at\n3,1,7,c,2021-04-03", as: "comments.csv")
+  #expect(try bench.run("user_id,post_id\n8,3", as: "likes.csv").map(\.action) == comment.map { .like($0.postID) })
+}
+
+@Test(arguments: [
+  "5. März 2021 14:04", "5 mars 2021 à 14:04", "5 de marzo de 2021 14:04", "5 марта 2021 г., 14:04", "05-mrt-21 14:04",
+  "5. maaliskuuta 2021 klo 14:04", "5 Mart 2021 14:04", "5. Mär. 2021 um 14:04 Uhr",
+])
+func monthsMayHaveOtherLanguages(_ time: String) throws {
+  var reader = try #require(TimeReader(zone: "UTC", order: nil))
+  #expect(try reader.milliseconds(time) == 1_614_953_040_000)
+  #expect(try reader.milliseconds("5. marraskuuta 2021") == reader.milliseconds("2021-11-05"))
+  #expect(throws: TimeReader.Fault.unreadable) { try reader.milliseconds("5 jui 2021") }
+}
+
+@Test func aNumberMeansPublicOnlyIfTheUserSaysSo() throws {
+  let (bench, file) = (Bench(), "id,user_id,text,visibility,created_at\n1,7,a,0,2021-04-01\n2,7,b,2,2021-04-01")
+  #expect(try bench.run(file).isEmpty && bench.rejections[0].hasSuffix("use --public"))
+  bench.options.publicVisibilities.insert("0")
+  #expect(try bench.run(file).map(\.action) == [.post(text: "a")])
 }

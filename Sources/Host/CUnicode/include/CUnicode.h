@@ -36,3 +36,6 @@ void cicu_close_calendar(void *_Nonnull calendar);
 
 /// Unix milliseconds of a time on the clocks of the calendar's zone. Months begin at 1.
 double cicu_time(void *_Nonnull calendar, int year, int month, int day, int hour, int minute, int second);
+
+/// Writes several lists of a language's twelve months, each name followed by a zero. Returns their length.
+int32_t cicu_month_names(const char *_Nonnull language, uint16_t *_Nonnull out, int32_t space);
