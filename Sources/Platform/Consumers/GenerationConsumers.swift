@@ -48,14 +48,29 @@ final class GenerationConsumers {
   }
 
   func run(until isStopped: () -> Bool) async throws(ConsumerError) {
+    let reports = Task.detached { [store, process, name] in await GenerationConsumers.report(to: store, process, name) }
     var due = ContinuousClock.now
     while !isStopped(), failure.first.withLock({ $0 == nil }) {
       if .now >= due { due = await ContinuousClock.now + look() }
       try? await Task.sleep(for: .milliseconds(50))
     }
     await stopAll()
+    reports.cancel()
+    await reports.value
     if let error = failure.first.withLock({ $0 }) { throw error }
     await WorkerThread.run { [store, name, sink = process.sink] in store.leave(part: sink.rawValue, name: name) }
+  }
+
+  /// Runs until it is cancelled. It is no part of the upkeep, which can take so long that others would think this
+  /// process is dead.
+  private static func report(to store: PostgresStore, _ process: ConsumerProcess, _ name: String) async {
+    while !Task.isCancelled {
+      let isStored = await WorkerThread.run {
+        let errors = SinkErrors(of: process.sink, instance: process.instance, in: process.directory)
+        return (try? store.report(part: process.sink.rawValue, name: name, errors: errors)) != nil
+      }
+      try? await Task.sleep(for: .milliseconds(isStored ? 1000 : 250))
+    }
   }
 
   /// Returns the time until the next look.
@@ -65,9 +80,8 @@ final class GenerationConsumers {
         try await store.prepare(
           [process.sink], counts, on: process.bootstrapServers, acceptsPartialLog: process.acceptsPartialLog)
       }
-      let (all, members) = try await WorkerThread.run { [store, process, name] () throws(ConsumerError) in
-        do throws(DatabaseError) { return (try Self.upkeep(store, process, name), (try? store.members()) ?? []) } catch
-        {
+      let (all, members) = try await WorkerThread.run { [store, process] () throws(ConsumerError) in
+        do throws(DatabaseError) { return (try Self.upkeep(store, process.sink), (try? store.members()) ?? []) } catch {
           throw .results(.database(error))
         }
       }
@@ -91,13 +105,8 @@ final class GenerationConsumers {
   }
 
   /// Blocks. Returns the sink's generations.
-  private static func upkeep(_ store: PostgresStore, _ process: ConsumerProcess, _ name: String) throws(DatabaseError)
-    -> [PostgresGeneration]
-  {
-    let all = try store.generations(of: process.sink)
-    guard !all.isEmpty else { return all }
-    let errors = SinkErrors(of: process.sink, instance: process.instance, in: process.directory)
-    try store.report(part: process.sink.rawValue, name: name, errors: errors)
+  private static func upkeep(_ store: PostgresStore, _ sink: Sink) throws(DatabaseError) -> [PostgresGeneration] {
+    let all = try store.generations(of: sink)
     do throws(DatabaseError) {
       try store.advance(all)
       for generation in all.inUse { try store.expire(generation) }
