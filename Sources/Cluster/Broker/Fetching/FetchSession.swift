@@ -146,7 +146,8 @@ final class FetchSession {
         guard let part = partitions[key(topic.topic, topic.topicId, wanted.partition)], !part.isMarked else { return false }
         part.isMarked = true
         count += 1
-        guard !part.isWatching || part.wanted != wanted else { continue }
+        // Watchers hear of new records a little later, and this client may not wait.
+        guard !part.isWatching || part.wanted != wanted || request.maxWaitMs <= 0 else { continue }
         part.wanted = wanted
         part.wanted.unknownTags = UnknownTags()
         markPending(part)
