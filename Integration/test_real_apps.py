@@ -269,6 +269,13 @@ def test_events_about_a_deleted_posts_imported_id_can_be_retried(app):
     assert app.post({**deletion, "id": new_id(), "post_id": "mistyped"}, status=400)["error"]["field"] == "post_id"
 
 
+def test_an_author_can_edit_a_comment_whose_imported_id_is_also_a_posts(app):
+    post = app.send("post", 56, text="question", imported=True, app_id="twice")
+    app.read("posts", app.send("comment", 57, post_id=post, text="anser", imported=True, app_id="twice"))
+    app.send("edit", 57, post_id="twice", text="answer")
+    assert [one["text"] for one in app.read("posts", "twice")["comments"]] == ["answer"]
+
+
 def test_a_command_shows_what_was_set_aside(app):
     assert app.command("aside").stdout.decode() == "No event was set aside.\n"
     astray = json.dumps({"id": new_id(), "type": "post", "user_id": 61, "text": "astray"})

@@ -48,7 +48,7 @@ extension Question {
 
   private static func missing(_ reference: PostReference, _ reader: SocialReader) throws(DatabaseError) -> Refusal {
     // Programs expect 400 for a text that is no post's id. Most apps' ids are numbers or UUIDs.
-    guard case .app(let text) = reference, !text.allSatisfy(\.isNumber), text.utf8.count != 36,
+    guard case .app(let text, _) = reference, !text.allSatisfy(\.isNumber), text.utf8.count != 36,
       try reader.originals([reference]).isEmpty
     else {
       return Refusal(404, "not_found", "there is no such post, or it was deleted")

@@ -46,8 +46,8 @@ struct Batch {
           }
         case .failure(let refusal) where refusal.field == "post_id":
           let reference = Event.postReference(in: bytes).map { PostReference($0.text) }
-          guard case .app = reference else { break }
-          references[entries.count] = reference
+          guard case .app(let text, _) = reference else { break }
+          references[entries.count] = .app(text, author: Self.amender(bytes))
         case .failure(let refusal) where refusal.code == "account_deleted":
           if let event = try? Event(json: bytes, withoutID: newID) { gone.insert(event.user) }
         default: break
@@ -55,6 +55,13 @@ struct Batch {
         entries.append(Entry(range: range, newID: newID, result: result))
       }
     }
+  }
+
+  /// The user of an edit or a deletion, who can only mean an own post or comment.
+  private static func amender(_ event: UnsafeBufferPointer<UInt8>) -> UserID? {
+    var members: [String: String] = [:]
+    try? JSONMembers.each(in: event) { name, value, _ in members[name] = value }
+    return ["edit", "delete"].contains(members["type"]) ? members["user_id"].flatMap { UserID($0) } : nil
   }
 
   /// For when the results cannot be read. Events are then written as they came, but an app's own id means nothing yet.

@@ -38,8 +38,9 @@ extension Expected {
     }
     let counted = bonds.keys.filter { [1, 2, 5].contains($0.kind) }.map { "\($0.target)|\($0.kind)" }
     var imported: [String: String] = [:]
-    for event in living where ["post", "comment"].contains(event.type) && imported[event.post] == nil {
-      guard event.offset < outcomes.amendments[event.post]?.deletion ?? .min else { continue }
+    let amendments = Outcomes(events).amendments
+    for event in events where ["post", "comment"].contains(event.type) && imported[event.post] == nil {
+      guard event.offset < amendments[event.post]?.deletion ?? (gone.contains(event.user) ? .max : .min) else { continue }
       imported[event.post] = event.appID.map { "\(event.user)|\(event.id)|\(event.type == "post" ? 1 : 2)|\($0)" } ?? ""
     }
     let (profiles, handles) = profiles

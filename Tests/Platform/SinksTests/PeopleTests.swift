@@ -147,6 +147,21 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(try world.differences() == [])
 }
 
+@Test(arguments: Store.allCases) func anImportedIDOutlastsItsAccount(_ store: Store) throws {
+  let world = try World(store)
+  func imported(_ user: UserID, _ action: Event.Action) throws -> PostID {
+    var event = world.event(user, action)
+    (event.isImported, event.appID) = (true, "17")
+    return try world.send(event)
+  }
+  let post = try imported(1, .post(text: "a"))
+  let comment = try imported(2, .comment(try world.add(4, .post(text: "other")), text: "b"))
+  let meant: [PostReference: PostID] = [.app("17"): post, .app("17", author: 2): comment, .app("17", author: 3): post]
+  #expect(try world.reader.originals(Set(meant.keys)) == meant)
+  try world.add(1, .deleteAccount)
+  #expect(try world.reader.originals(Set(meant.keys)) == meant && world.differences() == [])
+}
+
 @Test(arguments: Store.allCases) func anEditChangesTheTextEverywhere(_ store: Store) throws {
   let world = try World(store)
   for person in users(1...5) {

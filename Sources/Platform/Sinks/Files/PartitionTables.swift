@@ -123,7 +123,8 @@ final class PartitionTables: CommonTables {
     var names = try connection.prepare(
       """
       SELECT name FROM sqlite_schema AS t WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%'
-        AND name NOT IN ('gone', 'doc', 'former') AND EXISTS (SELECT 1 FROM pragma_table_info(t.name) WHERE name = 'user')
+        AND name NOT IN ('gone', 'doc', 'former', 'erased')
+        AND EXISTS (SELECT 1 FROM pragma_table_info(t.name) WHERE name = 'user')
       ORDER BY name
       """
     ).all { $0.text(0) }

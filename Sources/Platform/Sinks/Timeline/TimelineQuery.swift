@@ -6,8 +6,8 @@ public typealias TimelinePage = Page<ShownPost, EventID>
 /// A post as a client names it.
 public enum PostReference: Hashable, Sendable {
   case id(PostID)
-  /// The id that it has in the app from which it was imported.
-  case app(String)
+  /// The id that it has in the app from which it was imported. If several have it, that of `author` comes first.
+  case app(String, author: UserID? = nil)
 
   public init(_ text: String) { self = PostID(text).map(Self.id) ?? .app(text) }
 }

@@ -1,8 +1,9 @@
 extension TimelineTables {
   /// `about` is a post, and `target` a post or a user. A share is a row of `post`, because it has an id and a place in
   /// timelines; `tally` counts the people who shared. `profile` has a row for each part. For a handle, `key` is its
-  /// folded form, and `since` says when the user took it. `former` has the handles that users have given up, also with their accounts, and `erased`
-  /// the ids of imported posts that were deleted. So old mentions and ids pass to nobody else. The triggers only count.
+  /// folded form, and `since` says when the user took it. `former` has the handles that users have given up, and `erased`
+  /// the ids of imported posts that were deleted. Both outlast their accounts, so old mentions and ids pass to nobody
+  /// else. The triggers only count.
   static let schema = """
     CREATE TABLE post(
       user, id BLOB, kind INTEGER NOT NULL, about BLOB, text TEXT NOT NULL, stamp INTEGER NOT NULL, edited INTEGER,
@@ -74,9 +75,9 @@ extension TimelineTables {
     """
 
   /// Delete the rows of the users in `given`.
-  static let postgresRemovals =
-    [removePosts("TRUE"), removeBonds("TRUE")]
-    + ["erased", "profile"].map { "DELETE FROM \($0) t USING given g WHERE t.user = g.user" }
+  static let postgresRemovals = [
+    removePosts("TRUE"), removeBonds("TRUE"), "DELETE FROM profile t USING given g WHERE t.user = g.user",
+  ]
 
   /// All parts of a statement see the tables as they were before it. So a user's last share is gone if all were removed.
   fileprivate static func removePosts(_ condition: String) -> String {
@@ -129,6 +130,12 @@ extension WriteSQL {
     columns: "user bytea, id uuid",
     postgres:
       "INSERT INTO erased SELECT user, id, kind, app_id FROM given JOIN post USING (user, id) WHERE app_id IS NOT NULL")
+
+  static let keepAllAppIDs = WriteSQL(
+    sqlite: "INSERT INTO erased SELECT user, id, kind, app_id FROM post WHERE user = ? AND app_id NOT NULL",
+    columns: "user bytea",
+    postgres:
+      "INSERT INTO erased SELECT user, id, kind, app_id FROM given JOIN post USING (user) WHERE app_id IS NOT NULL")
 
   static let deletePost = WriteSQL(
     sqlite: "DELETE FROM post WHERE user = ? AND id = ?", columns: "user bytea, id uuid",

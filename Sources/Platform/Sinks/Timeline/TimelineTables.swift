@@ -24,6 +24,7 @@ struct TimelineTables: SinkTables {
   private let deleteShares: any RowWrite
   private let insertBond: any RowWrite
   private let deleteBond: any RowWrite
+  private let keepAllAppIDs: any RowWrite
   private let keepHandle: any RowWrite
   private let describe: any RowWrite
 
@@ -35,6 +36,7 @@ struct TimelineTables: SinkTables {
     deleteShares = try prepare(.deleteShares)
     insertBond = try prepare(.insertBond)
     deleteBond = try prepare(.deleteBond)
+    keepAllAppIDs = try prepare(.keepAllAppIDs)
     keepHandle = try prepare(.keepHandle)
     describe = try prepare(.describe)
   }
@@ -57,7 +59,10 @@ struct TimelineTables: SinkTables {
       }
     case .profile(let parts):
       for (part, value) in parts { try describe(change, part, value) }
-    case .deleteAccount: try giveUpHandle(change, for: "", notAfter: .max)
+    case .deleteAccount:
+      keepAllAppIDs.bind(1, change.event.user)
+      try keepAllAppIDs.run()
+      try giveUpHandle(change, for: "", notAfter: .max)
     default:
       guard let (bond, begins) = Bond.of(change.event) else { return }
       if begins { try begin(bond, change) } else { try end(bond, change) }

@@ -145,20 +145,20 @@ struct TimelineView {
   /// What references stand for. An app's id means the imported post with this id, even a deleted one, or else the comment.
   func find(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
     var found: [PostReference: PostID] = [:]
-    var texts: [String] = []
+    var texts: [(text: String, author: UserID?)] = []
     for reference in references {
       switch reference {
       case .id(let id): found[reference] = id
-      case .app(let text): texts.append(text)
+      case .app(let text, let author): texts.append((text, author))
       }
     }
     let imported = try rows.all(
       "SELECT kind, user, id FROM post WHERE app_id = ?1 UNION ALL SELECT kind, user, id FROM erased WHERE app_id = ?1",
-      each: texts, { [RawText(text: $0)] },
-      read: {
-        text, row in row.entry(1).map { (text: text, rank: (row.integer(0), $0)) }
+      each: texts, { [RawText(text: $0.text)] },
+      read: { key, row in
+        row.entry(1).map { (key: key, rank: ($0.author == key.author ? 0 : 1, row.integer(0), $0)) }
       })
-    for (text, rank) in imported.sorted(by: { $0.rank > $1.rank }) { found[.app(text)] = rank.1 }
+    for (key, rank) in imported.sorted(by: { $0.rank > $1.rank }) { found[.app(key.text, author: key.author)] = rank.2 }
     return found
   }
 }
