@@ -92,6 +92,33 @@ def test_a_gateway_that_starts_before_its_results_learns_of_old_deletions(machin
     machines[1].gateway.post(event, status=403)
 
 
+def test_verify_needs_results(machines, cluster, tmp_path):
+    ended = Machine(tmp_path, 0, cluster.bootstrap, "").command("verify", "-b", cluster.bootstrap)
+    assert ended.code != 0 and "there are no results" in ended.error
+
+
+def test_a_stream_learns_of_blocks_that_the_results_lacked_at_its_start(machines):
+    _, one, two = machines
+    for machine in (one, two):
+        machine.ok("pause", "timeline")
+    one.gateway.post({"type": "block", "user_id": "shy", "target_id": "nosy"})
+    written = one.gateway.post({"type": "follow", "user_id": "nosy", "target_id": "open"})
+    two.ok("kill", "gateway")
+    until(two.is_ready, 30, "the gateway is back")
+    with contextlib.closing(Stream(two.gateway, "/v1/stream?home=nosy&type=post")) as stream:
+        for machine in (one, two):
+            machine.ok("resume", "timeline")
+        two.gateway.get(f"/v1/users/nosy/timeline?after={written['at']}")
+
+        def gets_the_followed_user():
+            for user, text in [("shy", "@nosy"), ("open", "followed"), ("nosy", "end")]:
+                post(one, text, user)
+            texts = list(iter(lambda: stream.next()[1]["event"]["text"], "end"))
+            return texts == ["followed"]
+
+        until(gets_the_followed_user, 30, "the stream has the follow and the block", every=0.3)
+
+
 def test_any_gateway_shows_what_another_has_written(machines):
     _, one, two = machines
     for writer, reader in [(one, two), (two, one)]:
@@ -153,7 +180,8 @@ def test_wrong_results_are_found_and_rebuilt_from_any_machine(machines, primary,
     )
     ended = elsewhere.command("verify", "-b", cluster.bootstrap)
     assert ended.code == 11 and "tally" in ended.text and "doc" in ended.text
-    elsewhere.ok("rebuild", "timeline")
+    assert "cannot check" in elsewhere.command("rebuild", "timeline", "-b", f"127.0.0.1:{primary.port + 9}").error
+    elsewhere.ok("rebuild", "timeline", "-b", cluster.bootstrap)
     # The index is from an older release, so a consumer of this one begins the next generation by itself.
     primary.sql("UPDATE streamsocial_platform.generation SET spelling = 1 WHERE sink = 'search-index'")
     one.ok("kill", "search-index")
@@ -229,6 +257,9 @@ def test_lost_commits_are_repeated_from_the_log(machines, primary, stack, port):
     finally:
         for process in frozen:
             os.kill(process, signal.SIGKILL)
+    two.down()
+    two.up()
+    post(two, "after a restart")
     standby.start()
     until(lambda: finds(two, "lost") == [], 10, "the standby answers with what it has")
     standby.promote()
@@ -304,6 +335,9 @@ def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_pa
         first = copy.stderr.readline()
         producer.commit_transaction(30)
         assert "open transaction" in first and json.loads(copy.communicate(timeout=60)[0])["copied"] == 1
+    for name in ("user-actions", "content-interactions", "system-events"):
+        cluster.create_topic(f"x.{name}", partitions=1)
+    assert "b.user-actions has copies of a.user-actions" in commands.run(*repartition("x.", "b.")).error
     begin("b.user-actions")
     assert "open transaction in b.user-actions-0" in commands.run(*repartition("a.", "b.")).error
     producer.abort_transaction(30)

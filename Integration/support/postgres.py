@@ -95,6 +95,12 @@ class Machine:
     def down(self) -> None:
         self.command("down")
 
+    def is_ready(self) -> bool:
+        try:
+            return bool(self.gateway.ask("GET", "/health/ready")[0] == 200)
+        except OSError:
+            return False
+
     def results(self) -> Any:
         return json.loads(self.ok("results", "-o", "json"))
 

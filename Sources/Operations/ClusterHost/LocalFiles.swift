@@ -33,7 +33,7 @@ package enum LocalFiles {
   package static func names(in directory: String) -> [String]? { try? disk.list(directory) }
 
   /// The text of a file, at most its last `limit` bytes. Nil if it cannot be opened. A folder has an empty text.
-  static func read(_ path: String, lastBytes limit: Int = 1 << 20) -> String? {
+  package static func read(_ path: String, lastBytes limit: Int = 1 << 20) -> String? {
     guard disk.isFile(path) else { return disk.isDirectory(path) ? "" : nil }
     guard let file = try? disk.openToRead(path), let size = try? file.size() else { return nil }
     var bytes = [UInt8](repeating: 0, count: min(size, limit))

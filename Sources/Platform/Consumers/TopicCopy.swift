@@ -6,7 +6,7 @@ import Social
 
 /// Copies one of the platform's topics to a topic with another number of partitions, each event to its new partition.
 ///
-/// Every copy has a header with its source's partition and offset. So the new topic itself says where to continue after
+/// Every copy has a header with its source's topic, partition and offset. So the new topic itself says where to continue after
 /// an interruption. The partitions are merged by their records' times, because consumers measure time by their log.
 public struct TopicCopy {
   private struct Waiting: Comparable {
@@ -55,15 +55,25 @@ public struct TopicCopy {
     var target = try await TopicReader(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition")
     for (partition, var range) in try await logs(of: target.topic).enumerated() {
       let end = range.upperBound
-      var stalls = 0
+      var (stalls, stranger): (Int, Substring?) = (0, nil)
       while !range.isEmpty {
         try await Self.read(&target, partition, &range) { record in
-          let place = Self.headers(of: record).last { $0.name == Self.header }?.value?.split(
-            separator: UInt8(ascii: "@"))
-          guard let numbers = place?.compactMap({ Int(String(decoding: $0, as: UTF8.self)) }), numbers.count == 2,
-            copied.indices.contains(numbers[0])
-          else { return }
-          copied[numbers[0]][Int32(partition)] = Int64(numbers[1])
+          guard let value = Self.headers(of: record).last(where: { $0.name == Self.header })?.value else { return }
+          let parts = String(decoding: value, as: UTF8.self).split(separator: "@")
+          guard parts.count == 3, parts[0] == topic.nameInCluster, let source = Int(parts[1]),
+            copied.indices.contains(source)
+          else {
+            stranger = parts.first
+            return
+          }
+          copied[source][Int32(partition)] = Int64(parts[2])
+        }
+        if let stranger {
+          throw BrokerError.refused(
+            code: .topicAlreadyExists,
+            message:
+              "\(prefix + topic.name) has copies of \(stranger), not of \(topic.nameInCluster). Use another --to-prefix"
+          )
         }
         guard range.upperBound < end else { continue }
         (range, stalls) = (range.lowerBound..<end, stalls + 1)
@@ -105,15 +115,16 @@ public struct TopicCopy {
     while sources[number].records.isEmpty, !sources[number].range.isEmpty {
       var (records, count) = ([TopicWriter.Record](), 0)
       let (topic, counts, copied) = (topic, counts, copied[number])
+      let (name, source) = (topic.nameInCluster, (partition: Int32(number), count: Int32(sources.count)))
       try await Self.read(&reader, number, &sources[number].range) { record in
         count += 1
         let (value, offset) = (record.value.map { Array($0) }, record.offset.rawValue)
-        guard let partition = Self.partition(of: value ?? [], from: number, in: topic, counts),
+        guard let partition = Self.partition(of: value ?? [], from: source, in: topic, counts),
           offset > copied[partition] ?? -1
         else { return }
         let headers =
           Self.headers(of: record).filter { $0.name != Self.header } + [
-            (Self.header, Array("\(number)@\(offset)".utf8))
+            (Self.header, Array("\(name)@\(number)@\(offset)".utf8))
           ]
         records.append(
           .init(
@@ -126,17 +137,22 @@ public struct TopicCopy {
     return sources[number].records.first.map { Waiting(timestamp: $0.timestamp ?? 0, source: number) }
   }
 
-  /// Nil for the gateways' own records, which mean nothing in another topic. Invalid ones are kept, too.
-  private static func partition(of value: [UInt8], from old: Int, in topic: SocialTopic, _ counts: PartitionCounts)
-    -> Int32?
-  {
+  /// Nil for the gateways' own records, which mean nothing in another topic. Invalid ones are kept, too, and one in a wrong
+  /// partition stays in a wrong one, so that consumers set it aside again.
+  private static func partition(
+    of value: [UInt8], from old: (partition: Int32, count: Int32), in topic: SocialTopic, _ counts: PartitionCounts
+  ) -> Int32? {
     do throws(EventError) {
       let event = try Event(json: value)
-      if event.topic == topic { return event.partition(counts) }
+      if event.topic == topic {
+        let before = PartitionCounts(userActions: old.count, contentInteractions: old.count, systemEvents: old.count)
+        if event.partition(before) == old.partition { return event.partition(counts) }
+        return counts[topic] > 1 ? (event.partition(counts) + 1) % counts[topic] : nil
+      }
     } catch {
       if error == .unknownType("probe") || error == .unknownType("stream_mark") { return nil }
     }
-    return Int32(old) % counts[topic]
+    return old.partition % counts[topic]
   }
 
   private static func headers(of record: Record) -> [(name: String, value: [UInt8]?)] {

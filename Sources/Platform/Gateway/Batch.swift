@@ -64,10 +64,12 @@ struct Batch {
     return ["edit", "delete"].contains(members["type"]) ? members["user_id"].flatMap { UserID($0) } : nil
   }
 
-  /// For when the results cannot be read. Events are then written as they came, but an app's own id means nothing yet.
-  mutating func putOffImportedPosts() {
-    for case (let number, .app) in references {
-      entries[number].result = .failure(.notReady("imported posts cannot be looked up now; send this again later"))
+  /// For when the results cannot be read, and only the `originals` of recent shares are known. An event that names another
+  /// share or an app's own id would never reach its post. All others are written as they came.
+  mutating func putOffReferences(besides originals: [PostReference: PostID], shares: ShareFilter) {
+    for (number, reference) in references where originals[reference] == nil {
+      if case .id(let post) = reference, !shares.mayContain(post) { continue }
+      entries[number].result = .failure(.notReady("its post cannot be looked up now; send this again later"))
     }
   }
 

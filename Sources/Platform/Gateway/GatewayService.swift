@@ -44,6 +44,7 @@ final class GatewayService: @unchecked Sendable {
     probe.eachSecond = { [unowned self] in
       facts.load()
       streams?.resume()
+      streams?.completeRelations()
     }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
     for route in Self.routes {

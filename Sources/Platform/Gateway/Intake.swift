@@ -131,7 +131,7 @@ final class Intake {
     guard !batch.references.isEmpty else { return accept(batch, began: began, responder) }
     facts.findOriginals(Set(batch.references.values)) { [self] originals, areWhole in
       var batch = batch
-      if !areWhole { batch.putOffImportedPosts() }
+      if !areWhole { batch.putOffReferences(besides: originals, shares: facts.shares) }
       batch.resolve(originals, check(caller, at: batch.timestamp))
       accept(batch, began: began, responder)
     }

@@ -14,7 +14,7 @@ enum ConsumerRepair {
     discussion: """
       The consumer begins within some seconds, or at its next start. Queries use the old results until the new ones
       have reached the current end of the log. Results of events that the log no longer has are lost. With a database,
-      this needs --partial-log, if the brokers are known.
+      this needs --partial-log.
       """,
     positionals: [consumer],
     options: [ResultOptions.partialLog.spec, SharedOptions.bootstrapServers.spec] + SharedOptions.platform,
@@ -27,11 +27,7 @@ enum ConsumerRepair {
     case .files(let directory): count = try PartitionFile.rebuild(sink, in: directory).count
     case .database(let store):
       guard let newest = try store.generations(of: sink).last else { break }
-      if !arguments[ResultOptions.partialLog], let servers = try? SharedOptions.servers(arguments),
-        (try? await PlatformTopics.haveTheirStart(on: servers)) == false
-      {
-        throw SinkError.logStartIsGone
-      }
+      if !arguments[ResultOptions.partialLog] { try await requireWholeLog(arguments) }
       try store.rebuild(after: newest)
       count = sink.topics.reduce(0) { $0 + Int(newest.counts[$1]) }
     }
@@ -39,6 +35,18 @@ enum ConsumerRepair {
     Terminal.print("\(sink.rawValue) reads \(count) partitions again from their start.")
     if place.database != nil { Terminal.print("To see its progress: " + Shell.command("results") + ResultOptions.words(arguments)) }
     return .success
+  }
+
+  private static func requireWholeLog(_ arguments: Arguments) async throws {
+    let isWhole: Bool
+    do {
+      isWhole = try await PlatformTopics.haveTheirStart(on: PlatformWatch.servers(arguments))
+    } catch {
+      throw ClusterError(
+        .notPossible,
+        "cannot check that the log still has its first records: \(error). Name the brokers with -b, or add --partial-log")
+    }
+    guard isWhole else { throw SinkError.logStartIsGone }
   }
 
   static let skip: Command = Command(

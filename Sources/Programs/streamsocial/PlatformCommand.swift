@@ -1,8 +1,10 @@
 import ClusterHost
 import CommandLineTool
 import Consumers
+import Database
 import JSON
 import KafkaClient
+import Libc
 import Monitor
 import Postgres
 import Sinks
@@ -51,7 +53,7 @@ enum PlatformCommand {
       return .success
     }
     // Fail here if the cluster does not answer. Otherwise only the logs of the processes would say so.
-    if let database = results.database { _ = try await WorkerThread.run { try database.generations() } }
+    if let database = results.database { try await check(database, for: options.directory.path) }
     _ = try await SharedOptions.connect(arguments)
     if let database = results.database {
       try await prepare(database, on: servers, acceptsPartialLog: arguments[ResultOptions.partialLog])
@@ -66,6 +68,18 @@ enum PlatformCommand {
     }
     try await Supervisor([step], say: Up.say).run()
     return .success
+  }
+
+  /// A database that has answered before may be away, so that a machine takes writes after a restart during an outage.
+  private static func check(_ database: PostgresStore, for directory: String) async throws {
+    let mark = directory + "/database"
+    do throws(DatabaseError) {
+      _ = try await WorkerThread.run { () throws(DatabaseError) in try database.generations() }
+    } catch {
+      guard error.isAway, !error.isRefused, LocalFiles.read(mark) == database.description else { throw error }
+    }
+    SinkDirectory.create(directory)
+    try LocalFiles.write(database.description, to: mark)
   }
 
   private static func prepare(_ database: PostgresStore, on servers: String, acceptsPartialLog: Bool) async throws {
@@ -95,11 +109,18 @@ enum PlatformCommand {
 
   /// Whether the gateway accepts events, or stands by. Blocks the calling thread for a second at most.
   private static func hasStarted(_ url: String) -> Bool {
-    var request = WebRequest(url: "\(url)/health/ready", patience: .seconds(1))
-    request.usesProxies = false
-    guard let answer = try? request.send() else { return false }
-    let json = try? JSON(parsing: String(decoding: answer.body, as: UTF8.self))
-    return answer.status == 200 || json?["standby"]?.bool == true
+    func ask(_ page: String) -> (isWell: Bool, json: JSON?) {
+      var request = WebRequest(url: "\(url)/health/\(page)", patience: .seconds(1))
+      request.usesProxies = false
+      guard let answer = try? request.send() else { return (false, nil) }
+      return (answer.status == 200, try? JSON(parsing: String(decoding: answer.body, as: UTF8.self)))
+    }
+    let (isReady, json) = ask("ready")
+    guard isReady || json?["standby"]?.bool == true else { return false }
+    // A new database answers reads a moment later, unless the log is long.
+    let end = ContinuousClock.now + .seconds(4)
+    while json?["database"] != nil, .now < end, !ask("readable").isWell { usleep(100_000) }
+    return true
   }
 
   /// The platform's port for `up`; 0: no platform. If something prevents the platform from starting, the cluster runs

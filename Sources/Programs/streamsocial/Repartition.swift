@@ -36,8 +36,11 @@ enum Repartition {
   ) { arguments in
     _ = try SharedOptions.results(arguments)
     let (prefix, servers) = (arguments[prefix], try SharedOptions.servers(arguments))
-    guard TopicPrefix.isValid(prefix), prefix != TopicPrefix.ofThisProcess else {
-      throw UsageError("--to-prefix \(TopicPrefix.rule) It must differ from the present one", path: arguments.path)
+    guard TopicPrefix.isValid(prefix) else { throw UsageError("--to-prefix \(TopicPrefix.rule)", path: arguments.path) }
+    guard prefix != TopicPrefix.ofThisProcess else {
+      throw UsageError(
+        "--to-prefix is also the prefix of the old topics. Correct or remove --topic-prefix and $\(TopicPrefix.variable)",
+        path: arguments.path)
     }
     let old = try await PlatformTopics.counts(on: servers, creating: false)
     if !arguments[ResultOptions.partialLog], try await !PlatformTopics.haveTheirStart(on: servers) {

@@ -22,9 +22,13 @@ enum Verify {
     ]
   ) { arguments in
     let servers = try SharedOptions.servers(arguments)
-    let check = ResultsCheck(bootstrapServers: servers, results: try SharedOptions.results(arguments))
+    let place = try SharedOptions.results(arguments)
+    let check = ResultsCheck(bootstrapServers: servers, results: place)
     let line = Mutex(ProgressLine())
     let counts = try await PlatformTopics.counts(on: servers, creating: false)
+    guard try hasResults(place) else {
+      throw ClusterError(.notPossible, "there are no results in \(place). Name the platform with --data-dir or --database")
+    }
     let outcome: Result<[ResultsCheck.Finding], any Error>
     do {
       outcome = .success(
@@ -37,6 +41,15 @@ enum Verify {
       + ResultOptions.words(arguments)
     Terminal.print(arguments[SharedOptions.output] == "json" ? json(findings).text() : text(findings, isRight, rebuild))
     return isRight ? .success : .invariantViolated
+  }
+
+  /// Results that are still being built count, too.
+  private static func hasResults(_ place: ResultPlace) throws -> Bool {
+    switch place {
+    case .database(let store): try !store.generations().isEmpty
+    case .files(let directory):
+      Sink.allCases.contains { LocalFiles.names(in: "\(directory)/\($0.rawValue)")?.contains { $0.hasSuffix(".db") } == true }
+    }
   }
 
   private static func text(_ findings: [ResultsCheck.Finding], _ isRight: Bool, _ rebuild: String) -> String {

@@ -18,8 +18,10 @@ import Testing
     shares.formUnion(stored)
     let body = Array(posts.map { #"{"type":"like","user_id":7,"post_id":"\#($0)"}"# }.joined(separator: "\n").utf8)
     let list = try body.withUnsafeBufferPointer { try EventList($0, maximum: 1000) }
-    let batch = Batch(body, list, EventCheck(counts: .standard, now: now), shares: shares, ids: &ids)
+    var batch = Batch(body, list, EventCheck(counts: .standard, now: now), shares: shares, ids: &ids)
     #expect(batch.references == [3: .id(posts[3]), 5: .id(posts[5])])
+    batch.putOffReferences(besides: [.id(posts[3]): posts[0]], shares: shares)
+    #expect(batch.entries.indices.filter { (try? batch.entries[$0].result.get()) == nil } == [5])
   }
 
   @Test func aDeletionHoldsUntilResultsHavePassedItWithoutHavingIt() {

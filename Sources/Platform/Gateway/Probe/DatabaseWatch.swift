@@ -8,12 +8,13 @@ struct DatabaseWatch: Sendable {
   private let store: PostgresStore
   private let name: String
   private var members: [PlatformMember] = []
+  private var hasTimeline = false
   /// The consumer group whose results readers get.
   private(set) var groups: [Sink: String] = [:]
 
   init(_ store: PostgresStore, name: String) { (self.store, self.name) = (store, name) }
 
-  var isAway: Bool { store.pool.roles.allSatisfy { if case .away = $0 { true } else { false } } }
+  var isReadable: Bool { hasTimeline && !store.pool.roles.allSatisfy { if case .away = $0 { true } else { false } } }
 
   /// Reports this gateway to the database, and reads the others. Blocks.
   func renewed() -> DatabaseWatch {
@@ -21,7 +22,9 @@ struct DatabaseWatch: Sendable {
     // Without a primary nobody can report, so nothing is known about the others.
     let hasReported = (try? store.report(part: PlatformMember.gateway, name: name)) != nil
     watch.members = hasReported ? (try? store.members()) ?? [] : []
-    for generation in (try? store.generations()) ?? [] where generation.isReady || groups[generation.sink] == nil {
+    guard let generations = try? store.generations() else { return watch }
+    watch.hasTimeline = generations.contains { $0.sink == .timeline && $0.isReady }
+    for generation in generations where generation.isReady || groups[generation.sink] == nil {
       watch.groups[generation.sink] = generation.group
     }
     return watch

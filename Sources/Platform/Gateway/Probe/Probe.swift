@@ -41,7 +41,7 @@ final class Probe {
   var eachSecond: () -> Void = {}
 
   /// Whether the gateway can answer reads, for load balancers.
-  var isReadable: Bool { database?.isAway != true && Sink.allCases.allSatisfy { core.results(of: $0).isReadable } }
+  var isReadable: Bool { database?.isReadable != false && Sink.allCases.allSatisfy { core.results(of: $0).isReadable } }
 
   /// `name` tells the gateway from others. `failed` is called when the producer has a permanent error.
   init(

@@ -3,7 +3,7 @@ import Social
 
 /// One stream: its position in the ring, and the unsent rest of an event.
 final class Listener {
-  private(set) var filter: StreamFilter
+  var filter: StreamFilter
   private let partitions: PartitionNumbers
   /// The next offset of every partition.
   private(set) var position: StreamPosition

@@ -1,4 +1,3 @@
-import Database
 import EventLoop
 import HTTPServer
 import KafkaClient
@@ -23,6 +22,9 @@ final class Streams: @unchecked Sendable {
   private var replays: [ObjectIdentifier: Replay] = [:]
   /// Streams that wait for their turn to read from the log.
   private var waiting: [ObjectIdentifier] = []
+  /// Streams that began while the results were behind the ring, so that they may lack follows and blocks.
+  private var uninformed: Set<ObjectIdentifier> = []
+  private var isInforming = false
   /// The number of events that were sent to closed streams.
   private var sentBefore = 0
 
@@ -92,39 +94,60 @@ final class Streams: @unchecked Sendable {
   }
 
   private func prepare(_ filter: StreamFilter, _ position: StreamPosition, hasGap: Bool = false, _ responder: HTTPResponder) {
-    guard let viewer = filter.viewer else { return begin(filter, position, hasGap: hasGap, responder) }
-    let reader = reader
-    loop.offload {
-      Result { () throws(DatabaseError) in
-        let progress = try reader.progress(of: .timeline)
-        return (try reader.relations(of: viewer), progress)
-      }
-    } then: { [self] result in
-      guard case .success(let (relations, progress)) = result else {
-        return responder.respond(Refusal.notReady("the user's blocks cannot be read now").response)
-      }
+    guard filter.viewer != nil else { return begin(filter, position, hasGap: hasGap, isInformed: true, responder) }
+    addRelations(to: filter) { [self] filter, areWhole in
+      guard let filter else { return responder.respond(Refusal.notReady("the user's blocks cannot be read now").response) }
+      begin(filter, position, hasGap: hasGap, isInformed: areWhole, responder)
+    }
+  }
+
+  /// Reads the viewer's follows, mutes and blocks from the results, and the newer ones from the ring. The filter is nil if
+  /// the results cannot be read. `areWhole` is false if they do not reach the ring.
+  private func addRelations(to filter: StreamFilter, then done: @escaping (StreamFilter?, _ areWhole: Bool) -> Void) {
+    loop.offload { [reader, viewer = filter.viewer ?? .nobody] in
+      try? (reader.progress(of: .timeline), reader.relations(of: viewer))
+    } then: { [self] found in
+      guard let (progress, relations) = found else { return done(nil, false) }
       var filter = filter
       filter.relations = relations
-      catchUp(&filter, progress)
-      begin(filter, position, hasGap: hasGap, responder)
+      let known = position(of: progress)
+      let first = ring.number(after: known)
+      for number in (first ?? ring.first)..<ring.end where ring.isNew(number, to: known) { filter.learn(from: ring[number]) }
+      done(filter, first != nil)
     }
   }
 
-  /// Adds the follows, mutes and blocks that are newer than the results.
-  private func catchUp(_ filter: inout StreamFilter, _ progress: [PartitionName: SocialReader.Progress]) {
-    let known = StreamPosition(
-      next: partitions.names.map { progress[$0]?.next ?? ($0.topic == .userActions ? 0 : .max) })
-    for number in (ring.number(after: known) ?? ring.first)..<ring.end where ring.isNew(number, to: known) {
-      filter.learn(from: ring[number])
+  private func position(of progress: [PartitionName: SocialReader.Progress]) -> StreamPosition {
+    StreamPosition(next: partitions.names.map { progress[$0]?.next ?? ($0.topic == .userActions ? 0 : .max) })
+  }
+
+  /// Call it every second.
+  func completeRelations() {
+    guard !uninformed.isEmpty, !isInforming else { return }
+    isInforming = true
+    loop.offload { [reader] in
+      try? reader.progress(of: .timeline)
+    } then: { [self] progress in
+      isInforming = false
+      guard let progress, ring.number(after: position(of: progress)) != nil else { return }
+      for (id, (listener, _)) in open where uninformed.remove(id) != nil {
+        addRelations(to: listener.filter) { [self] filter, areWhole in
+          if let filter { listener.filter = filter }
+          if !areWhole, open[id] != nil { uninformed.insert(id) }
+        }
+      }
     }
   }
 
-  private func begin(_ filter: StreamFilter, _ position: StreamPosition, hasGap: Bool, _ responder: HTTPResponder) {
+  private func begin(
+    _ filter: StreamFilter, _ position: StreamPosition, hasGap: Bool, isInformed: Bool, _ responder: HTTPResponder
+  ) {
     guard let stream = responder.pulledStream(retryMilliseconds: 1000) else { return }
     let listener = Listener(filter, partitions, at: position)
     if partitions.count > StreamMarks.plainCount { listener.shortID = { [marks] in marks.id(of: $0) } }
     let id = ObjectIdentifier(listener)
     if hasGap { listener.sayGap() }
+    if !isInformed { uninformed.insert(id) }
     open[id] = (listener, stream)
     stream.next = { [unowned self, unowned listener] space in write(listener, to: space) }
     stream.rested = { [unowned listener] in listener.sayPosition() }
@@ -135,6 +158,7 @@ final class Streams: @unchecked Sendable {
   private func forget(_ id: ObjectIdentifier) {
     sentBefore += open.removeValue(forKey: id)?.listener.events ?? 0
     waiting.removeAll { $0 == id }
+    uninformed.remove(id)
     // A replay that is reading now is closed after the read.
     if let replay = replays[id], !replay.isReading { end(id, replay.log) }
   }

@@ -103,8 +103,10 @@ extension PostgresStore: ResultStore {
   func read<Result: Sendable>(_ sink: Sink, _ body: (any SinkRows) throws(DatabaseError) -> Result)
     throws(DatabaseError) -> Result
   {
-    guard let generation = try current(sink) else { return try body([ResultFile]()) }
-    return try body(Tables(store: self, generation: generation))
+    if let generation = try current(sink) { return try body(Tables(store: self, generation: generation)) }
+    // Without other results, answers are only incomplete. Without the timeline's, blocks would not hold.
+    guard sink != .timeline else { throw DatabaseError(state: "55000", "the timeline's results are being built") }
+    return try body([ResultFile]())
   }
 
   /// Gives `body` one state of the database, on a connection without the limits of short queries.

@@ -46,6 +46,8 @@ public final class PostgresWriter: ResultWriter {
   private var claims: [PartitionName: Claim] = [:]
   /// The offsets of results that were ahead of their logs at the last claim.
   private var ahead: [PartitionName: Int64] = [:]
+  /// Whether the last write waited in vain for a lock. No record is to blame for that.
+  private var wasLockedOut = false
   /// The number of records that were written, and that at which the statements are planned again.
   private var (written, plannedUntil) = (0, 0)
   /// Can change a transaction before it is sent, so that tests can break it at any step.
@@ -100,10 +102,10 @@ public final class PostgresWriter: ResultWriter {
       """
       UPDATE cursor c SET owner = $4::bigint, turn = (SELECT n FROM turn), next = greatest(c.next, g.start),
         tail = CASE WHEN g.start < c.next THEN c.tail END, target = least(coalesce(c.target, g.stop - 1), g.stop),
-        tries = CASE WHEN g.stop > c.next THEN c.tries + 1 ELSE 0 END
+        tries = CASE WHEN g.stop > c.next THEN c.tries + $5::bigint ELSE 0 END
       FROM unnest($1::bigint[], $2::bigint[], $3::bigint[]) AS g(partition, start, stop) WHERE c.partition = g.partition
       RETURNING c.partition, c.next, c.tail, c.clock, c.asides, c.tries, c.stopped, c.next > g.stop
-      """, columns.map { PostgresArray($0).bytes } + [owner.parameter])
+      """, columns.map { PostgresArray($0).bytes } + [owner.parameter, Int64(wasLockedOut ? 0 : 1).parameter])
     let answers = try connection.run([Self.takeTurn, update, PostgresQuery("SELECT partition, \"offset\" FROM skip")])
     let skipped = Dictionary(answers[2].all { ($0.integer(0), Set([$0.integer(1)])) }) { $0.union($1) }
     var failures: [PartitionName: DatabaseError] = [:]
@@ -151,6 +153,9 @@ public final class PostgresWriter: ResultWriter {
 
   public func apply(_ records: [PartitionName: [LogRecord]]) -> [PartitionName: Result<WriteOutcome, DatabaseError>] {
     var outcomes: [PartitionName: Result<WriteOutcome, DatabaseError>] = [:]
+    defer {
+      wasLockedOut = outcomes.values.contains { if case .failure(let error) = $0 { error.isLocked } else { false } }
+    }
     var together: [(PartitionName, ArraySlice<LogRecord>)] = []
     for (partition, records) in records.sorted(by: { $0.key < $1.key }) {
       outcomes[partition] = Result { () throws(DatabaseError) in
