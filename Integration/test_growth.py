@@ -211,6 +211,26 @@ def test_a_removal_that_cannot_work_is_refused_at_once(start):
     assert {node["state"] for node in cluster.nodes().values()} == {"active"}
     for partition in cluster.partitions("posts").values():
         assert {2, 3} <= set(partition["replicas"])
+    cluster.ask("nodes", "add", "--rack", "b")
+    cluster.await_share(5)
+    cluster.kill(5)
+    until(lambda: not cluster.nodes()[5]["live"], 30, "it is fenced")
+    assert "needs node 5, which is down" in cluster.refusal("nodes", "remove", 2)
+
+
+def test_a_voter_stays_if_another_has_just_died(start):
+    cluster = start()
+    dead, other = (number for number, node in cluster.nodes().items() if not node["active_controller"])
+    cluster.kill(dead)
+    assert "Too few of the voters" in cluster.refusal("voters", "remove", other)
+    assert cluster.voters() == [1, 2, 3]
+
+
+def test_a_restart_continues_with_the_node_whose_turn_was_interrupted(start):
+    cluster = start()
+    last = max(number for number, node in cluster.nodes().items() if not node["active_controller"])
+    cluster.refusal("nodes", "restart", last, "--run", "true", "--wait-limit", 1)
+    assert cluster.ask("nodes", "restart", "--wait-limit", 30)["restarted"][0] == last
 
 
 def test_only_an_administrator_lets_a_node_into_a_secure_cluster(start, tmp_path):
@@ -235,6 +255,7 @@ def test_only_an_administrator_lets_a_node_into_a_secure_cluster(start, tmp_path
     cluster.kill(6)
     cluster.ask("nodes", "remove", 6, "--no-wait")
     until(lambda: 6 not in cluster.nodes(), 60, "the dead node is removed")
+    cluster.ask("voters", "add", *cluster.ask("nodes", "add", "--roles", "controller")["added"])
     cluster.down()
     cluster.up()
     assert ok(PROGRAM, "consume", "posts", "-e", "--values", "--data-dir", cluster.directory).text == "kept\n"

@@ -41,8 +41,12 @@ final class VoterChanges {
     let disks = ([raft.identity] + (raft.voterProgress + raft.observerProgress).map(\.replica)).filter { $0.id == id }
     guard disks.isEmpty || disks.contains(where: ReplicaKey(id: id, directoryID: request.voterDirectoryId).matches)
     else { return done((.voterNotFound, "Node \(id) has the directory id \(disks[0].directoryID).")) }
+    let timeout = min(.seconds(2), request.patience / 2)
     guard let listeners = (request as? AddRaftVoterRequest)?.listeners else {
-      return delays.after(.zero) { self.attempt(.remove(id), until: deadline, done) }
+      return callVoters(besides: id, timeout: timeout) { haveMajority in
+        guard haveMajority else { return done((.invalidRequest, Self.text(.noMajority, .remove(id)))) }
+        self.delays.after(.zero) { self.attempt(.remove(id), until: deadline, done) }
+      }
     }
     let name = quorum.members.listener
     guard let listener = listeners.first(where: { $0.name.uppercased() == name }) else {
@@ -51,11 +55,27 @@ final class VoterChanges {
     let voter = QuorumVoter(id: id, host: listener.host, port: listener.port, listener: name)
     // With a wrong address, the new voter could never be asked for its vote.
     guard let channel = checks.channel(to: voter) else { return done(nil) }
-    channel.send(ApiVersionsRequest(), version: 0, timeout: min(.seconds(2), request.patience / 2)) { result in
+    channel.send(ApiVersionsRequest(), version: 0, timeout: timeout) { result in
       guard case .success = result else {
         return done((.requestTimedOut, "Node \(id) does not respond at \(voter.host):\(voter.port)."))
       }
       self.delays.after(.zero) { self.attempt(.add(voter), until: deadline, done) }
+    }
+  }
+
+  /// Finds out whether most of the voters that would remain respond now. One that has just died still counts as in sync.
+  private func callVoters(besides id: BrokerID, timeout: TimeSpan, _ done: @escaping (Bool) -> Void) {
+    let (voters, own) = (quorum.raft.voterAddresses, quorum.members.nodeID)
+    let others = voters.filter { $0.id != id && $0.id != own }.compactMap(checks.channel)
+    var (missing, open) = (id == own ? others.count / 2 + 1 : (others.count + 1) / 2, others.count)
+    guard open > 0, voters.contains(where: { $0.id == id }) else { return done(true) }
+    for channel in others {
+      channel.send(ApiVersionsRequest(), version: 0, timeout: timeout) { result in
+        guard missing > 0 else { return }
+        if case .success = result { missing -= 1 }
+        open -= 1
+        if missing == 0 || open == 0 { done(missing == 0) }
+      }
     }
   }
 

@@ -117,7 +117,9 @@ public struct ClusterSecurity: Sendable {
       ("listener.name.clients.scram-sha-512.sasl.jaas.config", "\(Self.scramModule) required;"),
       ("authorizer.class.name", Self.authorizer),
       ("super.users", (["User:\(Self.administrator)"] + nodeNames).joined(separator: ";")),
-    ].map { BrokerProperty($0.0, $0.1) }
+    ].filter { name, _ in
+      options.brokerIDs.contains(broker) || !name.hasPrefix("listener.name.") || name.hasPrefix("listener.name.controller.")
+    }.map { BrokerProperty($0.0, $0.1) }
       + (options.engine == .embedded ? [BrokerProperty("streamsocial.node.principal", "User:CN=node-{id}")] : [])
   }
 }

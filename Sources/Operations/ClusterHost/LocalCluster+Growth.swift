@@ -27,7 +27,7 @@ extension LocalCluster {
     for id in ids {
       try security?.provideCertificate(of: id, options, say: say)
       try change { nodes in
-        let racks = Dictionary(grouping: nodes.compactMap(\.rack)) { $0 }
+        let racks = Dictionary(grouping: nodes.filter { $0.roles != .controller }.compactMap(\.rack)) { $0 }
         let emptiest = racks.min { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key
         nodes.append(LocalNode(id: id, roles: roles, rack: rack ?? emptiest))
       }

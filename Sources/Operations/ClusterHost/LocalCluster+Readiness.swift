@@ -10,10 +10,14 @@ extension LocalCluster {
     let whole = try await Waiting.until(launcher.startLimit) { () async throws(ClusterError) -> Bool? in
       if .now >= lookAt {
         await forgetRemovedNodes()
-        (expected, lookAt) = (brokerIDs, .now + .seconds(2))
-        waiting = waiting.filter(expected.contains)[...]
+        lookAt = .now + .seconds(2)
       }
-      for broker in expected { if let error = managed(broker)?.earlyEnd { throw error } }
+      // A node may learn during its start that it was removed.
+      expected = brokerIDs
+      waiting = waiting.filter(expected.contains)[...]
+      for process in expected.compactMap(managed) {
+        if let error = process.earlyEnd, !process.program.isFinished { throw error }
+      }
       while let broker = waiting.first {
         guard Ports.accepts(options.clientPort(of: broker)) else { return nil }
         waiting.removeFirst()

@@ -56,6 +56,20 @@ extension ActiveController {
   /// Whether the node has neither a replica nor a vote left. It then stops by itself.
   private func hasLeft(_ id: BrokerID) -> Bool { image.isDrained(id) && !quorum.voters.contains(id) }
 
+  /// A drain gives up a rack only if none of its brokers stays. So it may have to wait for one that takes no replicas.
+  private func awaitedBroker(forMoving id: BrokerID, of replicas: [BrokerID], staying: [BrokerID], takers: [BrokerID])
+    -> BrokerID?
+  {
+    func rack(_ broker: BrokerID) -> String { image.brokers[broker]?.rack ?? " \(broker)" }
+    let (held, kept) = (Set(replicas.filter(staying.contains).map(rack)), Set(staying.map(rack)))
+    guard replicas.contains(id), !held.contains(rack(id)), kept.contains(rack(id)) || kept.count >= replicas.count
+    else {
+      return nil
+    }
+    let suitable = staying.filter { !held.contains(rack($0)) }
+    return suitable.contains(where: takers.contains) ? nil : suitable.first
+  }
+
   private func checkDrain(of id: BrokerID, with others: [BrokerID]) throws(Refusal) {
     func refused(_ reason: String) -> Refusal {
       Refusal(code: .policyViolation, message: "Cannot remove node \(id): \(reason).")
@@ -85,6 +99,11 @@ extension ActiveController {
       }
       if takers.count(where: { !replicas.contains($0) }) < replicas.count(where: { !stays($0) }) {
         throw refused("the brokers that could take \(topic)-\(place.partition) are down or cordoned")
+      }
+      if let awaited = awaitedBroker(forMoving: id, of: replicas, staying: staying, takers: takers) {
+        throw refused(
+          "to stay in as many racks, \(topic)-\(place.partition) needs node \(awaited), which is down or cordoned. "
+            + "Start it, or remove both")
       }
     }
     if staying.count < configuration.defaultReplicationFactor {

@@ -58,6 +58,7 @@ extension FailureTolerance {
       let living = quorum.voters.count { isAlive($0, of: quorum, alive: alive, dead: dead, at: at) }
       let reserve = max(0, living - majority)
       if failures.map({ reserve <= $0 }) ?? true {
+        if reserve < failures ?? 0 { parts = [] }
         failures = min(failures ?? reserve, reserve)
         parts.append("the quorum has \(living) of \(quorum.voters.count) voters and needs \(majority)")
       }

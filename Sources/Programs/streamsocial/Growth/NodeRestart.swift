@@ -58,13 +58,20 @@ struct NodeRestart {
     let count = left.count
     while !left.isEmpty {
       let candidates = try await commands.admin.report().nodes.filter { left.contains($0.id) }
-      guard let node = candidates.first(where: { !$0.isActiveController }) ?? candidates.first else { break }
+      guard let node = try await next(of: candidates) else { break }
       try await restart(node, "Node \(node.id) (\(done.count + 1) of \(count))")
       left.remove(node.id)
       done.append(node.id)
     }
     try await commands.admin.alter([(NodeSettings.restart.name, nil)])
     return done
+  }
+
+  /// A node that need not wait goes first, because it may still have its turn from an interrupted run.
+  private func next(of nodes: [ClusterReport.Node]) async throws -> ClusterReport.Node? {
+    let first = nodes.filter { !$0.isActiveController }
+    for node in first where try await obstacle(to: node, onlyChecks: true) == nil { return node }
+    return first.first ?? nodes.first
   }
 
   private func restart(_ node: ClusterReport.Node, _ name: String) async throws {
