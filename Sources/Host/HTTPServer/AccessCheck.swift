@@ -149,7 +149,7 @@ struct AccessCheck {
       status: 204,
       headers: [
         ("Access-Control-Allow-Methods", "GET, POST"),
-        ("Access-Control-Allow-Headers", "Authorization, Content-Type, Last-Event-ID"),
+        ("Access-Control-Allow-Headers", "Authorization, Content-Encoding, Content-Type, Last-Event-ID"),
         ("Access-Control-Max-Age", "600"),
       ])
   }

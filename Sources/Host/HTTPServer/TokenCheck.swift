@@ -27,6 +27,8 @@ struct TokenCheck {
       guard head.method.isSafe else {
         return .answer(Self.unauthorized("?token= works only with GET; send the token as Authorization: Bearer"))
       }
+      // A page of another site can give an `EventSource` neither a header nor this server's cookie.
+      if head.only("accept") == "text/event-stream" { return validated(token[...]) ?? .answer(Self.invalid) }
       let headers = [("Location", head.target.removing("token")), ("Set-Cookie", cookie(token, for: head))]
       return .answer(HTTPResponse(status: 303, headers: headers))
     }

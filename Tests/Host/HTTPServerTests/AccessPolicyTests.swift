@@ -181,6 +181,7 @@ import Testing
     #expect(try ask("GET", "/a", ("Cookie", "streamsocial-8080=good-7")) == (200, "7"))
     #expect(try ask("GET", "/a", ("Authorization", "Bearer good")) == (200, nil))
     #expect(try ask("GET", "/a?token=good-7", nil).status == 303)
+    #expect(try ask("GET", "/a?token=good-7", ("Accept", "text/event-stream")) == (200, "7"))
     #expect(try ask("GET", "/a", ("Authorization", "Bearer bad")) == (401, nil))
     #expect(try ask("GET", "/a", nil) == (401, nil))
   }
