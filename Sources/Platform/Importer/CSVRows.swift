@@ -118,7 +118,11 @@ struct CSVRows: RowSplitter {
       return .failure(Mistake("it has \(fields.count) fields, but the header has \(columns.count)\(advice)"))
     }
     var row = Row()
-    for case (let field, let place?) in zip(fields, columns) where !field.isNull {
+    for case (let field, let place?) in zip(fields, columns) {
+      guard !field.isNull(isWords: [.text, .name, .handle, .bio].contains(place.column)) else {
+        row.set(place, to: "")
+        continue
+      }
       let hasSpace = header.last?.bytes.first == 0x20 && field.bytes.first == 0x20 && !field.isQuoted
       guard let text = text(hasSpace ? Array(field.bytes.dropFirst()) : field.bytes) else {
         return .failure(Mistake("it is neither UTF-8 nor Windows-1252. Save the file as UTF-8"))
@@ -151,8 +155,11 @@ enum CSVRecord {
     var bytes: [UInt8]
     var isQuoted = false
 
-    /// How databases write a missing value.
-    var isNull: Bool { !isQuoted && (bytes.elementsEqual("NULL".utf8) || bytes.elementsEqual(#"\N"#.utf8)) }
+    /// How databases and programs write a missing value. Among `isWords`, `null` is a word.
+    func isNull(isWords: Bool) -> Bool {
+      !isQuoted && bytes.count <= 4
+        && ["NULL", #"\N"#, isWords ? "" : "null"].contains { bytes.elementsEqual($0.utf8) }
+    }
   }
 
   /// `count` is its number of bytes.

@@ -17,7 +17,8 @@ struct Draft {
   private static let types: [String: EventType] = {
     var types: [String: EventType] = [
       "user": .profile, "account": .profile, "reply": .comment, "replies": .comment, "status": .post,
-      "statuses": .post, "tweet": .post, "repost": .share, "follower": .follow, "favorite": .like, "favourite": .like,
+      "statuses": .post, "tweet": .post, "repost": .share, "follower": .follow, "following": .follow, "favorite": .like,
+      "favourite": .like,
     ]
     for type in EventType.allCases where type.topic == .userActions { types[type.rawValue] = type }
     return types.merging(types.map { ($0.key + "s", $0.value) }) { first, _ in first }
@@ -47,7 +48,15 @@ struct Draft {
       throw Mistake(
         "visibility: \(Mistake.quoted(visibility)) is not possible, because everybody can read all posts" + advice)
     }
-    if row[.withdrawn] != nil, !isWithheld { throw Mistake("it is marked as deleted, private or not published") }
+    if !isWithheld, let mark = row[.withdrawn] ?? (named == .post ? row[.unpublished].map { "\($0) is empty" } : nil) {
+      throw Mistake("it is marked as deleted, private or not published: \(mark)")
+    }
+    // A user's status may be a motto.
+    if named != .profile, let state = row.unknownState, !options.publicVisibilities.contains(state.lowercased()) {
+      throw Mistake(
+        "status: \(Mistake.quoted(state)) may mean that it is hidden. If not, use --public VALUE or --column NAME=ignore"
+      )
+    }
     if named == .profile, row[.type] == nil, given == nil,
       [.text, .post, .target, .follower].contains(where: { row[$0] != nil })
     {

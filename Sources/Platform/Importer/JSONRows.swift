@@ -60,12 +60,16 @@ struct JSONRows: RowSplitter {
     var nested: [Column: String] = [:]
     do throws(EventError) {
       try JSONMembers.each(in: bytes) { name, value, isString in
-        guard let place = column(name), isString || value != "null" else { return }
+        guard let place = column(name) else { return }
+        guard isString || value != "null" else { return row.set(place, to: "") }
         if place.column == .attachments { return row.set(place, to: isString ? value.json.text() : value) }
         let isNested = !isString && (value.hasPrefix("{") || value.hasPrefix("["))
         guard isNested else { return row.set(place, to: value) }
         if value.utf8.count < 200, let inner = (try? JSON(parsing: value)).flatMap(Self.unwrapped) {
           return row.set(place, to: inner)
+        }
+        if [.user, .follower, .target].contains(place.column), let id = id(ofUser: value) {
+          return row.set(place, to: id)
         }
         // A user's `status` may be the last post.
         if place.column != .state, value != "[]" { nested[place.column] = name }
@@ -78,8 +82,22 @@ struct JSONRows: RowSplitter {
     return .failure(Mistake("\(Mistake.quoted(name)) must be a string or a number"))
   }
 
-  /// MongoDB writes ids and times as `{"$oid": "…"}` and `{"$date": {"$numberLong": "…"}}`.
+  /// The APIs of social networks give the whole author with each post. One that may be private is not taken.
+  private func id(ofUser object: String) -> String? {
+    var user = Row()
+    try? Array(object.utf8).withUnsafeBufferPointer { bytes in
+      try JSONMembers.each(in: bytes) { name, value, _ in
+        if let place = names[name], value != "null", !value.hasPrefix("{") { user.set(place, to: value) }
+      }
+    }
+    return user[.withdrawn] == nil ? user[.id] : nil
+  }
+
+  /// MongoDB writes ids and times as `{"$oid": "…"}` and `{"$date": {"$numberLong": "…"}}`, and Firestore times with `_seconds`.
   private static func unwrapped(_ json: JSON) -> String? {
+    if let seconds = json["_seconds"]?.integer, (0..<1 << 40).contains(seconds) {
+      return "\(seconds * 1000 + (json["_nanoseconds"]?.integer ?? 0) / 1_000_000)"
+    }
     guard case .object(let members) = json, members.count == 1, members[0].0.hasPrefix("$") else { return nil }
     let value = members[0].1
     return value.string ?? value.integer.map { "\($0)" } ?? unwrapped(value)

@@ -76,17 +76,25 @@ final class Ledger {
     return try connection.integer("SELECT " + overlap.joined(separator: " OR ")) == 1
   }
 
+  /// The exact spelling comes first.
   func user(withHandle handle: String) throws(DatabaseError) -> String? {
-    findUser.bind(1, handle)
-    defer { findUser.reset() }
-    return try findUser.step() ? findUser.text(0) : nil
+    for name in Self.names(of: handle) {
+      findUser.bind(1, name)
+      defer { findUser.reset() }
+      if try findUser.step() { return findUser.text(0) }
+    }
+    return nil
   }
 
   func add(handle: String, of user: UserID) throws(DatabaseError) {
-    insertUser.bind(1, handle)
-    insertUser.bind(2, user.description)
-    try insertUser.run()
+    for name in Self.names(of: handle) {
+      insertUser.bind(1, name)
+      insertUser.bind(2, user.description)
+      try insertUser.run()
+    }
   }
+
+  private static func names(of handle: String) -> [String] { [handle, "@" + handle.lowercased().trimmingPrefix("@")] }
 
   /// The rows that were held so far. They have the numbers from 1 to this.
   private(set) var heldCount: Int64 = 0

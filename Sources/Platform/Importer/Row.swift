@@ -2,6 +2,8 @@
 enum Column: Int, CaseIterable {
   case type, id, user, follower, post, comment, parent, shared, target, text, time, date
   case name, handle, picture, bio, attachments, visibility, privacy, withdrawn, isPublic, state
+  /// Set if `published_at` is empty. No name leads to it.
+  case unpublished
 
   /// Its usual names. If a row has several, the first of this list counts.
   var names: [String] {
@@ -45,6 +47,7 @@ enum Column: Int, CaseIterable {
       ]
     case .isPublic: ["is_public", "public", "is_published", "published"]
     case .state: ["status", "state", "post_status"]
+    case .unpublished: []
     }
   }
 }
@@ -60,10 +63,10 @@ public struct ColumnNames: Sendable {
 
   subscript(name: String) -> (column: Column, rank: Int)? { byName[Self.plain(name)] }
 
-  /// Lets an app's own name mean what a usual one means. False if that is no usual name.
+  /// Lets an app's own name mean what a usual one means, or nothing with `ignore`. False if that is no usual name.
   public mutating func add(_ own: String, meaning usual: String) -> Bool {
     byName[Self.plain(own)] = Self()[usual]
-    return self[own] != nil
+    return self[own] != nil || usual == "ignore"
   }
 
   private static func plain(_ name: String) -> String { name.lowercased().filter { $0.isLetter || $0.isNumber } }
@@ -88,19 +91,33 @@ struct Row: Equatable {
 
   subscript(column: Column) -> String? { fields[column.rawValue] }
 
+  /// `withdrawn` gets the reason, for a message.
   mutating func set(_ place: (column: Column, rank: Int), to value: String) {
-    let text = place.column == .text ? value : Self.trimmed(value)
-    switch place.column {
+    var text = place.column == .text ? value : Self.trimmed(value)
+    var name: String { place.column.names[place.rank] }
+    var column = place.column
+    switch column {
+    case .time where text.isEmpty && name == "published_at": (column, text) = (.unpublished, name)
+    case _ where text.isEmpty, .parent where Self.isNone(text), .shared where Self.isNone(text): return
+    case .privacy where Self.isFalse(text), .withdrawn where Self.isFalse(text), .isPublic where Self.isTrue(text):
+      return
+    // Some apps have the time of publication there.
+    case .isPublic where text.count >= 8 && text.first?.isNumber == true && !Self.isFalse(text):
+      return set((.time, Column.time.names.count - 1), to: text)
     // One of these columns is enough to keep a row out.
-    case .withdrawn where Self.isFalse(text), .privacy where Self.isFalse(text): return
-    case .isPublic where Self.isFalse(text), .state where Self.hiddenStates.contains(text.lowercased()):
-      return set((.withdrawn, 0), to: "true")
-    case .parent where text == "0", .shared where text == "0": return
+    case .withdrawn, .isPublic,
+      .state where Self.hiddenStates.contains(text.lowercased()):
+      (column, text) = (.withdrawn, "\(name) is \(Mistake.quoted(text))")
     default: break
     }
-    guard !text.isEmpty, place.rank < ranks[place.column.rawValue] else { return }
-    fields[place.column.rawValue] = text
-    ranks[place.column.rawValue] = UInt8(clamping: place.rank)
+    guard place.rank < ranks[column.rawValue] else { return }
+    fields[column.rawValue] = text
+    ranks[column.rawValue] = UInt8(clamping: place.rank)
+  }
+
+  /// A state that may mean that the row is hidden.
+  var unknownState: String? {
+    self[.state].flatMap { Self.shownStates.contains($0.lowercased()) || Self.isTrue($0) ? nil : $0 }
   }
 
   /// Whether the field came by a name such as `author`, which does not say that it is an id.
@@ -115,9 +132,29 @@ struct Row: Equatable {
     "inherit",
   ]
 
-  /// MySQL has a date of zeros for “never”.
+  private static let shownStates: Set = [
+    "accepted", "active", "approved", "confirmed", "edited", "enabled", "following", "live", "normal", "ok", "open",
+    "posted", "public", "publish", "published", "sent", "visible",
+  ]
+
+  /// Spreadsheets write these in their users' languages.
+  private static let (trues, falses): (Set, Set) = (
+    [
+      "true", "t", "1", "1.0", "yes", "y", "on", "wahr", "vrai", "verdadero", "verdadeiro", "vero", "waar", "истина",
+      "ja",
+    ],
+    ["false", "f", "no", "n", "off", "falsch", "faux", "falso", "onwaar", "ложь", "nein"]
+  )
+
+  private static func isTrue(_ text: String) -> Bool { trues.contains(text.lowercased()) }
+
+  /// MySQL, Go and .NET have their first date for “never”.
   private static func isFalse(_ text: String) -> Bool {
-    ["false", "f", "0", "no", "n"].contains(text.lowercased()) || text.hasPrefix("0000-00-00")
+    falses.contains(text.lowercased()) || isNone(text) || text.hasPrefix("0000-00-00") || text.hasPrefix("0001-01-01")
+  }
+
+  private static func isNone(_ text: String) -> Bool {
+    ["0", "0.0", "None", "NaN", "nan", "NaT", "NA", "nil"].contains(text)
   }
 
   /// Other control characters stay, so that an id with one is rejected and not changed.

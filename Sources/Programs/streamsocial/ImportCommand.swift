@@ -20,9 +20,9 @@ enum ImportCommand {
   private static let zone = Option.text("time-zone", "ZONE", default: "UTC", help: "The zone of times that name none")
   private static let column = Option.repeated(
     "column", "THEIRS=OURS", kind: .keyValue,
-    help: "What a column or field with another name means, as in poster=user_id")
+    help: "What a column or field with another name means, as in poster=user_id or state=ignore")
   private static let open = Option.text(
-    "public", "VALUE", default: "public", help: "The visibility that means public, as 0 does in Mastodon")
+    "public", "VALUE", default: "public", help: "The visibility or status that means public, as 0 does in Mastodon")
   private static let noWait = Option.flag(
     "no-wait", help: "Write at full speed, and end before the events are searchable")
 
@@ -108,7 +108,7 @@ enum ImportCommand {
       let names = pair.split(separator: "=", maxSplits: 1).map(String.init)
       guard names.count == 2, options.names.add(names[0], meaning: names[1]) else {
         throw UsageError(
-          "--column \(pair): after = must stand one of the fields that --help lists", path: arguments.path)
+          "--column \(pair): after = must stand one of the fields that --help lists, or ignore", path: arguments.path)
       }
     }
     return options

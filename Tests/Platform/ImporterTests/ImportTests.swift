@@ -245,6 +245,10 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
 @Test(arguments: [
   ("privacy", "friends", "Everyone"), ("privacy", "1", "0"), ("protected", "Y", "N"), ("is_public", "f", "t"),
   ("status", "draft", "published"), ("published", "false", "true"),
+  ("is_public", "FALSCH", "WAHR"), ("is_public", "0.0", "1.0"), ("is_deleted", "VRAI", "FAUX"),
+  ("is_private", "True", "None"),
+  ("deleted_at", "1617321600", "null"), ("deleted_at", "2021-04-02", "0001-01-01 00:00:00"),
+  ("published", "0", "2021-04-02"),
   ("post_status", "inherit", "publish"), ("post_password", "sesame", ""),
   ("deleted_at", "2021-04-02", "0000-00-00 00:00:00"),
 ])
@@ -329,4 +333,32 @@ func monthsMayHaveOtherLanguages(_ time: String) throws {
   #expect(try bench.run(file).isEmpty && bench.rejections[0].hasSuffix("use --public"))
   bench.options.publicVisibilities.insert("0")
   #expect(try bench.run(file).map(\.action) == [.post(text: "a")])
+}
+
+@Test func aRowThatMayBeHiddenStaysOutUnlessTheUserSaysSo() throws {
+  let bench = Bench()
+  let file = """
+    id,user_id,text,created_at,published_at,status,parent_id
+    1,7,draft,2021-04-01,,live,
+    2,7,odd,2021-04-01,2021-04-02,unlisted,
+    3,null,nobody,2021-04-01,2021-04-02,live,
+    4,7,null,2021-04-01,2021-04-02,live,null
+    """
+  #expect(try bench.run(file).map(\.action) == [.post(text: "null")])
+  #expect(bench.rejections[0].hasSuffix("published_at is empty") && bench.rejections[1].contains("“unlisted”"))
+  #expect(
+    try bench.run("user_id,target_id,status\n7,8,requested\n7,9,accepted", as: "following.csv").map(\.other) == [9])
+  let isKnown = bench.options.names.add("status", meaning: "ignore")
+  #expect(try isKnown && bench.run(file).map(\.appID) == ["2", "4"])
+}
+
+@Test func anAuthorMayBeAnObjectOrAHandleInAnySpelling() throws {
+  let bench = Bench()
+  _ = try bench.run("id,username\n580,Carla", as: "users.csv")
+  let authors = [#""carla""#, #""@Carla""#, #"{"id":580,"name":"C"}"#, #"{"id":581,"protected":true}"#]
+  let rows = authors.enumerated().map {
+    #"{"id":\#($0),"author":\#($1),"text":"a","createdAt":{"_seconds":1617321600}}"#
+  }
+  let events = try bench.run(rows.joined(separator: "\n"), as: "posts.jsonl")
+  #expect(events.map(\.user) == [580, 580, 580] && events[0].id.milliseconds == 1_617_321_600_000)
 }
