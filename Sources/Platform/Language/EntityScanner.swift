@@ -86,12 +86,13 @@ struct EntityScanner {
 
   // MARK: - Mentions
 
-  /// A handle has the letters of one script. So it ends where a sentence without spaces goes on.
+  /// Between underscores, a handle has the letters of one script. So it ends where a sentence without spaces goes on.
   private func endOfMention(at start: Int) -> Int? {
     guard mayPrecedeMention(start) else { return nil }
     var script: Script?
     let isDID = has("did:", at: start + 1)
     var end = end(from: start + 1) { scalar in
+      if scalar == "_", !self[start + 1].isUnspaced { script = nil }
       guard scalar.isLetter, scalar.script != .common else {
         return scalar.isLetter || scalar.isMark || scalar.digit != nil || scalar.isOne(of: isDID ? "_.-:%" : "_.-")
       }
@@ -100,6 +101,8 @@ struct EntityScanner {
     }
     if let dots = (start..<end).first(where: { text[$0] == "." && self[$0 + 1] == "." }) { end = dots }
     while text[end - 1].isOne(of: ".-:") { end -= 1 }
+    // Korean adds these titles to a name.
+    if end - start > 3, text[end - 1] == "님" || text[end - 1] == "씨" { end -= 1 }
     let isWhole = !"@＠".unicodeScalars.contains(self[end]) && !has("://", at: end)
     let beginsWell = self[start + 1] != "." && self[start + 1] != "-" && !self[start + 1].isMark
     return isWhole && beginsWell && (1...Self.longestHandle).contains(end - start - 1) ? end : nil
@@ -140,13 +143,24 @@ struct EntityScanner {
   private func isDomain(_ host: Range<Int>, hasPath: Bool) -> Bool {
     guard let dot = text[host].lastIndex(of: "."), host.upperBound - dot > 2 else { return false }
     if has("www.", at: host.lowerBound), dot > host.lowerBound + 3 { return true }
-    return hasPath && text[dot + 1..<host.upperBound].allSatisfy(\.isLetter)
+    // `Node.js/React`, `ASP.NET/C#` and `ok.yes/no` are words.
+    let ending = text[dot + 1..<host.upperBound]
+    guard hasPath, ending.allSatisfy({ ("a"..."z").contains($0) }) else { return false }
+    let name = String(String.UnicodeScalarView(ending))
+    return ending.count == 2 ? name != "js" && name != "ts" : Self.longEndings.contains(name)
   }
+
+  /// The usual ones besides those of countries.
+  private static let longEndings: Set = [
+    "app", "art", "biz", "blog", "cat", "cloud", "club", "com", "dev", "edu", "example", "gle", "gov", "info", "int",
+    "link", "live", "net", "news", "online", "org", "page", "shop", "site", "social", "store", "tech", "wiki", "xyz",
+  ]
 
   /// The punctuation of the sentence around a link is not part of it.
   private func endOfPath(from start: Int) -> Int {
-    func joins(_ scalar: Unicode.Scalar) -> Bool { ["・", "·", "–", "\u{200c}"].contains(scalar) }
-    var (depth, previous, isUnspaced) = (0, self[start - 1], false)
+    func joins(_ scalar: Unicode.Scalar) -> Bool { ["・", "·", "–", "’", "\u{200c}"].contains(scalar) }
+    // The title of an article may mix scripts.
+    var (depth, previous, isUnspaced) = (0, self[start - 1], has("/wiki/", at: start))
     var end = end(from: start) { scalar in
       defer { previous = scalar }
       if !scalar.isASCII, scalar.isLetter, scalar.isUnspaced, !isUnspaced {

@@ -3,9 +3,9 @@ import ICU
 /// Gives all spellings that readers take for the same word one form.
 public enum Spelling {
   /// Changes with the rules of this module and with ICU. Stored terms of another version must be made again.
-  public static let version = "3, ICU \(UnicodeLibrary.version)"
+  public static let version = "4, ICU \(UnicodeLibrary.version)"
   /// The same as a number that grows with each major version.
-  public static let rank = 3000 + (Int64(UnicodeLibrary.version.prefix { $0 != "." }) ?? 0)
+  public static let rank = 4000 + (Int64(UnicodeLibrary.version.prefix { $0 != "." }) ?? 0)
 
   /// The text without case, width, invisible characters and optional accents. Marks that make another word stay: the
   /// vowel signs and tones of Indic scripts and Thai, and the voicing marks of kana.
@@ -39,7 +39,8 @@ public enum Spelling {
     case .latin, .greek, .arabic, .hebrew, .syriac, .common: true
     // Stress marks and the dots of ё are optional, but й and ї are letters of their own.
     case .cyrillic: mark == "\u{300}" || mark == "\u{301}" || base == "е"
-    default: false
+    // Hindi is often written without the dot of its borrowed sounds.
+    default: mark == "\u{93c}"
     }
   }
 
@@ -49,6 +50,7 @@ public enum Spelling {
     // Persian and Arabic keyboards have different code points for letters that look alike.
     case "\u{6cc}", "\u{649}": text.unicodeScalars.append("\u{64a}")
     case "\u{6a9}": text.unicodeScalars.append("\u{643}")
+    case "\u{629}": text.unicodeScalars.append("\u{647}")
     case _ where scalar.script == .latin: text += scalar.inASCII.lowercased()
     default: text.unicodeScalars.append(scalar)
     }

@@ -88,8 +88,8 @@ public struct Terms {
 
   private static func isInWord(_ scalar: Unicode.Scalar) -> Bool {
     if scalar.isASCII { return scalar.isASCIIAlphanumeric }
-    // Ukrainian has an apostrophe that counts as a letter, but most people type the usual one.
-    if scalar.isAlphabetic { return !scalar.isPictograph && scalar != "\u{2bc}" }
+    // Ukrainian and Uzbek have apostrophes that count as letters, but most people type the usual one.
+    if scalar.isAlphabetic { return !scalar.isPictograph && scalar != "\u{2bc}" && scalar != "\u{2bb}" }
     return scalar.isMark || scalar.isNumeral || scalar.isInvisible
   }
 

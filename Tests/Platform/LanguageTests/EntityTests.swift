@@ -24,6 +24,7 @@ func tagsBeginAndEndWhereReadersExpect(_ text: String, _ tags: [String]) { #expe
     ("@ada, (@grace_h) and @7.", ["ada", "grace_h", "7"]), ("ask @ada.lovelace...or @a-b-", ["ada.lovelace", "a-b"]),
     ("昨日＠kenjiと会った", ["kenji"]), ("@mina님 안녕", ["mina"]), ("@josé y @Мария", ["josé", "Мария"]),
     ("@田中さん", ["田中"]), ("@42さん", ["42"]), ("mail ada@example.org or josé@example.org", []),
+    ("@민수님 @손님 @иван_ivan @ada_さん", ["민수", "손님", "иван_ivan", "ada_"]),
     ("@ada@example.org", []), ("meet @ noon, s*@t", []), ("RT@ada start@ada", ["ada"]),
     ("https://example.org/@ada", []), ("@did:plc:x1: ask @did: or @ada:bob", ["did:plc:x1", "did", "ada"]),
   ] as [(String, [String])])
@@ -41,6 +42,11 @@ func mentionsAreNotAddresses(_ text: String, _ handles: [String]) { #expect(foun
     ("www.example.org, example.org/x but not file.txt, 1.5/2 or and/or", ["www.example.org", "example.org/x"]),
     (#"https://example.org/"onclick="x <https://example.org/a>"#, ["https://example.org/", "https://example.org/a"]),
     ("詳細はhttps://example.org/a/1をご覧 https://example.org/a에서", ["https://example.org/a/1", "https://example.org/a"]),
+    ("Node.js/React, ASP.NET/C# or ok.yes/no at t.co/x", ["t.co/x"]),
+    (
+      "https://a.example/wiki/2024年 ’https://a.example/L’Été’",
+      ["https://a.example/wiki/2024年", "https://a.example/L’Été"]
+    ),
     ("example.org:8080/#top at 10:30/11:00", ["example.org:8080/#top"]),
     ("javascript:alert(1) data:text/html,x https:// ada@www.example.org", []),
   ] as [(String, [String])])

@@ -129,6 +129,16 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(try world.inbox(4) == [] && world.differences() == [])
 }
 
+@Test(arguments: Store.allCases) func aNewHandleTakesNoOldMentionsOfAnID(_ store: Store) throws {
+  let (world, grace) = (try World(store), try #require(UserID("grace")))
+  try world.add(grace, .post(text: "here"))
+  let old = try world.add(3, .post(text: "@Grace @nobody"))
+  try world.add(1, .profile([.handle: "grace"]))
+  try world.add(2, .profile([.handle: "nobody"]))
+  let new = try world.add(3, .post(text: "@grace"))
+  #expect(try [grace, 1, 2].map { try world.inbox($0).map(\.post) } == [[old], [new], [old]])
+}
+
 @Test(arguments: Store.allCases) func anImportedPostKeepsItsIDAndItsSilence(_ store: Store) throws {
   let world = try World(store)
   func imported(_ action: Event.Action) throws -> PostID {

@@ -15,6 +15,7 @@ import Testing
     ("𝐛𝐨𝐥𝐝 co\u{ad}operate", ["bold", "cooperate"]),
     ("🎂party👍🏽 ❤️ 🇵🇹", ["party", "🎂", "👍", "❤", "🇵🇹"]), ("می\u{200c}خواهم", ["میخواهم", "مي\u{200c}خواهم"]),
     ((1...12).map { "#t\($0)x" }.joined(separator: " "), ["#t12x", "＃T1X"]), ("नमस्ते दुनिया", ["दुनिया", "दुनि"]),
+    ("Oʻzbekiston", ["O'zbekiston"]), ("ज़िंदगी", ["जिंदगी"]), ("المدرسة", ["المدرسه"]),
     ("좋아ㅋㅋㅠㅠ", ["ㅋㅋ", "ㅠㅠ", "좋아"]), ("мʼяч", ["м'яч"]), ("key#️⃣*️⃣ 15️⃣", ["#️⃣", "*️⃣", "5\u{20e3}", "key"]),
   ]
   for (text, _) in cases { try world.add(1, .post(text: text)) }
@@ -43,7 +44,7 @@ func aSearchFindsNoOtherWord(_ texts: (String, String, String), _ store: Store) 
   let post = try world.add(1, .post(text: "Where shall we eat?"))
   let comment = try world.add(2, .comment(post, text: "In the park #picnic"))
   #expect(try world.reader.search("#picnic", limit: 5).items.map(\.about) == [post])
-  #expect(try world.search("from:2") == [] && world.search("from:2 park").count == 1 && world.search("").count == 1)
+  #expect(try world.search("from:2") == [] && world.search("From:2 park").count == 1 && world.search("").count == 1)
   try world.add(2, .delete(comment))
   #expect(try world.search("#picnic") == [])
 }

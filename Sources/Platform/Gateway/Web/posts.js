@@ -20,10 +20,13 @@ function words({ text, entities }) {
   return [...parts, signs.slice(end).join("")];
 }
 
-/** Attachments are the app's own. This page shows those of the form `[{"type": "image", "url", "alt"}]`. */
+/** Attachments are the app's own. This page shows those of the form `[{"type": "image", "url", "alt"}]`, and links to other types. */
 function pictures({ attachments }) {
-  const images = Array.isArray(attachments) ? attachments.filter((one) => one?.type === "image") : [];
-  return images.slice(0, 4).flatMap(({ url, alt }) => picture(url, String(alt ?? "")) ?? []);
+  const all = Array.isArray(attachments) ? attachments.filter((one) => typeof one?.url === "string") : [];
+  return all.slice(0, 4).flatMap(({ type, url, alt }) => {
+    if (type === "image") return picture(url, String(alt ?? "")) ?? [];
+    return /^https?:\/\//i.test(url) ? make("a", { href: url, dir: "ltr", target: "_blank", rel: "noopener nofollow ugc" }, url) : [];
+  });
 }
 
 function action(name, label, onclick) {
@@ -32,12 +35,12 @@ function action(name, label, onclick) {
 
 /** A form that takes the place of a post's text. */
 function editor(post, close) {
-  const field = make("textarea", { rows: 3, dir: "auto", required: true, "aria-label": "The post's text" });
+  const field = make("textarea", { rows: 3, dir: "auto", required: !post.attachments, "aria-label": "The post's text" });
   field.value = post.text;
   function onsubmit(event) {
     event.preventDefault();
     const text = field.value.trim();
-    if (text && text !== post.text) send({ type: "edit", user_id: me(), post_id: post.post_id, text });
+    if ((text || post.attachments) && text !== post.text) send({ type: "edit", user_id: me(), post_id: post.post_id, text, attachments: text ? undefined : post.attachments });
     close();
   }
   return make("form", { class: "editor", onsubmit }, field, make("div", {}, make("button", { type: "button", onclick: close }, "Cancel"), make("button", { class: "primary" }, "Save")));

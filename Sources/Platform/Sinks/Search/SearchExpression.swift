@@ -26,8 +26,9 @@ struct SearchExpression {
     let words = text.unicodeScalars.split { $0.properties.isWhitespace || $0.value < 0x20 }.prefix(Self.maximumWords)
     for (index, scalars) in words.enumerated() {
       let word = String(String.UnicodeScalarView(scalars.prefix(Self.longestWord)))
-      if word.utf8.starts(with: "from:".utf8), word.utf8.count > 5 {
-        authors.append(String(decoding: word.utf8.dropFirst(5), as: UTF8.self))
+      if word.lowercased().utf8.starts(with: "from:".utf8), word.utf8.count > 5 {
+        let author = String(decoding: word.utf8.dropFirst(5), as: UTF8.self)
+        authors.append(author.hasPrefix("＠") ? "@" + author.dropFirst() : author)
       } else {
         add(word, isLast: index == words.count - 1)
       }

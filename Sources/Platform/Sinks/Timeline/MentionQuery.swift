@@ -53,8 +53,8 @@ extension TimelineView {
   /// Of the users who have a handle at a mention's time or later, it is the first who took it. Nobody can take a number,
   /// which is a user's id. `rene` and `rené` have one key. With `bySpelling`, a user with the exact spelling comes before
   /// the first.
-  private func owners(of mentions: some Sequence<Mention>, bySpelling: Bool = true) throws(DatabaseError) -> [Mention:
-    UserID]
+  private func claims(to mentions: some Sequence<Mention>, bySpelling: Bool = true) throws(DatabaseError)
+    -> [Mention: (since: Int64, user: UserID)]
   {
     let claims = try rows.all(
       """
@@ -66,35 +66,33 @@ extension TimelineView {
         let isExact = bySpelling && key.0.text.lowercased() == row.text(2).lowercased()
         return (key.0, (isExact ? 0 : 1, row.integer(0), row.user(1)))
       })
-    return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues(\.2)
+    return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues { ($0.1, $0.2) }
   }
 
   /// The present ones.
   fileprivate func owners(of names: [String], bySpelling: Bool = true) throws(DatabaseError) -> [String: UserID] {
-    Dictionary(try owners(of: names.map { Mention($0) }, bySpelling: bySpelling).map { ($0.text, $1) }) { $1 }
+    Dictionary(try claims(to: names.map { Mention($0) }, bySpelling: bySpelling).map { ($0.text, $1.user) }) { $1 }
   }
 
-  /// A mention means the owner of this handle, or else the user with this id, unless the account was deleted.
+  /// A mention means the owner of this handle, or else the user with this id, unless the account was deleted. An active user
+  /// with this id keeps the mentions from before the handle was taken.
   func users(mentionedAs mentions: Set<Mention>) throws(DatabaseError) -> [Mention: UserID] {
-    let owners = try owners(of: mentions)
+    let claims = try claims(to: mentions)
     var meant: [Mention: UserID] = [:]
-    var doubtful: [(mention: Mention, written: UserID, lower: UserID)] = []
+    var doubtful: [(mention: Mention, ids: [UserID])] = []
     for mention in mentions {
-      meant[mention] = owners[mention] ?? UserID(mention.text)
-      if owners[mention] == nil, let written = meant[mention], let lower = UserID(mention.text.lowercased()),
-        lower != written
-      {
-        doubtful.append((mention, written, lower))
+      meant[mention] = claims[mention]?.user ?? UserID(mention.text)
+      let ids = [mention.text, mention.text.lowercased()].compactMap { UserID($0) }
+      if claims[mention].map({ $0.since > mention.time }) ?? true, ids.contains(where: { $0 != meant[mention] }) {
+        doubtful.append((mention, ids))
       }
     }
     let known = try rows.own(
       """
       SELECT 1 FROM profile WHERE user = ?1 UNION ALL SELECT 1 FROM post WHERE user = ?1
       UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
-      """, each: doubtful.flatMap { [$0.written, $0.lower] }, { [$0] }, read: { user, _ in user })
-    for (mention, written, lower) in doubtful where !known.contains(written) && known.contains(lower) {
-      meant[mention] = lower
-    }
+      """, each: Set(doubtful.flatMap(\.ids)), { [$0] }, read: { user, _ in user })
+    for (mention, ids) in doubtful { meant[mention] = ids.first(where: known.contains) ?? meant[mention] }
     let gone = try rows.gone(among: Set(meant.values))
     return meant.filter { !gone.contains($0.value) }
   }
@@ -108,9 +106,13 @@ extension TimelineView {
       isOwn: true
     ) { keys.append(($1.text(0), $1.integer(1))) }
     let names = [user.description, try person(user).parts[.handle]].compactMap(\.self)
-    let owners = try owners(of: names)
-    let present = names.filter { name in owners[name].map { $0 == user } ?? (name == names[0]) }
-    return Dictionary(keys + present.map { (Entity.key(of: $0), .max) }, uniquingKeysWith: max)
+    let claims = try claims(to: names.map { Mention($0) })
+    for name in names {
+      let claim = claims[Mention(name)]
+      guard claim?.user == user || name == names[0] else { continue }
+      keys.append((Entity.key(of: name), claim.flatMap { $0.user == user ? nil : $0.since } ?? .max))
+    }
+    return Dictionary(keys, uniquingKeysWith: max)
   }
 
   fileprivate func relations(of user: UserID) throws(DatabaseError) -> Relations {
