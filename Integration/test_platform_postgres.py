@@ -315,6 +315,18 @@ def test_a_running_platform_moves_to_a_thousand_partitions(machines, start, clus
     new.verify()
 
 
+def test_repartition_mends_a_topic_that_got_more_partitions(cluster, tmp_path):
+    for name in ("user-actions", "content-interactions", "system-events"):
+        cluster.create_topic(f"grown.{name}", partitions=2)
+    common = ["-b", cluster.bootstrap, "--data-dir", tmp_path]
+    event = json.dumps({"id": new_id(), "type": "post", "user_id": 7, "text": "from the time of one partition"})
+    commands.ok(ROOT / "streamsocial", "produce", "grown.user-actions", "-p", 0, "--raw", *common, given=event + "\n")
+    words = ["repartition", "--partitions", 4, "--topic-prefix", "grown.", "--to-prefix", "mended.", "--once"]
+    commands.ok(ROOT / "streamsocial", *words, *common)
+    words = ["consume", "mended.user-actions", "-p", 7 % 4, "-e", "--values"]
+    assert commands.ok(ROOT / "streamsocial", *words, *common).text == event + "\n"
+
+
 def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_path):
     def repartition(old, new, *more):
         words = ["repartition", "--partitions", 2, "--to-prefix", new, "--topic-prefix", old, "--once", *more]

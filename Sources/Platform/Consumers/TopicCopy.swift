@@ -115,11 +115,11 @@ public struct TopicCopy {
     while sources[number].records.isEmpty, !sources[number].range.isEmpty {
       var (records, count) = ([TopicWriter.Record](), 0)
       let (topic, counts, copied) = (topic, counts, copied[number])
-      let (name, source) = (topic.nameInCluster, (partition: Int32(number), count: Int32(sources.count)))
+      let name = topic.nameInCluster
       try await Self.read(&reader, number, &sources[number].range) { record in
         count += 1
         let (value, offset) = (record.value.map { Array($0) }, record.offset.rawValue)
-        guard let partition = Self.partition(of: value ?? [], from: source, in: topic, counts),
+        guard let partition = Self.partition(of: value ?? [], from: number, in: topic, counts),
           offset > copied[partition] ?? -1
         else { return }
         let headers =
@@ -137,22 +137,18 @@ public struct TopicCopy {
     return sources[number].records.first.map { Waiting(timestamp: $0.timestamp ?? 0, source: number) }
   }
 
-  /// Nil for the gateways' own records, which mean nothing in another topic. Invalid ones are kept, too, and one in a wrong
-  /// partition stays in a wrong one, so that consumers set it aside again.
-  private static func partition(
-    of value: [UInt8], from old: (partition: Int32, count: Int32), in topic: SocialTopic, _ counts: PartitionCounts
-  ) -> Int32? {
+  /// Nil for the gateways' own records, which mean nothing in another topic. Invalid ones are kept, too. An event in a
+  /// wrong partition gets its right one, because somebody may have added partitions to the old topic.
+  private static func partition(of value: [UInt8], from old: Int, in topic: SocialTopic, _ counts: PartitionCounts)
+    -> Int32?
+  {
     do throws(EventError) {
       let event = try Event(json: value)
-      if event.topic == topic {
-        let before = PartitionCounts(userActions: old.count, contentInteractions: old.count, systemEvents: old.count)
-        if event.partition(before) == old.partition { return event.partition(counts) }
-        return counts[topic] > 1 ? (event.partition(counts) + 1) % counts[topic] : nil
-      }
+      if event.topic == topic { return event.partition(counts) }
     } catch {
       if error == .unknownType("probe") || error == .unknownType("stream_mark") { return nil }
     }
-    return old.partition % counts[topic]
+    return Int32(old) % counts[topic]
   }
 
   private static func headers(of record: Record) -> [(name: String, value: [UInt8]?)] {

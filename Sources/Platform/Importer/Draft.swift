@@ -38,25 +38,10 @@ struct Draft {
         }
           ?? "its type is unknown. Add a field “type”, or use --type")
     }
-    let visibility = [row[.visibility], row[.privacy]].compactMap(\.self).first {
-      !options.publicVisibilities.contains($0.lowercased())
-    }
+    let mark = Self.mark(of: row, named, options.publicValues)
     // A user's row is rejected later, together with the user's other rows.
-    isWithheld = named == .profile && row[.withdrawn] ?? visibility != nil
-    if let visibility, !isWithheld {
-      let advice = Int(visibility) == nil ? "" : ". If this number means public, use --public"
-      throw Mistake(
-        "visibility: \(Mistake.quoted(visibility)) is not possible, because everybody can read all posts" + advice)
-    }
-    if !isWithheld, let mark = row[.withdrawn] ?? (named == .post ? row[.unpublished].map { "\($0) is empty" } : nil) {
-      throw Mistake("it is marked as deleted, private or not published: \(mark)")
-    }
-    // A user's status may be a motto.
-    if named != .profile, let state = row.unknownState, !options.publicVisibilities.contains(state.lowercased()) {
-      throw Mistake(
-        "status: \(Mistake.quoted(state)) may mean that it is hidden. If not, use --public VALUE or --column NAME=ignore"
-      )
-    }
+    isWithheld = named == .profile && mark != nil
+    if let mark, !isWithheld { throw Mistake(mark) }
     if named == .profile, row[.type] == nil, given == nil,
       [.text, .post, .target, .follower].contains(where: { row[$0] != nil })
     {
@@ -65,8 +50,10 @@ struct Draft {
     if named == .post, row[.type] == nil, given == nil, let id = row[.id], row[.post] ?? id != id {
       throw Mistake("the file's name means posts, but this has an id and another post_id. Say what it is with --type")
     }
-    // Many apps keep shares and replies among their posts. A share with words of its own is a post.
-    let isShare = row[.shared] != nil && (named == .share || named == .post && row[.text]?.hasPrefix("RT @") != false)
+    // Many apps keep shares and replies among their posts. A share with content of its own is a post.
+    let isShare =
+      row[.shared] != nil
+      && (named == .share || named == .post && row[.text] == nil && ["[]", nil].contains(row[.attachments]))
     type = isShare ? .share : named == .post && row[.parent] != nil ? .comment : named
     let actor = type == .follow || type == .unfollow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
     user = try Self.user(actor ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
@@ -84,6 +71,24 @@ struct Draft {
       about = try Self.reference(post: row[.comment] == nil ? row[.post] : nil, comment: row[.comment])
     default: break
     }
+  }
+
+  /// Why a row may not be shown to everybody. Nil if it may.
+  private static func mark(of row: Row, _ type: EventType, _ publicValues: Set<String>) -> String? {
+    let advice = "If it means public, use --public NAME=VALUE"
+    if let value = row[.chosen], !publicValues.contains(value) {
+      return "--public does not name \(Mistake.quoted(value))"
+    }
+    if let audience = row.audience {
+      return "visibility: \(Mistake.quoted(audience)) is not possible, because everybody can read all posts"
+        + (Int(audience) == nil ? "" : ". " + advice)
+    }
+    if let mark = row[.withdrawn] ?? (type == .post ? row[.unpublished].map { "\($0) is empty" } : nil) {
+      return "it is marked as deleted, private or not published: \(mark)"
+    }
+    // A user's status may be a motto, and to leave out a block would show more, not less.
+    guard [.post, .comment, .share, .like, .follow].contains(type), let state = row.unknownState else { return nil }
+    return "status: \(Mistake.quoted(state)) may mean that it is hidden. \(advice), or --column NAME=ignore"
   }
 
   private static func reference(post: String?, comment: String?) throws(Mistake) -> (String, Ledger.Kind) {

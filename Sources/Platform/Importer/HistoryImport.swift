@@ -13,12 +13,18 @@ public final class HistoryImport {
     public var dateOrder: DateOrder?
     /// The zone of times that name none.
     public var zone = "UTC"
-    /// In lower case.
-    public var publicVisibilities: Set = ["public", "everyone"]
+    /// The values of the chosen column that mean public.
+    private(set) var publicValues: Set<String> = []
     /// Unix milliseconds. Later times are rejected.
     public var now: Int64
 
     public init(now: Int64) { self.now = now }
+
+    /// Of the rows with this column, takes only those with one of these values.
+    public mutating func takeOnly(_ values: [String], of column: String) {
+      names.choose(column)
+      publicValues = Set(values)
+    }
   }
 
   /// A line that was not imported.

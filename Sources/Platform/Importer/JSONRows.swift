@@ -90,7 +90,7 @@ struct JSONRows: RowSplitter {
         if let place = names[name], value != "null", !value.hasPrefix("{") { user.set(place, to: value) }
       }
     }
-    return user[.withdrawn] == nil ? user[.id] : nil
+    return user[.withdrawn] ?? user.audience == nil ? user[.id] : nil
   }
 
   /// MongoDB writes ids and times as `{"$oid": "…"}` and `{"$date": {"$numberLong": "…"}}`, and Firestore times with `_seconds`.

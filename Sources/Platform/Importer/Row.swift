@@ -4,6 +4,8 @@ enum Column: Int, CaseIterable {
   case name, handle, picture, bio, attachments, visibility, privacy, withdrawn, isPublic, state
   /// Set if `published_at` is empty. No name leads to it.
   case unpublished
+  /// The one that the user has chosen to say which rows are public.
+  case chosen
 
   /// Its usual names. If a row has several, the first of this list counts.
   var names: [String] {
@@ -47,7 +49,7 @@ enum Column: Int, CaseIterable {
       ]
     case .isPublic: ["is_public", "public", "is_published", "published"]
     case .state: ["status", "state", "post_status"]
-    case .unpublished: []
+    case .unpublished, .chosen: []
     }
   }
 }
@@ -68,6 +70,8 @@ public struct ColumnNames: Sendable {
     byName[Self.plain(own)] = Self()[usual]
     return self[own] != nil || usual == "ignore"
   }
+
+  mutating func choose(_ own: String) { byName[Self.plain(own)] = (.chosen, 0) }
 
   private static func plain(_ name: String) -> String { name.lowercased().filter { $0.isLetter || $0.isNumber } }
 }
@@ -97,12 +101,14 @@ struct Row: Equatable {
     var name: String { place.column.names[place.rank] }
     var column = place.column
     switch column {
-    case .time where text.isEmpty && name == "published_at": (column, text) = (.unpublished, name)
+    case .time where name == "published_at" && (text.isEmpty || Self.isFalse(text)):
+      (column, text) = (.unpublished, name)
+    case .chosen where text.isEmpty: text = "NULL"
     case _ where text.isEmpty, .parent where Self.isNone(text), .shared where Self.isNone(text): return
-    case .privacy where Self.isFalse(text), .withdrawn where Self.isFalse(text), .isPublic where Self.isTrue(text):
+    case .privacy where Self.isFalse(text), .withdrawn where Self.isFalse(text), .isPublic where Self.isShown(text):
       return
     // Some apps have the time of publication there.
-    case .isPublic where text.count >= 8 && text.first?.isNumber == true && !Self.isFalse(text):
+    case .isPublic where text.count(where: \.isNumber) >= 4 && !Self.isFalse(text):
       return set((.time, Column.time.names.count - 1), to: text)
     // One of these columns is enough to keep a row out.
     case .withdrawn, .isPublic,
@@ -115,9 +121,14 @@ struct Row: Equatable {
     ranks[column.rawValue] = UInt8(clamping: place.rank)
   }
 
+  /// A visibility that is not public.
+  var audience: String? {
+    [self[.visibility], self[.privacy]].compactMap(\.self).first { !["public", "everyone"].contains($0.lowercased()) }
+  }
+
   /// A state that may mean that the row is hidden.
   var unknownState: String? {
-    self[.state].flatMap { Self.shownStates.contains($0.lowercased()) || Self.isTrue($0) ? nil : $0 }
+    self[.state].flatMap { Self.shownStates.contains($0.lowercased()) ? nil : $0 }
   }
 
   /// Whether the field came by a name such as `author`, which does not say that it is an id.
@@ -133,7 +144,8 @@ struct Row: Equatable {
   ]
 
   private static let shownStates: Set = [
-    "accepted", "active", "approved", "confirmed", "edited", "enabled", "following", "live", "normal", "ok", "open",
+    "accepted", "active", "approved", "confirmed", "edited", "enabled", "followed", "following", "liked", "live",
+    "mutual", "normal", "ok", "open",
     "posted", "public", "publish", "published", "sent", "visible",
   ]
 
@@ -146,7 +158,9 @@ struct Row: Equatable {
     ["false", "f", "no", "n", "off", "falsch", "faux", "falso", "onwaar", "ложь", "nein"]
   )
 
-  private static func isTrue(_ text: String) -> Bool { trues.contains(text.lowercased()) }
+  private static func isShown(_ text: String) -> Bool {
+    trues.contains(text.lowercased()) || shownStates.contains(text.lowercased())
+  }
 
   /// MySQL, Go and .NET have their first date for “never”.
   private static func isFalse(_ text: String) -> Bool {

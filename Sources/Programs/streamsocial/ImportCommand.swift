@@ -22,7 +22,7 @@ enum ImportCommand {
     "column", "THEIRS=OURS", kind: .keyValue,
     help: "What a column or field with another name means, as in poster=user_id or state=ignore")
   private static let open = Option.text(
-    "public", "VALUE", default: "public", help: "The visibility or status that means public, as 0 does in Mastodon")
+    "public", "NAME=VALUES", help: "Take only rows with one of these values in this column, as in visibility=0,1")
   private static let noWait = Option.flag(
     "no-wait", help: "Write at full speed, and end before the events are searchable")
 
@@ -100,7 +100,11 @@ enum ImportCommand {
     options.type = HistoryImport.type(named: arguments[type])
     options.dateOrder = DateOrder(rawValue: arguments[dates])
     options.zone = arguments[zone]
-    options.publicVisibilities.insert(arguments[open].lowercased())
+    if arguments.has(open) {
+      let parts = arguments[open].split(separator: "=", maxSplits: 1)
+      guard parts.count == 2 else { throw UsageError("--public must be like visibility=0", path: arguments.path) }
+      options.takeOnly(parts[1].split(separator: ",").map(String.init), of: String(parts[0]))
+    }
     guard options.type != nil || arguments[type].isEmpty else {
       throw UsageError("--type must be user, post, comment, like, follow, share, mute or block", path: arguments.path)
     }

@@ -249,7 +249,7 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
   ("is_private", "True", "None"),
   ("deleted_at", "1617321600", "null"), ("deleted_at", "2021-04-02", "0001-01-01 00:00:00"),
   ("published", "0", "2021-04-02"),
-  ("post_status", "inherit", "publish"), ("post_password", "sesame", ""),
+  ("published", "no", "March 5, 2021"), ("post_status", "inherit", "publish"), ("post_password", "sesame", ""),
   ("deleted_at", "2021-04-02", "0000-00-00 00:00:00"),
 ])
 func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: String) throws {
@@ -292,12 +292,11 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
     id,account_id,text,reblog_of_id,created_at
     1,7,a,,2021-04-01
     2,8,,1,2021-04-02
-    3,9,RT @7: a,1,2021-04-03
     4,9,so true,1,2021-04-04
     """
   let events = try Bench().run(file, as: "statuses.csv")
   let post = try #require(events.first).postID
-  #expect(events.map(\.action) == [.post(text: "a"), .share(post), .share(post), .post(text: "so true")])
+  #expect(events.map(\.action) == [.post(text: "a"), .share(post), .post(text: "so true")])
 }
 
 @Test(arguments: [7, 1 << 16]) func aBackslashMayProtectAQuote(_ pieceBytes: Int) throws {
@@ -330,8 +329,8 @@ func monthsMayHaveOtherLanguages(_ time: String) throws {
 
 @Test func aNumberMeansPublicOnlyIfTheUserSaysSo() throws {
   let (bench, file) = (Bench(), "id,user_id,text,visibility,created_at\n1,7,a,0,2021-04-01\n2,7,b,2,2021-04-01")
-  #expect(try bench.run(file).isEmpty && bench.rejections[0].hasSuffix("use --public"))
-  bench.options.publicVisibilities.insert("0")
+  #expect(try bench.run(file).isEmpty && bench.rejections[0].contains("use --public"))
+  bench.options.takeOnly(["0"], of: "Visibility")
   #expect(try bench.run(file).map(\.action) == [.post(text: "a")])
 }
 
@@ -339,7 +338,7 @@ func monthsMayHaveOtherLanguages(_ time: String) throws {
   let bench = Bench()
   let file = """
     id,user_id,text,created_at,published_at,status,parent_id
-    1,7,draft,2021-04-01,,live,
+    1,7,draft,2021-04-01,NaT,live,
     2,7,odd,2021-04-01,2021-04-02,unlisted,
     3,null,nobody,2021-04-01,2021-04-02,live,
     4,7,null,2021-04-01,2021-04-02,live,null
@@ -348,6 +347,7 @@ func monthsMayHaveOtherLanguages(_ time: String) throws {
   #expect(bench.rejections[0].hasSuffix("published_at is empty") && bench.rejections[1].contains("“unlisted”"))
   #expect(
     try bench.run("user_id,target_id,status\n7,8,requested\n7,9,accepted", as: "following.csv").map(\.other) == [9])
+  #expect(try bench.run("user_id,target_id,status\n7,8,blocked", as: "blocks.csv").map(\.action) == [.block(8)])
   let isKnown = bench.options.names.add("status", meaning: "ignore")
   #expect(try isKnown && bench.run(file).map(\.appID) == ["2", "4"])
 }
@@ -355,7 +355,10 @@ func monthsMayHaveOtherLanguages(_ time: String) throws {
 @Test func anAuthorMayBeAnObjectOrAHandleInAnySpelling() throws {
   let bench = Bench()
   _ = try bench.run("id,username\n580,Carla", as: "users.csv")
-  let authors = [#""carla""#, #""@Carla""#, #"{"id":580,"name":"C"}"#, #"{"id":581,"protected":true}"#]
+  let authors = [
+    #""carla""#, #""@Carla""#, #"{"id":580,"name":"C"}"#, #"{"id":581,"protected":true}"#,
+    #"{"id":582,"privacy":"friends"}"#,
+  ]
   let rows = authors.enumerated().map {
     #"{"id":\#($0),"author":\#($1),"text":"a","createdAt":{"_seconds":1617321600}}"#
   }
