@@ -24,6 +24,8 @@ public enum Sink: String, CaseIterable, Sendable {
 
   /// Increase this when a schema or the meaning of a table changes, and extend `Migration`.
   var version: Int64 { 5 }
+  /// Since this version, only the meanings have changed.
+  static let firstVersionOfTables: Int64 = 4
 
   /// The two search indexes have no statement in common, so the store brings its own.
   func tables(_ prepare: Prepare, search: () throws(DatabaseError) -> any SearchTables) throws(DatabaseError)

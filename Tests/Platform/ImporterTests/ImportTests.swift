@@ -249,7 +249,7 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
   ("is_private", "True", "None"),
   ("deleted_at", "1617321600", "null"), ("deleted_at", "2021-04-02", "0001-01-01 00:00:00"),
   ("published", "0", "2021-04-02"),
-  ("published", "no", "March 5, 2021"), ("post_status", "inherit", "publish"), ("post_password", "sesame", ""),
+  ("published", "no", "5 March 2021"), ("post_status", "inherit", "publish"), ("post_password", "sesame", ""),
   ("deleted_at", "2021-04-02", "0000-00-00 00:00:00"),
 ])
 func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: String) throws {

@@ -103,11 +103,12 @@ struct Generation {
     return cursor
   }
 
-  /// Whether the file matches this log and can be continued. A migrated one is continued only if a rebuild would lose
-  /// results.
+  /// Whether the file matches this log and can be continued. A migrated one, or an older one with the present tables, is
+  /// continued only if a rebuild would lose results.
   func fits(_ sink: Sink, _ log: Range<Int64>) throws(DatabaseError) -> Bool {
-    let version = try connection.integer("PRAGMA user_version")
-    return (version == sink.version || version == -sink.version && log.lowerBound > 0) && cursor.next <= log.upperBound
+    let version = try connection.integer("PRAGMA user_version") ?? 0
+    let isUsable = (Sink.firstVersionOfTables...sink.version).contains(abs(version))
+    return (version == sink.version || isUsable && log.lowerBound > 0) && cursor.next <= log.upperBound
   }
 
   /// Starts the next generation. Nil if another process has claimed this one. The transaction prevents others from
