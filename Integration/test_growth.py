@@ -218,6 +218,21 @@ def test_a_removal_that_cannot_work_is_refused_at_once(start):
     assert "needs node 5, which is down" in cluster.refusal("nodes", "remove", 2)
 
 
+def test_a_new_controller_cancels_moves_to_a_dead_newcomer(start):
+    cluster = start()
+    cluster.create_topic("fat", partitions=4)
+    ok(PROGRAM, "produce", "fat", "--data-dir", cluster.directory, given=("x" * 9999 + "\n") * 8000)
+    cluster.ask("balance", "--throttle", 1)
+    cluster.ask("nodes", "add")
+    until(lambda: cluster.ask("balance")["moves"], 30, "moves begin")
+    cluster.kill(4)
+    cluster.kill(controller := next(number for number, node in cluster.nodes().items() if node["active_controller"]))
+    cluster.start(controller)
+    until(lambda: "broker 4, a move's target, is down" in json.dumps(cluster.ask("balance")), 10, "it is named")
+    until(lambda: not cluster.ask("balance")["moves"], 30, "the moves are cancelled")
+    assert "broker 4 is down" in json.dumps(cluster.ask("balance"))
+
+
 def test_a_voter_stays_if_another_has_just_died(start):
     cluster = start()
     dead, other = (number for number, node in cluster.nodes().items() if not node["active_controller"])

@@ -319,8 +319,13 @@ package final class QuorumNode {
   }
 
   private func warnIfDenied(_ code: Int16) {
-    guard code == ErrorCode.clusterAuthorizationFailed.rawValue, !wasDenied else { return }
+    let isOtherCluster = code == ErrorCode.inconsistentClusterId.rawValue
+    guard code == ErrorCode.clusterAuthorizationFailed.rawValue || isOtherCluster, !wasDenied else { return }
     wasDenied = true
+    guard !isOtherCluster else {
+      return log.warn(
+        "a controller belongs to another cluster", "next=\"check cluster.id and the controllers' addresses\"")
+    }
     log.warn(
       "the controllers do not let this node in",
       "next=\"admit it with `streamsocial join`; the id of a removed node cannot be used again\"")

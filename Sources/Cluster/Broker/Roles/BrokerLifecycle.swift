@@ -112,8 +112,8 @@ final class BrokerLifecycle {
       self.isRegistering = false
       guard let response, response.errorCode == 0 else {
         let code = response.flatMap { ErrorCode(rawValue: $0.errorCode) }
-        let isLost = code == nil && self.registrationPause >= .milliseconds(400)
-        let advice = code == .invalidRegistration ? Self.adviceForCopies : isLost ? Self.adviceForTheLost : ""
+        let cause = code == .invalidRegistration ? Self.adviceForCopies : code == nil ? Self.adviceForTheLost : ""
+        let advice = self.registrationPause >= .milliseconds(400) ? cause : ""
         self.log.info("not registered yet", "reason=\"\(code?.name ?? "no controller")\"\(advice)")
         self.delays.after(self.registrationPause) { if self.epoch == .none { self.register() } }
         self.registrationPause = min(self.registrationPause * 2, .milliseconds(400))
@@ -134,7 +134,8 @@ final class BrokerLifecycle {
     " next=\"if log.dirs is a copy of another node's, delete meta.properties and meta.properties.copy there\""
 
   private static let adviceForTheLost =
-    " next=\"if the cluster runs: was this node removed, or are all of controller.quorum.bootstrap.servers gone?\""
+    " next=\"if the cluster runs: was this node removed, is its id another's, or does "
+    + "controller.quorum.bootstrap.servers name no running controller's port?\""
 
   // MARK: heartbeats
 

@@ -79,7 +79,9 @@ extension ActiveController {
 
   mutating func note(_ report: LoadReport, of broker: BrokerID, at now: Instant) {
     loads.note(report, of: broker, image, at: now)
-    if now >= balancer.checkAt || balancer.progress != nil || !balancer.isIdle || isDraining {
+    if now >= balancer.checkAt || balancer.progress != nil || !balancer.isIdle || isDraining
+      || !image.reassigning.isEmpty
+    {
       balancer.dueAt = min(balancer.dueAt, now + .milliseconds(100))
     }
   }
@@ -96,11 +98,13 @@ extension ActiveController {
 
   // MARK: a piece of work
 
+  var brokerThatIsDown: BrokerID? { image.sortedBrokers.first { !$0.isActive && !image.isRetiring($0.id) }?.id }
+
   /// Why nothing is evened out now. Nil if nothing is in the way.
   func obstacleToBalancing(at now: Instant) -> String? {
-    for broker in image.sortedBrokers where !image.isRetiring(broker.id) {
-      if !broker.isActive { return "broker \(broker.id) is down" }
-      if !loads.complete.contains(broker.id) { return "broker \(broker.id) has not reported its loads" }
+    if let brokerThatIsDown { return "broker \(brokerThatIsDown) is down" }
+    for broker in image.sortedBrokers where !image.isRetiring(broker.id) && !loads.complete.contains(broker.id) {
+      return "broker \(broker.id) has not reported its loads"
     }
     if image.reassigning.contains(where: { balancer.running[$0] == nil }) { return "other reassignments are under way" }
     return now < balancer.heldUntil ? "more brokers may be about to join" : nil
@@ -116,7 +120,9 @@ extension ActiveController {
       if balancer.continuePlanning(image, loads, at: now, random: &random) { planned(at: now, into: &effects) }
     } else if balancer.isIdle, mayEvenOut, now >= balancer.checkAt {
       balancer.beginPlanning(upTo: configuration.balancesLeaders ? .leaders : .replicas, image, loads)
-    } else if balancer.isIdle, hasReplicasToDrain, image.liveBrokers.allSatisfy({ loads.complete.contains($0.id) }) {
+    } else if balancer.waiting.isEmpty, hasDrainsToPlan,
+      image.liveBrokers.allSatisfy({ loads.complete.contains($0.id) })
+    {
       balancer.beginPlanning(upTo: .drains, image, loads)
     } else if !isBalancingOn, now >= balancer.checkAt {
       finishSeries(at: now, into: &effects)
@@ -132,6 +138,13 @@ extension ActiveController {
 
   private var hasReplicasToDrain: Bool {
     image.standings.contains { $0.value == .draining && image.partitionsByBroker[$0.key] != nil }
+  }
+
+  /// Drains do not wait for other moves, which may take hours.
+  private var hasDrainsToPlan: Bool {
+    image.standings.contains { id, standing in
+      standing == .draining && image.partitions(on: id).contains { !image.reassigning.contains($0) }
+    }
   }
 
   /// After a plan with moves, `checkAt` stays in the past. So the result is checked as soon as they are complete.
@@ -191,12 +204,16 @@ extension ActiveController {
 
   /// Takes back moves to brokers that are leaving, and moves that wait in vain unless an operator has asked for them.
   private mutating func cancelHopelessMoves(at now: Instant, into effects: inout [ControllerEffect]) {
-    guard isDraining || !balancer.running.isEmpty else { return }
+    // Moves for nodes that leave or join may be those of an earlier controller.
+    let joining = isBalancingOn ? image.standings.filter { $0.value == .joining }.map(\.key) : []
+    let hasOthers = isDraining || !joining.isEmpty
     var (records, failing): ([MetadataRecord], [TopicIDPartition: Instant]) = ([], [:])
-    for id in isDraining ? image.reassigning.sorted() : balancer.running.keys.sorted() {
+    for id in hasOthers ? image.reassigning.sorted() : balancer.running.keys.sorted() {
       guard var builder = builder(id) else { continue }
       let before = builder.before
-      let isOurs = balancer.running[id] != nil || before.replicas.contains(where: image.isRetiring)
+      let isOurs =
+        balancer.running[id] != nil || before.replicas.contains(where: image.isRetiring)
+        || before.addingReplicas.contains(where: joining.contains)
       let isFailing = before.addingReplicas.contains {
         !image.isActive($0) || loads.disks[$0]?.free ?? .max < loads.missing(of: id, on: $0)
       }

@@ -67,13 +67,19 @@ extension ActiveController {
     if let id = leaving.first(where: { image.partition($0)?.hasLeader == false }), let topic = image.topic(id.topic) {
       obstacle = "\(topic.name)-\(id.partition) has no leader from which to copy it"
     }
+    let targets = image.reassigning.compactMap(image.partition).flatMap(\.addingReplicas)
+    if let target = targets.filter({ !image.isActive($0) }).min() {
+      obstacle = "broker \(target), a move's target, is down"
+    }
     if isMoving { return ("moving", obstacle) }
     if isDraining { return (obstacle.isEmpty ? "planning" : "waiting", obstacle) }
     guard isBalancingOn else { return ("off", "") }
     if let rebalanceAt, rebalanceAt < now + .seconds(10) {
       return ("waiting", "preferred replicas are about to lead again")
     }
-    guard now >= balancer.checkAt || now < balancer.heldUntil else { return ("balanced", "") }
+    guard now >= balancer.checkAt || now < balancer.heldUntil || brokerThatIsDown != nil else {
+      return ("balanced", "")
+    }
     return obstacleToBalancing(at: now).map { ("waiting", $0) } ?? ("planning", "")
   }
 

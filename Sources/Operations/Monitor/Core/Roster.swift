@@ -22,6 +22,8 @@ struct Roster: Sendable {
     let beginning = observation.metrics.filter(\.isBeginning).map(\.broker)
     hasJoined.formUnion(members.intersection(observation.answers.map(\.broker)).subtracting(beginning))
     let nodes = observation.report?.nodes ?? []
+    // One that has reported its disk was running, also if that was before this monitor began.
+    hasJoined.formUnion(nodes.filter { !$0.isLive && $0.diskBytes > 0 }.map(\.id))
     var out = Set(nodes.filter { $0.isLeaving || $0.isJoining && !hasJoined.contains($0.id) }.map(\.id))
     if let fenced = observation.fencedBrokers, observation.metadata != nil {
       let silent = Set(observation.answers.filter { !$0.answered }.map(\.broker))

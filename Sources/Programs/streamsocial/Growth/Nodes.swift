@@ -90,6 +90,10 @@ enum Nodes {
         try await commands.admin.set(.draining, of: ids)
       }
     }
+    let staying = before.nodes.count { $0.isVoter && !ids.contains($0.id) }
+    if staying < min(3, before.nodes.count(where: \.isVoter)) {
+      Terminal.printError("Fewer than three voters will remain, so none of them may fail. `voters add` adds one.")
+    }
     let names = "\(ids.count == 1 ? "Node" : "Nodes") \(NodeCommands.list(ids))"
     guard !arguments[noWait] else {
       commands.show(["draining": ids.json], or: "\(names): draining. Next: \(commands.place.command("balance"))")
