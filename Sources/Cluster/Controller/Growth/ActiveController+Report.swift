@@ -74,11 +74,12 @@ extension ActiveController {
     if isMoving { return ("moving", obstacle) }
     if isDraining { return (obstacle.isEmpty ? "planning" : "waiting", obstacle) }
     guard isBalancingOn else { return ("off", "") }
-    if let rebalanceAt, rebalanceAt < now + .seconds(10) {
-      return ("waiting", "preferred replicas are about to lead again")
-    }
-    guard now >= balancer.checkAt || now < balancer.heldUntil || brokerThatIsDown != nil else {
-      return ("balanced", "")
+    // A dead broker is named first: it needs the operator, while an election ends by itself.
+    if brokerThatIsDown == nil {
+      if let rebalanceAt, rebalanceAt < now + .seconds(10) {
+        return ("waiting", "preferred replicas are about to lead again")
+      }
+      guard now >= balancer.checkAt || now < balancer.heldUntil else { return ("balanced", "") }
     }
     return obstacleToBalancing(at: now).map { ("waiting", $0) } ?? ("planning", "")
   }
