@@ -31,7 +31,7 @@ class Fetched:
         reader.int32()
         size = reader.int32()
         row["bytes"] = size
-        reader.take(max(0, size))
+        row["records"] = reader.take(max(0, size))
         return index, row
 
 

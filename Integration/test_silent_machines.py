@@ -4,6 +4,7 @@ import concurrent.futures
 import json
 import signal
 import socket
+import struct
 import subprocess
 
 import pytest
@@ -11,8 +12,10 @@ import pytest
 from conftest import ROOT
 from support.cluster import Cluster
 from support.commands import ok, run
+from support.frames import record_batch
 from support.gateway import GatewayClient
 from support.waiting import until
+from test_fetch_sessions import fetch
 
 PROGRAM = ROOT / "streamsocial"
 # One user of each partition.
@@ -47,6 +50,23 @@ def test_users_write_and_read_while_a_broker_stays_frozen(social, port, broker):
         post_and_find(gateway, f"during{broker}")
     finally:
         social.make_whole()
+
+
+def test_events_keep_their_order_when_the_gateways_producer_loses_its_sequence(social, port):
+    """A silent broker does this to librdkafka now and then. Here, another client takes the next numbers."""
+    gateway, topic = GatewayClient(port + 60), "content-interactions"
+    post = gateway.post({"type": "post", "user_id": 3, "text": "seen"})["post_id"]
+    views = [{"type": "view", "user_id": user, "post_id": post, "millis": 900} for user in range(10, 16)]
+    for _ in range(2):
+        partition, last = map(int, gateway.post(views[0])["at"].removeprefix(f"{topic}-").split("@"))
+        with social.connect(social.leader(topic, partition)) as connection:
+            batch = fetch(connection, ask=[(topic, partition, last)]).partitions[topic, partition]["records"]
+            producer, epoch, sequence = struct.unpack_from(">qhi", batch, 43)
+            foreign = record_batch([b'{"type":"probe"}'] * 10, producer=(producer, epoch, sequence + 1))
+            assert connection.produce(topic, partition, foreign) == (0, last + 1)
+        places = [result["at"] for result in gateway.post(*views)]
+        assert places == [f"{topic}-{partition}@{last + step}" for step in range(11, 17)]
+    assert "replaced the producer" in (social.directory / "platform" / "gateway.log").read_text()
 
 
 def test_a_second_platform_is_refused_and_the_first_goes_on(social, port, scratch):

@@ -6,7 +6,7 @@ import Social
 struct ClusterLink: Sendable {
   enum State: Sendable {
     case missing(String)
-    case found(PartitionCounts, Producer)
+    case found(PartitionCounts, Producer, next: GatewayProducer.Source)
     case delivered([DeliveryReport])
     case read([LogTail.Event])
   }
@@ -26,7 +26,7 @@ struct ClusterLink: Sendable {
   /// Runs until its task is cancelled.
   func run(_ tell: @escaping @Sendable (State) -> Void) async {
     guard let (counts, producer) = await find(tell) else { return }
-    tell(.found(counts, producer))
+    tell(.found(counts, producer, next: { () throws(ClientError) in try makeProducer(counts) { tell(.delivered($0)) } }))
     do throws(ClientError) {
       let tail = try LogTail(bootstrapServers: bootstrapServers, reader, PartitionNumbers(counts)) { tell(.read($0)) }
       defer { tail.stop() }

@@ -5,7 +5,7 @@ import Sinks
 public enum GatewayError: Error, Sendable, CustomStringConvertible {
   /// Topics and results do not match.
   case results(SinkError)
-  /// The connection to the brokers has a permanent error. A new process gets a new connection.
+  /// The connection to the brokers has a permanent error that the gateway cannot mend.
   case kafka(ClientError)
 
   public var description: String {

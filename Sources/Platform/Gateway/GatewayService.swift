@@ -17,9 +17,11 @@ final class GatewayService: @unchecked Sendable {
   private let probe: Probe
   private let facts: KnownFacts
   private let bootstrapServers: String
+  private let say: @Sendable (String) -> Void
   private let failed: @Sendable (GatewayError) -> Void
 
   /// Nil until the topics were found.
+  private var producer: GatewayProducer?
   private var intake: Intake?
   private var streams: Streams?
   /// Stream requests that arrived before the log was read. They wait, because after an error browsers do not reconnect.
@@ -37,11 +39,13 @@ final class GatewayService: @unchecked Sendable {
     self.server = server
     self.answers = answers
     self.reader = reader
+    self.say = say
     self.failed = failed
     bootstrapServers = options.bootstrapServers
     facts = KnownFacts(loop, options.results)
-    probe = Probe(loop, reader, answers, name: options.name, say: say) { failed(.kafka($0)) }
+    probe = Probe(loop, reader, answers, name: options.name, say: say)
     probe.eachSecond = { [unowned self] in
+      replaceProducer()
       facts.load()
       streams?.resume()
       streams?.completeRelations()
@@ -59,16 +63,19 @@ final class GatewayService: @unchecked Sendable {
   func take(_ state: ClusterLink.State) {
     switch state {
     case .missing(let trouble): self.trouble = trouble
-    case .found(let counts, let producer):
+    case .found(let counts, let first, let next):
+      let producer = GatewayProducer(first, source: next)
+      self.producer = producer
       answers.counts = counts
       probe.cluster = (producer, counts)
-      let failed = failed
-      intake = Intake(loop, producer, counts, facts) { failed(.kafka($0)) }
+      intake = Intake(loop, producer, counts, facts)
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
     case .delivered(let reports):
+      producer?.take(reports)
       intake?.take(reports)
       probe.take(reports)
       streams?.take(reports)
+      replaceProducer()
     case .read(let events):
       guard let streams else { return }
       let now = MonotonicClock.nanoseconds / 1_000_000
@@ -91,6 +98,14 @@ final class GatewayService: @unchecked Sendable {
       for (request, responder) in early { streams.answer(request, Caller(request.user), responder) }
       early = []
     }
+  }
+
+  private func replaceProducer() {
+    do {
+      guard let error = try producer?.replace() else { return }
+      say("replaced the producer after a permanent error: \(error)")
+      intake?.sendStranded()
+    } catch { failed(.kafka(error)) }
   }
 
   func finish(then done: @escaping @Sendable () -> Void) {

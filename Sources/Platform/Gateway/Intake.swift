@@ -21,24 +21,25 @@ final class Intake {
   private struct Request {
     var submission: Submission
     var responder: HTTPResponder
-    /// The events and bytes of this request. They count as open until it is answered.
-    var events: Int
-    var bytes: Int
     var began: Instant
+    /// Its events and bytes count as open until it is answered.
+    var accepted: Accepted
+    /// Counts the requests in the order in which they are sent.
+    var serial: Int
+    /// Whether one of its events was given to a second producer.
+    var isRepeated = false
   }
 
-  /// The accepted events of a request that were not given to the producer yet.
-  private struct Unsent {
-    var slot: Int
+  /// The accepted events of a request.
+  private struct Accepted {
     var body: [UInt8]
     var events: [(place: Int, range: Range<Int>, event: EventCheck.Accepted)]
     var timestamp: Int64
   }
 
-  private let producer: Producer
+  private let producer: GatewayProducer
   private let counts: PartitionCounts
   private let limits: Limits
-  private let failed: (ClientError) -> Void
   private let facts: KnownFacts
   private var ids: AscendingIDs
   /// The users whose `account_deleted` is being written, by the number of its record.
@@ -47,7 +48,10 @@ final class Intake {
   /// Open requests. A record's number consists of its request's index here and its own index in the request.
   private var requests: [Request?] = []
   private var free: [Int] = []
-  private var queue = SendQueue<Unsent>()
+  private var serial = 0
+  private var queue = SendQueue<(slot: Int, accepted: Accepted)>()
+  /// The events that wait for the next producer.
+  private var stranded: [(serial: Int, place: Int, slot: Int)] = []
   /// Ends the queue's pauses.
   private var timer: (any Timer)?
   private(set) var eventsUnderWay = 0
@@ -64,17 +68,14 @@ final class Intake {
   private static let pause = TimeSpan.milliseconds(20)
   private static let source = Array("/streamsocial/gateway".utf8)
 
-  /// `failed` is called when the producer has a permanent error.
   init(
-    _ loop: EventLoop, _ producer: Producer, _ counts: PartitionCounts, _ facts: KnownFacts,
-    limits: Limits = Limits(),
-    failed: @escaping (ClientError) -> Void
+    _ loop: EventLoop, _ producer: GatewayProducer, _ counts: PartitionCounts, _ facts: KnownFacts,
+    limits: Limits = Limits()
   ) {
     self.producer = producer
     self.counts = counts
     self.limits = limits
     self.facts = facts
-    self.failed = failed
     var system = SystemRandomNumberGenerator()
     ids = AscendingIDs(seed: system.next())
     timer = loop.timer { [weak self] in
@@ -157,12 +158,12 @@ final class Intake {
         submission.add(refusal)
       }
     }
+    let events = Accepted(body: batch.body, events: accepted, timestamp: batch.timestamp)
+    serial += 1
     let slot = open(
-      Request(
-        submission: submission, responder: responder, events: accepted.count, bytes: batch.body.count, began: began))
+      Request(submission: submission, responder: responder, began: began, accepted: events, serial: serial))
     guard !accepted.isEmpty else { return answer(slot) }
-    queue.append(
-      Unsent(slot: slot, body: batch.body, events: accepted, timestamp: batch.timestamp), events: accepted.count)
+    queue.append((slot, events), events: accepted.count)
     send()
   }
 
@@ -184,27 +185,50 @@ final class Intake {
     timer?.start(after: Self.pause)
     var order: [(partition: Int, request: Int, event: Int)] = []
     for (number, request) in group.enumerated() {
-      for (index, (_, _, event)) in request.events.enumerated() {
+      for (index, (_, _, event)) in request.accepted.events.enumerated() {
         order.append((event.route.topic.rawValue << 32 | Int(event.route.partition), number, index))
       }
     }
     // One partition after another, so that each gets one request. See `SendQueue`.
-    for (_, request, event) in order.sorted(by: <) { send(event, of: group[request]) }
+    for (_, request, event) in order.sorted(by: <) {
+      send(event, of: group[request].accepted, slot: group[request].slot)
+    }
     for request in group { answer(request.slot) }
   }
 
-  private func send(_ index: Int, of request: Unsent) {
-    let (place, range, event) = request.events[index]
-    let number = request.slot << Self.placeBits | place
-    let refusal = request.body.withUnsafeBytes {
-      write(event, UnsafeRawBufferPointer(rebasing: $0[range]), timestamp: request.timestamp, number: number)
+  /// Gives a new producer the events that failed with the old one, in their order. Some may then be in the log twice,
+  /// with the same id, as after a client's retry.
+  func sendStranded() {
+    let events = stranded.sorted(by: <)
+    stranded = []
+    for (_, place, slot) in events {
+      guard let accepted = requests[slot]?.accepted,
+        let index = accepted.events.firstIndex(where: { $0.place == place })
+      else { continue }
+      requests[slot]?.isRepeated = true
+      send(index, of: accepted, slot: slot)
+      answer(slot)
+    }
+  }
+
+  private func send(_ index: Int, of accepted: Accepted, slot: Int) {
+    let (place, range, event) = accepted.events[index]
+    let number = slot << Self.placeBits | place
+    let refusal = accepted.body.withUnsafeBytes {
+      write(event, UnsafeRawBufferPointer(rebasing: $0[range]), timestamp: accepted.timestamp, number: number)
     }
     if let refusal {
-      refused[refusal.code, default: 0] += 1
-      requests[request.slot]?.submission.ended(place, .refused(refusal))
+      fail(place, slot: slot, refusal)
     } else if event.event.type == .accountDeleted {
       leaving[number] = event.event.user
     }
+  }
+
+  private func fail(_ place: Int, slot: Int, _ refusal: Refusal) {
+    guard let request = requests[slot] else { return }
+    guard !producer.awaitsReplacement else { return stranded.append((request.serial, place, slot)) }
+    refused[refusal.code, default: 0] += 1
+    request.submission.ended(place, .refused(refusal))
   }
 
   /// Queues a record. Nil if its outcome will be reported later.
@@ -219,7 +243,6 @@ final class Intake {
           headers: headers, timestamp: timestamp, number: number)
         return isQueued ? nil : overload
       } catch {
-        checkProducer()
         return Refusal(503, "refused", "\(error); it was not stored")
       }
     }
@@ -241,19 +264,16 @@ final class Intake {
         kept += 1
         submission.ended(place, .kept(partition: report.partition, offset: report.offset))
       } else {
-        let refusal = Self.refusal(report)
-        refused[refusal.code, default: 0] += 1
-        submission.ended(place, .refused(refusal))
-        checkProducer()
+        fail(place, slot: slot, Self.refusal(report, isRepeated: requests[slot]?.isRepeated == true))
       }
       answer(slot)
     }
   }
 
-  private static func refusal(_ report: DeliveryReport) -> Refusal {
+  private static func refusal(_ report: DeliveryReport, isRepeated: Bool) -> Refusal {
     if report.error == ErrorCode.policyViolation.rawValue { return .standby }
     let reason = ClientError.name(of: report.error)
-    guard report.mayBeWritten || ClientError.isTimeout(report.error) else {
+    guard report.mayBeWritten || isRepeated || ClientError.isTimeout(report.error) else {
       return Refusal(503, "refused", "the brokers rejected it (\(reason)); it was not stored")
     }
     var refusal = Refusal(
@@ -261,10 +281,6 @@ final class Intake {
       "the brokers did not acknowledge it in time (\(reason)); send it again with the same id, which is harmless")
     refusal.retryAfterSeconds = 1
     return refusal
-  }
-
-  private func checkProducer() {
-    if let error = producer.finalError { failed(error) }
   }
 
   private func open(_ request: Request) -> Int {
@@ -281,12 +297,12 @@ final class Intake {
     guard let request = requests[slot], request.submission.missing == 0 else { return }
     requests[slot] = nil
     free.append(slot)
-    eventsUnderWay -= request.events
-    bytesUnderWay -= request.bytes
+    eventsUnderWay -= request.accepted.events.count
+    bytesUnderWay -= request.accepted.body.count
     let now = Instant(nanoseconds: MonotonicClock.nanoseconds)
     times.record(UInt64(max(0, (now - request.began).nanoseconds / 1000)), at: now)
     request.responder.respond(request.submission.response)
-    queue.ended(events: request.events)
+    queue.ended(events: request.accepted.events.count)
     send()
   }
 }

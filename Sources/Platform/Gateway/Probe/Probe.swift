@@ -29,31 +29,29 @@ final class Probe {
   private let answers: Answers
   private var database: DatabaseWatch?
   private let say: @Sendable (String) -> Void
-  private let failed: (ClientError) -> Void
   private var timer: (any Timer)?
   private var isReading = false
   private var asides = AsideWatch()
   private var errors: [Sink: Int] = [:]
   private(set) var core = ProbeCore()
   /// Nil until the topics were found.
-  var cluster: (producer: Producer, counts: PartitionCounts)?
+  var cluster: (producer: GatewayProducer, counts: PartitionCounts)?
 
   var eachSecond: () -> Void = {}
 
   /// Whether the gateway can answer reads, for load balancers.
   var isReadable: Bool { database?.isReadable != false && Sink.allCases.allSatisfy { core.results(of: $0).isReadable } }
 
-  /// `name` tells the gateway from others. `failed` is called when the producer has a permanent error.
+  /// `name` tells the gateway from others.
   init(
     _ loop: EventLoop, _ reader: SocialReader, _ answers: Answers, name: String,
-    say: @escaping @Sendable (String) -> Void, failed: @escaping (ClientError) -> Void
+    say: @escaping @Sendable (String) -> Void
   ) {
     self.loop = loop
     self.reader = reader
     self.answers = answers
     database = reader.place.database.map { DatabaseWatch($0, name: name) }
     self.say = say
-    self.failed = failed
     timer = loop.timer { [weak self] in self?.tick() }
     timer?.start(after: .zero, every: .milliseconds(1000))
   }
@@ -65,7 +63,7 @@ final class Probe {
     guard let report = reports.first(where: { $0.number == Self.number }) else { return }
     let partition = PartitionName(.userActions, report.partition)
     guard report.error != 0 else { return core.stored(at: LogPlace(partition, offset: report.offset)) }
-    fail(
+    core.failed(
       "the brokers did not store a probe (\(ClientError.name(of: report.error)))",
       isStandby: report.error == ErrorCode.policyViolation.rawValue)
   }
@@ -89,12 +87,7 @@ final class Probe {
         return isQueued ? nil : "too many events are waiting for the brokers"
       } catch { return "\(error)" }
     }
-    if let trouble { fail(trouble) }
-  }
-
-  private func fail(_ reason: String, isStandby: Bool = false) {
-    core.failed(reason, isStandby: isStandby)
-    if let error = cluster?.producer.finalError { failed(error) }
+    if let trouble { core.failed(trouble) }
   }
 
   // MARK: - Reading back

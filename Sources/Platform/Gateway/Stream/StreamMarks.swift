@@ -34,7 +34,7 @@ final class StreamMarks: @unchecked Sendable {
   private static let keptCount = 64
 
   private let loop: EventLoop
-  private let producer: Producer
+  private let producer: GatewayProducer
   private let bootstrapServers: String
   private let partitions: PartitionNumbers
   /// This gateway's, the newest first.
@@ -46,7 +46,7 @@ final class StreamMarks: @unchecked Sendable {
   private var others: [Int64: StreamMark] = [:]
   private var reading: [Int64: [(String, (Reading) -> Void)]] = [:]
 
-  init(_ loop: EventLoop, _ producer: Producer, bootstrapServers: String, _ partitions: PartitionNumbers) {
+  init(_ loop: EventLoop, _ producer: GatewayProducer, bootstrapServers: String, _ partitions: PartitionNumbers) {
     (self.loop, self.producer, self.bootstrapServers, self.partitions) = (loop, producer, bootstrapServers, partitions)
   }
 

@@ -39,7 +39,7 @@ final class Streams: @unchecked Sendable {
   /// The largest size of records from the log that wait for a stream.
   private static let replayBytes = 256 << 10
 
-  init(_ loop: EventLoop, _ reader: SocialReader, _ producer: Producer, bootstrapServers: String, _ partitions: PartitionNumbers) {
+  init(_ loop: EventLoop, _ reader: SocialReader, _ producer: GatewayProducer, bootstrapServers: String, _ partitions: PartitionNumbers) {
     self.loop = loop
     self.reader = reader
     self.bootstrapServers = bootstrapServers

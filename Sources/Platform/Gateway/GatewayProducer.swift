@@ -1,0 +1,57 @@
+import KafkaClient
+
+/// The gateway's producer, which is replaced after a permanent error. It runs on the loop's thread.
+///
+/// Such an error needs no fault of the brokers: before version 2.3, librdkafka can lose track of its sequence numbers
+/// when the connection to a former leader breaks.
+final class GatewayProducer {
+  /// Creates a producer whose reports go to the loop.
+  typealias Source = @Sendable () throws(ClientError) -> Producer
+
+  private var producer: Producer
+  private let source: Source
+  private var unreported = 0
+  /// If this producer never stored a record, the next one would fail in the same way.
+  private var hasWorked = false
+  private var finalError: ClientError?
+
+  /// Whether records fail because of a permanent error, and can be sent again after `replace`.
+  var awaitsReplacement: Bool { finalError != nil && hasWorked }
+
+  init(_ producer: Producer, source: @escaping Source) {
+    self.producer = producer
+    self.source = source
+  }
+
+  /// Queues a record, which then gets one report. False if the queue is full.
+  func send(
+    _ value: UnsafeRawBufferPointer, key: [UInt8], topic: Int, partition: Int32,
+    headers: [(name: String, value: [UInt8])], timestamp: Int64, number: Int
+  ) throws(ClientError) -> Bool {
+    do {
+      let isQueued = try producer.send(
+        value, key: key, topic: topic, partition: partition, headers: headers, timestamp: timestamp, number: number)
+      if isQueued { unreported += 1 }
+      return isQueued
+    } catch {
+      finalError = producer.finalError
+      throw error
+    }
+  }
+
+  /// Must get all reports, before the senders of their records do.
+  func take(_ reports: [DeliveryReport]) {
+    unreported -= reports.count
+    hasWorked = hasWorked || reports.contains { $0.error == 0 }
+    if reports.contains(where: { $0.error != 0 }) { finalError = producer.finalError }
+  }
+
+  /// Replaces a producer that has a permanent error, and returns that error. It waits for the last report, so that no
+  /// new record overtakes an old one. Throws if the gateway can no longer write.
+  func replace() throws(ClientError) -> ClientError? {
+    guard let error = finalError, unreported == 0 else { return nil }
+    guard hasWorked else { throw error }
+    (producer, finalError, hasWorked) = (try source(), nil, false)
+    return error
+  }
+}
