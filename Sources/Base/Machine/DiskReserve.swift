@@ -115,7 +115,8 @@ private final class ReservingFileSystem: FileSystem {
   func removeDirectory(_ path: String) throws(FileError) { try disk.removeDirectory(path) }
   func syncDirectory(_ path: String) throws(FileError) { try disk.syncDirectory(path) }
   func startWriting(_ range: Range<Int>, of path: String) { disk.startWriting(range, of: path) }
-  func load(_ range: Range<Int>, of path: String) { disk.load(range, of: path) }
+  func load(_ range: Range<Int>, of path: String) -> Bool { disk.load(range, of: path) }
+  func unload(_ range: Range<Int>, of path: String) { disk.unload(range, of: path) }
   func space(at path: String) -> DiskSpace? { disk.space(at: path) }
   var isShortOfFiles: Bool { disk.isShortOfFiles }
 }

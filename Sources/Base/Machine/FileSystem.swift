@@ -75,8 +75,10 @@ public protocol FileSystem: AnyObject {
   /// Lets the disk begin to write a part of a file. Does not wait for it and makes nothing durable.
   func startWriting(_ range: Range<Int>, of path: String)
   /// Reads a part of a file into the system's cache, and waits until it is there. Errors are left to the next read.
-  /// From any thread.
-  func load(_ range: Range<Int>, of path: String)
+  /// True if it had to come from the disk. From any thread.
+  func load(_ range: Range<Int>, of path: String) -> Bool
+  /// Removes a part of a file from the system's cache. From any thread.
+  func unload(_ range: Range<Int>, of path: String)
 
   /// The size and free space of the disk that contains the path. Nil if unknown.
   func space(at path: String) -> DiskSpace?
@@ -118,7 +120,8 @@ extension FileSystem {
   public func lastWrite(to path: String) -> Int64? { nil }
   public func startWriting(_ range: Range<Int>, of path: String) {}
 
-  public func load(_ range: Range<Int>, of path: String) {}
+  public func load(_ range: Range<Int>, of path: String) -> Bool { false }
+  public func unload(_ range: Range<Int>, of path: String) {}
 
   public func openToRead(_ path: String) throws(FileError) -> any StoredFile { try open(path, create: false) }
 

@@ -3,7 +3,7 @@ import Primitives
 
 /// A part of one of a log's files that another thread can read into the system's cache.
 ///
-/// `@unchecked` is safe: `FileSystem.load` may be called from any thread.
+/// `@unchecked` is safe: `FileSystem.load` and `unload` may be called from any thread.
 public struct LogPiece: Hashable, @unchecked Sendable {
   fileprivate static let bytes = 2 << 20
 
@@ -22,8 +22,9 @@ public struct LogPiece: Hashable, @unchecked Sendable {
     hasher.combine(path)
   }
 
-  /// Waits for the disk.
-  public func load() { files.load(range, of: path) }
+  /// Waits for the disk. False if the cache had the piece.
+  public func load() -> Bool { files.load(range, of: path) }
+  public func unload() { files.unload(range, of: path) }
 }
 
 /// Which parts of its files a read will touch, so that they can be loaded before.
@@ -36,14 +37,18 @@ extension PartitionLog {
     return indexes + (indexes.count > 1 ? pieces(max(0, segment.size - (1 << 20))..<segment.size, of: segment) : [])
   }
 
-  /// The pieces with up to `maxBytes` from an offset on, and those that a reader needs next. It reads the index.
-  public func piecesToRead(from offset: Offset, maxBytes: Int) throws(LogError) -> (now: [LogPiece], next: [LogPiece]) {
+  /// The pieces with up to `maxBytes` from an offset on, those that a reader has just passed, and those that it needs
+  /// next. It reads the index.
+  public func piecesToRead(
+    from offset: Offset, maxBytes: Int
+  ) throws(LogError) -> (passed: [LogPiece], now: [LogPiece], next: [LogPiece]) {
     let segment = segments[segmentIndex(for: offset)]
     let start = try segment.indexedPosition(before: offset)
     // The index may point at the batch before the wanted one.
     let now = pieces(start..<start + maxBytes + (1 << 20), of: segment)
-    let end = (start / LogPiece.bytes + now.count) * LogPiece.bytes
-    return (now, pieces(end..<end + 2 * LogPiece.bytes, of: segment))
+    let (first, two) = (start - start % LogPiece.bytes, 2 * LogPiece.bytes)
+    let end = first + now.count * LogPiece.bytes
+    return (pieces(max(0, first - two)..<first, of: segment), now, pieces(end..<end + two, of: segment))
   }
 
   /// The size of the records from an offset on, if all were as large as those of the active segment. It reads nothing.

@@ -46,6 +46,8 @@ package final class HostedPartition {
   @exclusivity(unchecked) var meter = LoadMeter()
   /// Reading the records from this offset on does not wait for the disk.
   @exclusivity(unchecked) var cachedFrom: (now: Offset, next: Offset)
+  /// A reader's records had to come from the disk, so `cachedFrom` is not trusted before this time.
+  @exclusivity(unchecked) var coldUntil = Instant.zero
 
   init(
     _ id: TopicIDPartition, topic: String, log: PartitionLog, _ data: DataLoop, _ parts: ReplicationParts,

@@ -35,7 +35,7 @@ package struct ReadBudget {
       guard retryAt == nil, limit > 0 else { return nil }
     }
     guard partition.isOld(offset, forConsumer: follower == nil) else { return (limit, isThrottled) }
-    let left = oldBytes ?? data.disk.portion
+    let left = oldBytes ?? data.disk.portion(written: data.writtenBytes)
     oldBytes = left
     limit = min(limit, left)
     guard left > 0 else { return nil }
@@ -47,6 +47,7 @@ package struct ReadBudget {
     var missing = data.disk.load(partition.log.piecesToFind(offset), then: loaded)
     // After an error, the read itself finds and reports the damage.
     if missing == 0, let pieces = try? partition.log.piecesToRead(from: offset, maxBytes: limit) {
+      if data.disk.pass(pieces.passed) { partition.coldUntil = data.turnBegan + .seconds(3) }
       missing = data.disk.load(pieces.now, then: loaded)
       data.disk.readAhead(pieces.next)
     }
@@ -69,9 +70,9 @@ package struct ReadBudget {
 
 extension DataLoop {
   /// Call it after a response with old records, whose making began at this moment.
-  package func sentOldRecords(since began: Instant) {
-    disk.notePortion(since: began, written: metrics.counts.all.bytesIn + metrics.counts.replicationBytesIn)
-  }
+  package func sentOldRecords(since began: Instant) { disk.notePortion(since: began, written: writtenBytes) }
+
+  fileprivate var writtenBytes: Int { metrics.counts.all.bytesIn + metrics.counts.replicationBytesIn }
 }
 
 extension HostedPartition {
@@ -81,9 +82,10 @@ extension HostedPartition {
   }
 
   /// A consumer that is far behind would fill the loop, however new its records are. A busy machine may also have dropped
-  /// them from its cache.
+  /// them from its cache; if that was just seen, only the very newest count as being there.
   fileprivate func isOld(_ offset: Offset, forConsumer: Bool) -> Bool {
-    offset < cachedFrom.now || forConsumer && log.estimatedBytes(from: offset) > 8e6
+    offset < cachedFrom.now
+      || forConsumer && log.estimatedBytes(from: offset) > (data.turnBegan < coldUntil ? 2e5 : 8e6)
   }
 
   /// Call it every ten seconds. What this process wrote in the last ten to twenty counts as being in the system's cache.

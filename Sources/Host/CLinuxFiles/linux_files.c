@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #ifdef __linux__
+#include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
@@ -33,6 +34,18 @@ static ssize_t skip(int file, off_t position, size_t count) {
   close(nowhere);
   return done;
 }
+
+static long blocks_read_by_thread(void) {
+  struct rusage usage;
+  return getrusage(RUSAGE_THREAD, &usage) == 0 ? usage.ru_inblock : 0;
+}
+
+void drop_from_cache(const char *path, int64_t position, int64_t count) {
+  int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (file < 0) return;
+  (void)posix_fadvise(file, position, count, POSIX_FADV_DONTNEED);
+  close(file);
+}
 #else
 int64_t file_birth(const char *path) {
   (void)path;
@@ -49,11 +62,21 @@ static ssize_t skip(int file, off_t position, size_t count) {
   char scratch[64 << 10];
   return pread(file, scratch, count < sizeof scratch ? count : sizeof scratch, position);
 }
+
+static long blocks_read_by_thread(void) { return 0; }
+
+void drop_from_cache(const char *path, int64_t position, int64_t count) {
+  (void)path;
+  (void)position;
+  (void)count;
+}
 #endif
 
-void load_into_cache(const char *path, int64_t position, int64_t count) {
+bool load_into_cache(const char *path, int64_t position, int64_t count) {
   int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (file < 0) return;
+  if (file < 0) return false;
+  long before = blocks_read_by_thread();
   for (ssize_t done; count > 0 && (done = skip(file, position, (size_t)count)) > 0; count -= done) position += done;
   close(file);
+  return blocks_read_by_thread() > before;
 }

@@ -128,9 +128,12 @@ public final class PosixFileSystem: FileSystem, Sendable {
     start_writing(descriptor, Int64(range.lowerBound), Int64(range.count))
   }
 
-  public func load(_ range: Range<Int>, of path: String) {
-    guard !isShortOfFiles else { return }
-    load_into_cache(path, Int64(range.lowerBound), Int64(range.count))
+  public func load(_ range: Range<Int>, of path: String) -> Bool {
+    !isShortOfFiles && load_into_cache(path, Int64(range.lowerBound), Int64(range.count))
+  }
+
+  public func unload(_ range: Range<Int>, of path: String) {
+    if !isShortOfFiles { drop_from_cache(path, Int64(range.lowerBound), Int64(range.count)) }
   }
 
   public func space(at path: String) -> DiskSpace? {

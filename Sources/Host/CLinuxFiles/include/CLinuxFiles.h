@@ -1,4 +1,5 @@
 #pragma once
+#include <stdbool.h>
 #include <stdint.h>
 
 /// When the file at `path` was created, in nanoseconds since 1970. 0 if the disk does not store this, or if copies may
@@ -10,4 +11,8 @@ int64_t file_birth(const char *_Nonnull path);
 void start_writing(int file, int64_t position, int64_t count);
 
 /// Reads `count` bytes of a file from `position` on, so that the system has them in its cache. Errors are ignored.
-void load_into_cache(const char *_Nonnull path, int64_t position, int64_t count);
+/// True if the disk had to be read; always false on macOS.
+bool load_into_cache(const char *_Nonnull path, int64_t position, int64_t count);
+
+/// Lets the system forget its copy of these bytes, unless they have yet to be written. Does nothing on macOS.
+void drop_from_cache(const char *_Nonnull path, int64_t position, int64_t count);
