@@ -143,7 +143,7 @@ let platform: [Target] = part(
   [
     library("Social", ["Primitives", "JSON"]),
     library("Language", ["ICU"]),
-    library("Sinks", ["Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives"]),
+    library("Sinks", ["Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
     library("Importer", ["Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library(
       "Consumers",

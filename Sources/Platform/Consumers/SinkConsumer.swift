@@ -81,14 +81,14 @@ package final class SinkConsumer<Source: RecordSource> {
   /// Handles the next event, records that have arrived with it, and all work that is due. Waits at most 100 ms.
   package func step() throws(ConsumerError) {
     try claimWhatIsDue()
-    var patience = patience()
-    for _ in 0..<100 {
-      guard let event = source.next(timeoutMilliseconds: patience) else { break }
+    var (patience, taken) = (patience(), 0)
+    while taken < 100, let event = source.next(timeoutMilliseconds: patience) {
       try handle(event)
       guard case .record = event, !batchIsFull else { break }
-      patience = 0
+      (patience, taken) = (0, taken + 1)
     }
-    if batchIsFull || gatheredRecords > 0 && now() >= batchIsDue { write() }
+    // While more records are ready, the batch grows.
+    if batchIsFull || gatheredRecords > 0 && taken < 100 && now() >= batchIsDue { write() }
     if now() - committedAt >= Self.commitNanoseconds {
       commit()
       letGoOfTheLost()

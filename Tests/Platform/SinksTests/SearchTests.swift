@@ -91,3 +91,10 @@ func aSearchFindsNoOtherWord(_ texts: (String, String, String), _ store: Store) 
   let trends = try world.reader.trends(minutes: 5, now: world.now)
   #expect(trends.map(\.tag) == ["izmir"] && trends.map(\.people) == [6])
 }
+
+@Test func aBatchThatSeveralThreadsWriteIsIndexedWhole() throws {
+  let world = try World(.files)
+  try world.send(together: users(1...10_000).map { world.event($0, .post(text: "Café 大阪 w\($0)x")) })
+  for number in [1, 2, 3, 9999, 10_000] { #expect(try world.search("w\(number)x") == ["Café 大阪 w\(number)x"]) }
+  #expect(try world.differences() == [])
+}

@@ -47,14 +47,27 @@ final class World {
 
   @discardableResult
   func send(_ event: Event) throws -> PostID {
-    let route = event.route(MemoryLog.counts)
-    let name = PartitionName(route.topic, route.partition)
-    log.append(event.json, timestamp: now, to: name)
-    for (sink, writer) in writers where sink.topics.contains(route.topic) {
-      let records = log.read(name, from: writer.offsets(of: name)?.position ?? 0, limit: 1)
-      #expect(try writer.apply([name: records])[name]?.get() == .applied)
-    }
+    try send(together: [event])
     return event.postID
+  }
+
+  /// Each sink gets them in one batch.
+  func send(together events: [Event]) throws {
+    var names: Set<PartitionName> = []
+    for event in events {
+      let route = event.route(MemoryLog.counts)
+      let name = names.insert(PartitionName(route.topic, route.partition)).memberAfterInsert
+      log.append(event.json, timestamp: now, to: name)
+    }
+    for (sink, writer) in writers {
+      var batch: [PartitionName: [LogRecord]] = [:]
+      for name in names where sink.topics.contains(name.topic) {
+        batch[name] = log.read(name, from: writer.offsets(of: name)?.position ?? 0, limit: events.count)
+      }
+      if !batch.isEmpty {
+        #expect(try writer.apply(batch).mapValues { try $0.get() } == batch.mapValues { _ in .applied })
+      }
+    }
   }
 
   func search(_ text: String, as viewer: UserID? = nil) throws -> [String] {

@@ -1,8 +1,20 @@
 import Database
+import Libc
 import Social
+import Synchronization
 
 /// Writes a sink's results into an SQLite file for each partition.
 public final class FileWriter: ResultWriter {
+  /// Only the thread that has taken it uses the file.
+  private struct Job: @unchecked Sendable {
+    let file: PartitionFile
+    let records: [LogRecord]
+  }
+
+  /// The search index writes a batch of this many records on several threads, so that one computes while another waits
+  /// for the disk. Other sinks would only take the processors from it.
+  private static let largeBatch = 10_000
+
   private let sink: Sink
   private let counts: PartitionCounts
   private let directory: String
@@ -34,11 +46,19 @@ public final class FileWriter: ResultWriter {
   }
 
   public func apply(_ records: [PartitionName: [LogRecord]]) -> [PartitionName: Result<WriteOutcome, DatabaseError>] {
-    var outcomes: [PartitionName: Result<WriteOutcome, DatabaseError>] = [:]
-    for (partition, records) in records.sorted(by: { $0.key < $1.key }) {
-      outcomes[partition] = Result { () throws(DatabaseError) in try files[partition]?.apply(records) ?? .fenced }
+    let jobs = records.sorted { $0.key > $1.key }.compactMap { name, records in
+      files[name].map { Job(file: $0, records: records) }
     }
-    return outcomes
+    let isLarge = sink == .searchIndex && jobs.reduce(0) { $0 + $1.records.count } >= Self.largeBatch && onStep == nil
+    let rest = Mutex(jobs)
+    let outcomes = Mutex(records.mapValues { _ in Result<WriteOutcome, DatabaseError>.success(.fenced) })
+    runOnThreads(isLarge ? min(3, jobs.count) : 1) {
+      while let job = rest.withLock({ $0.popLast() }) {
+        let outcome = Result { () throws(DatabaseError) in try job.file.apply(job.records) }
+        outcomes.withLock { $0[job.file.partition] = outcome }
+      }
+    }
+    return outcomes.withLock { $0 }
   }
 
   public func lost() -> [PartitionName] { files.filter { (try? $0.value.isOwned()) == false }.map(\.key) }

@@ -15,7 +15,7 @@ import Social
 /// }
 /// ```
 ///
-/// Use it from one thread only. Release the object to release the partition.
+/// Use it from one thread at a time. Release the object to release the partition.
 public final class PartitionFile {
   public let sink: Sink
   public let partition: PartitionName
