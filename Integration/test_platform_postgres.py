@@ -220,6 +220,7 @@ def test_dropped_results_are_rebuilt(machines, primary):
     _, one, two = machines
     before = one.gateway.get("/v1/users/ada/notifications")["notifications"]
     primary.sql("DROP SCHEMA streamsocial_notifications_1 CASCADE")
+    assert "no tables: run `rebuild notifications`" in two.ok("results")
     two.ok("rebuild", "notifications")
     numbers = "SELECT number FROM streamsocial_platform.generation WHERE sink = 'notifications'"
     until(lambda: primary.sql(numbers) == "2", 60, "only the new generation is left", every=0.3)
@@ -362,3 +363,24 @@ def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_pa
     commands.ok(*topics, "alter", "a.user-actions", "--config", "retention.ms=123456789", "-b", cluster.bootstrap)
     commands.ok(*repartition("a.", "c.", "--partial-log"))
     assert "123456789" in commands.ok(*topics, "describe", "c.user-actions", "-b", cluster.bootstrap).text
+
+
+def test_repartition_outlasts_the_broker_that_it_was_given(whole, tmp_path):
+    for name in ("user-actions", "content-interactions", "system-events"):
+        whole.create_topic(f"early.{name}", partitions=1)
+    program = ROOT / "streamsocial"
+    words = [program, "repartition", "--partitions", "2", "--topic-prefix", "early.", "--to-prefix", "late."]
+    words += ["-b", "{}:{}".format(*whole.address(1)), "--data-dir", tmp_path]
+    event = json.dumps({"id": new_id(), "type": "post", "user_id": 7, "text": "after the restart"}) + "\n"
+    with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as copy:
+        try:
+            assert copy.stderr.readline()
+            whole.kill(1)
+            with pytest.raises(subprocess.TimeoutExpired):
+                copy.wait(2)
+            whole.make_whole()
+            commands.ok(program, "produce", "early.user-actions", "--raw", "-b", whole.bootstrap, given=event)
+            read = [program, "consume", "late.user-actions", "-e", "--values", "-b", whole.bootstrap]
+            until(lambda: commands.ok(*read).text == event, 60, "the event is copied")
+        finally:
+            copy.kill()

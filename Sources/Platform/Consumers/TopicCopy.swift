@@ -171,15 +171,23 @@ public struct TopicCopy {
 
   private func logs(of topic: TopicDescription) async throws -> [Range<Int64>] {
     let places = topic.partitions.indices.map { TopicPartition(topic.name, PartitionID(Int32($0))) }
-    // A partition is missing while its leader changes.
-    for _ in 0..<30 {
-      let admin = try await Admin.connect(to: servers)
-      let starts = try await admin.offsets(of: places, at: .earliest, timeout: .seconds(2))
-      let ends = try await admin.offsets(of: places, at: .latest, timeout: .seconds(2))
-      let logs = places.compactMap { place in ends[place].flatMap { end in starts[place].map { min($0, end)..<end } } }
-      if logs.count == places.count { return logs }
+    var trouble = BrokerError.refused(code: .leaderNotAvailable, message: "a partition of \(topic.name) has no leader")
+    let deadline = ContinuousClock.now + .seconds(30)
+    while .now < deadline {
+      do throws(BrokerError) {
+        let admin = try await Admin.connect(to: servers)
+        let starts = try await admin.offsets(of: places, at: .earliest, timeout: .seconds(2))
+        let ends = try await admin.offsets(of: places, at: .latest, timeout: .seconds(2))
+        let logs = places.compactMap { place in ends[place].flatMap { end in starts[place].map { min($0, end)..<end } }
+        }
+        // A partition is missing while its leader changes.
+        if logs.count == places.count { return logs }
+      } catch {
+        guard error.maySoonPass else { throw error }
+        trouble = error
+      }
       try await Task.sleep(for: .seconds(1))
     }
-    throw BrokerError.refused(code: .leaderNotAvailable, message: "a partition of \(topic.name) has no leader")
+    throw trouble
   }
 }

@@ -19,23 +19,24 @@ enum ResultsCommand {
       throw UsageError(
         "name the database with --database. For a platform with SQLite, use `status`", path: arguments.path)
     }
-    let generations = try store.generations().sorted { ($0.sink.rawValue, $0.number) < ($1.sink.rawValue, $1.number) }
+    let generations = try store.extents().sorted { $0.generation.sink.rawValue < $1.generation.sink.rawValue }
     guard !generations.isEmpty else { throw ClusterError(.notPossible, "there are no results in \(store) yet") }
     var tables = [
       Table(["SERVER", "ROLE"]), Table(["CONSUMER", ">GENERATION", "STATE", ">RECORDS"]),
       Table(["PROCESS", "ON", "STATE"]),
     ]
     var lists: [[JSON]] = [[], [], []]
-    for generation in generations {
-      let (done, needed) = try store.extent(of: generation)
+    for (generation, extent) in generations {
+      let (done, needed) = extent ?? (0, nil)
+      let isReady = generation.isReady && extent != nil
       let share = needed.map { "\(100 * done / max(1, $0)) %" } ?? "waits for consumers"
-      tables[1].add([
-        generation.sink.rawValue, "\(generation.number)", generation.isReady ? "ready" : "building: \(share)",
-        Text.grouped(Int(done)),
-      ])
+      let state =
+        isReady
+        ? "ready" : extent == nil ? "no tables: run `rebuild \(generation.sink.rawValue)`" : "building: \(share)"
+      tables[1].add([generation.sink.rawValue, "\(generation.number)", state, Text.grouped(Int(done))])
       lists[1].append([
         "consumer": generation.sink.rawValue.json, "number": generation.number.json, "version": generation.version.json,
-        "ready": generation.isReady.json, "records": done.json, "records_needed": needed.json,
+        "ready": isReady.json, "records": done.json, "records_needed": needed.json,
         "group": generation.group.json,
       ])
     }

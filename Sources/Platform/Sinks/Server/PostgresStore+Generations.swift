@@ -170,10 +170,12 @@ extension PostgresStore {
   /// Skips the next record of a partition in all generations. Returns its offset, or nil if there are no results. If the
   /// generations are at different records, it is the one with more failed claims. Throws if none is stuck.
   public func skip(_ sink: Sink, _ partition: PartitionName) throws(DatabaseError) -> Int64? {
-    let all = try generations(of: sink)
-    guard let counts = all.first?.counts, partition.partition < counts[partition.topic] else { return nil }
+    guard let counts = try generations(of: sink).first?.counts, partition.partition < counts[partition.topic] else {
+      return nil
+    }
     let number = PartitionNumbers(counts).number(of: partition)
     return try change { server throws(DatabaseError) in
+      let all = try generations(of: sink, server)
       var stuck: (tries: Int64, next: Int64) = (-1, 0)
       for generation in all {
         let row = try server.run(

@@ -59,7 +59,22 @@ extension PostgresStore {
 
   /// The number of records that a generation has applied, and the number that it needs to be ready. The second is nil
   /// while some partitions have never been claimed.
-  public func extent(of generation: PostgresGeneration) throws(DatabaseError) -> (done: Int64, needed: Int64?) {
+  public typealias Extent = (done: Int64, needed: Int64?)
+
+  /// All generations, the oldest first. One whose tables somebody has dropped has no extent.
+  public func extents() throws(DatabaseError) -> [(generation: PostgresGeneration, extent: Extent?)] {
+    let all = try generations().map { generation throws(DatabaseError) -> (PostgresGeneration, Extent?) in
+      do throws(DatabaseError) { return (generation, try extent(of: generation)) } catch {
+        guard error.isMissingTable else { throw error }
+        return (generation, nil)
+      }
+    }
+    // A consumer may have deleted one meanwhile, together with its tables.
+    let remaining = try generations().map(\.schema)
+    return all.filter { remaining.contains($0.0.schema) }
+  }
+
+  private func extent(of generation: PostgresGeneration) throws(DatabaseError) -> Extent {
     let row = try pool.with { server throws(DatabaseError) in
       try server.run(
         """
