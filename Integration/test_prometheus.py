@@ -7,7 +7,7 @@ import subprocess
 import urllib.parse
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from support import metrics
 from support.dashboard import Dashboard
@@ -50,9 +50,20 @@ def prometheus(cluster, monitor, port, scratch):
 def catch_up(cluster):
     """Commits the end of every partition for the group."""
     reader = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "watchers"})
-    places = [TopicPartition("watched", number) for number in range(3)]
-    for place in places:
-        place.offset = reader.get_watermark_offsets(place, 10)[1]
+
+    def ends():
+        """None while a partition goes back to its preferred leader."""
+        places = [TopicPartition("watched", number) for number in range(3)]
+        try:
+            for place in places:
+                place.offset = reader.get_watermark_offsets(place, 10)[1]
+        except KafkaException as error:
+            if error.args[0].code() != KafkaError.NOT_LEADER_FOR_PARTITION:
+                raise
+            return None
+        return places
+
+    places = until(ends, 20, "the client knows every leader")
     reader.commit(offsets=places, asynchronous=False)
     reader.close()
 

@@ -51,7 +51,8 @@ def test_routes_fields_metrics_and_settings(build):
 
     def watch(situation, look):
         wanted = promised("outputs.txt", f"{situation} ")
-        deadline = time.monotonic() + 45
+        # The canary has a 99th percentile after 100 rounds, which take two brokers 50 s.
+        deadline = time.monotonic() + 120
         seen.update(look())
         while not wanted <= seen and time.monotonic() < deadline:
             time.sleep(0.5)

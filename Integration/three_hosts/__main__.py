@@ -99,6 +99,8 @@ def run(hosts: Hosts, rounds: list[tuple[str, int]]) -> int:
     hosts.start()
     reader, writer, people = Reader(), Person(PORT, 0), [Person(PORT, number, pause=0.05) for number in (1, 2)]
     wait_for_results(hosts, 1, writer)
+    # The first fault must meet a platform that serves. Its very first results may not be on the standbys yet.
+    until(lambda: None not in map(read, READS), 30, "reads pass the load balancer", every=0.1)
     for thread in (reader, *people):
         thread.start()
     rows, is_late = [], False
