@@ -5,15 +5,17 @@
   reassign   the same moves without a throttle, here and on Apache Kafka
   old        a consumer reads what is not in the page cache, here and on Apache Kafka
 
-The last two need KAFKA_HOME. It takes about ten minutes and 13 GB of disk. Run nothing else at the same time.
+The last two need KAFKA_HOME. It takes about fifteen minutes and 13 GB of disk. Run nothing else at the same time.
 
 Exit codes: 0, 1 for an error, 2 for a wrong command line.
 """
 
 import argparse
+import functools
 import json
 import signal
 import sys
+from collections.abc import Callable
 
 from comparison.command import INTERRUPTED, between, some_of
 from comparison.failure import Failure
@@ -21,7 +23,12 @@ from comparison.machine import describe_machine
 
 from . import many, moves
 
-PARTS = {"many": many.measure, "grow": moves.grow, "reassign": moves.reassign, "old": moves.read_old_data}
+PARTS: dict[str, Callable[[argparse.Namespace], moves.Figures]] = {
+    "many": many.measure,
+    "grow": moves.grow,
+    "reassign": functools.partial(moves.side_by_side, moves.reassign),
+    "old": functools.partial(moves.side_by_side, moves.read_old_data),
+}
 
 
 def main() -> int:
@@ -30,6 +37,7 @@ def main() -> int:
     add("--parts", type=some_of(list(PARTS)), default=list(PARTS), help="separated by commas (all)")
     add("--brokers", type=between(15, 100), default=50, help="for the part many (50)")
     add("--faults", type=between(1, 10), default=5, help="of each kind (5)")
+    add("--rounds", type=between(1, 15), default=3, help="of the last two parts, which report medians (3)")
     add("--moved-gigabytes", type=float, default=1, metavar="GB", help="of the topic that moves, without copies (1)")
     add("--read-gigabytes", type=float, default=4, metavar="GB", help="of the topic that is read (4)")
     add("--port", type=between(1024, 63000), default=25092, help="the first of 2,000 ports on 127.0.0.1 (25092)")

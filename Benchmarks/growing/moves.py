@@ -4,9 +4,12 @@ import argparse
 import json
 import os
 import re
+import statistics
 import subprocess
+import sys
 import time
 import urllib.request
+from collections.abc import Callable
 
 from comparison.brokers import ApacheKafka, environment
 from comparison.failure import Failure
@@ -18,6 +21,7 @@ from .writer import Writer
 
 PARTITIONS, EVENT_BYTES = 24, 10_000
 ENGINES = {"embedded": "StreamSocial", "kafka": "Apache Kafka"}
+Figures = dict[str, float]
 
 
 def fill(cluster: Cluster, gigabytes: float) -> tuple[Generator, int]:
@@ -38,7 +42,7 @@ def replicas(admin: AdminClient) -> dict[int, set[int]]:
     return {number: set(one.replicas) for number, one in admin.list_topics("old", 30).topics["old"].partitions.items()}
 
 
-def grow(options: argparse.Namespace) -> dict[str, float]:
+def grow(options: argparse.Namespace) -> Figures:
     with running(options.port, 3) as cluster:
         writer = create_topics(cluster)
         fill(cluster, options.moved_gigabytes)
@@ -74,20 +78,28 @@ def copied_bytes(cluster: Cluster, brokers: int) -> float:
     return total
 
 
-def reassign(options: argparse.Namespace) -> dict[str, float]:
+def side_by_side(measure: Callable[[argparse.Namespace, str], Figures], options: argparse.Namespace) -> Figures:
+    """The engines take turns, each time with a new cluster. Returns the median of each figure."""
+    rounds: dict[str, list[float]] = {}
+    for _ in range(options.rounds):
+        for engine, name in ENGINES.items():
+            for row, value in measure(options, engine).items():
+                print(f"  {row}, {name}: {value:.2f}", file=sys.stderr)
+                rounds.setdefault(f"{row}, {name}", []).append(value)
+    return {row: statistics.median(values) for row, values in rounds.items()}
+
+
+def reassign(options: argparse.Namespace, engine: str) -> Figures:
     """Both engines get the same plans from Kafka's tool: all replicas on three brokers, then half on three others."""
-    figures = {}
-    for engine, name in ENGINES.items():
-        with running(options.port, 6, engine) as cluster:
-            if engine == "embedded":
-                cluster.run("balance", "off", "--throttle", 100_000)
-            cluster.run("topics", "create", "old", "--partitions", PARTITIONS)
-            plan = {number: [(number + index) % 3 + 1 for index in range(3)] for number in range(PARTITIONS)}
-            carry_out(cluster, plan)
-            fill(cluster, options.moved_gigabytes)
-            moved = {number: [node + 3 * ((number + node) % 2) for node in nodes] for number, nodes in plan.items()}
-            figures[f"seconds, {name}"] = carry_out(cluster, moved)
-    return figures
+    with running(options.port, 6, engine) as cluster:
+        if engine == "embedded":
+            cluster.run("balance", "off", "--throttle", 100_000)
+        cluster.run("topics", "create", "old", "--partitions", PARTITIONS)
+        plan = {number: [(number + index) % 3 + 1 for index in range(3)] for number in range(PARTITIONS)}
+        carry_out(cluster, plan)
+        fill(cluster, options.moved_gigabytes)
+        moved = {number: [node + 3 * ((number + node) % 2) for node in nodes] for number, nodes in plan.items()}
+        return {"seconds": carry_out(cluster, moved)}
 
 
 def carry_out(cluster: Cluster, plan: dict[int, list[int]]) -> float:
@@ -108,17 +120,15 @@ def carry_out(cluster: Cluster, plan: dict[int, list[int]]) -> float:
     return seconds
 
 
-def read_old_data(options: argparse.Namespace) -> dict[str, float]:
-    figures = {}
-    for engine, name in ENGINES.items():
-        with running(options.port, 3, engine) as cluster:
-            writer = create_topics(cluster)
-            generator, events = fill(cluster, options.read_gigabytes)
-            cluster.evict("old")
-            with writer.writing():
-                figures[f"p99 before, ms, {name}"] = writer.quiet_p99()
-                began = time.monotonic()
-                generator.run("read", cluster.servers, "old", events, EVENT_BYTES)
-                figures[f"MB read a second, {name}"] = events * EVENT_BYTES / 1e6 / (time.monotonic() - began)
-                figures[f"p99 meanwhile, ms, {name}"] = writer.milliseconds(began, 0.99)
-    return figures
+def read_old_data(options: argparse.Namespace, engine: str) -> Figures:
+    with running(options.port, 3, engine) as cluster:
+        writer = create_topics(cluster)
+        generator, events = fill(cluster, options.read_gigabytes)
+        cluster.evict("old")
+        with writer.writing():
+            figures = {"p99 before, ms": writer.quiet_p99()}
+            began = time.monotonic()
+            generator.run("read", cluster.servers, "old", events, EVENT_BYTES)
+            figures["MB read a second"] = events * EVENT_BYTES / 1e6 / (time.monotonic() - began)
+            figures["p99 meanwhile, ms"] = writer.milliseconds(began, 0.99)
+        return figures
