@@ -9,6 +9,8 @@ struct Draft {
   private(set) var own: (id: String, kind: Ledger.Kind)?
   /// The app's id of the post or comment that the row is about, and the table in which to look first.
   private(set) var about: (id: String, kind: Ledger.Kind)?
+  /// The id of a share that stands among the posts. Other rows mean the shared post with it.
+  private(set) var alias: String?
   /// Whether this is the row of a user who is deleted or private.
   let isWithheld: Bool
   private let row: Row
@@ -59,6 +61,7 @@ struct Draft {
     user = try Self.user(actor ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
     if isShare {
       about = try Self.reference(post: row[.shared], comment: nil)
+      if named == .post, let id = row[.id] { alias = try Self.id(id, "id") }
       return
     }
     if named == .post, let id = row[.id] ?? row[.post] { own = (try Self.id(id, "id"), .post) }

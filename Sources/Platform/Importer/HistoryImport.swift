@@ -190,7 +190,8 @@ public final class HistoryImport {
     do throws(Mistake) { event = try draft.event(id, about: about ?? own) } catch { throw .mistake(error) }
     let value = event.json
     do throws(EventError) { _ = try Event(json: value) } catch { throw .mistake(Mistake(error.description)) }
-    try remember(draft, as: own)
+    if let (id, kind) = draft.own { try remember(id, kind, as: own) }
+    if let alias = draft.alias, let about { try remember(alias, .post, as: about) }
     guard let missing = draft.about?.id, about == nil else { return (event, value) }
     guard round == .third else { throw .mustWait }
     throw .mistake(
@@ -249,8 +250,7 @@ public final class HistoryImport {
     } catch { throw .database(error) }
   }
 
-  private func remember(_ draft: Draft, as post: PostID) throws(Obstacle) {
-    guard let (id, kind) = draft.own else { return }
+  private func remember(_ id: String, _ kind: Ledger.Kind, as post: PostID) throws(Obstacle) {
     do throws(DatabaseError) { if try ledger.add(id, kind, as: post) { return } } catch { throw .database(error) }
     throw .mistake(Mistake("id: \(Mistake.quoted(id)) was imported before, with another user or time"))
   }
