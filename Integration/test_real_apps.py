@@ -168,6 +168,24 @@ def test_a_block_holds_in_streams_and_answers(app, viewer, other):
     assert app.read("users", 41, "blocks")["blocks"] == [42]
 
 
+def test_streams_leave_out_overruled_events_and_comments_behind_a_block(app):
+    blockers, others = app.send("post", 71, text="a"), app.send("post", 74, text="b")
+    hidden, shown = (app.send("comment", 73, post_id=post, text="c") for post in (blockers, others))
+    app.send("block", 71, target_id=72)
+    app.send("unfollow", 73, target_id=75)
+    app.read("posts", shown)
+    with contextlib.closing(Stream(app, "/v1/stream?as=72&user=73")) as stream:
+        app.send("post", 73, text="start")
+        while stream.next()[1]["event"].get("text") != "start":
+            pass
+        for comment, target in ((hidden, 75), (shown, 76)):
+            app.send("edit", 73, post_id=comment, text="d")
+            app.send("share", 73, post_id=comment)
+            app.send("follow", 73, target_id=target, id=new_id(time.time() - 3600))
+        events = [stream.next()[1]["event"] for _ in range(3)]
+    assert [event.get("post_id") or event["target_id"] for event in events] == [shown, shown, 76]
+
+
 def test_a_mention_reaches_one_of_two_ids_that_differ_in_case(app):
     for name in ("Alice", "alice"):
         app.read("posts", app.send("post", name, text="hello"))

@@ -21,6 +21,8 @@ import Testing
   }
   try world.add(1, .profile([.name: "New"]))
   for event in offline { try world.send(event) }
+  // The profile's `bio` still holds.
+  #expect(try offline.filter { try !world.isOverruled($0) }.map(\.type) == [.profile])
   #expect(try world.post(post).map { [$0.likes, $0.shares] } == [1, 1])
   #expect(try world.inbox(2).map(\.names) == [[5], [5], [5]])
   for (kind, target) in [(Bond.Kind.follow, 2), (.mute, 3), (.block, 4)] as [(Bond.Kind, UserID)] {
@@ -90,4 +92,27 @@ import Testing
   #expect(post?.likes == 1 && post?.comments == 1 && post?.appID == "17")
   #expect(try world.search("#news").count == 5 && world.reader.followed(by: 2) == [])
   #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func aReviewFindsWhatAnEventDoesNotShow(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(2, .post(text: "hello"))
+  let (comment, deleted) = (world.event(1, .comment(post, text: "a")), world.event(1, .post(text: "oops")))
+  let older = [deleted, world.event(1, .edit(comment.postID, text: "b")), world.event(1, .profile([.name: "Old"]))]
+  let actions: [Event.Action] = [
+    .delete(deleted.postID), .edit(comment.postID, text: "c"), .profile([.name: "New"]), .share(comment.postID),
+  ]
+  let newer = actions.map { world.event(1, $0) }
+  let all = newer + [comment] + older
+  for event in all { try world.send(event) }
+  #expect(try all.filter(world.isOverruled) == older)
+  let reviews = try newer.map { try world.reader.review($0, at: 99, lateStamp: nil) }
+  #expect(reviews.map(\.answered) == [nil, 2, nil, 2])
+  #expect(reviews.map(\.isFinal) == [false, true, false, true])
+}
+
+extension World {
+  fileprivate func isOverruled(_ event: Event) throws -> Bool {
+    try reader.review(event, at: 0, lateStamp: event.id.milliseconds).isOverruled
+  }
 }

@@ -18,9 +18,14 @@ final class Listener {
 
   /// Nil if ids are the positions themselves.
   var shortID: ((StreamPosition) -> StreamMarks.Naming)?
-  /// The lines that wait for the id of the present position, and the entries that came after them.
+  /// Starts a review. Nil if there are no results to ask.
+  var settle: ((Doubt) -> Void)?
+  /// The lines that wait for the id of the present position.
   private var unnamed: [UInt8]?
-  private var backlog: [StreamEntry] = []
+  /// The entry that waits for its review.
+  private var doubted: StreamEntry?
+  /// The entries that came while the stream was stalled.
+  private var backlog: ArraySlice<StreamEntry> = []
 
   init(_ filter: StreamFilter, _ partitions: PartitionNumbers, at position: StreamPosition) {
     self.filter = filter
@@ -29,8 +34,8 @@ final class Listener {
   }
 
   var waitingBytes: Int { waiting.count - sent }
-  /// Whether it waits for an id. Then call `resume` later.
-  var isStalled: Bool { unnamed != nil }
+  /// Whether it waits for an id or a review. Then call `resume` later.
+  var isStalled: Bool { unnamed != nil || doubted != nil }
 
   /// Continues in the ring. False if the ring lacks records that this stream needs.
   func enter(_ ring: EventRing) -> Bool {
@@ -62,6 +67,14 @@ final class Listener {
     guard entry.next > position.next[entry.partition] else { return false }
     position.next[entry.partition] = entry.next
     guard filter.takes(entry), isFirst(entry) else { return false }
+    guard let doubt = entry.doubt, doubt.review == nil, let settle, filter.needsReview(doubt) else { return send(entry) }
+    doubted = entry
+    settle(doubt)
+    return false
+  }
+
+  private func send(_ entry: StreamEntry) -> Bool {
+    if let review = entry.doubt?.review, !filter.takes(entry, after: review) { return false }
     events += 1
     return send(entry.lines)
   }
@@ -74,10 +87,13 @@ final class Listener {
   }
 
   func resume() {
-    guard let lines = unnamed, send(lines) else { return }
-    let entries = backlog
-    backlog = []
-    for entry in entries { _ = take(entry) }
+    if let lines = unnamed { _ = send(lines) }
+    if let entry = doubted, entry.doubt?.review != nil {
+      doubted = nil
+      _ = send(entry)
+    }
+    while !isStalled, let entry = backlog.popFirst() { _ = take(entry) }
+    if backlog.isEmpty { backlog = [] }
   }
 
   /// Puts the id of the present position before the lines. False if there is none yet.

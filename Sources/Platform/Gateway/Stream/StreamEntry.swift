@@ -29,6 +29,7 @@ struct StreamEntry: Sendable {
   var post: PostID?
   /// The post that it shares.
   var shared: PostID?
+  var doubt: Doubt?
   /// True if this entry stands for records that can no longer be read.
   var isGap = false
   /// The lines of a server-sent event without its id, and an empty line. Empty if the record is not a valid event, or is
@@ -39,7 +40,7 @@ struct StreamEntry: Sendable {
 
   var isDecoded: Bool { record == nil }
   /// Its additional memory in bytes.
-  var bytes: Int { record?.value.count ?? lines.count }
+  var bytes: Int { record?.value.count ?? lines.count * (doubt == nil ? 1 : 2) }
 
   init(partition: Int, next: Int64) {
     self.partition = partition
@@ -77,6 +78,7 @@ struct StreamEntry: Sendable {
     other = event.other ?? .nobody
     post = Self.post(event)
     if case .share(let original) = event.action { shared = original }
+    if !event.isImported { doubt = Doubt(event, offset: next - 1, arrival: stamp) }
     stamp = event.stamp(arrival: stamp)
     if event.isImported { return }
     if let text = event.writing?.text {

@@ -43,6 +43,18 @@ struct StreamFilter: Equatable {
     return caller == .anyone || Self.isPublic(entry.type) || concerns(viewer, entry)
   }
 
+  /// Whether a review could still keep an entry out that `takes` has let pass.
+  func needsReview(_ doubt: Doubt) -> Bool {
+    doubt.isLate || relations.bonds.contains { $0.value.holds && $0.key.kind != .follow }
+  }
+
+  /// A comment is hidden together with the post that it is about, unless it is the viewer's own.
+  func takes(_ entry: StreamEntry, after review: Review) -> Bool {
+    guard !review.isOverruled else { return false }
+    guard let viewer, let answered = review.answered, entry.user != viewer, entry.other != viewer else { return true }
+    return !hides(answered, from: viewer)
+  }
+
   /// Notes the viewer's handle, follows, mutes and blocks, and others' blocks of the viewer. A late one changes nothing.
   mutating func learn(from entry: StreamEntry) {
     guard let viewer, entry.user == viewer || entry.other == viewer else { return }

@@ -146,6 +146,7 @@ final class Streams: @unchecked Sendable {
     let listener = Listener(filter, partitions, at: position)
     if partitions.count > StreamMarks.plainCount { listener.shortID = { [marks] in marks.id(of: $0) } }
     let id = ObjectIdentifier(listener)
+    listener.settle = { [unowned self] in $0.settle(with: reader, on: loop) { [weak self] in self?.resume(id) } }
     if hasGap { listener.sayGap() }
     if !isInformed { uninformed.insert(id) }
     open[id] = (listener, stream)
@@ -181,11 +182,12 @@ final class Streams: @unchecked Sendable {
   func take(_ reports: [DeliveryReport]) { if marks.take(reports) { resume() } }
 
   /// Continues the streams that wait for a mark.
-  func resume() {
-    for (listener, stream) in open.values where listener.isStalled {
-      listener.resume()
-      if listener.waitingBytes > 0 { stream.wake() }
-    }
+  func resume() { for (id, (listener, _)) in open where listener.isStalled { resume(id) } }
+
+  private func resume(_ id: ObjectIdentifier) {
+    guard let (listener, stream) = open[id] else { return }
+    listener.resume()
+    if listener.waitingBytes > 0 || !listener.isStalled { stream.wake() }
   }
 
   private func write(_ listener: Listener, to space: UnsafeMutableRawBufferPointer) -> Int {
