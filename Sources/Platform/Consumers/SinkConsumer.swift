@@ -55,6 +55,7 @@ package final class SinkConsumer<Source: RecordSource> {
   private var gatheredSince: Int64 = 0
   private var writtenAt: Int64 = 0
   private var committedAt: Int64 = 0
+  private var commits = 0
 
   /// - Parameters:
   ///   - directory: has the sinks' folders, with the errors of each `instance`.
@@ -90,7 +91,8 @@ package final class SinkConsumer<Source: RecordSource> {
     // While more records are ready, the batch grows.
     if batchIsFull || gatheredRecords > 0 && taken < 100 && now() >= batchIsDue { write() }
     if now() - committedAt >= Self.commitNanoseconds {
-      commit()
+      // Each offset is a record for the brokers. With many partitions, these would outnumber the events.
+      commit(oneIn: counts.areMany ? 4 : 1)
       letGoOfTheLost()
       lookForBrokers()
       complaints.renew()
@@ -263,10 +265,10 @@ package final class SinkConsumer<Source: RecordSource> {
     }
   }
 
-  private func commit() {
-    committedAt = now()
+  private func commit(oneIn turns: Int = 1) {
+    (committedAt, commits) = (now(), commits + 1)
     var offsets: [GroupMember.Partition: Int64] = [:]
-    for index in held.indices {
+    for index in held.indices where (Int(held[index].key.partition) + commits) % turns == 0 {
       let place = held[index].key
       guard let next = writer.offsets(of: name(place))?.next, next != held.values[index].committed else { continue }
       offsets[place] = next

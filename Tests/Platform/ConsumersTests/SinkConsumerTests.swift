@@ -12,8 +12,9 @@ private final class Bench {
   let source = MemorySource()
   let folder = FileManager.default.temporaryDirectory.appendingPathComponent("consumers-\(UUID().uuidString)").path
   private(set) var said: [String] = []
+  var partitions = counts
   private(set) lazy var consumer = SinkConsumer(
-    .searchIndex, counts: counts, directory: folder, source: source, now: { [source] in source.nanoseconds },
+    .searchIndex, counts: partitions, directory: folder, source: source, now: { [source] in source.nanoseconds },
     say: { [unowned self] in said.append($0) })
 
   deinit { try? FileManager.default.removeItem(atPath: folder) }
@@ -48,6 +49,21 @@ private final class Bench {
   // Reading starts one record earlier, to prove that this is the same log.
   #expect(bench.source.starts == [0, 1])
   #expect(bench.source.committed == 3)
+}
+
+@Test func oneOfManyPartitionsIsCommittedEveryFourSeconds() throws {
+  let bench = Bench()
+  bench.partitions = PartitionCounts(userActions: 1000, contentInteractions: 1, systemEvents: 1)
+  bench.assign()
+  var committed: Set<Int64> = []
+  for _ in 0..<20 {
+    bench.source.append("a")
+    try bench.run()
+    if let offset = bench.source.committed { committed.insert(offset) }
+  }
+  #expect(committed.count == 2)
+  bench.consumer.finish()
+  #expect(bench.source.committed == 20)
 }
 
 @Test func lostPartitionsAreGivenUpAtOnce() throws {

@@ -23,6 +23,8 @@ public struct PartitionName: Hashable, Comparable, Sendable, CustomStringConvert
 
   public var description: String { "\(topic.name)-\(partition)" }
 
+  public func hash(into hasher: inout Hasher) { hasher.combine(partition &* 4 &+ Int32(topic.rawValue)) }
+
   public static func < (a: PartitionName, b: PartitionName) -> Bool {
     (a.topic.rawValue, a.partition) < (b.topic.rawValue, b.partition)
   }

@@ -1,6 +1,7 @@
 import Database
 import Postgres
 import Social
+import Synchronization
 
 /// Builds statements for PostgreSQL.
 enum PostgresSQL {
@@ -80,6 +81,24 @@ extension PostgresRows: Row {
 }
 
 extension PostgresQuery {
+  private struct Shape: Hashable {
+    var sql: String
+    var schema: String?
+    var types: [PostgresType]
+
+    /// `OFFSET 0` keeps the planner from turning the loop over the keys into another join.
+    var text: String {
+      """
+      SELECT found.*, key_number - 1 FROM \(PostgresSQL.unnest(types)) WITH ORDINALITY
+        AS keys(\(types.indices.map { "p\($0 + 1), " }.joined())key_number),
+        LATERAL (\(PostgresSQL.dialect(sql, schema: schema)) OFFSET 0) AS found
+      """
+    }
+  }
+
+  /// There are some dozen for each generation.
+  private static let texts = Mutex<[Shape: String]>([:])
+
   /// See `SinkRows.lookUp`. All keys need one statement.
   static func lookUp(_ sql: String, in schema: String?, _ keys: [[any QueryValue]]) -> PostgresQuery {
     let types = keys.first?.map(\.postgresType) ?? []
@@ -87,12 +106,12 @@ extension PostgresQuery {
     for key in keys {
       for (index, value) in key.enumerated() { value.bind(to: parameters, at: Int32(index) + 1) }
     }
-    // `OFFSET 0` keeps the planner from turning the loop over the keys into another join.
-    let query = """
-      SELECT found.*, key_number - 1 FROM \(PostgresSQL.unnest(types)) WITH ORDINALITY
-        AS keys(\(types.indices.map { "p\($0 + 1), " }.joined())key_number),
-        LATERAL (\(PostgresSQL.dialect(sql, schema: schema)) OFFSET 0) AS found
-      """
+    let shape = Shape(sql: sql, schema: schema, types: types)
+    let query = texts.withLock { texts in
+      if let known = texts[shape] { return known }
+      texts[shape] = shape.text
+      return shape.text
+    }
     return PostgresQuery(query, parameters.arrays.map(\.bytes))
   }
 }
