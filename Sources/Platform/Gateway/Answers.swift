@@ -57,6 +57,8 @@ final class Answers {
   private var patients: [Sink: [Patient]] = [:]
   private var asking: Set<Sink> = []
   private var cache: [Key: Found] = [:]
+  /// The last progress that a database has told, and when it was asked.
+  private var lastProgress: [Sink: (progress: [PartitionName: SocialReader.Progress], time: Int64)] = [:]
   private var lastComplaint = ""
   /// Requests that have no answer yet.
   private(set) var open = 0
@@ -72,6 +74,7 @@ final class Answers {
   private static let interval = TimeSpan.milliseconds(10)
   /// How long to cache answers that are the same for all users. They need much work and change slowly.
   private static let cacheNanoseconds: Int64 = 1_000_000_000
+  private static let progressNanoseconds: Int64 = 30_000_000
 
   /// `reader` tells how far the results are, and answers a second question about a sink. The first gets a reader of that
   /// sink's own, because most questions also read the timeline, and would wait for each other.
@@ -136,10 +139,11 @@ final class Answers {
 
   private func ask(_ reader: SocialReader, _ waiting: Waiting) {
     let (sink, key, time) = (waiting.sink, waiting.key, MonotonicClock.nanoseconds)
+    let recent = recentProgress(for: waiting, at: time)
     loop.offload {
       Result { () throws(DatabaseError) in
         // Read the progress first, so that the results are at least as new.
-        let progress = try reader.progress(of: sink)
+        let progress = if let recent { recent } else { try reader.progress(of: sink) }
         let now = EventLoop.wallClockMilliseconds
         return Found(
           answer: try key.question.answer(from: reader, limit: key.limit, now: now), progress: progress, time: time)
@@ -147,6 +151,7 @@ final class Answers {
     } then: { [self] result in
       // The shared reader stays the last choice.
       if reader === self.reader { idle[sink]?.insert(reader, at: 0) } else { idle[sink]?.append(reader) }
+      if case .success(let found) = result, recent == nil { note(found.progress, of: sink, askedAt: time) }
       if case .success(let found) = result, key.question.isAboutEverybody {
         cache = cache.filter { time - $0.value.time < Self.cacheNanoseconds }
         cache[key] = found
@@ -154,6 +159,17 @@ final class Answers {
       respond(waiting, result)
       askNext(sink)
     }
+  }
+
+  /// Saves a busy gateway a round trip for most requests. An answer may then seem slightly older than it is.
+  private func recentProgress(for waiting: Waiting, at time: Int64) -> [PartitionName: SocialReader.Progress]? {
+    guard let last = lastProgress[waiting.sink], time - last.time < Self.progressNanoseconds else { return nil }
+    return waiting.place.map { Self.has($0, last.progress) } ?? true ? last.progress : nil
+  }
+
+  /// Only a database always tells the progress of all partitions.
+  private func note(_ progress: [PartitionName: SocialReader.Progress], of sink: Sink, askedAt time: Int64) {
+    if reader.place.database != nil, time > lastProgress[sink]?.time ?? .min { lastProgress[sink] = (progress, time) }
   }
 
   private func respond(_ waiting: Waiting, _ result: Result<Found, DatabaseError>) {
@@ -216,11 +232,12 @@ final class Answers {
   private func lookForEvents(in sinks: [Sink] = Sink.allCases) {
     for (sink, waiting) in patients where sinks.contains(sink) && !waiting.isEmpty && !asking.contains(sink) {
       asking.insert(sink)
-      let (reader, partitions) = (reader, Set(waiting.map(\.place.partition)))
+      let (reader, partitions, time) = (reader, Set(waiting.map(\.place.partition)), MonotonicClock.nanoseconds)
       loop.offload {
         try? reader.progress(of: sink, only: partitions)
       } then: { [self] progress in
         asking.remove(sink)
+        if let progress { note(progress, of: sink, askedAt: time) }
         release(sink, progress)
         if patients.values.contains(where: { !$0.isEmpty }) { timer?.start(after: Self.interval) }
       }

@@ -11,8 +11,10 @@ public struct Entity: Equatable, Sendable {
   /// All entities of a text, in their order. They do not overlap.
   public static func all(in text: String) -> [Entity] {
     // A link has a slash, or begins with `www.`.
-    let mayHaveLink = zip(text.utf8, text.utf8.dropFirst()).contains {
-      $1 == UInt8(ascii: "/") || $1 == UInt8(ascii: ".") && $0 | 0x20 == UInt8(ascii: "w")
+    var previous: UInt8 = 0
+    let mayHaveLink = text.utf8.contains { byte in
+      defer { previous = byte }
+      return byte == UInt8(ascii: "/") || byte == UInt8(ascii: ".") && previous | 0x20 == UInt8(ascii: "w")
     }
     guard mayHaveLink || mayHave("#", text) || mayHave("@", text) else { return [] }
     return EntityScanner(text).entities()

@@ -87,13 +87,16 @@ extension TimelineView {
         doubtful.append((mention, ids))
       }
     }
-    let known = try rows.own(
+    let candidates = Array(Set(doubtful.flatMap(\.ids)))
+    var known: Set<UserID> = []
+    try rows.lookUpWithNext(
       """
       SELECT 1 FROM profile WHERE user = ?1 UNION ALL SELECT 1 FROM post WHERE user = ?1
       UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
-      """, each: Set(doubtful.flatMap(\.ids)), { [$0] }, read: { user, _ in user })
+      """, candidates.map { [$0] }, isOwn: true
+    ) { number, _ in known.insert(candidates[number]) }
+    let gone = try rows.gone(among: Set(meant.values).union(candidates))
     for (mention, ids) in doubtful { meant[mention] = ids.first(where: known.contains) ?? meant[mention] }
-    let gone = try rows.gone(among: Set(meant.values))
     return meant.filter { !gone.contains($0.value) }
   }
 
