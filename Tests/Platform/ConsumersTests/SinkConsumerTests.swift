@@ -54,6 +54,7 @@ private final class Bench {
 @Test func oneOfManyPartitionsIsCommittedEveryFourSeconds() throws {
   let bench = Bench()
   bench.partitions = PartitionCounts(userActions: 1000, contentInteractions: 1, systemEvents: 1)
+  bench.source.partitions = 1000
   bench.assign()
   var committed: Set<Int64> = []
   for _ in 0..<20 {
