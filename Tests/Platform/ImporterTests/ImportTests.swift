@@ -302,8 +302,8 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
 @Test func aReactionToAShareAmongThePostsReachesItsPost() throws {
   let posts = "id,account_id,text,reblog_of_id,created_at\n2,8,,1,2021-04-02\n1,7,a,,2021-04-01\n"
   let events = try Bench().run([("likes.csv", Array("user_id,post_id\n9,2\n".utf8)), ("posts.csv", Array(posts.utf8))])
-  let post = try #require(events.first).postID
-  #expect(events.map(\.action) == [.post(text: "a"), .share(post), .like(post)])
+  let post = try #require(events.first { $0.type == .post }).postID
+  #expect(events.map(\.action) == [.like(post), .post(text: "a"), .share(post)])
 }
 
 @Test(arguments: [7, 1 << 16]) func aBackslashMayProtectAQuote(_ pieceBytes: Int) throws {
