@@ -24,6 +24,9 @@ public struct CheckpointDraft: @unchecked Sendable {
     } catch { return error }
   }
 
+  /// The file that `publish` will replace. Freeing its space waits for the disk, and happens only when it is closed.
+  package func holdPrevious() -> (any StoredFile)? { fileSystem.isShortOfFiles ? nil : try? fileSystem.openToRead(path) }
+
   /// Replaces the checkpoint with the temporary file.
   public func publish() throws(LogError) {
     try io { () throws(FileError) in try fileSystem.rename(draft, to: path) }

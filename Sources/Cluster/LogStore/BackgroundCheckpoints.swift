@@ -28,8 +28,9 @@ final class BackgroundCheckpoints {
     drafts[kind] = true
     let draft = directory.draft(kind, offsets)
     loop.offload {
-      draft.write()
-    } then: { [weak self] failure in
+      (draft.write(), Parcel(draft.holdPrevious()))
+    } then: { [weak self] failure, previous in
+      defer { self?.loop.offload({ _ = previous.open() }, then: {}) }
       guard let self, let isValid = self.drafts.removeValue(forKey: kind) else { return }
       if let failure { return done(.failure(failure)) }
       guard isValid else { return done(.success(false)) }
