@@ -5,7 +5,7 @@
   reassign   the same moves without a throttle, here and on Apache Kafka
   old        a consumer reads what is not in the page cache, here and on Apache Kafka
 
-The last two need KAFKA_HOME. It takes about fifteen minutes and 13 GB of disk. Run nothing else at the same time.
+The last two need KAFKA_HOME. It takes about twenty minutes and 13 GB of disk. Run nothing else at the same time.
 
 Exit codes: 0, 1 for an error, 2 for a wrong command line.
 """

@@ -126,6 +126,8 @@ def read_old_data(options: argparse.Namespace, engine: str) -> Figures:
         generator, events = fill(cluster, options.read_gigabytes)
         cluster.evict("old")
         with writer.writing():
+            # Java compiles its code meanwhile, and a virtual machine returns the freed memory to its host.
+            time.sleep(60)
             figures = {"p99 before, ms": writer.quiet_p99()}
             began = time.monotonic()
             generator.run("read", cluster.servers, "old", events, EVENT_BYTES)

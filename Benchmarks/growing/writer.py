@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import gc
 import threading
 import time
 from collections.abc import Iterator
@@ -37,6 +38,8 @@ class Writer:
     @contextlib.contextmanager
     def writing(self) -> Iterator["Writer"]:
         thread = threading.Thread(target=self.write)
+        # Python's collector would stop the writer for longer than a write takes.
+        gc.disable()
         thread.start()
         try:
             time.sleep(5)
@@ -44,6 +47,7 @@ class Writer:
         finally:
             self.is_ending = True
             thread.join()
+            gc.enable()
         if self.producer.flush(60) or self.errors:
             raise Failure(f"writes failed or got no acknowledgement: {self.errors[:1]}")
 
@@ -73,4 +77,7 @@ class Writer:
     def quiet_p99(self) -> float:
         began = time.monotonic()
         time.sleep(5)
-        return self.milliseconds(began, 0.99)
+        p99 = self.milliseconds(began, 0.99)
+        # Sorting has stopped the writer, which must not count for the next measurement.
+        time.sleep(0.5)
+        return p99
