@@ -1,4 +1,4 @@
-"""What a consumer of old records leaves in the system's cache."""
+"""What a consumer of old records gets, and what it leaves in the system's cache."""
 
 import ctypes
 import mmap
@@ -40,3 +40,22 @@ def test_records_from_the_disk_arrive_whole_and_leave_the_cache_again(cluster):
         assert consumer.poll(30).value() == bytes([number % 256]) * RECORD_BYTES
     consumer.close()
     assert cached_share(segment) < 0.5
+
+
+def test_aborted_records_stay_hidden_from_a_reader_that_is_far_behind(cluster):
+    cluster.create_topic("mixed", partitions=1, replication_factor=1)
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "mixed"})
+    producer.init_transactions(60)
+    for number in range(21):
+        producer.begin_transaction()
+        for _ in range(15):
+            producer.produce("mixed", bytes([number]) * RECORD_BYTES)
+        assert producer.flush(60) == 0
+        (producer.abort_transaction if number % 2 else producer.commit_transaction)(60)
+
+    settings = {"bootstrap.servers": cluster.bootstrap, "group.id": "unused", "isolation.level": "read_committed"}
+    consumer = confluent_kafka.Consumer(settings)
+    consumer.assign([confluent_kafka.TopicPartition("mixed", 0, 0)])
+    committed = [number for number in range(0, 21, 2) for _ in range(15)]
+    assert [consumer.poll(30).value()[0] for _ in committed] == committed
+    consumer.close()

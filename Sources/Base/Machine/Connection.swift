@@ -26,6 +26,9 @@ public protocol Connection: AnyObject {
   func send(_ bytes: UnsafeRawBufferPointer)
   /// Queues a buffer that contains a whole frame or a part of one.
   func send(_ payload: OutputBuffer)
+  /// Sends what is queued, and then as much of this part of a file as the network takes now, without a copy. Returns how
+  /// many bytes of the file are sent, which may be none. They must never change, because the system keeps using them.
+  func sendAtOnce(_ range: Range<Int>, of file: any StoredFile) -> Int
   /// Tells the peer's TCP at once that its bytes have arrived. This is for requests whose responses take a while: by
   /// default, librdkafka and others send the next small request only after an acknowledgement (Nagle's algorithm), and
   /// the system would wait for a response to send it with.
@@ -58,6 +61,24 @@ extension Connection {
   public var peerSubjectInOpenSSLForm: String? { peerSubject }
 
   public func acknowledge() {}
+
+  public func sendAtOnce(_ range: Range<Int>, of file: any StoredFile) -> Int { 0 }
+
+  /// Sends a buffer whose bytes may still be in their file. Reads only those that cannot be sent at once. False if that
+  /// fails: then the frame is incomplete, and the connection is closed.
+  package func sendUnread(_ payload: OutputBuffer) -> Bool {
+    if let (file, position) = payload.unread {
+      let sent = sendAtOnce(position..<position + payload.count, of: file)
+      (payload.unread, payload.count) = (nil, payload.count - sent)
+      let rest = UnsafeMutableRawBufferPointer(rebasing: payload.bytes[..<payload.count])
+      guard (try? file.read(at: position + sent, into: rest)) == rest.count else {
+        close()
+        return false
+      }
+    }
+    send(payload)
+    return true
+  }
 
   public func keepFrame() -> KeptFrame? { nil }
 }

@@ -141,4 +141,5 @@ private final class ReservingFile: StoredFile {
   func size() throws(FileError) -> Int { try file.size() }
   func truncate(to size: Int) throws(FileError) { try file.truncate(to: size) }
   func sync() throws(FileError) { try file.sync() }
+  var descriptor: Int32? { file.descriptor }
 }

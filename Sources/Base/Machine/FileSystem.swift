@@ -112,6 +112,8 @@ public protocol StoredFile: AnyObject {
   /// Makes the file's bytes and size durable (fdatasync). After a failure, everything written since the last success
   /// may be lost.
   func sync() throws(FileError)
+  /// The system's number for the file, until the next call of any file. Nil if there is none.
+  var descriptor: Int32? { get }
 }
 
 extension FileSystem {
@@ -179,6 +181,8 @@ extension FileSystem {
 }
 
 extension StoredFile {
+  public var descriptor: Int32? { nil }
+
   /// Reads `count` bytes. Returns fewer only at its end.
   public func read(at position: Int, count: Int) throws(FileError) -> [UInt8] {
     var failure: FileError?

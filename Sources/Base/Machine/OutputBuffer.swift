@@ -13,6 +13,9 @@ public final class OutputBuffer {
   // function.
   @exclusivity(unchecked) private var filled = 0
 
+  /// Where the bytes are, if they were not read yet. Such a buffer is only for `Connection.sendUnread`.
+  @exclusivity(unchecked) package var unread: (file: any StoredFile, position: Int)?
+
   private let pool: BufferPool
 
   /// Takes memory from the pool of the current loop. Use `Loop.buffer`.

@@ -46,7 +46,8 @@ public struct LogCheck: @unchecked Sendable {
     guard let file = try? fileSystem.open(path, create: false) else {
       return (Place(segment: from.segment, position: size, isEnd: true), false)
     }
-    let reader = BatchReader(file, windowBytes: 256 << 10)
+    // The allocator would get a larger window from the system each time.
+    let reader = BatchReader(file, windowBytes: 60 << 10)
     var count = 0
     do throws(LogError) {
       while place.position < end || count < least, place.position < size {
@@ -83,7 +84,7 @@ extension PartitionLog {
     return place.isEnd ? check(at: index + 1, nil, maxBytes: maxBytes) : check(at: index, place, maxBytes: maxBytes)
   }
 
-  private func check(at index: Int, _ place: LogCheck.Place?, maxBytes: Int) -> LogCheck? {
+  func check(at index: Int, _ place: LogCheck.Place?, maxBytes: Int) -> LogCheck? {
     guard index < segments.count else { return nil }
     let segment = segments[index]
     let limit = index + 1 < segments.count ? segments[index + 1].baseOffset : nil

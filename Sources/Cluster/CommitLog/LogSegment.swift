@@ -293,7 +293,7 @@ final class LogSegment {
 
   /// The files that `place(of:)` may read, apart from the log.
   var indexFilesToRead: [String] {
-    guard let indexes else { return [path(".index"), path(".timeindex")] }
+    guard let indexes else { return [path(".index"), path(".timeindex"), path(".txnindex")] }
     return indexes.offsets.isInMemory ? [] : [path(".index")]
   }
 
@@ -301,6 +301,11 @@ final class LogSegment {
   func indexedPosition(before offset: Offset) throws(LogError) -> Int {
     let relative = offset - baseOffset
     return max(0, Int(try loadedIndexes().offsets.last { Int64($0.relativeOffset) > relative }?.position ?? 0))
+  }
+
+  /// The last start of a batch in the index that is at most `position`, or the end of the segment.
+  func indexedBoundary(before position: Int) throws(LogError) -> Int {
+    position >= size ? size : Int(try loadedIndexes().offsets.last { Int($0.position) > position }?.position ?? 0)
   }
 
   enum Place {

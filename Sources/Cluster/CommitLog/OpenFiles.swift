@@ -138,6 +138,7 @@ final class SegmentFile: StoredFile {
   func size() throws(FileError) -> Int { try opened().size() }
   func truncate(to size: Int) throws(FileError) { try opened().truncate(to: size) }
   func sync() throws(FileError) { try opened().sync() }
+  var descriptor: Int32? { isRemoved ? nil : try? opened().descriptor }
 
   private func opened(create: Bool = false) throws(FileError) -> any StoredFile {
     if let file = openFiles.file(at: place, of: ObjectIdentifier(self)) { return file }

@@ -8,7 +8,7 @@ public struct LogPiece: Hashable, @unchecked Sendable {
   fileprivate static let bytes = 2 << 20
 
   private let path: String
-  private let range: Range<Int>
+  let range: Range<Int>
   private let files: any FileSystem
 
   fileprivate init(_ range: Range<Int>, of path: String, _ files: any FileSystem) {
@@ -56,7 +56,7 @@ extension PartitionLog {
     Double(active.size) * Double(logEndOffset - offset) / Double(max(1, logEndOffset - active.baseOffset))
   }
 
-  private func pieces(_ range: Range<Int>, of segment: LogSegment) -> [LogPiece] {
+  func pieces(_ range: Range<Int>, of segment: LogSegment) -> [LogPiece] {
     guard range.lowerBound < segment.size else { return [] }
     let first = range.lowerBound - range.lowerBound % LogPiece.bytes
     return stride(from: first, to: min(range.upperBound, segment.size), by: LogPiece.bytes).map {

@@ -13,6 +13,10 @@ package final class DataLoop {
   package let metrics = DataMetrics()
   let endOfTurn: EndOfTurn
   let disk: DiskReader
+  // Each write changes it, and nothing else runs meanwhile.
+  @exclusivity(unchecked) var pace = ReadPace()
+  /// Fetches that wait until `pace` lets them go on.
+  var restingReaders: [() -> Void] = []
   var (leaderThrottle, followerThrottle) = (Throttle(), Throttle())
   /// From here on `LogStore` closes the logs. Requests that still arrive must not reach them.
   package private(set) var isClosed = false

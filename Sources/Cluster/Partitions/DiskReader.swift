@@ -7,11 +7,13 @@ import Primitives
 /// It does not know what the cache holds. It believes that a piece is there for some seconds after it was loaded, and
 /// loading one that is still there costs little. What had to come from the disk leaves the cache again soon after a
 /// reader has passed it. So old records use the same memory again and again, and do not push new ones out.
+///
+/// These threads also verify what they read ahead. The loop then sends it without touching its bytes.
 final class DiskReader {
   private enum State {
-    case waiting([() -> Void])
+    case waiting([() -> Void], PieceCheck?)
     /// `isBorrowed`: it came from the disk, and no reader has passed it yet.
-    case loaded(until: Instant, isBorrowed: Bool)
+    case loaded(until: Instant, isBorrowed: Bool, PieceCheck.Passed?)
   }
 
   private let loop: any Loop
@@ -21,47 +23,25 @@ final class DiskReader {
   /// Pieces from the disk that a reader has passed, the oldest first.
   private var passed: ArraySlice<LogPiece> = []
   private var running = 0
-  private var lastPortion = Instant.zero
-  private var lastWritten = (bytes: 0, seenAt: Instant.zero)
-  /// No old records are sent before this time.
-  private(set) var restsUntil = Instant.zero
 
   /// Syncs need the other threads.
   private static let threads = 2
   private static let mostAhead = 64
   /// So many passed pieces stay in the cache, for a second reader just behind the first.
-  private static let mostPassed = 16
+  private static let mostPassed = 8
   private static let lifetime = TimeSpan.seconds(3)
 
   init(_ loop: any Loop) { self.loop = loop }
-
-  /// How many old bytes the next response may take. Writers wait while the loop copies them. So a reader that comes back
-  /// at once gets little each time, and one with a long round trip gets much: 200 bytes for each microsecond.
-  /// A rest does not count, or each portion would make the next one larger. What was `written` meanwhile comes on top, so
-  /// that a reader gains on the fastest writers.
-  func portion(written: Int) -> Int {
-    let waited = Int((loop.wokenAt - max(lastPortion, restsUntil)).nanoseconds / 1000)
-    return min(min(max(2500, waited), 20_000) * 200 + written - lastWritten.bytes, 4_000_000)
-  }
-
-  /// While records are `written`, their writers get most of the loop's time. The millisecond is for the reader, which may
-  /// need the same processors.
-  func notePortion(since began: Instant, written: Int) {
-    lastPortion = loop.now
-    if written != lastWritten.bytes { lastWritten = (written, lastPortion) }
-    guard lastPortion < lastWritten.seenAt + .milliseconds(10) else { return }
-    restsUntil = lastPortion + min((lastPortion - began) * 3 + .milliseconds(1), .milliseconds(20))
-  }
 
   /// Loads those of the pieces that are not there. Returns their number, and calls `done` once for each of them.
   func load(_ wanted: [LogPiece], then done: @escaping () -> Void) -> Int {
     let missing = wanted.filter { !isLoaded($0) }
     for piece in missing {
-      if case .waiting(let others) = pieces[piece] {
-        pieces[piece] = .waiting(others + [done])
+      if case .waiting(let others, let check) = pieces[piece] {
+        pieces[piece] = .waiting(others + [done], check)
         if let index = ahead.firstIndex(of: piece) { needed.append(ahead.remove(at: index)) }
       } else {
-        pieces[piece] = .waiting([done])
+        pieces[piece] = .waiting([done], nil)
         needed.append(piece)
       }
     }
@@ -69,20 +49,28 @@ final class DiskReader {
     return missing.count
   }
 
-  func readAhead(_ wanted: [LogPiece]) {
-    for piece in wanted where pieces[piece] == nil && ahead.count < Self.mostAhead {
-      pieces[piece] = .waiting([])
-      ahead.append(piece)
-    }
+  /// Adds only one piece at a time, or a new reader of many partitions would occupy disk and processors all at once.
+  func readAhead(_ wanted: [LogPiece], check: (LogPiece) -> PieceCheck?) {
+    guard ahead.count < Self.mostAhead, let piece = wanted.first(where: { pieces[$0] == nil }) else { return }
+    pieces[piece] = .waiting([], check(piece))
+    ahead.append(piece)
     work()
+  }
+
+  /// If all batches of a large slice were just verified, an offset above theirs. Small ones are cheaper to copy.
+  func verifiedBound(of slice: LogSlice, in log: PartitionLog) -> Offset? {
+    guard slice.length >= 64 << 10, !pieces.isEmpty else { return nil }
+    return log.verifiedBound(of: slice) {
+      if case .loaded(let until, _, let verified) = pieces[$0], loop.wokenAt < until { verified } else { nil }
+    }
   }
 
   /// A reader no longer needs these pieces. True if one of them had come from the disk.
   func pass(_ done: [LogPiece]) -> Bool {
     let before = passed.count
     for piece in done {
-      guard case .loaded(let until, isBorrowed: true) = pieces[piece] else { continue }
-      pieces[piece] = .loaded(until: until, isBorrowed: false)
+      guard case .loaded(let until, isBorrowed: true, let verified) = pieces[piece] else { continue }
+      pieces[piece] = .loaded(until: until, isBorrowed: false, verified)
       passed.append(piece)
     }
     return passed.count > before
@@ -97,23 +85,24 @@ final class DiskReader {
   }
 
   private func isLoaded(_ piece: LogPiece) -> Bool {
-    if case .loaded(let until, _) = pieces[piece] { loop.wokenAt < until } else { false }
+    if case .loaded(let until, _, _) = pieces[piece] { loop.wokenAt < until } else { false }
   }
 
   private func work() {
     while running < Self.threads, let piece = needed.popFirst() ?? ahead.popFirst() {
       running += 1
       let spare = takeSpare()
+      let check: PieceCheck? = if case .waiting(_, let check) = pieces[piece] { check } else { nil }
       loop.offload {
         spare?.unload()
-        return piece.load()
-      } then: { [weak self] isBorrowed in
+        return (piece.load(), check?.perform())
+      } then: { [weak self] isBorrowed, verified in
         guard let self else { return }
         self.running -= 1
-        let state = State.loaded(until: self.loop.now + Self.lifetime, isBorrowed: isBorrowed)
+        let state = State.loaded(until: self.loop.now + Self.lifetime, isBorrowed: isBorrowed, verified)
         let before = self.pieces.updateValue(state, forKey: piece)
         self.work()
-        if case .waiting(let waiters) = before { for done in waiters { done() } }
+        if case .waiting(let waiters, _) = before { for done in waiters { done() } }
       }
     }
   }
@@ -121,7 +110,7 @@ final class DiskReader {
   /// Call it regularly.
   func forgetOldPieces(at now: Instant) {
     guard !pieces.isEmpty else { return }
-    pieces = pieces.filter { if case .loaded(let until, _) = $0.value { now < until } else { true } }
+    pieces = pieces.filter { if case .loaded(let until, _, _) = $0.value { now < until } else { true } }
   }
 
   /// Forgets who waits, because they hold their connections.

@@ -51,13 +51,14 @@ extension HostedPartition {
   }
 
   /// The aborted transactions that have records among these batches. Nil if the index cannot be read: then the batches
-  /// must not be sent.
-  package func abortedTransactions(in payload: OutputBuffer, of slice: LogSlice) -> [FetchResponse.AbortedTransaction]?
-  {
+  /// must not be sent. With a `bound`, the batches are not looked at, and later transactions may be named too.
+  package func abortedTransactions(
+    in payload: OutputBuffer, of slice: LogSlice, below bound: Offset?
+  ) -> [FetchResponse.AbortedTransaction]? {
     do throws(LogError) {
       var batches = RecordBatchSequence(UnsafeRawBufferPointer(rebasing: payload.bytes[..<payload.count]))
-      var end = slice.baseOffset
-      while let (header, _) = try? batches.next() { end = header.nextOffset }
+      var end = bound ?? slice.baseOffset
+      while bound == nil, let (header, _) = try? batches.next() { end = header.nextOffset }
       return try log.abortedTransactions(from: slice.baseOffset, to: end).map { aborted in
         var entry = FetchResponse.AbortedTransaction()
         entry.producerId = aborted.producerID.rawValue
@@ -71,8 +72,18 @@ extension HostedPartition {
   }
 
   /// The bytes of a slice. Nil if there are none, and an empty buffer if they are damaged.
-  package func read(_ slice: LogSlice, forFollower: Bool) -> OutputBuffer? {
+  ///
+  /// Committed batches that another thread has just verified stay unread, if the response `isSentAtOnce`. Then all their
+  /// offsets are below `bound`.
+  package func read(
+    _ slice: LogSlice, forFollower: Bool, isSentAtOnce: @autoclosure () -> Bool
+  ) -> (payload: OutputBuffer, bound: Offset?)? {
     let payload = data.loop.buffer(slice.length)
+    if let bound = data.disk.verifiedBound(of: slice, in: log), bound <= highWatermark, isSentAtOnce() {
+      (payload.unread, payload.count) = ((slice.file, slice.position), slice.length)
+      countSent(slice.length, forFollower: forFollower)
+      return (payload, bound)
+    }
     let space = UnsafeMutableRawBufferPointer(rebasing: payload.bytes[..<slice.length])
     let isCopied = log.copyUncommitted(slice, into: space)
     do throws(FileError) { payload.count = try isCopied ? slice.length : slice.read(into: space) } catch {
@@ -83,19 +94,23 @@ extension HostedPartition {
       payload.count = RecordBatch.makeEmptyBatchesPlain(
         UnsafeMutableRawBufferPointer(rebasing: space[..<payload.count]))
     }
-    if forFollower {
-      data.metrics.counts.replicationBytesOut += payload.count
-    } else {
-      data.metrics.counts.all.bytesOut += payload.count
-      topicMetrics.counters.bytesOut += payload.count
-    }
+    countSent(payload.count, forFollower: forFollower)
     guard payload.count > 0 else { return nil }
     // The disk cannot have damaged what comes from memory.
     if !isCopied {
       let bytes = UnsafeRawBufferPointer(rebasing: space[..<payload.count])
       payload.count = sendable(bytes, of: slice, to: forFollower ? .follower : .consumer)
     }
-    return payload
+    return (payload, nil)
+  }
+
+  private func countSent(_ bytes: Int, forFollower: Bool) {
+    if forFollower {
+      data.metrics.counts.replicationBytesOut += bytes
+    } else {
+      data.metrics.counts.all.bytesOut += bytes
+      topicMetrics.counters.bytesOut += bytes
+    }
   }
 
   /// `watcher` hears of the next change, once.

@@ -16,6 +16,8 @@ final class LogScrubber {
 
   /// How much is read at a time, every 250 ms: 64 MB a second.
   private static let bytesAtOnce = 16 << 20
+  /// Consumers and new replicas that read old records need the disk more.
+  private static let bytesBesideReaders = 1 << 20
   private static let stretchesAtOnce = 64
 
   init(_ data: DataLoop, _ partitions: PartitionTable) {
@@ -29,9 +31,10 @@ final class LogScrubber {
     if waiting == nil { waiting = partitions.values.map(\.id).sorted(by: >) }
     var checks: [(id: TopicIDPartition, check: LogCheck)] = []
     var bytes = 0
-    while checks.count < Self.stretchesAtOnce, bytes < Self.bytesAtOnce, let id = waiting?.last {
+    let most = data.pace.hasReaders(at: data.turnBegan) ? Self.bytesBesideReaders : Self.bytesAtOnce
+    while checks.count < Self.stretchesAtOnce, bytes < most, let id = waiting?.last {
       let log = partitions[id]?.log
-      guard let check = log?.nextCheck(after: place, maxBytes: Self.bytesAtOnce - bytes) else {
+      guard let check = log?.nextCheck(after: place, maxBytes: most - bytes) else {
         finish(id)
         continue
       }

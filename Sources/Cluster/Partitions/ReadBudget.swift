@@ -4,7 +4,7 @@ import Primitives
 /// How much one response to a Fetch may take of records that are old or throttled. In-sync replicas and consumers
 /// near the log's end never come here.
 package struct ReadBudget {
-  /// What is left of `DiskReader.portion`. Nil until old records are wanted.
+  /// What is left of `ReadPace.portion`. Nil until old records are wanted.
   private var oldBytes: Int?
   private var throttledBytes = 0
   /// How many loads from the disk the response waits for.
@@ -35,13 +35,13 @@ package struct ReadBudget {
       guard retryAt == nil, limit > 0 else { return nil }
     }
     guard partition.isOld(offset, forConsumer: follower == nil) else { return (limit, isThrottled) }
-    let left = oldBytes ?? data.disk.portion(written: data.writtenBytes)
+    let left = oldBytes ?? data.pace.portion(written: data.writtenBytes, at: data.turnBegan)
     oldBytes = left
     limit = min(limit, left)
     guard left > 0 else { return nil }
-    guard data.turnBegan >= data.disk.restsUntil else {
+    guard data.restingReaders.isEmpty, data.now >= data.pace.restsUntil else {
       (loads, oldBytes) = (loads + 1, 0)
-      data.deadlines.add(data.disk.restsUntil) { loaded() }
+      data.afterRest(loaded)
       return nil
     }
     var missing = data.disk.load(partition.log.piecesToFind(offset), then: loaded)
@@ -49,7 +49,7 @@ package struct ReadBudget {
     if missing == 0, let pieces = try? partition.log.piecesToRead(from: offset, maxBytes: limit) {
       if data.disk.pass(pieces.passed) { partition.coldUntil = data.turnBegan + .seconds(3) }
       missing = data.disk.load(pieces.now, then: loaded)
-      data.disk.readAhead(pieces.next)
+      if missing == 0 { data.disk.readAhead(pieces.next) { partition.log.check(of: $0, near: offset) } }
     }
     guard missing > 0 else { return (limit, isThrottled) }
     loads += missing
@@ -70,7 +70,24 @@ package struct ReadBudget {
 
 extension DataLoop {
   /// Call it after a response with old records, whose making began at this moment.
-  package func sentOldRecords(since began: Instant) { disk.notePortion(since: began, written: writtenBytes) }
+  package func sentOldRecords(_ bytes: Int, since began: Instant) {
+    let now = now
+    pace.notePortion(bytes, took: now - began, written: writtenBytes, at: now)
+  }
+
+  /// Call it when a write is answered that has waited since this moment.
+  package func answeredWrite(since began: Instant) { pace.noteWrite(took: turnBegan - began, at: turnBegan) }
+
+  /// Readers take turns: the first one begins the next rest, and the others then line up again in the same order.
+  fileprivate func afterRest(_ resume: @escaping () -> Void) {
+    restingReaders.append(resume)
+    guard restingReaders.count == 1 else { return }
+    deadlines.add(pace.restsUntil) {
+      let readers = self.restingReaders
+      self.restingReaders = []
+      for resume in readers { resume() }
+    }
+  }
 
   fileprivate var writtenBytes: Int { metrics.counts.all.bytesIn + metrics.counts.replicationBytesIn }
 }

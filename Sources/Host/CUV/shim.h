@@ -1,6 +1,7 @@
 #pragma once
 #if defined(__linux__)
 #include <malloc.h>
+#include <sys/sendfile.h>
 #endif
 #include <uv.h>
 #include <arpa/inet.h>
@@ -75,6 +76,21 @@ static inline void cuv_acknowledge(const uv_tcp_t *tcp) {
   if (uv_fileno((const uv_handle_t *)tcp, &socket) == 0) setsockopt(socket, IPPROTO_TCP, TCP_QUICKACK, &yes, sizeof yes);
 #else
   (void)tcp;
+#endif
+}
+
+/// Sends `head` and then a part of a file, as far as the socket takes them. Returns how many bytes of both it took.
+/// Errors are left to the next write. Sends nothing except on Linux.
+static inline size_t cuv_send_file(int socket, uv_buf_t head, int file, int64_t position, size_t count) {
+#if defined(__linux__)
+  ssize_t first = send(socket, head.base, head.len, MSG_MORE | MSG_NOSIGNAL);
+  if (first != (ssize_t)head.len) return first < 0 ? 0 : (size_t)first;
+  off_t from = position;
+  ssize_t second = sendfile(socket, file, &from, count);
+  return head.len + (second < 0 ? 0 : (size_t)second);
+#else
+  (void)socket, (void)head, (void)file, (void)position, (void)count;
+  return 0;
 #endif
 }
 

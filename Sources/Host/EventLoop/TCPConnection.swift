@@ -384,6 +384,16 @@ public final class TCPConnection: Handle<uv_tcp_t>, Connection {
     queued(buffer.count)
   }
 
+  public func sendAtOnce(_ range: Range<Int>, of file: any StoredFile) -> Int {
+    guard secure == nil, currentWrite == nil, outbox.count == 1, let source = file.descriptor else { return 0 }
+    let head = outbox.removeLast().buffer
+    let vector = PendingWrite.vector(of: head)
+    let sent = cuv_send_file(Int32(descriptor), vector, source, Int64(range.lowerBound), range.count)
+    wrote(head.count, failed: 0)
+    if sent < head.count { send(UnsafeRawBufferPointer(rebasing: head.bytes[sent..<head.count])) }
+    return withExtendedLifetime(head) { max(0, sent - head.count) }
+  }
+
   /// Copies the bytes into the last buffer of `outbox`, if this connection made it and there is room.
   private func appendToLast(_ bytes: UnsafeRawBufferPointer) -> Bool {
     guard let last = outbox.last, last.isShared, last.buffer.free >= bytes.count else { return false }

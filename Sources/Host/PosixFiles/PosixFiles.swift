@@ -184,6 +184,8 @@ final class PosixFile: StoredFile {
 
   deinit { SpareDescriptors.take(number) }
 
+  var descriptor: Int32? { number }
+
   private static let pageBytes = 4096
   /// If one call finds more than this, the whole disk has probably failed.
   private static let mostUnreadableBytes = 256 << 10

@@ -210,7 +210,7 @@ final class FetchOperation {
     } else {
       let began = slow.hasOldRecords ? data.now : nil
       finish(parts, answers)
-      if let began { data.sentOldRecords(since: began) }
+      if let began { data.sentOldRecords(bytes, since: began) }
     }
     return true
   }
@@ -405,10 +405,13 @@ final class FetchOperation {
         : Answer(highWatermark: part.toldHighWatermark, lastStableOffset: part.toldLastStable, logStartOffset: part.toldLogStart)
       var payload: OutputBuffer?
       var aborted: [FetchResponse.AbortedTransaction]? = []
-      if let slice = answer.slice, slice.length > 0, let found = partition?.read(slice, forFollower: session.isFollower)
+      if let slice = answer.slice, slice.length > 0,
+        let (found, end) = partition?.read(
+          slice, forFollower: session.isFollower,
+          isSentAtOnce: parts.count <= FetchHandler.manyPartitions && context.isInTurn)
       {
         if answer.isThrottled { partition?.sentUnderThrottle(found.count) }
-        if isReadCommitted { aborted = partition?.abortedTransactions(in: found, of: slice) }
+        if isReadCommitted { aborted = partition?.abortedTransactions(in: found, of: slice, below: end) }
         if found.count > 0, aborted != nil {
           payload = found
         } else {

@@ -23,7 +23,7 @@ final class ProduceHandler {
 
   func produce(_ context: RequestContext, _ frame: UnsafeMutableRawBufferPointer, bodyStart: Int) throws {
     let request: ProduceRequest = try context.decode(frame, bodyStart)
-    let operation = ProduceOperation(context, acks: request.acks, request.topicData)
+    let operation = ProduceOperation(context, acks: request.acks, request.topicData, partitions.data)
     guard (-1...1).contains(request.acks) else {
       operation.failAll(.invalidRequiredAcks)
       return operation.finish()

@@ -8,6 +8,8 @@ import Wire
 final class ProduceOperation {
   let context: RequestContext
   private let acks: Int16
+  private let data: DataLoop
+  private let began: Instant
   /// For a request with a transactional id: the partitions that its coordinator has not confirmed. Nil for others.
   @exclusivity(unchecked) var unverified: [TopicPartition: ErrorCode]?
   // Accesses never overlap, so they need no exclusivity checks.
@@ -20,9 +22,10 @@ final class ProduceOperation {
   /// The request's frame, if a part of it is still needed later.
   private var frame: KeptFrame?
 
-  init(_ context: RequestContext, acks: Int16, _ topics: [ProduceRequest.TopicProduceData]) {
+  init(_ context: RequestContext, acks: Int16, _ topics: [ProduceRequest.TopicProduceData], _ data: DataLoop) {
     self.context = context
     self.acks = acks
+    (self.data, began) = (data, data.turnBegan)
     response.responses = topics.map { topic in
       var row = ProduceResponse.TopicProduceResponse()
       row.name = topic.name
@@ -134,6 +137,7 @@ final class ProduceOperation {
     waiting -= 1
     guard waiting == 0, !isAnswered else { return }
     isAnswered = true
+    if data.turnBegan > began { data.answeredWrite(since: began) }
     guard acks == 0 else {
       return context.reply(response, rows: response.responses.reduce(0) { $0 + $1.partitionResponses.count })
     }

@@ -355,12 +355,16 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
       var start = 0
       for (gap, payload) in zip(gaps, payloads) {
         if gap.position > start { connection.send(UnsafeRawBufferPointer(rebasing: bytes[start..<gap.position])) }
-        connection.send(payload)
+        guard connection.sendUnread(payload) else {
+          return loop.nextTurn("ended connections") { self.end("the records of its response could not be read") }
+        }
         start = gap.position
       }
       if start < bytes.count { connection.send(UnsafeRawBufferPointer(rebasing: bytes[start...])) }
     }
   }
+
+  func isInTurn(_ slot: Int) -> Bool { responses.isFirst(slot) }
 
   /// Calls `begin` when all earlier requests have their responses.
   func inTurn(_ slot: Int, _ begin: @escaping () -> Void) {

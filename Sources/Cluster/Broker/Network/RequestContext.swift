@@ -166,6 +166,9 @@ struct RequestContext: Sendable {
     session.answer(slot, frame, gaps, payloads, errors)
   }
 
+  /// Whether a response would go to the connection at once.
+  var isInTurn: Bool { session.isInTurn(slot) }
+
   /// Calls `begin` when all earlier requests of the connection have their responses.
   func inTurn(_ begin: @escaping () -> Void) { session.inTurn(slot, begin) }
 
