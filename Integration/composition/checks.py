@@ -10,7 +10,7 @@ from support.gateway import GatewayClient
 from support.waiting import until
 
 from .clients import Counter, read_topic
-from .containers import BOOTSTRAP, BROKERS, PORTS, PROJECT, Composition, run
+from .containers import BOOTSTRAP, BROKERS, NEWCOMER, PORTS, PROJECT, Composition, run
 
 Rows = list[tuple[str, str]]
 
@@ -32,6 +32,7 @@ def composition_survives(composition: Composition) -> Rows:
     # One of the three brokers is the controller.
     victims = (*BROKERS, "platform")
     moved = sum(kill_and_start(composition, service, people, counter) for service in victims)
+    a_broker_joins_and_leaves(composition, people, counter)
     counter.stop()
     for person in people:
         person.stop()
@@ -73,6 +74,19 @@ def kill_and_start(composition: Composition, service: str, people: Sequence[Pers
     wait_for_progress(people, counter, f"after {service} is back")
     wait_for_verdict()
     return composition.address(service) != address
+
+
+def a_broker_joins_and_leaves(composition: Composition, people: Sequence[Person], counter: Counter) -> None:
+    tell(f"adding and removing {NEWCOMER}")
+    composition.add_broker()
+    composition.command("streamsocial", "balance", "--wait")
+    nodes = json.loads(composition.command("streamsocial", "nodes", "list", "--output", "json"))
+    replicas = [node["replicas"] for node in nodes]
+    assert len(replicas) == 4 and min(replicas) > 0.8 * max(replicas), f"the brokers have {replicas} replicas"
+    wait_for_progress(people, counter, f"with {NEWCOMER}")
+    composition.command("streamsocial", "nodes", "remove", "4")
+    run(composition.engine, "wait", composition.containers[NEWCOMER])
+    wait_for_progress(people, counter, f"after {NEWCOMER} has left")
 
 
 def wait_for_progress(people: Sequence[Person], counter: Counter, when: str) -> None:

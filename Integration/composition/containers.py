@@ -11,8 +11,9 @@ from support.waiting import until
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = "streamsocial-test"
 BROKERS = ("broker-1", "broker-2", "broker-3")
+NEWCOMER = "broker-4"
 SERVICES = (*BROKERS, "platform", "dashboard")
-PORTS = {"broker-1": 28392, "broker-2": 28393, "broker-3": 28394, "gateway": 28381, "dashboard": 28380}
+PORTS = {"broker-1": 28392, "broker-2": 28393, "broker-3": 28394, NEWCOMER: 28395, "gateway": 28381, "dashboard": 28380}
 BOOTSTRAP = ",".join(f"127.0.0.1:{PORTS[broker]}" for broker in BROKERS)
 
 
@@ -27,7 +28,7 @@ class Composition:
     def __init__(self, engine: str, compose: list[str], image: str, folder: pathlib.Path) -> None:
         self.engine, self.image = engine, image
         override = folder / "override.yaml"
-        override.write_text(json.dumps({"services": {service: {"image": image} for service in SERVICES}}))
+        override.write_text(json.dumps({"services": {name: {"image": image} for name in (*SERVICES, NEWCOMER)}}))
         self.compose = [*compose, "--project-name", PROJECT, "-f", str(ROOT / "compose.yaml"), "-f", str(override)]
         os.environ.update({f"{name.upper().replace('-', '_')}_PORT": str(port) for name, port in PORTS.items()})
         self.containers: dict[str, str] = {}
@@ -39,15 +40,20 @@ class Composition:
         for container in self.containers.values():
             self.wait_until_healthy(container)
 
+    def add_broker(self) -> None:
+        run(*self.compose, "up", "--detach", "--no-build", NEWCOMER)
+        self.containers[NEWCOMER] = run(*self.compose, "ps", "--quiet", NEWCOMER).strip()
+        self.wait_until_healthy(self.containers[NEWCOMER])
+
     def stop(self) -> dict[str, int]:
         """Stops and removes the containers, and keeps the volumes. Returns the exit codes."""
         run(*self.compose, "stop")
         codes = {name: self.inspect(container)["State"]["ExitCode"] for name, container in self.containers.items()}
-        run(*self.compose, "down")
+        run(*self.compose, "--profile", "grow", "down")
         return codes
 
     def remove(self) -> None:
-        run(*self.compose, "down", "--volumes", "--timeout", "0", check=False)
+        run(*self.compose, "--profile", "grow", "down", "--volumes", "--timeout", "0", check=False)
 
     def logs(self) -> str:
         return run(*self.compose, "logs", "--no-color", "--tail", "25", check=False)
