@@ -4,6 +4,8 @@ import ctypes
 import mmap
 import os
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import confluent_kafka
 import pytest
@@ -59,3 +61,42 @@ def test_aborted_records_stay_hidden_from_a_reader_that_is_far_behind(cluster):
     committed = [number for number in range(0, 21, 2) for _ in range(15)]
     assert [consumer.poll(30).value()[0] for _ in committed] == committed
     consumer.close()
+
+
+def test_a_follower_catches_up_while_consumers_read_old_records(whole):
+    """New records end each of the follower's fetches before it has its turn for old ones."""
+    for topic in ("missed", "busy"):
+        whole.create_topic(topic, partitions=6)
+    whole.kill(3)
+    settings = {"bootstrap.servers": whole.bootstrap, "log_level": 0}
+    producer = confluent_kafka.Producer({**settings, "linger.ms": 0, "acks": 1})
+    for number in range(RECORDS):
+        producer.produce("missed", bytes(RECORD_BYTES), partition=0 if number % 2 else 1)
+    assert producer.flush(60) == 0
+    time.sleep(21)  # From then on, they are old for followers too.
+    is_ending = False
+
+    def write():
+        while not is_ending:
+            for partition in range(6):
+                producer.produce("busy", b"new", partition=partition)
+            producer.poll(0)
+            time.sleep(0.001)
+
+    def read():
+        consumer = confluent_kafka.Consumer({**settings, "group.id": "unused", "enable.auto.commit": False})
+        while not is_ending:
+            consumer.assign([confluent_kafka.TopicPartition("missed", partition, 0) for partition in (0, 1)])
+            for _ in range(RECORDS // 20):
+                consumer.consume(10, 0.1)
+        consumer.close()
+
+    with ThreadPoolExecutor(5) as threads:
+        jobs = [threads.submit(job) for job in (write, read, read, read, read)]
+        try:
+            whole.start(3)
+            whole.wait_until_healthy(40)
+        finally:
+            is_ending = True
+    for job in jobs:
+        job.result()

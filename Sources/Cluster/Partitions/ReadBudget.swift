@@ -13,8 +13,13 @@ package struct ReadBudget {
   package private(set) var retryAt: Instant?
 
   package private(set) var hasOldRecords = false
+  /// Whether old records were held back because of a rest.
+  package private(set) var isResting = false
+  private let restsEnd: Instant
 
-  package init() {}
+  /// - Parameter passedOver: since when this client gets responses without its old records. With each of them it loses
+  ///   its place among the resting readers, so after a while it need not wait.
+  package init(passedOver: Instant?) { restsEnd = passedOver.map { $0 + .milliseconds(10) } ?? .distantFuture }
 
   /// Whether the response should go now, because it cannot get any more old records.
   package var isSpent: Bool { oldBytes ?? 1 <= 0 }
@@ -39,8 +44,8 @@ package struct ReadBudget {
     oldBytes = left
     limit = min(limit, left)
     guard left > 0 else { return nil }
-    guard data.restingReaders.isEmpty, data.now >= data.pace.restsUntil else {
-      (loads, oldBytes) = (loads + 1, 0)
+    guard data.turnBegan >= restsEnd || data.restingReaders.isEmpty && data.now >= data.pace.restsUntil else {
+      (loads, oldBytes, isResting) = (loads + 1, 0, true)
       data.afterRest(loaded)
       return nil
     }

@@ -158,7 +158,7 @@ final class FetchOperation {
   private func isEnough(with part: FetchedPartition) -> Bool {
     guard minBytes > 1 else { return true }
     let others = gathered - part.gathered
-    var slow = ReadBudget()
+    var slow = ReadBudget(passedOver: context.session.passedOver)
     let answer = answer(part, budget: limit - others, &slow, isFirst: others == 0, at: data.turnBegan)
     loads += slow.loads
     part.gathered = answer.slice?.length ?? 0
@@ -182,7 +182,7 @@ final class FetchOperation {
     }
     if loads > 0, !isLast, !session.isFollower { return false }
     let now = data.turnBegan
-    var slow = ReadBudget()
+    var slow = ReadBudget(passedOver: context.session.passedOver)
     let parts = continuesSession ? session.takePending() : session.takeNamed()
     var answers: [Answer] = []
     answers.reserveCapacity(parts.count)
@@ -202,6 +202,8 @@ final class FetchOperation {
       gathered = bytes
       return false
     }
+    if slow.hasOldRecords { context.session.passedOver = nil }
+    if slow.isResting, context.session.passedOver == nil { context.session.passedOver = now }
     if parts.count > FetchHandler.manyPartitions, bytes == 0 {
       // Encoding so many rows takes a turn of its own. The client's next request must get what changes until then.
       isDone = true

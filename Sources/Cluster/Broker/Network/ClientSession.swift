@@ -59,6 +59,8 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   private static let longestKeptId = 64
   /// This connection's Fetch that waits for records.
   @exclusivity(unchecked) var waitingFetch: FetchOperation?
+  /// Since when its fetches are answered without the old records that they ask for; see `ReadBudget`.
+  @exclusivity(unchecked) var passedOver: Instant?
   @exclusivity(unchecked) var lastFetch: LastFetch?
 
   /// Ends the pause that `rest(for:)` began.
