@@ -42,7 +42,7 @@ def records(cluster):
     batch = record_batch([b"v" * 1_000_000], timestamp=int(time.time() * 1000))
     with cluster.connect(leader) as connection:
         for _ in range(64):
-            assert connection.produce("large", 0, batch, acks=1)[0] == 0
+            assert connection.produce("large", 0, batch, acks=-1)[0] == 0
     return leader
 
 
