@@ -32,7 +32,7 @@ extension NodeSimulation: FlawedSimulation {
     NodeFlaw("groups are served before they are loaded", noticedBy: ["G2", "G3", "G4", "T5"]),
     NodeFlaw("offset commits are answered before replication", noticedBy: ["G2", "G3", "G4", "T1", "T2", "T3", "T4"]),
     NodeFlaw("partitions that are being revoked are not stored", noticedBy: ["G3"], manyConsumers),
-    NodeFlaw("a partition is assigned before its owner releases it", noticedBy: ["G4"], manyConsumers),
+    NodeFlaw("a partition is assigned before its owner releases it", noticedBy: ["G3", "G4"], manyConsumers),
     NodeFlaw("an upgrade forgets what classic members own", noticedBy: ["G4"], manyConsumers),
     NodeFlaw("silent members of consumer groups stay", noticedBy: ["G5"], manyConsumers),
     // Transactions
