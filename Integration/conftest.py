@@ -7,17 +7,16 @@ import pathlib
 import shutil
 import signal
 import subprocess
+import tempfile
 
 import pytest
 
 from support.cluster import Cluster
 from support.disks import SmallDisk
 from support.kafka_tools import KafkaTools
-
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-
-# Of several processes that share the tests (`--processes`), the number of this one; None when it is alone.
-PROCESS = int(os.environ["PYTEST_XDIST_WORKER"].removeprefix("gw")) if "PYTEST_XDIST_WORKER" in os.environ else None
+from support.paths import PROGRAM, ROOT
+from support.ports import Ports
+from support.processes import Family
 
 # Files of one or two tests that take a minute. Several processes begin with them, so that none is left with them at the end.
 LONG = ["test_platform_on_kafka.py", "test_soak.py", "test_platform_faults.py"]
@@ -25,7 +24,7 @@ LONG = ["test_platform_on_kafka.py", "test_soak.py", "test_platform_faults.py"]
 
 def pytest_addoption(parser):
     parser.addoption("--engine", choices=["embedded", "kafka"], default="embedded", help="whose brokers to test")
-    parser.addoption("--port", type=int, default=27092, help="first client port of the cluster under test")
+    parser.addoption("--port", type=int, help="where the search for free ports begins")
     parser.addoption("--keep", action="store_true", help="leave data directories in .build/integration")
 
 
@@ -33,6 +32,7 @@ def pytest_configure(config):
     # If a run is ended with SIGTERM, as by `timeout`, its clusters must also end. Otherwise they would keep these
     # ports.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    Ports.search_from = config.getoption("--port") or Ports.search_from
 
 
 def pytest_report_header(config):
@@ -47,7 +47,7 @@ def pytest_collection_modifyitems(config, items):
             item.add_marker(pytest.mark.skip(reason="skipped: KAFKA_HOME is not set"))
         if "embedded_only" in item.keywords and config.getoption("--engine") != "embedded":
             item.add_marker(pytest.mark.skip(reason="skipped: about the embedded engine's own files and messages"))
-    if PROCESS is not None:
+    if "PYTEST_XDIST_WORKER" in os.environ:
         items.sort(key=lambda item: LONG.index(item.path.name) if item.path.name in LONG else len(LONG))
 
 
@@ -56,10 +56,27 @@ def engine(request):
     return request.config.getoption("--engine")
 
 
-@pytest.fixture(scope="session")
-def port(request):
-    """The first port for this process, which has 2,000 of its own."""
-    return request.config.getoption("--port") + 2000 * (PROCESS or 0)
+@pytest.fixture
+def ports():
+    """Free ports, for a test that starts nodes without `Cluster`."""
+    with Ports() as ports:
+        yield ports
+
+
+@pytest.fixture
+def port(ports):
+    """The first of them, for the `--port` of `up`, `demo` or `join`."""
+    return ports.first
+
+
+@pytest.fixture(scope="module", autouse=True)
+def family():
+    """No process outlives the file whose tests have started it."""
+    family = Family()
+    os.environ.update(family.mark)
+    yield
+    del os.environ[family.name]
+    family.end()
 
 
 @pytest.fixture(scope="session")
@@ -70,7 +87,7 @@ def kafka_tools():
 def end_what_was_left(directory):
     """Ends clusters that a killed run has left behind. This needs their directories, which are deleted next."""
     for description in directory.glob("*/cluster.json"):
-        words = [ROOT / "streamsocial", "down", "--data-dir", description.parent]
+        words = [PROGRAM, "down", "--data-dir", description.parent]
         subprocess.run(words, capture_output=True, stdin=subprocess.DEVNULL, timeout=120)
 
 
@@ -88,12 +105,10 @@ def scratch(request, engine):
 
 
 @pytest.fixture(scope="module")
-def cluster(engine, port, scratch):
+def cluster(engine, scratch):
     """Three brokers, shared by the tests of one module. A module that breaks brokers must repair them."""
-    cluster = Cluster(ROOT / "streamsocial", engine, port, scratch / "cluster")
-    cluster.up()
-    yield cluster
-    cluster.down()
+    with Cluster(scratch / "cluster", engine=engine) as cluster:
+        yield cluster
 
 
 @pytest.fixture
@@ -105,7 +120,20 @@ def whole(cluster):
 
 
 @pytest.fixture
-def with_small_disk(engine, port, scratch):
+def start_cluster(engine, scratch):
+    """Starts clusters that end with the test. Takes the name of the directory, and the keywords of `Cluster`."""
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="", dir=scratch))
+    print(f"The clusters of this test are in {folder}")
+    with contextlib.ExitStack() as stack:
+
+        def start(name="cluster", engine=engine, **keywords):
+            return stack.enter_context(Cluster(folder / name, engine=engine, **keywords))
+
+        yield start
+
+
+@pytest.fixture
+def with_small_disk(engine, scratch):
     """Starts a cluster for one test. The data of broker 2 is on a file system of the requested size."""
     with contextlib.ExitStack() as stack:
 
@@ -113,10 +141,8 @@ def with_small_disk(engine, port, scratch):
             directory = scratch / f"small-disk-{size}"
             disk = stack.enter_context(SmallDisk(directory / "broker-2" / "data", size))
             disk.broker = 2
-            cluster = Cluster(ROOT / "streamsocial", engine, port + 50, directory)
-            stack.callback(cluster.down)
-            cluster.up()
-            return cluster, disk
+            cluster = Cluster(directory, engine=engine)
+            return stack.enter_context(cluster), disk
 
         yield start
 

@@ -6,6 +6,7 @@ import urllib.request
 
 import pytest
 
+from support.ports import free_port
 from support.waiting import until
 
 from .faults import PARTITIONS, PATIENCE, Application, results_under_faults, word, words_into
@@ -39,8 +40,8 @@ def accepts(url, settings):
         return False
 
 
-def test_each_line_of_a_file_is_written_once(whole, kafka_tools, port, scratch):
-    url = f"http://127.0.0.1:{port + 700}"
+def test_each_line_of_a_file_is_written_once(whole, kafka_tools, scratch):
+    url = f"http://127.0.0.1:{free_port()}"
     text = "org.apache.kafka.connect.storage.StringConverter"
     settings = WORKER | {"bootstrap.servers": whole.bootstrap, "group.id": "connect", "listeners": url}
     settings |= {"key.converter": text, "value.converter": text}
@@ -70,7 +71,7 @@ def test_each_line_of_a_file_is_written_once(whole, kafka_tools, port, scratch):
     assert sorted(int(value) for _, value in results) == list(range(written))
 
 
-def test_each_record_is_mirrored_once(whole, kafka_tools, port, scratch):
+def test_each_record_is_mirrored_once(whole, kafka_tools, scratch):
     """One cluster serves under both names."""
     settings = {f"west.{name}": value for name, value in WORKER.items()} | {
         "clusters": "east,west",
@@ -81,7 +82,7 @@ def test_each_record_is_mirrored_once(whole, kafka_tools, port, scratch):
         "east->west.topics": "words",
         "emit.heartbeats.enabled": "false",
         "dedicated.mode.enable.internal.rest": "true",
-        "listeners": f"http://127.0.0.1:{port + 701}",
+        "listeners": f"http://127.0.0.1:{free_port()}",
     }
     whole.create_topic("east.words", PARTITIONS)
     script = kafka_tools.home / "bin" / "connect-mirror-maker.sh"

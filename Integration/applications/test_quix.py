@@ -2,9 +2,9 @@
 
 import pathlib
 
-from conftest import ROOT
-
 from .faults import PARTITIONS, Application, counts_are_exact, results_under_faults, words_into
+
+from support.paths import ROOT
 
 
 def test_each_word_is_counted_once(cluster, scratch):

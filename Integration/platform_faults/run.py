@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import json
-import pathlib
 import sqlite3
 import time
 
@@ -13,7 +12,6 @@ from support.waiting import until
 
 from .people import Person
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 CONSUMERS = ["timeline", "notifications", "search-index", "analytics", "recommendations"]
 PAUSE = 8
 
@@ -21,9 +19,9 @@ PAUSE = 8
 class Platform:
     """A cluster with the platform. `user-actions` has the requested number of partitions."""
 
-    def __init__(self, engine, port, directory, partitions):
-        self.cluster = Cluster(ROOT / "streamsocial", engine, port, directory, restart="always")
-        self.gateway = GatewayClient(port + 60)
+    def __init__(self, engine, directory, partitions, port=None):
+        self.cluster = Cluster(directory, engine=engine, restart="always", port=port)
+        self.gateway = GatewayClient(self.cluster.ports.gateway)
         self.partitions = partitions
 
     def up(self):
@@ -36,7 +34,7 @@ class Platform:
         until(self.is_ready, 30, "the gateway accepts events")
 
     def down(self):
-        self.cluster.down()
+        self.cluster.close()
 
     def act(self, verb, process):
         self.cluster.command(verb, process, "--data-dir", self.cluster.directory)

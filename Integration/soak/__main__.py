@@ -24,7 +24,7 @@ def main():
     parser.add_argument("--minutes", type=float, default=60, help="how many minutes to write (60)")
     parser.add_argument("--rate", type=int, default=600, help="records per second, over all topics (600)")
     parser.add_argument("--seed", type=int, help="repeat the choices of an earlier run")
-    parser.add_argument("--port", type=int, default=28092, help="first port of the cluster (28092)")
+    parser.add_argument("--port", type=int, help="first port of the cluster (a free one)")
     parser.add_argument("--data-dir", help="the cluster's directory, which is kept (default: a temporary one, kept after a failure)")
     arguments = parser.parse_args()
     seed = arguments.seed if arguments.seed is not None else random.SystemRandom().randrange(1 << 32)

@@ -12,7 +12,6 @@ from .accidents import Accidents
 from .visitors import Groups, Moves, Topics
 from .writers import Expiring, Kept, LastValues
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 
 # These settings do in seconds what a real cluster does over days.
 BROKER_SETTINGS = [
@@ -31,12 +30,8 @@ MOST_MEMORY = 400 << 20
 def soak(directory, port, seconds, rate, chance, progress=False):
     """Runs the test. Returns rows with a name and a finding. An AssertionError names lost or wrong records, or a
     cluster that did not recover."""
-    cluster = Cluster(ROOT / "streamsocial", "embedded", port, directory, BROKER_SETTINGS)
-    cluster.up()
-    try:
+    with Cluster(directory, properties=BROKER_SETTINGS, port=port) as cluster:
         rows = live(cluster, seconds, rate, chance, progress)
-    finally:
-        cluster.down()
     shutil.rmtree(directory)
     return rows
 

@@ -2,12 +2,13 @@
 
 import contextlib
 import os
-import pathlib
 import shutil
 
 from playwright.sync_api import expect, sync_playwright
 
-SCREENSHOTS = pathlib.Path(__file__).resolve().parents[2] / ".build" / "screenshots"
+from .paths import ROOT
+
+SCREENSHOTS = ROOT / ".build" / "screenshots"
 CANDIDATES = ("chromium", "chromium-browser", "google-chrome", "/Applications/Chromium.app/Contents/MacOS/Chromium")
 SIZES = {"wide": (1440, 900), "laptop": (1200, 800), "narrow": (360, 740), "wall": (2560, 1440)}
 

@@ -5,8 +5,13 @@ import os
 import pathlib
 import signal
 import subprocess
+from collections.abc import Iterable, Mapping
+from typing import Self
 
 from .frames import Connection
+from .paths import PROGRAM
+from .ports import Ports
+from .processes import Family
 from .waiting import until
 
 BROKERS = (1, 2, 3)
@@ -25,22 +30,69 @@ class CommandFailed(AssertionError):
 
 
 class Cluster:
-    def __init__(self, program, engine, port, directory, properties=(), options=("--dashboard-port", 0),
-                 platform=CLUSTER_ALONE, restart="never"):
+    """Has free ports of its own, unless `port` names the first one. In a `with`, it runs during the block.
+
+    `options` are further words for `up`, and `environment` has further variables for all commands. `platform=None` is
+    for a release that has no platform, and so no option to leave it out.
+    """
+
+    def __init__(
+        self,
+        directory: pathlib.Path | str,
+        *,
+        engine: str = "embedded",
+        brokers: int = len(BROKERS),
+        properties: Iterable[str] = (),
+        options: Iterable[object] = (),
+        platform: bool | None = False,
+        dashboard: bool = False,
+        restart: str = "never",
+        program: pathlib.Path = PROGRAM,
+        environment: Mapping[str, str] | None = None,
+        port: int | None = None,
+    ) -> None:
         self.program = pathlib.Path(program)
         self.engine = engine
-        self.port = port
+        self.founders = range(1, brokers + 1)
+        self.ports = Ports(port, brokers)
+        self.port = self.ports.first
         self.directory = pathlib.Path(directory)
         self.properties = list(properties)
-        self.options = list(options) + list(platform)
+        self.options = [*options, "--dashboard-port", self.ports.dashboard if dashboard else 0]
+        if platform is not None:
+            self.options += ["--gateway-port", self.ports.gateway if platform else 0]
+        if brokers != len(BROKERS):
+            self.options += ["--brokers", brokers]
         self.restart = restart
+        self.family = Family()
+        self.environment = {**(environment or {}), **self.family.mark}
+
+    def __enter__(self) -> Self:
+        try:
+            self.up()
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Shuts the cluster down, kills whatever its commands have left running, and frees its ports."""
+        try:
+            self.down()
+        finally:
+            self.family.end()
+            self.ports.release()
 
     # Operating it
 
     def command(self, *words, expected=(0,), limit=120):
         """Runs ./streamsocial. Returns the finished process."""
         process = subprocess.run(
-            [self.program, *map(str, words)], capture_output=True, text=True, timeout=limit, stdin=subprocess.DEVNULL
+            [self.program, *map(str, words)], capture_output=True, text=True, timeout=limit, stdin=subprocess.DEVNULL,
+            env={**os.environ, **self.environment},
         )
         if process.returncode not in expected:
             raise CommandFailed([str(word) for word in words], process)
@@ -90,17 +142,20 @@ class Cluster:
 
     @property
     def bootstrap(self):
-        return ",".join(f"127.0.0.1:{self.port + broker - 1}" for broker in BROKERS)
+        return self.servers(*self.founders)
+
+    def servers(self, *nodes: int) -> str:
+        return ",".join(f"127.0.0.1:{self.ports.client(node)}" for node in nodes)
 
     def address(self, broker):
-        return "127.0.0.1", self.port + broker - 1
+        return "127.0.0.1", self.ports.client(broker)
 
     def connect(self, broker=1):
         """A plain connection to a broker, for hand-made frames."""
         return Connection(*self.address(broker))
 
     def connect_to_any(self):
-        for broker in BROKERS:
+        for broker in self.founders:
             try:
                 return Connection(*self.address(broker))
             except OSError:

@@ -8,14 +8,15 @@ import urllib.request
 
 import confluent_kafka
 
+from .ports import free_port
 from .waiting import until
 
 
 class Dashboard:
     """One dashboard process. `words` are additional options."""
 
-    def __init__(self, cluster, port, log, *words):
-        self.port = port
+    def __init__(self, cluster, log, *words, port=None):
+        self.port = port = port or free_port()
         self.log = open(log, "wb")
         command = [cluster.program, "dashboard", "--bootstrap-servers", cluster.bootstrap, "--dashboard-port", port, *words]
         self.process = subprocess.Popen(

@@ -10,9 +10,9 @@ from typing import Any
 
 from . import commands
 from .gateway import GatewayClient
+from .paths import PROGRAM
 from .waiting import until
 
-PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "streamsocial"
 PASSWORD = "s3cret-word"
 # PostgreSQL refuses to run as root.
 UNPRIVILEGED = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.geteuid() == 0 else []

@@ -10,9 +10,10 @@ import urllib.request
 
 import yaml
 
+from .paths import ROOT
 from .waiting import until
 
-DEPLOY = pathlib.Path(__file__).resolve().parent.parent.parent / "deploy"
+DEPLOY = ROOT / "deploy"
 # The names of metrics that exist only with a social platform.
 PLATFORM_METRICS = re.compile(r"streamsocial_(?:gateway|results|consumer)_\w+")
 

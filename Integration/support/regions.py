@@ -12,9 +12,8 @@ from typing import Any
 import confluent_kafka
 
 from .cluster import Cluster
+from .paths import PROGRAM, ROOT
 from .waiting import until
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 class Guide:
@@ -30,7 +29,7 @@ class Guide:
         assert expected_words in line
         for name, cluster in self.clusters.items():
             line = line.replace(f"{name}-1:9092", cluster.bootstrap)
-        words = [str(ROOT / "streamsocial"), *shlex.split(line)[1:], *map(str, more)]
+        words = [str(PROGRAM), *shlex.split(line)[1:], *map(str, more)]
         ended = subprocess.run(words, cwd=self.directory, capture_output=True, text=True, timeout=120)
         assert ended.returncode == code, f"{line}\n{ended.stdout}{ended.stderr}"
         return ended.stdout

@@ -4,6 +4,8 @@ import subprocess
 
 import confluent_kafka.admin
 
+from .paths import BROKER
+from .ports import free_port
 from .waiting import until
 
 PROPERTIES = """\
@@ -20,23 +22,21 @@ listener.name.controller.ssl.client.auth=required
 
 
 class SecureBrokers:
-    """`listeners`: the names of the listeners for clients. The ports of each begin 10 after those of the previous one.
+    """`listeners`: the names of the listeners for clients.
     `properties`: additional lines for each broker, where `{broker}` stands for its number."""
 
     IDS = (1, 2, 3)
 
-    def __init__(self, root, directory, port, authority, listeners=("SSL",), properties=()):
-        self.root = root
+    def __init__(self, directory, authority, listeners=("SSL",), properties=()):
         self.directory = directory
-        self.port = port
+        self.ports = {(name, broker): free_port() for name in (*listeners, "CONTROLLER") for broker in self.IDS}
         self.authority = authority
         self.listeners = listeners
         self.properties = properties
         self.processes = {}
 
     def servers(self, listener=None):
-        first = self.port + 10 * (self.listeners.index(listener) if listener else 0)
-        return ",".join(f"127.0.0.1:{first + broker}" for broker in self.IDS)
+        return ",".join(f"127.0.0.1:{self.ports[listener or self.listeners[0], broker]}" for broker in self.IDS)
 
     def certificate(self, broker):
         return self.directory / f"{broker}.pem"
@@ -55,13 +55,12 @@ class SecureBrokers:
         for broker in brokers or self.IDS:
             if not self.certificate(broker).exists():
                 self.renew(broker)
-            named = enumerate(self.listeners)
-            listeners = [f"{name}://127.0.0.1:{self.port + 10 * index + broker}" for index, name in named]
+            listeners = [f"{name}://127.0.0.1:{self.ports[name, broker]}" for name in self.listeners]
             text = PROPERTIES.format(
                 broker=broker,
-                voters=",".join(f"{other}@127.0.0.1:{self.port + 90 + other}" for other in self.IDS),
+                voters=",".join(f"{other}@127.0.0.1:{self.ports['CONTROLLER', other]}" for other in self.IDS),
                 listeners=",".join(listeners),
-                controller=self.port + 90 + broker,
+                controller=self.ports["CONTROLLER", broker],
                 data=self.directory / str(broker),
                 certificate=self.certificate(broker),
                 authority=self.authority.file,
@@ -69,7 +68,7 @@ class SecureBrokers:
             file = self.directory / f"{broker}.properties"
             own = "\n".join(self.properties).replace("{broker}", str(broker))
             file.write_text(f"{text}{own}\n")
-            words = [self.root / ".build" / "release" / "streamsocial-broker", "--config", file]
+            words = [BROKER, "--config", file]
             with open(self.directory / f"{broker}.log", "a") as log:
                 self.processes[broker] = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 

@@ -11,10 +11,10 @@ import subprocess
 import urllib.request
 
 from support.network import HOSTS, Network
-from support.postgres import PASSWORD, PROGRAM, UNPRIVILEGED, Machine, unprivileged_folder
+from support.paths import PROGRAM, RELEASE, ROOT
+from support.postgres import PASSWORD, UNPRIVILEGED, Machine, unprivileged_folder
 from support.waiting import until
 
-ROOT = PROGRAM.parent
 PORT = 28580
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 BROKER = """\
@@ -78,7 +78,7 @@ class Hosts:
             self.launch(host, "broker", [tools / "kafka-server-start.sh", file], **light)
         else:
             file.write_text(f"{text}cluster.id={CLUSTER}\n")
-            self.launch(host, "broker", [ROOT / ".build" / "release" / "streamsocial-broker", "--config", file])
+            self.launch(host, "broker", [RELEASE / "streamsocial-broker", "--config", file])
         names = {"NAME": self.addresses[host], "MACHINES": ",".join(self.addresses.values()), "HOME": str(self.folder)}
         for part in ("etcd", "database"):
             variables = names | {

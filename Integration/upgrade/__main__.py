@@ -68,8 +68,8 @@ def upgrade(old, new, port, rate, pause, say):
     directory = pathlib.Path(tempfile.mkdtemp(prefix="streamsocial-upgrade-")) / "cluster"
     # Builds without the platform do not have the option to omit it.
     known = subprocess.run([old / "streamsocial", "up", "--help"], capture_output=True, text=True, check=True).stdout
-    platform = CLUSTER_ALONE if CLUSTER_ALONE[0] in known else ()
-    cluster = Cluster(old / "streamsocial", "embedded", port, directory, platform=platform)
+    platform = False if CLUSTER_ALONE[0] in known else None
+    cluster = Cluster(directory, program=old / "streamsocial", platform=platform, port=port)
     cluster.up()
     try:
         cluster.create_topic("kept")
@@ -118,7 +118,7 @@ def main():
     )
     parser.add_argument("old", type=pathlib.Path, help="the folder with streamsocial and streamsocial-broker of the old build")
     parser.add_argument("new", type=pathlib.Path, nargs="?", default=RELEASE, help="the new build's folder (this checkout's)")
-    parser.add_argument("--port", type=int, default=28092, help="first port of the cluster (28092)")
+    parser.add_argument("--port", type=int, help="first port of the cluster (a free one)")
     parser.add_argument("--rate", type=int, default=1000, help="records per second for each of two topics (1000)")
     parser.add_argument("--pause", type=float, default=3, help="seconds between two brokers (3)")
     arguments = parser.parse_args()

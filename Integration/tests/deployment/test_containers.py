@@ -1,0 +1,73 @@
+"""The image's build context and compose.yaml, without an engine. `scripts/test-compose` builds and starts them."""
+
+import json
+import os
+import re
+import shutil
+
+import yaml
+
+from support.paths import ROOT
+from test_deploy import compose_command, run
+
+DOCKERFILE = (ROOT / "deploy" / "Dockerfile").read_text()
+
+
+def copy_context(folder):
+    """Copies what .dockerignore lets through. It ignores everything, and then lists exceptions."""
+    first, *patterns = (line for line in (ROOT / ".dockerignore").read_text().splitlines() if line[0] != "#")
+    assert first == "*" and all(pattern[0] == "!" for pattern in patterns)
+    for name in (pattern[1:] for pattern in patterns):
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (shutil.copytree if (ROOT / name).is_dir() else shutil.copy)(ROOT / name, folder / name)
+
+
+def test_the_context_has_all_that_the_image_needs(tmp_path):
+    context, stage = tmp_path / "context", tmp_path / "stage"
+    copy_context(context)
+    copied = [name for line in re.findall(r"^COPY ([^-].*) \S+$", DOCKERFILE, re.MULTILINE) for name in line.split()]
+    packed = re.findall(r'\$here"?/((?:deploy|docs)/[\w*./-]+)', (ROOT / "scripts" / "package").read_text())
+    assert copied and packed and not [name for name in copied + packed if name != "." and not list(context.glob(name))]
+    # What the compiler sees: the files that are copied before it runs.
+    before, variable = re.match(r"(.*)^RUN (\w+)=1 swift build", DOCKERFILE, re.DOTALL | re.MULTILINE).groups()
+    stage.mkdir()
+    for name in re.findall(r"^COPY ([^\s/]+) ", before, re.MULTILINE):
+        (context / name).rename(stage / name)
+    described = run("swift", "package", "describe", "--type", "json", directory=stage, env=os.environ | {variable: "1"})
+    assert described.returncode == 0, described.stderr
+    products = {product["name"] for product in json.loads(described.stdout)["products"]}
+    assert products == {"streamsocial", "streamsocial-broker", "streamsocial-platform"}
+
+
+def test_one_command_starts_everything_on_loopback():
+    listed = run(*compose_command(), "--profile", "monitoring", "--profile", "grow", "config", directory=ROOT)
+    assert listed.returncode == 0, listed.stderr
+    services = yaml.safe_load(listed.stdout)["services"]
+    services = {name: service for name, service in services.items() if service.get("profiles") != ["failover"]}
+    assert {name for name in services if "profiles" in services[name]} == {"broker-4", "prometheus", "grafana"}
+    assert set(services) == {*(f"broker-{id}" for id in range(1, 5)), "platform", "dashboard", "prometheus", "grafana"}
+    assert [name for name in services if "build" in services[name]] == ["broker-1"]
+    for name, service in services.items():
+        assert service["healthcheck"]["test"] and "secrets" not in service, name
+        for port in service["ports"]:
+            assert (port if isinstance(port, str) else port["host_ip"]).startswith("127.0.0.1"), name
+
+
+def test_the_failover_profile_has_three_of_each_and_stays_on_loopback():
+    listed = run(*compose_command(), "--profile", "failover", "config", directory=ROOT)
+    assert listed.returncode == 0, listed.stderr
+    services = yaml.safe_load(listed.stdout)["services"]
+    for part in ("broker", "database", "platform"):
+        assert {f"{part}-{number}" for number in (1, 2, 3)} <= set(services)
+    assert [services[f"database-{number}"]["environment"]["NAME"][-1] for number in (1, 2, 3)] == ["1", "2", "3"]
+    ports = [port for service in services.values() for port in service.get("ports", ())]
+    assert all((port if isinstance(port, str) else port["host_ip"]).startswith("127.0.0.1") for port in ports)
+
+
+def test_mounted_files_exist_and_prometheus_accepts_its_own():
+    services = yaml.safe_load((ROOT / "compose.yaml").read_text())["services"]
+    volumes = [entry for service in services.values() for entry in service.get("volumes", ())]
+    mounted = [entry.split(":")[0] for entry in volumes if entry[0] == "."]
+    assert mounted and not [path for path in mounted if not (ROOT / path).exists()]
+    checked = run("promtool", "check", "config", "--syntax-only", mounted[0], directory=ROOT)
+    assert checked.returncode == 0, checked.stdout + checked.stderr

@@ -1,0 +1,250 @@
+"""A real Prometheus on a live cluster. It accepts the pages, its alerts fire on a real kill and clear, and every panel
+of the Grafana board has data. This holds for both engines."""
+
+import json
+import re
+import subprocess
+import urllib.parse
+
+import pytest
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
+
+from support import metrics
+from support.dashboard import Dashboard
+from support.ports import free_port
+from support.prometheus import DEPLOY, PLATFORM_METRICS, Prometheus
+from support.waiting import until
+
+pytestmark = pytest.mark.long
+
+BOARD = json.loads((DEPLOY / "grafana" / "dashboards" / "kafka.json").read_text())
+
+# These queries return nothing in a healthy cluster, by the words in them.
+EMPTY_WHEN_WELL = ("ALERTS{", 'error!="NONE"', 'up{job="kafka"} == 0', "changes(")
+# Apache Kafka does not have these metrics, as the board says.
+OURS_ALONE = "streamsocial_"
+
+
+@pytest.fixture(scope="module")
+def monitor(cluster, scratch):
+    with Dashboard(cluster, scratch / "dashboard.log") as dashboard:
+        yield dashboard
+
+
+@pytest.fixture(scope="module")
+def prometheus(cluster, monitor, scratch):
+    urls = [broker.get("metrics_url") for broker in cluster.status()["brokers"]]
+    if not all(urls):
+        pytest.skip("skipped: these brokers serve no metrics (the JMX exporter is not in KAFKA_HOME/agent)")
+    targets = [urllib.parse.urlsplit(url).netloc for url in urls]
+    # Only this alert would need a long wait, because the monitor itself waits 15 s before it reports such a group.
+    waits = {"ConsumerGroupStuck": "2s"}
+    server = Prometheus(scratch / "prometheus", free_port(), targets, monitor.address.split("/")[2], waits)
+    server.start()
+    try:
+        # A JVM's first pages take longer than the scrape timeout, until its code is compiled.
+        until(lambda: server.value('sum(up{job="kafka"})') == 3, 60, "all three brokers are scraped")
+        until(lambda: server.value('up{job="streamsocial"}') == 1, 20, "the monitor is scraped")
+        yield server
+    finally:
+        server.stop()
+
+
+def catch_up(cluster):
+    """Commits the end of every partition for the group."""
+    reader = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "watchers"})
+
+    def ends():
+        """None while a partition goes back to its preferred leader."""
+        places = [TopicPartition("watched", number) for number in range(3)]
+        try:
+            for place in places:
+                place.offset = reader.get_watermark_offsets(place, 10)[1]
+        except KafkaException as error:
+            if error.args[0].code() != KafkaError.NOT_LEADER_FOR_PARTITION:
+                raise
+            return None
+        return places
+
+    places = until(ends, 20, "the client knows every leader")
+    reader.commit(offsets=places, asynchronous=False)
+    reader.close()
+
+
+@pytest.fixture(scope="module")
+def traffic(cluster, prometheus):
+    """Writes records to a topic with three copies, with a group that commits, during several scrapes."""
+    cluster.create_topic("watched", partitions=3)
+
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "acks": "all"})
+
+    def send():
+        for number in range(30):
+            producer.produce("watched", value=b"hello", partition=number % 3)
+        assert producer.flush(20) == 0, "records were not acknowledged"
+        return prometheus.value('sum(rate(kafka_server_brokertopicmetrics_messagesin_total{topic="watched"}[4s]))')
+
+    until(send, 20, "Prometheus sees a rate of records")
+    reader = Consumer(
+        {"bootstrap.servers": cluster.bootstrap, "group.id": "watchers", "auto.offset.reset": "earliest"}
+    )
+    reader.subscribe(["watched"])
+
+    def commit():
+        message = reader.poll(1)
+        if message is not None and message.error() is None:
+            reader.commit(message, asynchronous=False)
+        return prometheus.query('rate(kafka_network_requestmetrics_requests_total{request="OffsetCommit"}[4s]) > 0')
+
+    until(commit, 30, "Prometheus sees a rate of commits")
+    reader.close()
+    catch_up(cluster)
+    replicated = "kafka_server_brokertopicmetrics_replicationbytesin_total > 0"
+    until(lambda: prometheus.query(replicated), 20, "Prometheus sees replication")
+    # The monitor needs several rounds to judge a group. Its metrics are scraped after that.
+    of_groups = ("kafka_consumergroup_lag", "streamsocial_consumergroup_lag_seconds", "streamsocial_consumergroup_progress")
+    for name in of_groups:
+        group = f'count({name}{{consumergroup="watchers"}})'
+        until(lambda: prometheus.query(group), 30, f"Prometheus sees {name}")
+
+
+@pytest.mark.parametrize("broker", (1, 2, 3))
+def test_page_is_well_formed_for_promtool(cluster, prometheus, broker):
+    """promtool's exit code is 3 if it only dislikes Kafka's names, and 1 if it cannot read the page."""
+    url = next(entry["metrics_url"] for entry in cluster.status()["brokers"] if entry["id"] == broker)
+    page = metrics.get(url)[2].encode()
+    checked = subprocess.run(["promtool", "check", "metrics"], input=page, capture_output=True)
+    assert checked.returncode in (0, 3), checked.stderr.decode()[:2000]
+    # Prove that this check can fail, with half a line.
+    broken = subprocess.run(["promtool", "check", "metrics"], input=page + b"half{a=", capture_output=True)
+    assert broken.returncode == 1
+
+
+def test_page_of_the_monitor_is_well_formed_for_promtool(monitor, prometheus, traffic):
+    """promtool dislikes only two names of kafka_exporter, because it reserves _sum for summaries."""
+    _, kind, text = metrics.get(f"{monitor.address}metrics")
+    assert kind.startswith("text/plain; version=0.0.4")
+    page = text.encode()
+    checked = subprocess.run(["promtool", "check", "metrics"], input=page, capture_output=True, text=False)
+    told = [line for line in (checked.stdout + checked.stderr).decode().splitlines() if line]
+    disliked = {line.split()[0] for line in told}
+    assert checked.returncode == 3 and disliked == {"kafka_consumergroup_current_offset_sum", "kafka_consumergroup_lag_sum"}, told
+    for name in ("kafka_consumergroup_lag", "kafka_consumergroup_members", "kafka_topic_partition_current_offset"):
+        assert f"\n# TYPE {name} gauge\n".encode() in page
+
+
+def test_nothing_fires_on_a_healthy_cluster(prometheus):
+    until(lambda: prometheus.value("kafka:failures_tolerated") == 1, 15, "one failure is tolerated")
+    assert prometheus.value("kafka:brokers_active") == prometheus.value("kafka:brokers_expected") == 3
+    assert prometheus.alerts() == set()
+
+
+def board_queries():
+    """The title and expression of every query, with the board's variables filled in as by Grafana."""
+    for panel in BOARD["panels"]:
+        for target in panel.get("targets", ()):
+            yield panel["title"], filled(target["expr"])
+    for annotation in BOARD["annotations"]["list"]:
+        yield annotation["name"], filled(annotation["expr"])
+
+
+def filled(expression):
+    text = expression.replace("$job", "kafka").replace("$__rate_interval", "15s")
+    assert "$" not in text, f"this test does not know a variable in: {text}"
+    return text
+
+
+def test_every_query_of_the_board_has_an_answer(prometheus, traffic, engine):
+    empty, strangers = [], []
+    for title, expression in board_queries():
+        if PLATFORM_METRICS.search(expression):
+            continue  # This cluster has no platform; test_verdict.py checks these names.
+        found = prometheus.query(expression)
+        if not found and not any(sign in expression for sign in EMPTY_WHEN_WELL):
+            empty.append((title, expression))
+        for name in set(re.findall(r"\b(?:kafka|process|streamsocial)_\w+", expression)):
+            if not prometheus.query(f'count({{__name__="{name}"}})'):
+                strangers.append((title, name))
+    if engine == "kafka":
+        empty = [entry for entry in empty if OURS_ALONE not in entry[1]]
+        strangers = [entry for entry in strangers if not entry[1].startswith(OURS_ALONE)]
+    assert not strangers, f"panels with metrics that nobody serves: {strangers}"
+    assert not empty, f"queries without an answer: {empty}"
+
+
+def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
+    text = (DEPLOY / "prometheus" / "alerts.yml").read_text()
+    names = set(re.findall(r"\b((?:kafka|process|streamsocial)_\w+)\{", text))
+    names -= set(PLATFORM_METRICS.findall(text))
+    names.remove("streamsocial_transaction_open_seconds")  # It has samples only while a transaction is open.
+    names.remove("streamsocial_node_removed")  # It has samples only after a removal.
+    names = {name for name in names if not name.startswith("streamsocial_mirror_")}  # See test_mirrors.py.
+    assert len(names) > 20
+    missing = {name for name in names if not prometheus.query(f'count({{__name__="{name}"}})')}
+    if engine == "kafka":
+        missing = {name for name in missing if not name.startswith(OURS_ALONE)}
+    assert not missing
+
+
+def test_alerts_fire_on_a_kill_and_clear(cluster, prometheus, traffic):
+    """One of three brokers is gone. The alerts name the cause but page nobody, and the rules know that the next loss
+    would stop writes."""
+    warned = {("BrokerDown", "warn"), ("UnderReplicated", "warn"), ("NoFailureTolerated", "warn")}
+    cluster.kill(2)
+    until(lambda: prometheus.value("kafka:failures_tolerated") == 0, 15, "no further failure is tolerated")
+    until(lambda: warned <= prometheus.alerts(), 30, "the alerts about one lost broker fire")
+    assert {name for name, severity in prometheus.alerts() if severity == "page"} == set()
+    down = prometheus.query('ALERTS{alertname="BrokerDown",alertstate="firing"}')
+    assert [labels["node"] for labels, _ in down] == ["2"]
+
+    cluster.start(2)
+    until(lambda: prometheus.alerts() == set(), 60, "every alert has cleared")
+    until(lambda: prometheus.value("kafka:failures_tolerated") == 1, 15, "one failure is tolerated again")
+
+
+def test_two_lost_brokers_page_somebody(cluster, prometheus, traffic):
+    """The symptoms of a lost majority. The remaining broker rejects writes."""
+    cluster.kill(2)
+    cluster.kill(3)
+    until(lambda: prometheus.value("kafka:failures_tolerated") == -1, 15, "writes are known to be stopped")
+    until(lambda: ("QuorumLost", "page") in prometheus.alerts(), 30, "the lost majority is reported")
+    down = prometheus.query('ALERTS{alertname="BrokerDown",alertstate="firing"}')
+    assert {labels["node"] for labels, _ in down} == {"2", "3"}
+
+    cluster.start(2)
+    cluster.start(3)
+    until(lambda: prometheus.alerts() == set(), 60, "every alert has cleared")
+
+
+def test_lag_has_the_names_of_kafka_exporter(cluster, prometheus, traffic):
+    """The metrics have the exact lag of a group. A group that stopped working causes an alert until it has caught
+    up."""
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "acks": "all"})
+    lag = 'kafka_consumergroup_lag{consumergroup="watchers",topic="watched"}'
+    committed = 'sum(kafka_consumergroup_current_offset{consumergroup="watchers"})'
+    # Only a group that worked steadily counts as stopped. So it must commit in several rounds of the monitor.
+    for _ in range(4):
+        before = prometheus.value(committed)
+        for partition in range(3):
+            producer.produce("watched", value=b"in time", partition=partition)
+        assert producer.flush(20) == 0
+        catch_up(cluster)
+        until(lambda: prometheus.value(committed) != before, 20, "Prometheus knows the commit")
+    until(lambda: prometheus.value(f"sum({lag})") == 0, 20, "Prometheus knows that the group has no lag")
+    for number in range(70):
+        producer.produce("watched", value=b"late", partition=number % 3)
+    assert producer.flush(20) == 0
+    until(lambda: prometheus.value(f"sum({lag})") == 70, 20, "the lag is 70 events")
+    assert prometheus.value('kafka_consumergroup_lag_sum{consumergroup="watchers",topic="watched"}') == 70
+    for labels, found in prometheus.query(lag):
+        place = f'topic="watched",partition="{labels["partition"]}"'
+        end = prometheus.value(f"kafka_topic_partition_current_offset{{{place}}}")
+        done = prometheus.value(f'kafka_consumergroup_current_offset{{consumergroup="watchers",{place}}}')
+        assert found == end - done
+    assert prometheus.value('kafka_consumergroup_members{consumergroup="watchers"}') == 0
+
+    stuck = ("ConsumerGroupStuck", "warn")
+    until(lambda: stuck in prometheus.alerts(), 90, "the alert about the group fires")
+    catch_up(cluster)
+    until(lambda: prometheus.value(f"sum({lag})") == 0, 20, "the lag is gone")
+    until(lambda: stuck not in prometheus.alerts(), 20, "the alert about the group has cleared")

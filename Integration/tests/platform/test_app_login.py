@@ -1,0 +1,168 @@
+"""The gateway accepts the JWTs of an app's own login. OpenSSL's command signs them."""
+
+import base64
+import hashlib
+import hmac
+import json
+import re
+import subprocess
+import time
+
+import pytest
+
+from support.ports import free_port
+from support.waiting import until
+from test_gateway import PROGRAM, Gateway, post
+
+SECRET = b"the secret of the app's login"
+CLAIMS = {"iss": "https://login.example", "aud": "social", "sub": "auth0|ada"}
+RULES = ("--jwt-issuer", CLAIMS["iss"], "--jwt-audience", CLAIMS["aud"])
+
+
+def openssl(*words, given=b""):
+    return subprocess.run(["openssl", *map(str, words)], input=given, capture_output=True, check=True).stdout
+
+
+def encoded(data):
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+class Key:
+    def __init__(self, path, algorithm):
+        self.path, self.algorithm = path, algorithm
+        kind = (
+            ("RSA", "-pkeyopt", "rsa_keygen_bits:2048")
+            if algorithm == "RS256"
+            else ("EC", "-pkeyopt", "ec_paramgen_curve:P-256")
+        )
+        openssl("genpkey", "-out", path, "-algorithm", *kind)
+        self.pem = openssl("pkey", "-in", path, "-pubout")
+
+    def web_key(self):
+        if self.algorithm == "RS256":
+            modulus = bytes.fromhex(openssl("rsa", "-in", self.path, "-noout", "-modulus").decode().split("=")[1])
+            return {"kty": "RSA", "kid": self.path.name, "n": encoded(modulus), "e": "AQAB"}
+        point = openssl("pkey", "-in", self.path, "-pubout", "-outform", "DER")[-64:]
+        return {"kty": "EC", "kid": self.path.name, "crv": "P-256", "x": encoded(point[:32]), "y": encoded(point[32:])}
+
+    def sign(self, message):
+        signature = openssl("dgst", "-sha256", "-sign", self.path, given=message)
+        if self.algorithm == "RS256":
+            return signature
+        numbers = re.findall(rb"INTEGER +:(\w+)", openssl("asn1parse", "-inform", "DER", given=signature))
+        return b"".join(int(number, 16).to_bytes(32, "big") for number in numbers)
+
+
+def token(key=SECRET, header=None, **changes):
+    """`key` is a `Key`, or a shared secret. A claim that is None is left out."""
+    claims = {
+        name: value for name, value in {**CLAIMS, "exp": time.time() + 600, **changes}.items() if value is not None
+    }
+    usual = {"alg": key.algorithm, "kid": key.path.name} if isinstance(key, Key) else {"alg": "HS256"}
+    signed = ".".join(encoded(json.dumps(part).encode()) for part in ({**usual, **(header or {})}, claims)).encode()
+    signature = key.sign(signed) if isinstance(key, Key) else hmac.digest(key, signed, hashlib.sha256)
+    return f"{signed.decode()}.{encoded(signature)}"
+
+
+@pytest.fixture(scope="module")
+def keys(scratch):
+    names = {
+        "rsa": "RS256",
+        "ec": "ES256",
+        "rsa-in-set": "RS256",
+        "ec-in-set": "ES256",
+        "next": "ES256",
+        "firebase": "ES256",
+    }
+    return {name: Key(scratch / name, algorithm) for name, algorithm in names.items()}
+
+
+@pytest.fixture(scope="module")
+def gateway(cluster, scratch, keys):
+    (scratch / "secret").write_bytes(SECRET + b"\r\n")
+    certificate, other = (
+        openssl("req", "-x509", "-key", keys[name].path, "-subj", "/CN=a") for name in ("ec", "firebase")
+    )
+    (scratch / "keys.pem").write_bytes(b"\xef\xbb\xbf" + keys["rsa"].pem.replace(b"\n", b"\r\n") + certificate)
+    foreign = {"kty": "OKP", "crv": "Ed25519", "x": "AA"}
+    (scratch / "jwks.json").write_text(
+        json.dumps({"keys": [foreign, keys["rsa-in-set"].web_key(), keys["ec-in-set"].web_key()]})
+    )
+    (scratch / "firebase.json").write_text(json.dumps({"firebase": other.decode()}))
+    files = ["--jwt-secret", scratch / "secret"]
+    files += [word for name in ("keys.pem", "jwks.json", "firebase.json") for word in ("--jwt-key", scratch / name)]
+    gateway = Gateway(cluster.bootstrap, scratch, "--create-topics", *files, *RULES)
+    yield gateway
+    assert gateway.end() == 0
+
+
+def status(gateway, text, user=CLAIMS["sub"]):
+    return gateway.ask("POST", "/v1/events", json.dumps(post(user, "hello")), {"Authorization": f"Bearer {text}"})[0]
+
+
+@pytest.mark.parametrize("name", [None, "rsa", "ec", "rsa-in-set", "ec-in-set", "firebase"])
+def test_a_jwt_is_valid_for_its_user_only(gateway, keys, name):
+    text = token(keys.get(name, SECRET), aud=["other", "social"])
+    assert (status(gateway, text), status(gateway, text, "bob")) == (200, 403)
+    head, _, signature = text.split(".")
+    assert status(gateway, ".".join([head, token(sub="bob").split(".")[1], signature]), "bob") == 401
+
+
+def test_other_tokens_are_refused(gateway, keys):
+    wrong = [
+        token(iss="https://other.example"),
+        token(iss=None),
+        token(aud="other"),
+        token(aud=None),
+        token(exp=time.time() - 2),
+        token(exp=None),
+        token(exp="never"),
+        token(nbf=time.time() + 600),
+        token(nbf="9999999999"),
+        token(sub=None),
+        token(sub=""),
+        token(sub=[7]),
+        token(b"another secret of enough length"),
+        token(keys["next"]),
+        token(keys["rsa"].pem),
+        token(header={"crit": ["x"]}),
+        token(header={"alg": "none"}).rsplit(".", 1)[0] + ".",
+        token(header={"alg": "RS256"}),
+        "a.b.c",
+        "..",
+    ]
+    assert [status(gateway, text) for text in wrong] == [401] * len(wrong)
+    assert gateway.ask("GET", "/v1/search")[0] == 401
+    assert "refused a JWT, because" in gateway.log.read_text()
+
+
+def test_users_may_be_numbers_and_nobody_becomes_a_server(gateway):
+    assert [status(gateway, token(sub=sub), "7") for sub in (7, "7", "any")] == [200, 200, 403]
+    assert status(gateway, token(sub=2**64 - 1), str(2**64 - 1)) == 200
+
+
+def test_our_own_tokens_still_work(gateway, scratch):
+    made = subprocess.run(
+        [PROGRAM, "token", "--user", CLAIMS["sub"], "--data-dir", scratch], capture_output=True, text=True, check=True
+    )
+    assert status(gateway, made.stdout.strip()) == 200
+
+
+def test_keys_are_rotated_without_a_restart(gateway, keys, scratch):
+    (scratch / "jwks.json").write_text(json.dumps({"keys": [keys["next"].web_key()]}))
+    new = token(keys["next"])
+    until(lambda: status(gateway, new) == 200, 30, "the new key is read")
+    assert status(gateway, token(keys["ec-in-set"])) == 401
+
+
+def test_wrong_options_are_explained(gateway, keys, scratch):
+    for options, cause in [
+        (["--jwt-key", scratch / "keys.pem"], "--jwt-issuer"),
+        (["--jwt-key", keys["rsa"].path, *RULES], "private key"),
+        (["--jwt-secret", scratch / "keys.pem", *RULES], "--jwt-key"),
+        (["--jwt-key", scratch / "secret", *RULES], "--jwt-secret"),
+        (["--jwt-key", scratch / "missing", *RULES], "No such file"),
+    ]:
+        words = [PROGRAM, "gateway", "--port", free_port(), "-b", gateway.words[5], "--data-dir", scratch, *options]
+        ended = subprocess.run(list(map(str, words)), capture_output=True, text=True, timeout=30, check=False)
+        assert ended.returncode != 0 and cause in ended.stderr, ended.stderr

@@ -1,0 +1,410 @@
+"""The platform's page in a real browser, on a real cluster: normal use, and what survives an outage."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import time
+
+import confluent_kafka
+import pytest
+from playwright.sync_api import expect
+
+from support.browser import Browser, screenshot
+from support.gateway import new_id
+from support.paths import ROOT
+from support.waiting import until
+from test_gateway import PROGRAM, Gateway, post
+from test_platform import Consumer
+
+pytestmark = pytest.mark.long
+
+WEB = ROOT / "Sources" / "Platform" / "Gateway" / "Web"
+MOST_BYTES = 65_000
+
+
+@pytest.fixture(scope="module")
+def gateway(cluster, scratch):
+    gateway = Gateway(cluster.bootstrap, scratch, "--create-topics")
+    groups = ("timeline", "search-index", "notifications", "analytics", "recommendations")
+    consumers = [Consumer(group, cluster, scratch) for group in groups]
+    gateway.timeline = consumers[0].process
+    yield gateway
+    assert gateway.end() == 0, gateway.log.read_text()
+    for consumer in consumers:
+        assert consumer.end() == 0, consumer.text()
+
+
+@pytest.fixture(scope="module")
+def browser():
+    browser = Browser()
+    yield browser
+    browser.close()
+
+
+@pytest.fixture
+def address(gateway):
+    return f"http://127.0.0.1:{gateway.port}/"
+
+
+def act_as(page, user):
+    page.fill("#me", str(user))
+    page.press("#me", "Enter")
+
+
+def write(page, text):
+    page.fill("#text", text)
+    page.press("#text", "Control+Enter")
+
+
+def words(page):
+    return page.locator("#view .words")
+
+
+def test_the_page_is_small():
+    assert sum(file.stat().st_size for file in WEB.iterdir()) <= MOST_BYTES
+
+
+def test_a_post_shows_and_others_react(browser, gateway, address):
+    with browser.page(address) as page:
+        act_as(page, 701)
+        write(page, "Rain over Lisbon #rain")
+        expect(words(page).first).to_have_text("Rain over Lisbon #rain")
+        expect(page.locator("#room")).to_have_text(re.compile(r"Stored at user-actions-\d@\d+"))
+        found = gateway.get("/v1/users/701/timeline")["posts"][0]["post_id"]
+        liked = gateway.post({"type": "like", "user_id": 702, "post_id": found})
+        comment = gateway.post({"type": "comment", "user_id": 703, "post_id": found, "text": "Here, too"})
+        gateway.get(f"/v1/users/701/notifications?after={liked['at']}")
+        gateway.get(f"/v1/users/701/notifications?after={comment['at']}")
+        page.click("nav a[href='#/inbox']")
+        expect(page.locator("#view li")).to_have_count(2)
+        expect(page.locator("#view")).to_contain_text("user 702 liked your post")
+        page.locator("#view li a", has_text="your post").first.click()
+        expect(page.locator(".comments .words")).to_have_text("Here, too")
+        page.click("nav a[href='#/search']")
+        page.fill("#query", "lisb")
+        expect(words(page)).to_have_text("Rain over Lisbon #rain")
+
+
+def test_a_second_click_undoes_the_first(browser, gateway, address):
+    made = gateway.post(post(711, "Something to like"))
+    gateway.get(f"/v1/posts/{made['post_id']}?after={made['at']}")
+    with browser.page(f"{address}#/post/{made['post_id']}") as page:
+        like = page.get_by_role("button", name="Like")
+        like.click()
+        expect(like).to_have_text("1")
+        expect(like).to_have_attribute("aria-pressed", "true")
+        like.click()
+        expect(like).to_have_text("")
+        page.locator("#view .by a").first.click()
+        page.get_by_role("button", name="Follow user 711").click()
+        page.click("nav a[href='#/']")
+        expect(words(page)).to_contain_text(["Something to like"])
+
+
+def test_likes_from_elsewhere_are_shown(browser, gateway, address):
+    made = gateway.post(post(712, "Liked on a telephone"))
+    gateway.post({"type": "like", "user_id": 713, "post_id": made["post_id"]})
+    done = gateway.post({"type": "follow", "user_id": 713, "target_id": 712})
+    gateway.get(f"/v1/users/713/timeline?after={done['at']}")
+    with browser.page(f"{address}#/user/712") as page:
+        like = page.get_by_role("button", name="Like")
+        expect(like).to_have_attribute("aria-pressed", "false")
+        act_as(page, 713)
+        expect(like).to_have_attribute("aria-pressed", "true")
+        expect(page.locator("#view .profile button").first).to_have_text("Following")
+        like.click()
+        expect(like).to_have_text("")
+    until(lambda: gateway.get(f"/v1/posts/{made['post_id']}")["post"]["likes"] == 0, 10, "the like is taken back")
+
+
+def test_a_post_from_elsewhere_shows_although_the_stream_was_faster_than_the_timeline(browser, gateway, address):
+    with browser.page(address) as page:
+        with page.expect_response("**/v1/stream?home=714"):
+            act_as(page, 714)
+        expect(page.locator("#view .empty")).to_be_visible()
+        gateway.timeline.send_signal(signal.SIGSTOP)
+        try:
+            with page.expect_request(re.compile(r"/users/714/timeline\?after=")):
+                gateway.post(post(714, "Written on a telephone"))
+        finally:
+            gateway.timeline.send_signal(signal.SIGCONT)
+        expect(words(page)).to_have_text(["Written on a telephone"])
+
+
+def test_posts_from_an_outage_are_sent_once(browser, gateway, address):
+    """The gateway dies, the page is closed and opened again, and then the gateway returns."""
+    with browser.page(address, problems_allowed=True) as page:
+        act_as(page, 721)
+        write(page, "before")
+        expect(words(page).first).to_have_text("before")
+        gateway.kill()
+        write(page, "during the outage")
+        expect(page.locator("#trouble")).to_contain_text("saved here")
+        expect(page.locator(".waiting")).to_contain_text("during the outage")
+        gateway.start()
+        page.reload()
+        expect(words(page)).to_have_text(["during the outage", "before"])
+        expect(page.locator(".waiting")).to_have_count(0)
+        expect(page.locator("#trouble")).to_be_hidden()
+
+
+def test_after_an_hour_nothing_is_lost_or_duplicated(cluster, browser, gateway, address):
+    """One of the three posts is in the log, but its answer was lost. Another one was sent to a paused broker, which
+    writes it as soon as it continues."""
+    hour_ago = time.time() - 3600
+    texts = ["has arrived", "arrives late", "has not arrived"]
+    events = [{"id": new_id(hour_ago + number), **post(731, text)} for number, text in enumerate(texts)]
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
+
+    def send(event):
+        producer.produce("user-actions", json.dumps(event), key="731", partition=731 % 3, timestamp=int(hour_ago * 1000))
+
+    send(events[0])
+    assert producer.flush(30) == 0
+    with browser.page(address, problems_allowed=True) as page:
+        act_as(page, 731)
+        expect(words(page)).to_have_text(texts[:1])
+        leader = cluster.leader("user-actions", 731 % 3)
+        for process in [cluster.process_id(broker) for broker in (leader, leader % 3 + 1)]:
+            os.kill(process, signal.SIGSTOP)
+        try:
+            send(events[1])
+            page.evaluate("events => events.forEach((one, n) => localStorage.setItem(`outbox:${n}`, JSON.stringify(one)))", events)
+            with page.expect_request(lambda request: request.method == "POST"):
+                page.reload()
+            expect(page.locator(".waiting")).to_have_count(3)
+        finally:
+            cluster.make_whole()
+        assert producer.flush(30) == 0
+        expect(words(page)).to_have_text(texts[::-1], timeout=20_000)
+        expect(page.locator(".waiting")).to_have_count(0)
+
+
+def test_two_open_pages_lose_nothing_in_an_outage(browser, gateway, address):
+    """Also, a deleted post does not return before the deletion is sent."""
+    with browser.page(address, problems_allowed=True) as page:
+        act_as(page, 735)
+        write(page, "to be deleted")
+        expect(words(page)).to_have_text(["to be deleted"])
+        other = page.context.new_page()
+        other.goto(address)
+        page.context.route("**/v1/events", lambda route: route.abort())
+        page.evaluate("window.confirm = () => true")
+        page.get_by_role("button", name="Delete").click()
+        for number in range(3):
+            write(page, f"first {number}")
+            write(other, f"second {number}")
+        with page.expect_response("**/timeline*"):
+            page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+        expect(page.locator(".waiting")).to_have_count(6)
+        expect(words(page)).to_have_count(0)
+        page.context.unroute("**/v1/events")
+        sent = [f"{writer} {number}" for number in reversed(range(3)) for writer in ("second", "first")]
+        expect(words(page)).to_have_text(sent, timeout=20_000)
+        expect(words(other)).to_have_text(sent)
+        expect(other.locator(".waiting")).to_have_count(0)
+
+
+def test_text_that_cannot_be_saved_stays_in_its_field(browser, gateway, address):
+    with browser.page(address, problems_allowed=True) as page:
+        act_as(page, 736)
+        page.evaluate(
+            """() => {
+                for (let size = 1 << 22; size > 0; size >>= 1) {
+                    try { localStorage.setItem(`filler${size}`, "x".repeat(size)); } catch {}
+                }
+            }"""
+        )
+        write(page, "no space for this")
+        expect(page.locator("#trouble")).to_contain_text("no space left")
+        expect(page.locator("#text")).to_have_value("no space for this")
+        page.evaluate("Object.keys(localStorage).filter((key) => key.startsWith('filler')).forEach((key) => localStorage.removeItem(key))")
+        page.press("#text", "Control+Enter")
+        expect(words(page)).to_have_text(["no space for this"])
+
+
+def test_hidden_pages_leave_connections_to_others(browser, gateway, address):
+    """A browser opens only six connections to a server. If each page used one, the seventh page would show nothing."""
+    hide = """isHidden => {
+        Object.defineProperty(document, "hidden", { value: isHidden, configurable: true });
+        document.dispatchEvent(new Event("visibilitychange"));
+    }"""
+    with browser.page(address, problems_allowed=True) as page:
+        expect(page.locator("#view .empty, #view article").first).to_be_visible()
+        with page.expect_event("requestfailed", lambda request: "/v1/stream" in request.url):
+            page.evaluate(hide, True)
+        with page.expect_request("**/v1/stream*"):
+            page.evaluate(hide, False)
+
+
+@pytest.mark.parametrize("place", ["user/%", "user/x", "user/0", "post/%2F..%2F..%2Fmetrics", "post/", "%00", "search?q=%"])
+def test_any_address_opens_a_page(browser, gateway, address, place):
+    with browser.page(f"{address}#/{place}", problems_allowed=True) as page:
+        page.click("nav a[href='#/']")
+        act_as(page, 737)
+        write(page, f"after {place}")
+        expect(words(page).first).to_have_text(f"after {place}")
+
+
+def test_a_token_opens_the_page_of_its_user(cluster, browser, scratch):
+    guarded = Gateway(cluster.bootstrap, scratch, "--address", "0.0.0.0", "--create-topics")
+    try:
+        command = [PROGRAM, "token", "--user", "738", "--data-dir", scratch]
+        token = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
+        with browser.page(f"http://127.0.0.1:{guarded.port}/?token={token}", problems_allowed=True) as page:
+            expect(page.locator("#me")).to_have_value("738")
+            expect(page.locator("#trouble")).to_be_hidden()
+    finally:
+        assert guarded.end() == 0
+
+
+def test_rejected_text_returns_to_its_author(browser, gateway, address):
+    with browser.page(address, problems_allowed=True) as page:
+        act_as(page, 741)
+        page.evaluate("document.getElementById('text').maxLength = 100000")
+        write(page, "a" * 70_000)
+        expect(page.locator(".waiting")).to_contain_text("Rejected")
+        write(page, "the next one goes through")
+        expect(words(page).first).to_have_text("the next one goes through")
+        page.locator(".waiting").get_by_role("button", name="Edit").click()
+        assert len(page.input_value("#text")) == 70_000
+
+
+def test_hostile_text_stays_text(browser, gateway, address):
+    text = "<img src=x onerror=alert(1)> </p><script>alert(2)</script> javascript:alert(3) #<b>"
+    made = gateway.post(post(751, text))
+    gateway.get(f"/v1/search?after={made['at']}")
+    with browser.page(f"{address}#/user/751") as page:
+        expect(words(page)).to_have_text(text)
+        assert page.locator("#view img, #view script").count() == 0
+
+
+def test_names_addresses_and_directions(browser, gateway, address):
+    name, text = "<b>Layla</b>", "مرحبا @Omar_k، جربوا #قهوة https://example.org/a?b=1!"
+    drawing = "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 1 1'/>"
+    images = [{"type": "image", "url": url} for url in (drawing, "javascript:alert(1)")]
+    for event in [
+        {"type": "profile", "user_id": "omar", "handle": "omar_k", "picture": "javascript:alert(1)", "bio": "<i>bio</i>"},
+        {"type": "profile", "user_id": "did:x/1", "name": name, "picture": drawing}, post("did:x/1", text, attachments=images),
+    ]:
+        gateway.get(f"/v1/search?after={gateway.post(event)['at']}")
+    with browser.page(f"{address}#/user/did%3Ax%2F1") as page:
+        expect(words(page)).to_have_text(text)
+        expect(words(page)).to_have_css("direction", "rtl")
+        expect(page.locator("#view .by a").first).to_have_text(name)
+        expect(page.locator("#view article img")).to_have_count(2)
+        links = [link.get_attribute("href") for link in words(page).locator("a").all()]
+        assert links == ["#/user/omar", "#/search?q=%23%D9%82%D9%87%D9%88%D8%A9", "https://example.org/a?b=1"]
+        words(page).locator("a").first.click()
+        expect(page.locator(".bio")).to_have_text("<i>bio</i>")
+        expect(page.locator("#view img, #view i")).to_have_count(0)
+
+
+def test_a_user_edits_and_undoes(browser, gateway, address):
+    with browser.page(address) as page:
+        act_as(page, "editor")
+        write(page, "a tpyo")
+        page.get_by_role("button", name="Edit").click()
+        page.fill(".editor textarea", "a typo")
+        page.get_by_role("button", name="Save").click()
+        expect(words(page)).to_have_text("a typo")
+        expect(page.locator("#view .by")).to_contain_text("edited")
+        for shares in (1, 0):
+            page.get_by_role("button", name="Share").click()
+            until(lambda n=shares: gateway.get("/v1/users/editor/posts")["posts"][0]["shares"] == n, 10, "it is counted")
+        page.click("#mine")
+        page.click("summary")
+        page.get_by_label("Name", exact=True).fill("Edith")
+        page.get_by_role("button", name="Save").click()
+        expect(page.locator(".profile h2")).to_have_text("Edith")
+        expect(page.locator("#view .by a").first).to_have_text("Edith")
+
+
+@pytest.mark.parametrize("verb", ["Mute", "Block"])
+def test_muting_and_blocking_can_be_undone(browser, gateway, address, verb):
+    for event in [post(f"loud{verb}", "noise"), {"type": "follow", "user_id": f"calm{verb}", "target_id": f"loud{verb}"}]:
+        gateway.get(f"/v1/search?after={gateway.post(event)['at']}")
+    with browser.page(address) as page:
+        page.evaluate("window.confirm = () => true")
+        act_as(page, f"calm{verb}")
+        expect(words(page)).to_have_text("noise")
+        page.get_by_role("button", name=f"{verb} the author").click()
+        expect(page.locator("#view .empty")).to_be_visible()
+        page.click("nav a[href='#/people']")
+        page.get_by_role("button", name=f"Un{verb.lower()} loud{verb}").click()
+        expect(page.get_by_role("button", name=f"loud{verb}").filter(has_text=verb)).to_have_count(0)
+        page.click("nav a[href='#/']")
+        expect(words(page)).to_have_text("noise")
+
+
+def test_every_list_has_pages_and_stays_up_to_date(browser, gateway, address):
+    posts = gateway.post(*[post(771, f"number {number}") for number in range(60)])
+    first = posts[0]["post_id"]
+    reactions = [{"type": "like", "user_id": 774, "post_id": one["post_id"]} for one in posts]
+    reactions += [{"type": "comment", "user_id": 774, "post_id": first, "text": f"{number}"} for number in range(60)]
+    reactions += [{"type": "follow", "user_id": 7740 + 3 * number, "target_id": 771} for number in range(60)]
+    gateway.get(f"/v1/users/771/notifications?after={gateway.post(*reactions)[-1]['at']}")
+    with browser.page(address) as page:
+        act_as(page, 771)
+        expect(page.locator("#unread")).to_have_text("9+")
+        for place, items, total in [("inbox", "li", 62), (f"post/{first}", ".comments article", 60), ("user/771/followers", "li", 60), ("", "article", 60)]:
+            page.goto(f"{address}#/{place}")
+            expect(page.locator(f"#view {items}")).to_have_count(50)
+            page.locator("#view button.wide:visible").click()
+            expect(page.locator(f"#view {items}")).to_have_count(total)
+            expect(page.locator("#view button.wide:visible")).to_have_count(0)
+        expect(page.locator("#unread")).to_be_hidden()
+        gateway.post({"type": "delete", "user_id": 771, "post_id": posts[2]["post_id"]})
+        expect(words(page)).to_have_count(59)
+        # Others' new posts wait, so that the list does not move under the reader.
+        gateway.post({"type": "follow", "user_id": 771, "target_id": 774}, post(774, "news for @771"))
+        expect(page.locator("#unread")).to_have_text("1")
+        page.get_by_role("button", name="Show 1 new post").click()
+        expect(words(page).first).to_have_text("news for @771")
+        expect(words(page)).to_have_count(60)
+
+
+@pytest.mark.parametrize("size", ["narrow", "wide", "wall"])
+@pytest.mark.parametrize("theme", ["light", "dark"])
+def test_it_fits_every_screen(browser, gateway, address, size, theme):
+    made = gateway.post(post(761, "A long word: " + "Donaudampfschifffahrt" * 12 + " #rain"))
+    gateway.get(f"/v1/users/761/timeline?after={made['at']}")
+    with browser.page(address, theme=theme, size=size) as page:
+        act_as(page, 761)
+        expect(words(page).first).to_contain_text("A long word")
+        assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+        screenshot(page, f"platform-{size}-{theme}")
+
+
+def test_an_outage_causes_few_requests(browser, gateway, address):
+    with browser.page(address, problems_allowed=True) as page:
+        expect(page.locator("#trouble")).to_be_hidden()
+        asked = []
+        page.route("**/v1/users/*/timeline*", lambda route: (asked.append(route), route.abort()))
+        for _ in range(20):
+            page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+            page.wait_for_timeout(50)
+        before = len(asked)
+        page.wait_for_timeout(5000)
+        assert before >= 5 and len(asked) - before <= 6, (before, len(asked))
+
+
+def test_icons_have_names(browser, gateway, address):
+    with browser.page(address, size="narrow") as page:
+        for name in ("Home", "Search", "Trends", "Inbox", "People"):
+            expect(page.get_by_role("navigation").get_by_role("link", name=name, exact=True)).to_be_visible()
+
+
+def test_it_works_by_keyboard(browser, gateway, address):
+    with browser.page(address) as page:
+        expect(page.locator("#trouble")).to_be_hidden()
+        page.keyboard.press("Tab")
+        expect(page.locator(".skip")).to_be_focused()
+        page.keyboard.press("Enter")
+        page.keyboard.press("Tab")
+        expect(page.locator("#text")).to_be_focused()
+        for control in page.locator("button:visible, input:visible, textarea:visible").all():
+            named = control.evaluate("one => one.ariaLabel || one.textContent.trim() || one.labels?.[0]?.textContent")
+            assert named, control.evaluate("one => one.outerHTML")

@@ -1,0 +1,133 @@
+"""`Benchmarks/compare` prints the manual's table and cleans up, and its generator notices wrong events and stalls."""
+
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+
+import pytest
+
+from support.paths import RELEASE, ROOT
+from support.waiting import until
+
+sys.path.append(str(ROOT / "Benchmarks"))
+
+from comparison.failure import Failure  # noqa: E402
+from comparison.generator import Generator  # noqa: E402
+
+pytestmark = pytest.mark.embedded_only
+
+
+@pytest.fixture
+def compare(port, tmp_path):
+    """Starts the command, without Apache Kafka. After the test, nothing of it may be left."""
+    temporary = tmp_path / "temporary"
+    temporary.mkdir()
+
+    def start(*words):
+        return subprocess.Popen(
+            [ROOT / "Benchmarks" / "compare", "--port", str(port), *words],
+            env={**os.environ, "TMPDIR": str(temporary), "KAFKA_HOME": ""},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            text=True,
+        )
+
+    yield start
+    assert list(temporary.iterdir()) == []
+    for number in range(port, port + 6):
+        socket.create_server(("127.0.0.1", number)).close()
+
+
+def output(process, code=0):
+    printed, errors = process.communicate(timeout=120)
+    assert process.returncode == code, errors
+    return errors if code else printed
+
+
+def labels(table):
+    return [line.split(" | ")[0] for line in table.splitlines()[2:]]
+
+
+def test_the_table_has_the_rows_of_the_manual(compare):
+    page = (ROOT / "docs" / "reference" / "benchmarks.md").read_text()
+    first_table = re.search(r"(^\|.*\n)+", page, re.MULTILINE)[0]
+    assert labels(output(compare("--engines", "streamsocial", "--seconds", "0.2"))) == labels(first_table)
+
+
+def test_two_builds_take_turns(compare):
+    builds = [str(RELEASE), str(RELEASE) + "/"]
+    words = ["--rows", "small", "--seconds", "0.1", "--rounds", "2", "--output", "json"]
+    engines = json.loads(output(compare("--binaries", builds[0], "--binaries", builds[1], *words)))["engines"]
+    assert [engine["name"] for engine in engines] == builds
+    for engine in engines:
+        least, most = sorted(figures["small_cpu_microseconds"] for figures in engine["rounds"])
+        assert 0 < least <= engine["medians"]["small_cpu_microseconds"] <= most
+
+
+def test_a_signal_ends_the_brokers_too(compare):
+    process = compare("--engines", "streamsocial", "--rows", "eager", "--seconds", "600")
+    assert any("measuring eager" in line for line in process.stderr)
+    process.terminate()
+    assert "interrupted" in output(process, 130)
+
+
+@pytest.mark.parametrize(
+    ("words", "code", "message"),
+    [
+        ([], 1, "set KAFKA_HOME"),
+        (["--binaries", "nowhere"], 1, "nowhere has no program streamsocial-broker"),
+        (["--rows", "idle,fast"], 2, "'fast' is not one of start, idle"),
+        (["--seconds", "0"], 2, "0 is not from 0.1 to 600"),
+    ],
+)
+def test_mistakes_are_explained(compare, words, code, message):
+    assert message in output(compare(*words), code)
+
+
+def test_a_port_in_use_is_named(compare, port):
+    with socket.create_server(("127.0.0.1", port)):
+        assert f"cannot use port {port}" in output(compare("--engines", "streamsocial"), 1)
+
+
+def test_the_last_words_of_a_broker_are_shown(compare, tmp_path):
+    program = tmp_path / "streamsocial-broker"
+    program.write_text("#!/bin/sh\necho no room\nexit 7\n")
+    program.chmod(0o755)
+    assert "ended with status 7. Its last lines:\nno room" in output(compare("--binaries", tmp_path), 1)
+
+
+@pytest.fixture(scope="module")
+def generator(scratch):
+    return Generator(scratch)
+
+
+def test_missing_surplus_and_repeated_events_are_noticed(generator, cluster, topic):
+    def complaint(events, size):
+        with pytest.raises(Failure) as failure:
+            generator.run("read", cluster.bootstrap, topic, events, size)
+        assert failure.value.exit_code == 11
+        return str(failure.value)
+
+    generator.run("write", cluster.bootstrap, topic, 30, 100, 0)
+    assert generator.run("read", cluster.bootstrap, topic, 30, 100) == {"events": 30}
+    assert "only 30 of 31 events" in complaint(31, 100)
+    assert "not written there" in complaint(29, 100)
+    assert "not written there" in complaint(30, 99)
+    generator.run("write", cluster.bootstrap, topic, 1, 100, 0)
+    assert f"offset 10 of {topic}-0" in complaint(31, 100)
+
+
+def test_a_stall_counts_for_the_events_that_were_not_sent_in_time(generator, cluster, topic):
+    """The generator stands still for longer than its schedule of 2 s. So most events are late by a second or more."""
+    words = [generator.program, "write", cluster.bootstrap, topic, "2000", "100", "1000"]
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as process:
+        until(lambda: cluster.log_size(1, topic) > 1000, what="the schedule has begun")
+        process.send_signal(signal.SIGSTOP)
+        with pytest.raises(subprocess.TimeoutExpired):
+            process.wait(2.5)
+        process.send_signal(signal.SIGCONT)
+        assert json.load(process.stdout)["p50_ms"] >= 1000

@@ -1,0 +1,81 @@
+"""The launcher and `scripts/test`, in a copy of the tree. A stand-in for `swift` notes its calls, because real builds
+take minutes."""
+
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from support.paths import ROOT
+
+NOTE = '#!/bin/sh\necho "${TESTS:+TESTS=$TESTS }${0##*/} $*" >>"$TREE/calls"\n'
+SWIFT = NOTE + """
+printf '[1/9] Write sources\\n[2/9] Compiling Wire A.swift\\n[3/9] Compiling Wire B.swift\\n'
+[ ! -e "$TREE/Sources/Broken.swift" ] || { printf 'Broken.swift:1:1: error: expected a type'; exit 1; }
+echo '[9/9] Linking streamsocial'
+mkdir -p .build/release
+for name in streamsocial streamsocial-broker streamsocial-platform; do ln -sf /bin/echo ".build/release/$name"; done
+"""
+
+
+@pytest.fixture
+def tree(tmp_path):
+    for folder in ["scripts", "bin", "Integration", "Sources", "Tests/Protocol/WireTests"]:
+        (tmp_path / folder).mkdir(parents=True)
+    for name in ["streamsocial", "Package.swift", "scripts/build", "scripts/test", "scripts/long-tests.txt"]:
+        shutil.copy(ROOT / name, tmp_path / name)
+    for name, text in [("bin/swift", SWIFT), ("Integration/run", NOTE), ("scripts/setup", "#!/bin/sh\n")]:
+        (tmp_path / name).write_text(text)
+        (tmp_path / name).chmod(0o755)
+    return tmp_path
+
+
+def run(tree, script, *arguments):
+    """Returns the ended process and the calls that it made."""
+    (tree / "calls").write_text("")
+    environment = {"TREE": str(tree), "PATH": f"{tree}/bin:/usr/bin:/bin"}
+    ended = subprocess.run([tree / script, *arguments], env=environment, capture_output=True, text=True)
+    return ended, (tree / "calls").read_text().splitlines()
+
+
+def test_the_launcher_builds_once_and_shows_each_module_on_standard_error(tree):
+    ended, calls = run(tree, "streamsocial", "hello")
+    assert calls == ["swift build -c release"] and ended.stdout == "hello\n"
+    steps = [re.sub(r"^ *\d+:\d\d ", "", line) for line in ended.stderr.splitlines()[1:]]
+    assert steps == ["[2/9] Compiling Wire", "[9/9] Linking streamsocial"]
+    ended, calls = run(tree, "streamsocial", "again")
+    assert (ended.stdout, ended.stderr, calls) == ("again\n", "", [])
+
+
+def test_a_failed_build_shows_its_error_and_is_tried_again(tree):
+    (tree / "Sources" / "Broken.swift").touch()
+    for _ in range(2):
+        ended, calls = run(tree, "streamsocial", "hello")
+        assert ended.returncode == 1 and calls and not ended.stdout
+        assert "error: expected a type" in ended.stderr
+
+
+def test_named_targets_use_a_debug_build(tree):
+    _, calls = run(tree, "scripts/test", "WireTests", "--filter", "tags")
+    assert calls == [
+        "TESTS=WireTests swift build -c debug --product StreamSocialPackageTests",
+        "TESTS=WireTests swift test -c debug --skip-build --filter tags",
+    ]
+    ended, calls = run(tree, "scripts/test", "WyreTests")
+    assert ended.returncode == 2 and "These exist: WireTests" in ended.stderr and not calls
+
+
+def test_the_long_run_has_exactly_what_the_quick_run_leaves_out(tree):
+    quick, long = (" ".join(run(tree, "scripts/test", *arguments)[1]) for arguments in [(), ("--long",)])
+    assert "-m not long" in quick and "-m long" in long
+    (names,) = re.findall(r"--filter (\S+)", long)
+    assert [skipped.endswith(names) for skipped in re.findall(r"--skip (\S+)", quick)] == [True] * 3
+    tests = "".join(file.read_text() for file in (ROOT / "Tests").rglob("*.swift"))
+    assert [name for name in names.split("|") if not re.search(rf"(func|struct) {name}\b", tests)] == []
+
+
+def test_only_the_long_run_builds_a_target_whose_tests_are_all_long(tree):
+    (tree / "Tests/Verification/HostileBytesTests").mkdir(parents=True)
+    assert run(tree, "scripts/test")[1][0] == "TESTS=WireTests swift build -c release --build-tests"
+    assert run(tree, "scripts/test", "--long")[1][0] == "swift build -c release --build-tests"

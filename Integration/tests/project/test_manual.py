@@ -1,0 +1,67 @@
+"""The manual: its links lead somewhere, and the pages that other files name exist."""
+
+import os
+import pathlib
+import re
+
+from support.paths import ROOT
+
+
+def project_files():
+    for folder, folders, names in os.walk(ROOT):
+        folders[:] = [name for name in folders if name in (".ci", ".github") or not name.startswith((".", "__"))]
+        yield from (pathlib.Path(folder, name) for name in names)
+
+
+PAGES = [file for file in project_files() if file.suffix == ".md"]
+
+
+def prose(page):
+    return re.sub(r"^ *```.*?^ *```$", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
+
+
+def anchors(page):
+    """As GitHub makes them from the headings."""
+    headings = re.findall(r"^#+ (.*)$", prose(page), re.MULTILINE)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def links(page):
+    targets = re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", prose(page)))
+    return [target for target in targets if "://" not in target]
+
+
+def leads_somewhere(link, start):
+    path, _, anchor = link.partition("#")
+    target = start.parent / path if path else start
+    return target.exists() and (not anchor or anchor in anchors(target))
+
+
+def broken_links(page):
+    return [link for link in links(page) if not leads_somewhere(link, page)]
+
+
+def test_every_link_and_anchor_exists():
+    assert [f"{page.relative_to(ROOT)}: {link}" for page in PAGES for link in broken_links(page)] == []
+
+
+def test_broken_links_are_noticed(tmp_path):
+    page = tmp_path / "page.md"
+    page.write_text("# It's here\n[a](#its-here) [`b`](page.md#gone) [c](gone.md) [d](#comment)\n```\n# comment\n```\n")
+    assert broken_links(page) == ["page.md#gone", "gone.md", "#comment"]
+
+
+def test_every_page_that_code_messages_and_scripts_name_exists():
+    """The packages install the pages in `doc/streamsocial`."""
+    named = [
+        (file.relative_to(ROOT), name)
+        for file in project_files()
+        for name in re.findall(rb"\b(?:docs|doc/streamsocial)/([\w/-]+\.md(?:#[\w-]+)?)", file.read_bytes())
+    ]
+    assert named
+    assert [(file, name) for file, name in named if not leads_somewhere(name.decode(), ROOT / "docs" / "any")] == []
+
+
+def test_the_readme_lists_every_page():
+    listed = {ROOT / link.partition("#")[0] for link in links(ROOT / "README.md")}
+    assert [page for page in PAGES if ROOT / "docs" in page.parents and page not in listed] == []

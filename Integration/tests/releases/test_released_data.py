@@ -1,0 +1,126 @@
+"""The topics, events and results that a release stored mean the same to this build."""
+
+import json
+import shutil
+import subprocess
+import tarfile
+
+import confluent_kafka
+import pytest
+from confluent_kafka.admin import AdminClient
+
+from releases import stored
+from releases.build import Build, ask, wait_for
+
+from support.paths import RELEASE, ROOT
+
+ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/data.tar.xz"))
+
+pytestmark = pytest.mark.embedded_only
+
+
+@pytest.fixture(params=ARCHIVES, ids=lambda path: path.parent.name)
+def recorded(request, tmp_path, port):
+    """This build with a fresh copy of a recorded directory, and what the release read from it."""
+    with tarfile.open(request.param) as files:
+        files.extractall(tmp_path, filter="data")
+    build = Build(RELEASE, tmp_path / "cluster", port)
+    return build, corrected(json.loads((tmp_path / "expected.json").read_text()))
+
+
+def corrected(expected):
+    """User 2 has muted user 3, whom a89a16c3 still counted in the notifications."""
+    for notification in expected["answers"]["/v1/users/2/notifications"]["notifications"]:
+        notification["people"] = len([1, 4, 5, 6])
+    return expected
+
+
+def contains(present, old):
+    """Whether the present JSON has the same values. Objects may have gained fields."""
+    if isinstance(old, dict):
+        return isinstance(present, dict) and all(key in present and contains(present[key], old[key]) for key in old)
+    if isinstance(old, list):
+        return isinstance(present, list) and len(present) == len(old) and all(map(contains, present, old))
+    return present == old
+
+
+def wrong_answers(build, expected):
+    answers = {target: stored.answer(build.gateway_port, target) for target in expected["answers"]}
+    return {target: found for target, found in answers.items() if not contains(found, expected["answers"][target])}
+
+
+def test_result_files_answer_without_a_cluster(recorded):
+    """No consumer runs, so nothing can be rebuilt from the log."""
+    build, expected = recorded
+    words = ["gateway", "--data-dir", build.directory, "--port", build.gateway_port, "-b", f"127.0.0.1:{build.port}"]
+    gateway = subprocess.Popen([build.programs / "streamsocial-platform", *map(str, words)], stdin=subprocess.DEVNULL)
+    try:
+        wait_for(lambda: ask(build.gateway_port, "GET", "/v1/openapi.json"), "the gateway listens")
+        assert wrong_answers(build, expected) == {}
+    finally:
+        gateway.kill()
+        gateway.wait()
+
+
+def test_brokers_and_consumers_continue(recorded):
+    build, expected = recorded
+    with build.cluster("--dashboard-port", 0):
+        for command, old in expected["commands"].items():
+            # The platform may have added records of its own.
+            limit = f" -n {old['records']}" if command.startswith("consume") and old["records"] else ""
+            assert contains(stored.output(build, command + limit), old), command
+        assert wrong_answers(build, expected) == {}
+        sent = ask(build.gateway_port, "POST", "/v1/events", {"type": "post", "user_id": 1, "text": "Sun at last"}).json
+        newest = [sent["post_id"], expected["answers"]["/v1/users/1/timeline"]["posts"][0]["post_id"]]
+
+        def timeline():
+            return [post["post_id"] for post in stored.answer(build.gateway_port, "/v1/users/1/timeline")["posts"]]
+
+        wait_for(lambda: timeline()[:2] == newest, "the new post follows the old ones")
+        wait_for(
+            lambda: all(row["equals_log"] for row in json.loads(build.run("verify", "-o", "json"))), "all is rebuilt"
+        )
+        build.run("verify")
+
+
+def test_results_are_migrated_if_the_log_has_lost_its_beginning(recorded):
+    build, expected = recorded
+    with build.cluster("--dashboard-port", 0, platform=False):
+        admin = AdminClient({"bootstrap.servers": f"127.0.0.1:{build.port}"})
+        ends = [
+            confluent_kafka.TopicPartition("user-actions", number, confluent_kafka.OFFSET_END) for number in range(3)
+        ]
+        assert all(answer.result(30).low_watermark > 0 for answer in admin.delete_records(ends).values())
+    with build.cluster("--dashboard-port", 0):
+
+        def after(event, target):
+            at = ask(build.gateway_port, "POST", "/v1/events", event).json["at"]
+            wait_for(
+                lambda: ask(build.gateway_port, "GET", f"{target}&after={at}").json["behind_ms"] == 0, "it is read"
+            )
+            return stored.answer(build.gateway_port, target)
+
+        for user in (1, 2, 3):
+            after({"type": "unblock", "user_id": user, "target_id": 9}, "/v1/search?q=")
+        assert wrong_answers(build, expected) == {}
+        assert [post["text"] for post in stored.answer(build.gateway_port, "/v1/search?q=umbrella")["posts"]] == [
+            "Take an umbrella"
+        ]
+        (old,) = expected["answers"]["/v1/search?q=from:2"]["posts"]
+        edit = {"type": "edit", "user_id": 2, "post_id": old["post_id"], "text": "里斯本下雨"}
+        assert [post["likes"] for post in after(edit, "/v1/search?q=%E9%9B%A8")["posts"]] == [old["likes"]]
+        assert after({"type": "follow", "user_id": "ada", "target_id": 1}, "/v1/users/1/followers?limit=1")[
+            "followers"
+        ] == ["ada"]
+        assert (
+            ask(build.gateway_port, "POST", "/v1/events", {"type": "post", "user_id": 7, "text": "deleted"}).status
+            == 403
+        )
+
+
+def test_events_give_the_same_results_again(recorded):
+    build, expected = recorded
+    shutil.rmtree(build.directory / "platform")
+    with build.cluster("--dashboard-port", 0):
+        wait_for(lambda: not wrong_answers(build, expected), "the rebuilt results are the recorded ones")
+        build.run("verify")

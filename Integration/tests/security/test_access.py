@@ -1,0 +1,265 @@
+"""Access control entries: which requests are allowed, and what unauthorized users learn.
+
+The expected answers were recorded from Apache Kafka 4.3.1. To record them again, or from a newer version:
+  RECORD=1 KAFKA_HOME=… Integration/run --engine kafka test_access.py
+"""
+
+import json
+import os
+import time
+
+import confluent_kafka
+import pytest
+
+from support import access_matrix as matrix
+from support.cluster import Cluster
+from support.frames import INVALID_REQUEST, Closed, Connection
+from support.messages import ask
+from support.paths import ROOT
+from support.transactions import ManualProducer
+from support.waiting import until
+
+RECORDED = ROOT / "Integration" / "recorded" / "access.json"
+CLUSTER_AUTHORIZATION_FAILED, THROTTLING_QUOTA_EXCEEDED = 31, 89
+TRANSACTIONAL_ID_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_NOT_FOUND = 53, 105
+AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+
+class Stranger(Connection):
+    """A connection from another address than the tests'."""
+
+    def __init__(self, address, limit=15.0):
+        super().__init__(*address, limit=limit, source=(matrix.STRANGER, 0))
+
+
+def brokers(engine):
+    """Apache Kafka's cluster has only one broker, because its authorizer rejects votes until there is a quorum."""
+    return (1,) if engine == "kafka" else (1, 2, 3)
+
+
+@pytest.fixture(scope="module")
+def guarded(engine, scratch):
+    """A cluster with an authorizer. Only the tests' own address has rights."""
+    with Cluster(
+        scratch / "guarded",
+        engine=engine,
+        properties=[AUTHORIZER, "allow.everyone.if.no.acl.found=true", "offsets.topic.num.partitions=1",
+                    "quota.window.num=2", "transaction.state.log.num.partitions=1"],
+        brokers=len(brokers(engine)),
+    ) as cluster:
+        yield cluster
+
+
+def lead_transactions(guarded, connection, broker):
+    """Makes the broker the coordinator of all transactional ids."""
+    topic = {"name": "__transaction_state", "num_partitions": -1, "replication_factor": -1, "configs": [],
+             "assignments": [{"partition_index": 0, "broker_ids": [broker]}]}
+    made = ask(connection, "CreateTopics", 7, {"topics": [topic], "timeout_ms": 15000, "validate_only": False})
+    assert made["topics"][0]["error_code"] == 0, made
+    assert ManualProducer(guarded, "first", matrix.SEEN).init() == 0
+
+
+@pytest.fixture(scope="module")
+def prepared(guarded):
+    """Creates the topic and the group of the matrix. Returns the broker that serves both, and the topic's id."""
+    with guarded.connect(1) as connection:
+        group = {"group_id": matrix.READERS, "generation_id_or_member_epoch": -1, "member_id": "", "topics": []}
+        until(lambda: connection.find_coordinator(matrix.READERS)[0] == 0, 30, "the group has a coordinator")
+        broker = connection.find_coordinator(matrix.READERS)[1]
+        lead_transactions(guarded, connection, broker)
+        topic = {"name": matrix.SEEN, "num_partitions": -1, "replication_factor": -1, "configs": [],
+                 "assignments": [{"partition_index": 0, "broker_ids": [broker]}]}
+        made = ask(connection, "CreateTopics", 7, {"topics": [topic], "timeout_ms": 15000, "validate_only": False})
+        assert made["topics"][0]["error_code"] == 0, made
+        matrix.let_operator_in(connection)
+    until(lambda: guarded.partitions(matrix.SEEN), 15, "the topic is there")
+    with guarded.connect(broker) as connection:
+        group["topics"] = [{"name": matrix.SEEN, "partitions": [
+            {"partition_index": 0, "committed_offset": 0, "committed_metadata": ""}]}]
+        until(
+            lambda: ask(connection, "OffsetCommit", 8, group)["topics"][0]["partitions"][0]["error_code"] == 0, 30,
+            "the group has an offset")
+        producer = {"transactional_id": None, "transaction_timeout_ms": 1, "producer_id": -1, "producer_epoch": -1}
+        until(lambda: ask(connection, "InitProducerId", 4, producer)["error_code"] == 0, 30, "there are producer ids")
+    return broker, made["topics"][0]["topic_id"]
+
+
+def answers(guarded, broker, topic_id):
+    """The answers in each case, by API and the stranger's rights."""
+    found = {}
+    connections = [guarded.connect(number) for number in (broker, *({*brokers(guarded.engine)} - {broker}))]
+    for name, version, body, tries in matrix.cases(topic_id):
+        for rights in [[], *tries]:
+            matrix.grant(connections, rights)
+            with Stranger(guarded.address(broker)) as stranger:
+                answer = matrix.essence(ask(stranger, name, version, body))
+            key = f"{name} v{version} with {matrix.label(rights)}"
+            number = sum(other.startswith(key) for other in found)
+            found[f"{key} ({number + 1})" if number else key] = answer
+    for connection in connections:
+        connection.close()
+    return found
+
+
+def test_every_api_asks_for_the_rights_that_kafka_asks_for(guarded, prepared):
+    found = answers(guarded, *prepared)
+    if os.environ.get("RECORD"):
+        RECORDED.write_text(json.dumps(found, indent=1) + "\n")
+    expected = json.loads(RECORDED.read_text())
+    unrecorded = sorted(found.keys() ^ expected.keys())
+    assert not unrecorded, f"{__doc__}\nNot recorded, or no longer in the matrix: {unrecorded}"
+    different = {key: (found[key], expected[key]) for key in expected if found[key] != expected[key]}
+    assert not different, "\n".join(
+        f"{key}\n  here:  {json.dumps(here)}\n  Kafka: {json.dumps(there)}" for key, (here, there) in different.items())
+
+
+def test_a_page_of_topics_names_no_hidden_one(guarded, prepared):
+    """Hidden topics neither fill a page nor appear as the start of the next one."""
+    hidden = {"name": "unseen", "num_partitions": 1, "replication_factor": 1, "configs": [], "assignments": []}
+    with guarded.connect(1) as connection:
+        made = ask(connection, "CreateTopics", 7, {"topics": [hidden], "timeout_ms": 15000, "validate_only": False})
+        assert made["topics"][0]["error_code"] == 0, made
+        # The topic is older than the right. So a broker that knows the right also knows the topic.
+        matrix.grant([connection], [matrix.seen(matrix.DESCRIBE)])
+    with Stranger(guarded.address(1)) as stranger:
+        page = ask(stranger, "DescribeTopicPartitions", 0, {
+            "topics": [], "response_partition_limit": 1, "cursor": None})
+    assert [topic["name"] for topic in page["topics"]] == [matrix.SEEN]
+    assert page["next_cursor"] is None
+
+
+def test_transactional_ids_that_nobody_has_used_are_unknown(guarded, prepared):
+    """Only clients that may describe an id learn that it is unknown."""
+    broker, _ = prepared
+
+    def errors(connection, *names):
+        answer = ask(connection, "DescribeTransactions", 0, {"transactional_ids": list(names)})
+        return {state["transactional_id"]: state["error_code"] for state in answer["transaction_states"]}
+
+    with guarded.connect(broker) as connection:
+        until(lambda: errors(connection, "payments") == {"payments": TRANSACTIONAL_ID_NOT_FOUND}, 30, "an answer")
+        assert errors(connection, "") == {"": INVALID_REQUEST}
+        matrix.grant([connection], [(matrix.TRANSACTION, "payments", matrix.DESCRIBE)])
+    with Stranger(guarded.address(broker)) as stranger:
+        assert errors(stranger, "payments", "refunds") == {
+            "payments": TRANSACTIONAL_ID_NOT_FOUND, "refunds": TRANSACTIONAL_ID_AUTHORIZATION_FAILED}
+
+
+def test_clients_learn_what_they_may_do(guarded, prepared):
+    """KIP-430. Rights that follow from others are listed, too. Who may not describe the cluster gets an empty list."""
+    broker, _ = prepared
+
+    def operations(connection, wanted=True):
+        """The operations on the topic, the group and the cluster. Two APIs must agree on topic and cluster."""
+        cluster = {"include_cluster_authorized_operations": wanted}
+        metadata = ask(connection, "Metadata", 10, cluster | {
+            "topics": [{"topic_id": matrix.NO_ID, "name": matrix.SEEN}], "allow_auto_topic_creation": False,
+            "include_topic_authorized_operations": wanted})
+        group = ask(connection, "DescribeGroups", 5, {
+            "groups": [matrix.READERS], "include_authorized_operations": wanted})["groups"][0]
+        assert group["error_code"] == 0, group
+        described = ask(connection, "DescribeCluster", 1, cluster | {"endpoint_type": 1})
+        assert described["authorized_operations"] == metadata["authorized_operations"]
+        topic = metadata["topics"][0]["authorized_operations"]
+        if wanted:
+            page = ask(connection, "DescribeTopicPartitions", 0, {
+                "topics": [{"name": matrix.SEEN}], "response_partition_limit": 10, "cursor": None})
+            assert page["topics"][0]["topic_authorized_operations"] == sum(1 << operation for operation in topic)
+        return topic, group["authorized_operations"], metadata["authorized_operations"]
+
+    settings = {matrix.DESCRIBE_CONFIGS, matrix.ALTER_CONFIGS}
+    reader = {matrix.READ, matrix.DELETE, matrix.DESCRIBE} | settings
+    manager = {matrix.CREATE, matrix.ALTER, matrix.DESCRIBE} | settings
+    everything = (
+        reader | manager | {matrix.WRITE}, reader, manager | {matrix.CLUSTER_ACTION, matrix.IDEMPOTENT_WRITE})
+    rights = [matrix.seen(matrix.READ), matrix.readers(matrix.DELETE)]
+    topic, group = {matrix.READ, matrix.DESCRIBE}, {matrix.DELETE, matrix.DESCRIBE}
+    with guarded.connect(broker) as connection, Stranger(guarded.address(broker)) as stranger:
+        assert operations(connection) == everything
+        assert operations(connection, wanted=False) == (None, None, None)
+        matrix.grant([connection], rights)
+        assert operations(stranger) == (topic, group, set())
+        matrix.grant([connection], [*rights, matrix.cluster(matrix.ALTER_CONFIGS)])
+        assert operations(stranger) == (topic, group, set())
+        matrix.grant([connection], [*rights, matrix.cluster(matrix.ALTER)])
+        assert operations(stranger) == (topic, group, {matrix.ALTER, matrix.DESCRIBE})
+
+
+def test_who_writes_more_than_their_quota_waits(guarded, prepared):
+    """200 kB at 50 kB per second. The data of the first two seconds may come at once. Other clients do not wait."""
+    entity = [{"entity_type": "client-id", "entity_name": "greedy"}]
+    quota = {"entity": entity, "ops": [{"key": "producer_byte_rate", "value": 50000.0, "remove": False}]}
+    with guarded.connect(1) as connection:
+        answer = ask(connection, "AlterClientQuotas", 1, {"entries": [quota], "validate_only": False})
+        assert answer["entries"][0]["error_code"] == 0, answer
+
+    def seconds(client):
+        producer = confluent_kafka.Producer(
+            {"bootstrap.servers": guarded.bootstrap, "client.id": client, "linger.ms": 0, "acks": 1})
+        started = time.monotonic()
+        for _ in range(20):
+            producer.produce(matrix.SEEN, bytes(10_000))
+            assert producer.flush(30) == 0
+        return time.monotonic() - started
+
+    modest = seconds("modest")
+    assert seconds("greedy") > modest + 1.5, f"others took {modest:.1f} s"
+
+
+def test_an_address_makes_so_many_connections_a_second(guarded, prepared):
+    """Further connections are closed without an answer. Other addresses are not affected."""
+    entity = [{"entity_type": "ip", "entity_name": "127.0.0.3"}]
+    quota = {"entity": entity, "ops": [{"key": "connection_creation_rate", "value": 2.0, "remove": False}]}
+    with guarded.connect(1) as connection:
+        answer = ask(connection, "AlterClientQuotas", 1, {"entries": [quota], "validate_only": False})
+        assert answer["entries"][0]["error_code"] == 0, answer
+    nothing = {"topics": [], "allow_auto_topic_creation": False, "include_cluster_authorized_operations": False,
+               "include_topic_authorized_operations": False}
+
+    def is_served(address):
+        with Connection(*guarded.address(1), source=(address, 0)) as connection:
+            try:
+                return bool(ask(connection, "Metadata", 12, nothing)["brokers"])
+            except (Closed, ConnectionError):
+                return False
+
+    until(lambda: not all(is_served("127.0.0.3") for _ in range(10)), 30, "the address makes too many connections")
+    assert all(is_served("127.0.0.4") for _ in range(10))
+
+
+def test_who_creates_many_partitions_waits(guarded, prepared):
+    """12 partitions at one per second, of which 11 may come at once. Then new clients get an error, and old ones must
+    wait."""
+    entity = [{"entity_type": "client-id", "entity_name": "by-hand"}]
+
+    def limit(remove):
+        quota = {"entity": entity, "ops": [{"key": "controller_mutation_rate", "value": 1.0, "remove": remove}]}
+        answer = ask(connection, "AlterClientQuotas", 1, {"entries": [quota], "validate_only": False})
+        assert answer["entries"][0]["error_code"] == 0, answer
+
+    def create(version, partitions):
+        """The error, and whether the client must wait. Requests with `validate_only` count, too."""
+        topic = {"name": "many", "num_partitions": partitions, "replication_factor": 1, "configs": [], "assignments": []}
+        answer = ask(connection, "CreateTopics", version, {
+            "topics": [topic], "timeout_ms": 15000, "validate_only": True})
+        return answer["topics"][0]["error_code"], answer["throttle_time_ms"] > 0
+
+    with guarded.connect(1) as connection:
+        limit(remove=False)
+        until(lambda: create(7, 12) == (THROTTLING_QUOTA_EXCEEDED, True), 30, "the client is refused")
+        assert create(5, 2) == (0, True)
+        limit(remove=True)
+        until(lambda: create(7, 12) == (0, False), 30, "the quota is removed")
+
+
+def test_only_operators_can_describe_the_controllers(guarded, prepared):
+    with guarded.connect(1) as connection:
+        matrix.grant([connection], [])
+
+    def error(source):
+        with Connection("127.0.0.1", guarded.ports.controller(1), source=(source, 0)) as connection:
+            return ask(connection, "DescribeCluster", 1, {
+                "include_cluster_authorized_operations": False, "endpoint_type": 2})["error_code"]
+
+    assert error(matrix.OPERATOR) == 0
+    assert error(matrix.STRANGER) == CLUSTER_AUTHORIZATION_FAILED
