@@ -82,7 +82,7 @@ let formats: [Target] = part(
     library("Wire", ["Primitives", "WireFormat"]),
     library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
     library("Settings", ["Primitives"]),
-    library("Patterns", []),
+    library("Patterns", ["CRE2"]),
     library("Security", ["Primitives", "Signatures", "Wire"], settings: testable),
   ])
 
@@ -226,6 +226,8 @@ let host: [Target] = part(
     library("ICU", ["CUnicode"]),
     .target(name: "CUnicode", dependencies: ["CICU"]),
     library("ProcessResources", ["BrokerMetrics", "Primitives"]),
+    // Not through pkg-config: SwiftPM refuses the compiler flags that RE2 lists there.
+    .target(name: "CRE2", linkerSettings: [.linkedLibrary("re2")]),
     .target(name: "CCRC32C"),
     .target(name: "CLinuxFiles"),
   ])
@@ -457,5 +459,6 @@ let package = Package(
   products: (onlyPrograms ? [] : sharedLibraries).map { Product.library(name: $0, targets: [$0]) }
     + (isFetched ? [] : shippedPrograms).map { Product.executable(name: $0, targets: [$0]) },
   traits: [plantedFlaws],
-  targets: wantedTargets.map { needed($0, of: allTargets) } ?? allTargets
+  targets: wantedTargets.map { needed($0, of: allTargets) } ?? allTargets,
+  cxxLanguageStandard: .cxx17
 )

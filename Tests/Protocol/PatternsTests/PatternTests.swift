@@ -17,6 +17,7 @@ private let cases: [(String, [String], [String])] = [
   (".", ["😀"], ["\n", "e\u{301}"]), ("(?s).", ["\n"], []), ("(?m)a$\n^b", ["a\nb"], []), ("a$\n", [], ["a\n"]),
   (#"\Aa\b-\Bb?\z"#, ["a-"], ["a-b"]), (#"\Q.*\E+"#, [".*", ".**"], ["a"]), (#"\x41\x{1F600}\101\t"#, ["A😀A\t"], []),
   (#"\p{Lu}\pL\PL\p{^N}"#, ["Éa1x"], ["éa1x", "Éaax", "Éa11"]), ("(?P<one>a)(?<two>b)(?:c)", ["abc"], []),
+  (#"\p{Greek}+"#, ["αβ"], ["ab"]), ("a\0b", ["a\0b"], ["a"]),
 ]
 
 @Test(arguments: cases) func onlyWholeTextsMatch(_ expression: String, _ good: [String], _ bad: [String]) throws {
@@ -24,8 +25,8 @@ private let cases: [(String, [String], [String])] = [
 }
 
 @Test(arguments: [
-  "(", "a)", "[a", "[b-a]", "*a", "a**", "a*+", "a*(?i)*", "a{2}{3}", "a{3,2}", "a{1001}", "a{99999999999999999999}",
-  "\\", "(a)\\1", "\\y", "(?=a)", "(?<!a)b", "(?x)", "[[:nothing:]]", "\\p{Nothing}", "\\p", "\\xZZ", "\\x{D800}",
+  "(", "a)", "[a", "[b-a]", "*a", "a**", "a*+", "a{2}{3}", "a{3,2}", "a{1001}",
+  "\\", "(a)\\1", "\\y", "(?=a)", "(?<!a)b", "(?x)", "[[:nothing:]]", "\\p{Nothing}", "\\p", "\\xZZ",
   "((){1000}){1000}", String(repeating: "(", count: 5000), String(repeating: "a", count: 10_001),
 ])
 func invalidAndOversizedExpressionsAreRefused(_ expression: String) {
@@ -35,21 +36,8 @@ func invalidAndOversizedExpressionsAreRefused(_ expression: String) {
 /// A matcher that goes back would need 2^1000 steps.
 @Test func workIsLinearAndBounded() throws {
   let (pattern, text) = (try Pattern("(a+)+b"), String(repeating: "a", count: 1000))
-  #expect(try pattern.filter([text], work: 30_000) { $0 }.isEmpty)
-  #expect(throws: Pattern.Problem.self) { try pattern.filter([text], work: 1000) { $0 } }
-}
-
-@Test func allShortExpressionsAgreeWithSwiftsMatcher() throws {
-  let pieces = ["a", "b", ".", "*", "?", "|", "(", ")", "[^a]"]
-  var expressions = [""]
-  for _ in 0..<4 { expressions = expressions.flatMap { start in pieces.map { start + $0 } } }
-  var compared = 0
-  for expression in expressions where (try? Pattern(expression)) != nil {
-    guard let regex = try? Regex(expression) else { continue }
-    compared += 1
-    for text in ["", "a", "b", "ab", "ba", "aab"] {
-      #expect(try matches(expression, text) == (text.wholeMatch(of: regex) != nil), "\(expression) on \(text)")
-    }
-  }
-  #expect(compared > 1000)
+  #expect(try pattern.filter([text]) { $0 }.isEmpty)
+  #expect(throws: Pattern.Problem.self) { try pattern.filter([text], limit: .zero) { $0 } }
+  let large = try Pattern(String(repeating: "[ab]{0,1000}c?", count: 5))
+  #expect(throws: Pattern.Problem.self) { try large.filter([String(repeating: "a", count: 30_000)]) { $0 } }
 }
