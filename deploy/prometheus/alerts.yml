@@ -421,6 +421,16 @@ groups:
             It has been open for {{ $value | humanizeDuration }}. Readers of committed records get nothing that was written
             after its start. If its producer hangs or is gone: {{ $labels.command }}
 
+      - alert: CertificateExpiring
+        expr: streamsocial_certificate_expiry_timestamp_seconds{job="kafka"} - time() < 30 * 86400
+        for: 30s
+        labels: {severity: warn}
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left'
+          description: >-
+            After its end, nobody can connect to the listener {{ $labels.listener }}. Replace the file in
+            ssl.keystore.location, or the authority if that ends first. The node needs no restart.
+
       - alert: MirrorStopped
         expr: max by(mirror) (streamsocial_mirror_troubles{job="kafka"}) > 0
         for: 30s

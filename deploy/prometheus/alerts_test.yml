@@ -797,6 +797,22 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="HangingTransaction",alertstate="firing"})'
         exp_samples: []
 
+  - name: A certificate with 29 days left is replaced by one with 31
+    interval: 5s
+    input_series:
+      - series: 'streamsocial_certificate_expiry_timestamp_seconds{job="kafka",instance="127.0.0.1:9404",listener="NODES"}'
+        values: '2505600x12 2678400x5'
+    promql_expr_test:
+      - eval_time: 20s
+        expr: 'count by (listener, severity) (ALERTS{alertname="CertificateExpiring",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (listener, severity) (ALERTS{alertname="CertificateExpiring",alertstate="firing"})'
+        exp_samples: [{labels: '{listener="NODES",severity="warn"}', value: 1}]
+      - eval_time: 75s
+        expr: 'count by (listener, severity) (ALERTS{alertname="CertificateExpiring",alertstate="firing"})'
+        exp_samples: []
+
   - name: A mirror stops for a minute
     interval: 5s
     input_series:

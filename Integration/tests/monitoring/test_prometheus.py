@@ -178,6 +178,7 @@ def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
     names -= set(PLATFORM_METRICS.findall(text))
     names.remove("streamsocial_transaction_open_seconds")  # It has samples only while a transaction is open.
     names.remove("streamsocial_node_removed")  # It has samples only after a removal.
+    names.remove("streamsocial_certificate_expiry_timestamp_seconds")  # It has samples only with TLS.
     names = {name for name in names if not name.startswith("streamsocial_mirror_")}  # See test_mirrors.py.
     assert len(names) > 20
     missing = {name for name in names if not prometheus.query(f'count({{__name__="{name}"}})')}

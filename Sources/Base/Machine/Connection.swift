@@ -104,6 +104,8 @@ public final class KeptFrame {
 
 /// Encrypts the connections of one listener, or those to other nodes. Created by `Loop.security`.
 public protocol TransportSecurity: AnyObject {
+  /// When the own certificate or one of its authorities expires, in milliseconds since 1970. Nil without a certificate.
+  var expiresAt: Int64? { get }
   /// Uses these settings for new connections. If they are invalid, the old ones stay.
   func replace(with settings: TLSSettings) throws(NetworkError)
 }

@@ -9,6 +9,8 @@ struct BlockingSocket: ~Copyable {
   private let descriptor: Int32
   private let encryption: EncryptedStream?
 
+  var peerValidity: ChainValidity? { encryption?.peerValidity }
+
   /// Connects to the first address of the host that accepts.
   init(connectingTo address: ServerAddress, _ context: TLSContext?, by deadline: Deadline) throws(BrokerError) {
     self.address = address

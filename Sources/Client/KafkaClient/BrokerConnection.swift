@@ -14,6 +14,8 @@ public final class BrokerConnection: Sendable {
   static let largestResponse = 128 << 20
 
   public let address: ServerAddress
+  /// When the broker's certificate or one of its authorities expires, in milliseconds since 1970. Nil without TLS.
+  package let certificateExpiresAt: Int64?
   private let clientID: String
   /// The deadline for all requests together. Nil if each request only has its own timeout.
   private let end: ContinuousClock.Instant?
@@ -39,6 +41,7 @@ public final class BrokerConnection: Sendable {
     self.end = end
     self.security = security
     let socket = try BlockingSocket(connectingTo: address, security.context, by: deadline)
+    certificateExpiresAt = socket.peerValidity.map { $0.end * 1000 }
     state = Mutex(State(socket: socket))
   }
 

@@ -26,6 +26,8 @@ final class EncryptedStream {
 
   deinit { space.deallocate() }
 
+  var peerValidity: ChainValidity? { session.peerValidity }
+
   /// Reads some bytes, at least one.
   func receive(into plain: UnsafeMutableRawBufferPointer, over carrier: Carrier) throws(BrokerError) -> Int {
     try perform(over: carrier) { session.read(into: plain, &$0, &$1) }

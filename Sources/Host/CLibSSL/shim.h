@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "stores.h"
+#include "validity.h"
 
 /// The caller's memory that a session reads from and writes to during one call.
 typedef struct {

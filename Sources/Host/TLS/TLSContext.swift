@@ -35,6 +35,9 @@ public final class TLSContext: @unchecked Sendable {
     BIO_meth_free(memory)
   }
 
+  /// When peers accept the certificate that this context shows. Nil if it shows none.
+  public var validity: ChainValidity? { ChainValidity(shownBy: raw) }
+
   /// Initializes OpenSSL so that `exit` does not free its memory, because other threads may still use it. This works
   /// only before any other use of OpenSSL.
   public static let openSSLIsReady = OPENSSL_init_crypto(UInt64(OPENSSL_INIT_NO_ATEXIT), nil) == 1

@@ -122,6 +122,9 @@ public final class TLSSession {
 
   // MARK: the peer
 
+  /// When the peer's certificate and its authorities are valid. Nil if it has shown none.
+  public var peerValidity: ChainValidity? { ChainValidity(of: SSL_get0_verified_chain(ssl)) }
+
   /// The subject of the peer's certificate, after the peer has proved that it has the private key. Nil if there is no
   /// valid certificate.
   public var peerSubject: DistinguishedName? {

@@ -264,6 +264,7 @@ final class SimulatedConnection: Connection {
 /// Simulates TLS without encryption: the two ends only exchange the names in their certificates.
 final class SimulatedSecurity: TransportSecurity {
   private(set) var settings: TLSSettings
+  var expiresAt: Int64? { nil }
   init(_ settings: TLSSettings) { self.settings = settings }
   func replace(with settings: TLSSettings) { self.settings = settings }
 }

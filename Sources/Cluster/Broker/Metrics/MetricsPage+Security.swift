@@ -14,6 +14,7 @@ extension MetricsPage {
       page.sample(
         counts.authenticationsFailed, PrometheusLabels("listener", name).adding("networkProcessor", processor))
     }
+    writeCertificates()
     writeQuotas()
     let decisions = [(facts.clientListener, facts.data?.access), (facts.controllerListener, facts.control?.access)]
     guard decisions.contains(where: { $0.1 != nil }) else { return }
@@ -23,6 +24,17 @@ extension MetricsPage {
       let listener = PrometheusLabels("listener", name)
       page.sample(counts.allowed, listener.adding("result", "allowed"))
       page.sample(counts.denied, listener.adding("result", "denied"))
+    }
+  }
+
+  private mutating func writeCertificates() {
+    let ends = [facts.data?.connections, facts.control?.connections].flatMap { $0?.certificatesExpireAt ?? [:] }
+    guard !ends.isEmpty else { return }
+    page.metric(
+      "streamsocial_certificate_expiry_timestamp_seconds", .gauge,
+      "When a listener's certificate, or one of its authorities, expires.")
+    for (listener, end) in ends.sorted(by: { $0.key < $1.key }) {
+      page.sample(end / 1000, PrometheusLabels("listener", listener))
     }
   }
 

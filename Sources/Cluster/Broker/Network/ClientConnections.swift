@@ -96,6 +96,7 @@ final class ClientConnections {
   func bind(_ security: ListenerSecurity) throws(NetworkError) {
     let endpoint = security.listener
     securities.append(security)
+    counts.certificatesExpireAt[endpoint.name] = security.server?.expiresAt
     listeners.append(try loop.bind(endpoint.host, endpoint.port) { [unowned self] in self.accepted($0, security) })
   }
 
@@ -244,7 +245,11 @@ final class ClientConnections {
     closeTurnedAway(by: now)
     if now >= nextCertificateCheck {
       nextCertificateCheck = now + Self.certificateCheckInterval
-      for security in securities { security.refresh() }
+      for security in securities {
+        security.refresh()
+        security.warnOfExpiry(wallClock: loop.wallClock)
+        counts.certificatesExpireAt[security.listener.name] = security.server?.expiresAt
+      }
     }
     guard maxIdle > .zero, now >= nextIdleCheck else { return }
     nextIdleCheck = now + min(.seconds(10), max(.milliseconds(250), maxIdle / 4))
@@ -322,6 +327,8 @@ struct ConnectionCounts: Sendable {
   var connectionsRefused = 0
   var connectionsClosedForMemory = 0
   var authenticationsFailed = 0
+  /// Milliseconds since 1970, by the name of each listener with TLS.
+  var certificatesExpireAt: [String: Int64] = [:]
 }
 
 /// Sessions that have sent no request yet, oldest first.

@@ -28,6 +28,8 @@ package final class ListenerSecurity {
   private let log: Logger
   private var settings: TLSSettings?
   private var lastProblem = ""
+  /// Milliseconds since 1970.
+  private var nextExpiryWarning = Int64.min
 
   init(
     _ listener: Endpoint, _ configuration: BrokerConfiguration, on loop: any Loop, _ files: any FileSystem,
@@ -61,6 +63,16 @@ package final class ListenerSecurity {
 
   var toPeers: PeerSecurity { PeerSecurity(client, nodeLogin) }
 
+  /// Logs once a day that the certificate expires, in its last 30 days and afterwards.
+  func warnOfExpiry(wallClock now: Int64) {
+    let day: Int64 = 86_400_000
+    guard let end = server?.expiresAt, end - now < 30 * day, now >= nextExpiryWarning else { return }
+    nextExpiryWarning = end > now ? min(end, now + day) : now + day
+    log.warn(
+      "the certificate or its authority \(end > now ? "expires soon" : "has expired"); replace its file",
+      "listener=\(listener.name) end=\(Timestamp.wholeSeconds(milliseconds: end))")
+  }
+
   /// Uses certificates that were replaced in the meantime. Existing connections keep the old ones. If the new ones are
   /// invalid, the log says why, and nothing changes.
   func refresh() {
@@ -68,10 +80,11 @@ package final class ListenerSecurity {
     do {
       let new = try configuration.tlsSettings(of: listener, files)
       guard new != settings else { return }
-      // Remembered even if it is invalid, so that the same problem is logged once.
-      settings = new
       try server.replace(with: new)
       try client.replace(with: new)
+      // Invalid ones are tried again, because a certificate's time may begin later.
+      settings = new
+      nextExpiryWarning = .min
       lastProblem = ""
       log.info("certificates replaced", "listener=\(listener.name)")
     } catch {

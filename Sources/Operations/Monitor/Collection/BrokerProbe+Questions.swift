@@ -61,6 +61,7 @@ extension BrokerProbe {
     }
     reply.answer.wasCutOff = tellCutOff()
     guard reply.answer.answered else { return reply }
+    reply.answer.certificateExpiresAt = await certificateExpiry(by: deadline)
     if question.wantsGroups {
       do throws(BrokerError) {
         let (followed, leftOut) = try await groups(by: deadline)

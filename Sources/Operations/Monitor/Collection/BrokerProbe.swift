@@ -7,6 +7,7 @@ actor BrokerProbe {
   nonisolated let id: Int32
   private(set) var address: ServerAddress
   private var connection: BrokerConnection?
+  private var connectedAt = ContinuousClock.now
   /// A request is open. It may be from an earlier round whose deadline has passed (for example a slow DNS look-up).
   private var isBusy = false
   /// Requests that wait for their turn.
@@ -79,7 +80,18 @@ actor BrokerProbe {
     let opened = try await BrokerConnection.connect(
       to: address, clientID: "streamsocial-monitor", timeout: Self.left(until: deadline))
     connection = opened
+    connectedAt = .now
     return opened
+  }
+
+  /// When the broker's certificate expires. Only a new connection shows a renewed one, so it connects once a minute.
+  func certificateExpiry(by deadline: ContinuousClock.Instant) async -> Int64? {
+    guard let old = connection, old.certificateExpiresAt != nil else { return nil }
+    if ContinuousClock.now - connectedAt > .seconds(60) {
+      (connection, connectedAt) = (nil, .now)
+      if (try? await opened(by: deadline)) == nil, old.address == address { connection = old }
+    }
+    return connection?.certificateExpiresAt
   }
 
   static func left(until deadline: ContinuousClock.Instant) -> Duration {

@@ -11,6 +11,7 @@ struct MetricsScrape: Sendable {
     "kafka_network_requestmetrics_totaltimems", "process_resident_memory_bytes", "process_cpu_seconds_total",
     "process_open_fds", "kafka_log_log_size", "streamsocial_log_directory_free_bytes",
     "kafka_log_logmanager_offlinelogdirectorycount", "kafka_server_kafkaserver_brokerstate",
+    "streamsocial_certificate_expiry_timestamp_seconds",
   ]
 
   let broker: Int32
@@ -84,6 +85,8 @@ struct MetricsScrape: Sendable {
     metrics.diskFreeBytes = page.samples(named: "streamsocial_log_directory_free_bytes").map(\.value).min()
     metrics.offlineLogDirectories = total("kafka_log_logmanager_offlinelogdirectorycount")
     metrics.brokerState = total("kafka_server_kafkaserver_brokerstate")
+    metrics.certificateExpiresAt = page.samples(named: "streamsocial_certificate_expiry_timestamp_seconds")
+      .filter { (0..<1e12).contains($0.value) }.map { Int64($0.value) * 1000 }.min()
     return metrics
   }
 }

@@ -91,6 +91,7 @@ public struct ClusterHealth: Sendable {
     model.partitions = partitionHealth.totals
     model.troubledPartitions = partitionHealth.troubled
     model.canary = observation.canary ?? CanaryView()
+    model.certificates = CertificateView.all(in: observation)
     model.blindSpots = observation.failures
     traffic.observe(observation, topics: knownTopics, dead: dead)
     model.topics = traffic.topics(knownTopics, dead: dead, at: at)

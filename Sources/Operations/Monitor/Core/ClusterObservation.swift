@@ -16,6 +16,8 @@ public struct ClusterObservation: Sendable, Equatable {
     public var wasRefused = false
     /// The broker's side closed the old connection, so its process has died, even if a new one already answers.
     public var wasCutOff = false
+    /// When the certificate that it showed expires. Milliseconds since 1970.
+    public var certificateExpiresAt: Int64?
   }
 
   /// Start and end of a partition's log.
@@ -80,6 +82,8 @@ public struct ClusterObservation: Sendable, Equatable {
     public var offlineLogDirectories: Double?
     /// Kafka's number of its state: 1 and 2 until the controller accepts it, then 3, and 6 and 7 while it shuts down.
     public var brokerState: Double?
+    /// When the first certificate of its listeners expires. Milliseconds since 1970.
+    public var certificateExpiresAt: Int64?
 
     /// Whether the controller has not accepted this process yet.
     var isBeginning: Bool { brokerState == 1 || brokerState == 2 }

@@ -34,6 +34,8 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var transactions: [TransactionView]?
   /// The mirrors of other clusters, by name. Absent if there are none.
   public var mirrors: [MirrorView]?
+  /// By broker. Absent if no broker is known to use TLS.
+  public var certificates: [CertificateView]?
   /// Absent if no gateway is watched.
   public var platform: PlatformView?
   /// The consumers of the social platform. Absent if none runs here and no gateway reports any.

@@ -189,6 +189,12 @@ enum Models {
     Trouble("MirrorBehind", "mirror east", says: "its source does not answer") {
       $0.mirrors = [MirrorView(name: "east", source: "east-1:9092", state: "disconnected", lagMilliseconds: 45_000)]
     },
+    Trouble("CertificateExpiring", "broker 2", says: "expires in 29 d") {
+      $0.certificates = [
+        CertificateView(broker: 1, expiresAt: start + 31 * 86_400_000),
+        CertificateView(broker: 2, expiresAt: start + 29 * 86_400_000),
+      ]
+    },
     Trouble("LongTransaction", "transaction billing", says: "holds back the readers of posts-2 at offset 40") {
       $0.transactions = [
         TransactionView(
