@@ -96,7 +96,7 @@ let cluster: [Target] = part(
     library("Replication", ["Primitives"]),
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
-    library("Mirroring", ["Primitives", "Wire", "Settings", "Security"]),
+    library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security"]),
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
     library("Peers", ["Primitives", "Machine", "Wire", "Security"], settings: testable),
@@ -328,7 +328,7 @@ let testParts: [[Target]] = [
           "Wire",
         ]
       ),
-      tests("MirroringTests", ["Mirroring", "Primitives", "Security", "Settings", "Wire"]),
+      tests("MirroringTests", ["Mirroring", "Primitives", "Records", "Security", "Settings", "Wire"]),
       tests("PeersTests", ["Peers", "Primitives"]),
       tests(
         "QuorumTests",

@@ -39,6 +39,12 @@ extension PartitionLog {
     return nil
   }
 
+  /// The header of the batch that contains the offset, or of the next one. Nil at the log's end.
+  package func header(from offset: Offset) throws(LogError) -> RecordBatchHeader? {
+    guard let slice = try locate(from: offset, maxBytes: 0, upTo: logEndOffset, minOneBatch: true) else { return nil }
+    return try BatchReader(slice.file).header(at: slice.position, end: slice.position + slice.length)
+  }
+
   /// Reads a slice into `buffer`, which must have space for it. Returns the number of bytes read.
   public func read(_ slice: LogSlice, into buffer: UnsafeMutableRawBufferPointer) throws(LogError) -> Int {
     do { return try slice.read(into: buffer) } catch { throw .file(error) }

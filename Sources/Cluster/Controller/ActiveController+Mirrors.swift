@@ -14,7 +14,7 @@ extension ActiveController {
       }
       guard resource.type == 4, let (name, field) = MirrorDefinition.field(key) else { continue }
       guard resource == .clusterDefault else { throw Refusal(message: "\(key) can only be set for all brokers.") }
-      let before = image.mirror(name)?.state
+      let before = image.state(ofMirror: name)
       let isDefined = changes.contains { $0.key == MirrorDefinition.key(name, .servers) && $0.value != nil }
       guard field == .state else {
         if before == nil, value != nil, !isDefined { throw Self.refused("There is no mirror \(name).") }
@@ -102,9 +102,12 @@ extension ActiveController {
     append([.producerIds(record)], at: now, into: &effects)
   }
 
-  /// A mirror that loses a topic is no longer complete up to any moment.
+  /// A mirror that loses a topic is no longer complete up to any moment. A fenced topic makes room for a new copy.
   func recordsForMirror(losing topic: String) -> [MetadataRecord] {
-    guard let mark = image.mark(ofTopic: topic), mark.role == .following else { return [] }
-    return [MetadataImage.config(.clusterDefault, MirrorDefinition.key(mark.mirror, .complete), nil)]
+    guard let mark = image.mark(ofTopic: topic), mark.role != .promoted else { return [] }
+    let names =
+      mark.role == .following
+      ? [mark.mirror] : image.mirrors.filter { $0.state.isCopying && $0.copies(topic: topic) }.map(\.name)
+    return names.map { MetadataImage.config(.clusterDefault, MirrorDefinition.key($0, .complete), nil) }
   }
 }

@@ -48,6 +48,8 @@ public struct GroupRequestContext: Sendable, Equatable {
   public var clientID: String
   /// The client's address in Kafka's form: `/127.0.0.1`.
   public var clientHost: String
+  /// Another cluster has accepted these offsets, so `offset.metadata.max.bytes` does not apply.
+  package var isFromMirror = false
 
   public init(version: Int16, clientID: String, clientHost: String) {
     self.version = version

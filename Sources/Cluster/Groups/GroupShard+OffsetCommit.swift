@@ -32,7 +32,7 @@ extension GroupShard {
     var changes: [StoredChange] = []
     for (topicIndex, topic) in request.topics.enumerated() {
       for (index, partition) in topic.partitions.enumerated() {
-        if let code = partitionRefusal(topic.name, partition) {
+        if let code = partitionRefusal(topic.name, partition, context) {
           response.topics[topicIndex].partitions[index].errorCode = code.rawValue
           continue
         }
@@ -96,12 +96,12 @@ extension GroupShard {
   }
 
   private func partitionRefusal(
-    _ topic: String, _ partition: OffsetCommitRequest.OffsetCommitRequestPartition
+    _ topic: String, _ partition: OffsetCommitRequest.OffsetCommitRequestPartition, _ context: GroupRequestContext
   ) -> ErrorCode? {
     guard isStorable(topic) else { return .invalidTopicException }
     guard let metadata = partition.committedMetadata else { return nil }
-    let isTooLarge = metadata.utf16.count > Int(configuration.offsetMetadataMaxBytes) || !isStorable(metadata)
-    return isTooLarge ? .offsetMetadataTooLarge : nil
+    let isTooLarge = metadata.utf16.count > Int(configuration.offsetMetadataMaxBytes) && !context.isFromMirror
+    return isTooLarge || !isStorable(metadata) ? .offsetMetadataTooLarge : nil
   }
 
   /// Adds a group that was changed in place to the queue of deadlines, if its next deadline is earlier now.

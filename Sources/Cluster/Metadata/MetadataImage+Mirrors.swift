@@ -10,6 +10,11 @@ extension MetadataImage {
     MirrorDefinition(name, in: configs[.clusterDefault] ?? [:])
   }
 
+  /// Cheaper than the whole definition, whose lists may be long.
+  package func state(ofMirror name: String) -> MirrorState? {
+    MirrorState(rawValue: configs[.clusterDefault]?[MirrorDefinition.key(name, .state)] ?? "")
+  }
+
   package func mark(ofTopic name: String) -> MirrorMark? { MirrorMark(configs[.topic(name)]?[MirrorMark.setting.name]) }
 
   /// The topics that a mirror copies, or has copied. Sorted by name.

@@ -1,4 +1,5 @@
 import Primitives
+import Records
 import Wire
 
 /// The local log as `PartitionMirror` sees it.
@@ -10,6 +11,8 @@ package protocol MirroredLog {
   var lastEpoch: LeaderEpoch? { get }
   /// The largest known epoch that is not above `epoch`, and its end.
   func endOffset(for epoch: LeaderEpoch) -> (epoch: LeaderEpoch, offset: Offset)?
+  /// The batch that contains the offset, or the next one.
+  func batch(from offset: Offset) -> RecordBatchHeader?
 }
 
 /// Decides how the leader of one partition follows the same partition of another cluster, for one local leader epoch.
@@ -18,15 +21,20 @@ package protocol MirroredLog {
 /// |-|-|-|
 /// | any | the source's metadata names a new leader or epoch | comparing |
 /// | any | an error of the source's leader | searching |
-/// | comparing | the local log is a part of the source's | copying |
-/// | comparing | it is not | stopped; compared again after a pause |
+/// | comparing | the source has deleted records that are missing here | stopped |
+/// | comparing | the epochs have told how much both logs may have in common | checking |
+/// | checking | the local log is a part of the source's | copying |
+/// | checking | it is not | stopped; compared again after a pause |
+/// | checking, copying | another connection, or an offset that the source lacks | comparing |
 ///
-/// It never removes records. A stop is not stored anywhere, because every leader finds it again.
+/// It never removes records.
 package struct PartitionMirror: Sendable {
   package enum Step: Equatable, Sendable {
     case wait
     /// Ask the source's leader for a `Comparison` about this epoch.
     case compare(LeaderEpoch)
+    /// Fetch the source's batch at this offset, for `sampled`.
+    case sample(Offset)
     case fetch
   }
 
@@ -46,7 +54,14 @@ package struct PartitionMirror: Sendable {
     case searching, copying
     /// `older`: the next question in the search for a fork, and the first answer.
     case comparing(older: LeaderEpoch?, firstEnd: Offset?)
+    case checking(ContentCheck, Fork?)
     case stopped(until: Instant)
+  }
+
+  /// A fork that the epochs show.
+  private struct Fork: Equatable {
+    let ownFrom: Offset
+    let resumeAt: Offset
   }
 
   package private(set) var leader = BrokerID.none
@@ -58,9 +73,16 @@ package struct PartitionMirror: Sendable {
   package private(set) var resumeAt = Offset.none
   private var phase = Phase.searching
   private var highestEpoch = LeaderEpoch.none
+  /// Since when the source's brokers have named only lower epochs than `highestEpoch`.
+  private var lowerSince: Instant?
   private var epochStart = Offset.none
+  /// The log has differed from the source's, or its topic was gone. Only an equal last batch lets it go on.
+  private var needsProof: Bool
+  /// Whether the whole mirror has once had everything. From then on, no record may expire before it is copied.
+  package var wasComplete = false
 
-  package init() {}
+  /// - Parameter stop: what an earlier leader has found in the same log.
+  package init(after stop: MirrorReport.Trouble? = nil) { needsProof = stop == .diverged || stop == .deleted }
 
   package var isVerified: Bool { phase == .copying }
   package var isSearching: Bool { phase == .searching && trouble == nil }
@@ -72,6 +94,7 @@ package struct PartitionMirror: Sendable {
     case .searching: return .wait
     case .stopped(let until): return now < until ? .wait : .compare(log.lastEpoch ?? epoch)
     case .comparing(let older, _): return .compare(older ?? log.lastEpoch ?? epoch)
+    case .checking(let check, _): return .sample(check.probe)
     case .copying: return epoch < limit ? .fetch : .wait
     }
   }
@@ -82,7 +105,17 @@ package struct PartitionMirror: Sendable {
   package mutating func learn(leader new: BrokerID, epoch newEpoch: LeaderEpoch, askedAt: Instant, isWitness: Bool) {
     guard newEpoch >= epoch || leader == .none else { return }
     if newEpoch > highestEpoch { progress.doubt() }
-    highestEpoch = max(highestEpoch, newEpoch)
+    if newEpoch >= highestEpoch {
+      (highestEpoch, lowerSince) = (newEpoch, nil)
+    } else if isWitness {
+      // Old metadata passes soon. If the epoch stays lower, the source was restored from a backup.
+      let since = lowerSince ?? askedAt
+      lowerSince = since
+      if askedAt - since >= .seconds(5) {
+        (highestEpoch, lowerSince) = (newEpoch, nil)
+        progress.doubt()
+      }
+    }
     guard new != leader || newEpoch != epoch else {
       if isWitness, phase == .copying { progress.confirm(upTo: askedAt) }
       return
@@ -95,6 +128,7 @@ package struct PartitionMirror: Sendable {
   package mutating func lose(_ reason: MirrorReport.Trouble? = nil, _ log: some MirroredLog) {
     (leader, phase) = (.none, .searching)
     guard let reason else { return }
+    if reason == .deleted { needsProof = true }
     (trouble, ownFrom, resumeAt) = (reason, reason == .replaced ? log.start : .none, .none)
   }
 
@@ -104,21 +138,25 @@ package struct PartitionMirror: Sendable {
   package mutating func compared(
     _ answer: Comparison, about asked: LeaderEpoch, _ log: some MirroredLog, at now: Instant
   ) -> Offset? {
+    epochStart = answer.epochStart
     guard answer.start <= log.end else {
-      guard log.end == .zero, progress.caughtUpAt == nil else {
+      let isFirstCopy = !wasComplete || flaw("an empty copy skips expired records")
+      guard log.end == .zero, progress.caughtUpAt == nil, isFirstCopy else {
         stop(.overtaken, own: log.start, resume: answer.start, at: now)
         return nil
       }
-      beginCopying(answer)
+      beginCopying()
       return answer.start
     }
-    guard let last = log.lastEpoch else {
-      let fits = answer.epochEnd >= log.end || answer.epoch == .none
-      if fits { beginCopying(answer) } else { stop(.diverged, own: log.start, at: now) }
+    guard let last = log.lastEpoch, log.start < log.end || !needsProof else {
+      let fits = needsProof ? answer.start == log.end : answer.epochEnd >= log.end || answer.epoch == .none
+      if fits { beginCopying() } else { stop(.diverged, own: log.start, at: now) }
       return nil
     }
-    if asked == last, answer.epoch == last, answer.epochEnd >= log.end || flaw("a mirror ignores a fork") {
-      beginCopying(answer)
+    if asked == last, answer.epoch == last, flaw("a mirror ignores a fork") {
+      beginCopying()
+    } else if asked == last, answer.epoch == last, answer.epochEnd >= log.end {
+      proceed(ContentCheck(from: max(log.start, answer.start), to: log.end), nil, log, at: now)
     } else {
       searchFork(answer, about: asked, log, at: now)
     }
@@ -145,13 +183,39 @@ package struct PartitionMirror: Sendable {
     }
     let fork = max(log.start, min(local.offset, answer.epochEnd))
     // Replicas tell the two histories apart by their epochs. So all of the source's must be newer than ours.
-    let canCut = firstEnd <= fork
+    let canCut = firstEnd <= fork && (epoch > log.lastEpoch ?? .none || flaw("a cut ignores reused epochs"))
     // Before its start, the source cannot tell what it once had.
-    stop(.diverged, own: fork <= answer.start ? log.start : fork, resume: canCut ? fork : .none, at: now)
+    let found = Fork(ownFrom: fork <= answer.start ? log.start : fork, resumeAt: canCut ? fork : .none)
+    proceed(ContentCheck(from: max(log.start, answer.start), to: fork), found, log, at: now)
   }
 
-  private mutating func beginCopying(_ answer: Comparison) {
-    (phase, epochStart, ownFrom, resumeAt) = (.copying, answer.epochStart, .none, .none)
+  /// The answer to `Step.sample`. Nil if compaction has left no batch from that offset on.
+  package mutating func sampled(_ batch: RecordBatchHeader?, _ log: some MirroredLog, at now: Instant) {
+    guard case .checking(var check, let fork) = phase else { return }
+    check.compare(batch, with: log)
+    proceed(check, fork, log, at: now)
+  }
+
+  private mutating func proceed(_ check: ContentCheck, _ fork: Fork?, _ log: some MirroredLog, at now: Instant) {
+    let trustsEpochs = flaw("a mirror trusts equal epochs")
+    let lacksProof = needsProof && check.equalUntil != log.end && !flaw("a stopped copy resumes without proof")
+    if !check.isDone, !trustsEpochs {
+      phase = .checking(check, fork)
+    } else if let fork, !check.differs {
+      stop(.diverged, own: fork.ownFrom, resume: fork.resumeAt, at: now)
+    } else if check.differs || lacksProof, !trustsEpochs {
+      // Both histories have the same epochs, so no cut could tell them apart.
+      stop(.diverged, own: check.equalUntil ?? log.start, at: now)
+    } else {
+      beginCopying()
+    }
+  }
+
+  /// The source's log may not be the one that was compared.
+  package mutating func compareAgain() { phase = .comparing(older: nil, firstEnd: nil) }
+
+  private mutating func beginCopying() {
+    (phase, needsProof, ownFrom, resumeAt) = (.copying, false, .none, .none)
     if trouble != .compacted { trouble = nil }
   }
 
@@ -159,13 +223,14 @@ package struct PartitionMirror: Sendable {
     _ reason: MirrorReport.Trouble, own: Offset = .none, resume: Offset = .none, at now: Instant
   ) {
     (phase, trouble, ownFrom, resumeAt) = (.stopped(until: now + .seconds(5)), reason, own, resume)
+    if reason == .diverged { needsProof = true }
     progress.doubt()
   }
 
   /// The leader has refused a request.
   package mutating func refused(_ code: ErrorCode, _ log: some MirroredLog, at now: Instant) {
     switch code {
-    case .offsetOutOfRange: phase = .comparing(older: nil, firstEnd: nil)
+    case .offsetOutOfRange: compareAgain()
     case .topicAuthorizationFailed: stop(.denied, at: now)
     case .corruptMessage, .unsupportedCompressionType, .unsupportedVersion: stop(.unreadable, at: now)
     // A new leader's high watermark is still below what was copied from the old one.

@@ -33,7 +33,10 @@ package struct TopicPlan: Sendable {
       TopicSettings.cleanupPolicy, TopicSettings.retentionMs, TopicSettings.retentionBytes,
       TopicSettings.deleteRetentionMs, TopicSettings.minCompactionLagMs, TopicSettings.maxCompactionLagMs,
       TopicSettings.maxMessageBytes, TopicSettings.messageTimestampType, TopicSettings.compressionType,
-    ].map(\.name))
+    ].map(\.name) + timestampLimits)
+  private static let timestampLimits = [
+    TopicSettings.messageTimestampBeforeMaxMs.name, TopicSettings.messageTimestampAfterMaxMs.name,
+  ]
 
   /// - Parameter brokers: how many brokers may get replicas.
   package init(mirror: String, defaults: SettingSources, brokers: Int) {
@@ -86,7 +89,7 @@ package struct TopicPlan: Sendable {
 
   private func settings(_ described: [DescribeConfigsResponse.DescribeConfigsResourceResult]) -> [String: String] {
     var settings: [String: String] = [:]
-    for row in described where Self.isCopied(row.name) {
+    for row in Self.withTimestampLimits(described) where Self.isCopied(row.name) {
       // Older versions of Kafka allow values that ours does not. The nearest valid one takes their place.
       guard let setting = TopicSettings.table[row.name], let text = row.value, let value = setting.usable(text) else {
         continue
@@ -97,6 +100,19 @@ package struct TopicPlan: Sendable {
       }
     }
     return settings
+  }
+
+  /// Before version 4, Kafka has one limit for both directions. It holds unless the newer settings have a limit.
+  private static func withTimestampLimits(
+    _ rows: [DescribeConfigsResponse.DescribeConfigsResourceResult]
+  ) -> [DescribeConfigsResponse.DescribeConfigsResourceResult] {
+    guard var both = rows.first(where: { $0.name == "message.timestamp.difference.max.ms" }) else { return rows }
+    var rows = rows.filter { !timestampLimits.contains($0.name) || $0.value != "\(Int64.max)" }
+    for name in timestampLimits where !rows.contains(where: { $0.name == name }) {
+      both.name = name
+      rows.append(both)
+    }
+    return rows
   }
 
   private mutating func create(_ source: MetadataResponse.MetadataResponseTopic, _ settings: [String: String]) {

@@ -51,7 +51,7 @@ extension HostedPartition {
     done: @escaping (ErrorCode) -> Void
   ) {
     if let code = checkLeader(currentEpoch: .none) { return done(code) }
-    // This cluster's coordinators may still know transactions from before it became a mirror. The source ends them.
+    // The coordinators abort the transactions from before this became a copy. Their markers come from the source.
     if isMirror { return done(.none) }
     guard observer?.takesMarkers(in: self) != false else { return done(.coordinatorLoadInProgress) }
     if let code = log.producers.refusal(of: marker, by: producer, raisesEpoch: raisesEpoch) { return done(code) }

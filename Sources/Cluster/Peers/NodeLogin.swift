@@ -5,7 +5,7 @@ import Wire
 /// This node's login to the same listener of other nodes: `username` and `password` of its `sasl.jaas.config`.
 package final class NodeLogin {
   private let mechanism: SaslMechanism
-  private let user: String
+  let user: String
   private let password: String
   private var secrets: any RandomNumberGenerator
 

@@ -19,6 +19,7 @@ package struct PeerSecurity {
   let transport: (any TransportSecurity)?
   /// Nil without SASL.
   let login: NodeLogin?
+  package var user: String? { login?.user }
 
   package init(_ transport: (any TransportSecurity)? = nil, _ login: NodeLogin? = nil) {
     self.transport = transport
@@ -46,6 +47,8 @@ package final class PeerChannel: ConnectionOwner {
   package private(set) var isKnownUnreachable = false
   /// Why the last attempt failed. The same reason is not logged again.
   private var lastFailure: NetworkError?
+  /// Gets the reason when TLS or the login fails.
+  package var rejected: ((String) -> Void)?
 
   private enum State {
     case idle
@@ -329,6 +332,7 @@ package final class PeerChannel: ConnectionOwner {
 
   /// The peer's process is running, but will refuse this node until somebody changes a certificate or password.
   package func handshakeFailed(_ reason: String) {
+    rejected?(reason)
     let failure = NetworkError(.other, reason)
     if failure != lastFailure {
       log.warn("no secure connection", "peer=\(peer) address=\(host):\(port) reason=\"\(reason)\"")

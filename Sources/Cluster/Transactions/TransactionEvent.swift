@@ -13,6 +13,8 @@ package struct TransactionRequest: Sendable {
     case end(isCommit: Bool, ProducerIdentity, raisesEpoch: Bool)
     /// The answer to `writeMarkers`: all of them are replicated.
     case markersWritten(coordinatorEpoch: LeaderEpoch)
+    /// Aborts the transaction and fences its producer, if it is ongoing in one of `copiedTopics`.
+    case abortInCopies
   }
 
   package let id: String
@@ -21,6 +23,8 @@ package struct TransactionRequest: Sendable {
   package let isShared: Bool
   /// An id that no producer has had; see `needsProducerID`.
   package var unusedID: ProducerID?
+  /// The topics that follow another cluster. Its promotion has aborted what was open in them, and they take no markers.
+  package var copiedTopics: Set<String> = []
 
   package init(_ id: String, _ action: Action, isShared: Bool = false) {
     (self.id, self.action, self.isShared) = (id, action, isShared)

@@ -18,14 +18,27 @@ extension TransactionRecord {
 
   /// Changes the record, and returns the response. Nil if the request must come again when the transaction has ended.
   mutating func serve(_ request: TransactionRequest, at time: TransactionTime) -> TransactionResponse? {
-    switch request.action {
+    if isOngoing(in: request.copiedTopics) {
+      switch request.action {
+      case .end(true, _, _), .abortInCopies:
+        abort()
+        return nil
+      case .end, .initProducer, .add, .verify, .markersWritten: break
+      }
+    }
+    return switch request.action {
     case .initProducer(let timeoutMs, let current): initProducer(timeoutMs, current, unusedID: request.unusedID)
     case .add(let added, let sender, let raises): refusal(of: sender) ?? add(added, raisesEpoch: raises, at: time)
     case .verify(let named, let sender): refusal(of: sender) ?? verify(named)
     case .end(let isCommit, let sender, false): refusal(of: sender) ?? endInSameEpoch(isCommit: isCommit)
     case .end(let isCommit, let sender, true): endInNextEpoch(isCommit: isCommit, sender, unusedID: request.unusedID)
-    case .markersWritten: .done(producer)
+    case .markersWritten, .abortInCopies: .done(producer)
     }
+  }
+
+  func isOngoing(in copies: Set<String>) -> Bool {
+    guard state == .ongoing, !copies.isEmpty, !flaw("a transaction commits into a copy") else { return false }
+    return partitions.contains { copies.contains($0.topic) }
   }
 
   private func refusal(of sender: ProducerIdentity) -> TransactionResponse? {

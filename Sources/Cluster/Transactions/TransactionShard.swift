@@ -47,6 +47,11 @@ package struct TransactionShard: Sendable {
   /// The number of transactions that are ongoing or ending.
   package var openCount: Int { active.count { ids[$0]?.stored?.partitions.isEmpty == false } }
 
+  /// The ids with an ongoing transaction in one of these topics, sorted.
+  package func ongoing(in topics: Set<String>) -> [String] {
+    active.filter { ids[$0]?.latest?.isOngoing(in: topics) == true }.sorted()
+  }
+
   /// Its memory in the form of stored records. Nil while it loads, or while appends have no result.
   package var settledRecords: [[UInt8]: [UInt8]]? {
     guard servingEpoch != nil, appends.isEmpty else { return nil }

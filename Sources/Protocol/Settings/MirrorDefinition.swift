@@ -14,7 +14,10 @@ package enum MirrorState: String, Sendable, CaseIterable {
 /// Apache Kafka keeps such settings without knowing them.
 package struct MirrorDefinition: Equatable, Sendable {
   package enum Field: String, Sendable, CaseIterable {
-    case state, servers, source, login, topics, exclude, groups, complete, rights, stale
+    case state, servers, source, login, topics, exclude, groups, complete, rights, stale, brokers, users, stops, doubts
+
+    /// How many items fit into one setting, for lists that continue in further ones: `rights`, `rights-1`, and so on.
+    fileprivate var itemsPerSetting: Int? { self == .rights ? 3500 : self == .users ? 1000 : nil }
   }
 
   package let name: String
@@ -34,6 +37,20 @@ package struct MirrorDefinition: Equatable, Sendable {
   package var rights: [String] = []
   /// The ids of the copies that may have missed tombstones.
   package var stale: [String] = []
+  /// The addresses that the source's brokers were last seen at.
+  package var brokers: [String] = []
+  /// What `UserPlan` remembers of both clusters' users. It has no names and no secrets.
+  package var users: [String] = []
+  /// The partitions that need an operator, each as a `StoredStop`.
+  package var stops: [String] = []
+  /// What the promotion could not vouch for.
+  package var doubts = ""
+
+  /// Every address at which the source may answer, between commas.
+  package var addresses: String {
+    let given = SettingValue.items(servers)
+    return (given + brokers.filter { !given.contains($0) }).joined(separator: ",")
+  }
 
   private static let prefix = "streamsocial.mirror."
 
@@ -42,11 +59,19 @@ package struct MirrorDefinition: Equatable, Sendable {
   /// Nil if the settings have no such mirror.
   package init?(_ name: String, in settings: [String: String]) {
     func value(_ field: Field) -> String { settings[Self.key(name, field)] ?? "" }
+    func list(_ field: Field) -> [String] {
+      var (items, part) = (SettingValue.items(value(field)), 1)
+      while let size = field.itemsPerSetting, items.count == part * size {
+        items += SettingValue.items(settings[Self.key(name, field, part: part)] ?? "")
+        part += 1
+      }
+      return items
+    }
     guard let state = MirrorState(rawValue: value(.state)) else { return nil }
     (self.name, self.state, servers, source, login) = (name, state, value(.servers), value(.source), value(.login))
-    (topics, excluded) = (SettingValue.items(value(.topics)), SettingValue.items(value(.exclude)))
-    (groups, rights) = (SettingValue.items(value(.groups)), SettingValue.items(value(.rights)))
-    (completeUntil, stale) = (Int64(value(.complete)), SettingValue.items(value(.stale)))
+    (topics, excluded, groups) = (list(.topics), list(.exclude), list(.groups))
+    (rights, users, brokers) = (list(.rights), list(.users), list(.brokers))
+    (completeUntil, stale, stops, doubts) = (Int64(value(.complete)), list(.stale), list(.stops), value(.doubts))
   }
 
   /// Sorted by name.
@@ -60,21 +85,40 @@ package struct MirrorDefinition: Equatable, Sendable {
   package var settings: [(name: String, value: String?)] {
     let lists: [(Field, [String])] = [
       (.topics, topics), (.exclude, excluded), (.groups, groups), (.rights, rights), (.stale, stale),
+      (.brokers, brokers), (.users, users), (.stops, stops),
     ]
     let texts: [(Field, String)] = [
       (.servers, servers), (.source, source), (.login, login), (.complete, completeUntil.map { "\($0)" } ?? ""),
-      (.state, state.rawValue),
+      (.doubts, doubts), (.state, state.rawValue),
     ]
-    return (lists.map { ($0, $1.joined(separator: ",")) } + texts).map { (Self.key(name, $0), $1.isEmpty ? nil : $1) }
+    let single: [(name: String, value: String?)] = texts.map { (Self.key(name, $0), $1.isEmpty ? nil : $1) }
+    return lists.flatMap { Self.settings(of: name, $0, $1) } + single
   }
 
-  package static func key(_ mirror: String, _ field: Field) -> String { "\(prefix)\(mirror).\(field.rawValue)" }
+  /// The settings that store one list in place of the list `before`.
+  package static func settings(
+    of mirror: String, _ field: Field, _ items: [String], before: [String] = []
+  ) -> [(name: String, value: String?)] {
+    let size = field.itemsPerSetting ?? .max
+    let last = max(items.count, before.count) / size
+    return (0...last).map { part in
+      let some = items.dropFirst(part * size).prefix(size)
+      return (key(mirror, field, part: part), some.isEmpty ? nil : some.joined(separator: ","))
+    }
+  }
+
+  package static func key(_ mirror: String, _ field: Field, part: Int = 0) -> String {
+    "\(prefix)\(mirror).\(field.rawValue)" + (part == 0 ? "" : "-\(part)")
+  }
 
   /// What a setting's name stands for. Nil if it belongs to no mirror.
   package static func field(_ key: String) -> (mirror: String, field: Field)? {
     guard key.hasPrefix(prefix) else { return nil }
     let parts = key.dropFirst(prefix.count).split(separator: ".", omittingEmptySubsequences: false).map(String.init)
-    guard parts.count == 2, isName(parts[0]), let field = Field(rawValue: parts[1]) else { return nil }
+    guard parts.count == 2, isName(parts[0]) else { return nil }
+    let words = parts[1].split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
+    guard let field = Field(rawValue: String(words[0])) else { return nil }
+    guard words.count == 1 || field.itemsPerSetting != nil && UInt16(words[1]) != nil else { return nil }
     return (parts[0], field)
   }
 
@@ -90,17 +134,24 @@ package struct MirrorDefinition: Equatable, Sendable {
       case .state: .oneOf(MirrorState.allCases.map(\.rawValue))
       case .login: .password
       case .complete: .long(from: 0)
-      case .servers, .source: .string
-      case .topics, .exclude, .groups, .rights, .stale: .list
+      case .servers, .source, .doubts: .string
+      case .topics, .exclude, .groups, .rights, .stale, .brokers, .users, .stops: .list
       }
     return Setting(key, rule, nil, .anyTime)
   }
 
   // MARK: filters
 
-  /// Each cluster has its own internal topics and its own canary.
+  /// Whether the brokers or their monitors write this topic, so that each cluster has its own.
+  package static func belongsToCluster(topic: String) -> Bool { clustersTopics.contains(topic) }
+
+  private static let clustersTopics: Set<String> = [
+    "__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata", "__remote_log_metadata",
+    "__amazon_msk_canary", "__amazon_msk_canary_state", "streamsocial-canary",
+  ]
+
   package func copies(topic: String) -> Bool {
-    !topic.hasPrefix("__") && topic != "streamsocial-canary" && (topics.isEmpty || Self.matches(topic, topics))
+    !Self.belongsToCluster(topic: topic) && (topics.isEmpty || Self.matches(topic, topics))
       && !Self.matches(topic, excluded)
   }
 

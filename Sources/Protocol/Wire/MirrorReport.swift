@@ -23,7 +23,7 @@ package struct MirrorReport: WireStruct {
   package var allGroupShards: Int32 = 0
   package var groupCount: Int32 = 0
   package var rightCount: Int32 = 0
-  /// Groups with members in this cluster. They keep their own offsets.
+  /// Groups that read in this cluster, or have read here. Their offsets are not the source's.
   package var localGroups: [String] = []
   /// Sentences about what cannot be copied, apart from single partitions.
   package var troubles: [String] = []
@@ -32,6 +32,12 @@ package struct MirrorReport: WireStruct {
   private var laterFields = UnknownTags()
 
   package init() {}
+
+  /// Nil from a broker of release 0.3.
+  package var details: MirrorDetails? {
+    get { (laterFields[0] as [MirrorDetails]).first }
+    set { laterFields[0] = newValue.map { [$0] } ?? [MirrorDetails]() }
+  }
 
   package mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.string(&name)

@@ -33,12 +33,29 @@ package struct MirrorStatus: Sendable {
   /// When all of the source's topics existed here, and when the last complete copy of all groups' offsets began.
   package let topicsCopiedAt: Int64?
   package let groupsCopiedAt: Int64?
+  /// When the last comparison began that found nothing left to grant or to take away.
+  package let rightsCopiedAt: Int64?
+  /// Sentences about why offsets or rights are not up to date. The reasons may pass by themselves.
+  package let waits: [String]
+  /// Sentences about what the mirror leaves out or cannot see. They stop nothing.
+  package let notes: [String]
+  /// The troubles that were not mended when the mirror ended.
+  package let troublesAtPromotion: [String]
+  /// After a promotion: transactions that ended after `completeUntil`, so other partitions may lack their records.
+  package let doubtfulTransactions: [(producer: Int64, place: TopicPartition)]
+  private let ownLegacy: MirrorLegacy?
 
   private static let silence: Int64 = 5000
 
   /// One for each mirror, sorted by name. `askedAt` must not be later than the moment when the reports were made.
   package static func all(_ reports: [MirrorReport], askedAt: Int64) -> [MirrorStatus] {
     Dictionary(grouping: reports, by: \.name).sorted { $0.key < $1.key }.map { MirrorStatus($1, askedAt: askedAt) }
+  }
+
+  /// What the last ended mirror of this cluster id remembers. Nil if it was deleted.
+  package static func legacy(of source: String, in statuses: [MirrorStatus]) -> MirrorLegacy? {
+    statuses.filter { $0.ownLegacy?.source == source }.max { ($0.completeUntil ?? 0) < ($1.completeUntil ?? 0) }?
+      .ownLegacy
   }
 
   private init(_ reports: [MirrorReport], askedAt: Int64) {
@@ -49,7 +66,7 @@ package struct MirrorStatus: Sendable {
     (name, servers, state) = (reports[0].name, reports[0].servers, states.count == 1 ? reports[0].state : "")
     (topicCount, partitionCount) = (Int(most { Int64($0.topicCount) }), Int(most { Int64($0.partitionCount) }))
     (groupCount, rightCount) = (reports.reduce(0) { $0 + Int($1.groupCount) }, Int(most { Int64($0.rightCount) }))
-    localGroups = reports.flatMap(\.localGroups).sorted()
+    localGroups = Set(reports.flatMap(\.localGroups)).sorted()
 
     // For a moment, two brokers may both believe that they lead a partition.
     let rows = Dictionary(reports.flatMap(\.partitions).map { ($0.place, $0) }) { $0.logEnd >= $1.logEnd ? $0 : $1 }
@@ -70,7 +87,19 @@ package struct MirrorStatus: Sendable {
 
     let isPromoted = states.contains("promoted") || states.contains("switched")
     lag = isPromoted ? nil : known(caughtUp).map { max(0, askedAt.subtracting(clamping: $0)) }
-    troubles = isPromoted ? [] : Set(reports.flatMap(\.troubles)).sorted() + Self.sentences(about: partitions)
+    let found = Set(reports.flatMap(\.troubles)).sorted() + Self.sentences(about: partitions)
+    troubles = isPromoted ? [] : found
+    troublesAtPromotion = isPromoted ? found : []
+
+    let details = reports.compactMap(\.details)
+    rightsCopiedAt = known(most { moment($0.details?.rightsAge ?? $0.topicsAge) })
+    waits = isPromoted ? [] : Set(details.flatMap(\.waits)).sorted()
+    notes = Set(details.flatMap(\.notes)).sorted()
+    ownLegacy = details.flatMap(\.legacies).first
+    let late = details.flatMap(\.lateTransactions).filter { moment($0.endAge) >= complete }
+    let named = late.map { (producer: $0.producer, place: TopicPartition($0.topic, PartitionID($0.index))) }
+    doubtfulTransactions = named.sorted { ($0.producer, $0.place) < ($1.producer, $1.place) }
+
     let isSilent = askedAt.subtracting(clamping: most { moment($0.contactAge) }) > Self.silence
     word =
       isPromoted

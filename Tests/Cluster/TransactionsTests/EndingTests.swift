@@ -17,6 +17,26 @@ import Testing
     #expect(bench.markers.map(\.partitions) == [[left]] && bench.markers.allSatisfy { $0.isCommit && !$0.raisesEpoch })
   }
 
+  @Test(arguments: [false, true]) func aCommitIntoACopyAbortsAndFences(raisesEpoch: Bool) throws {
+    let producer = try bench.begin(raisesEpoch: raisesEpoch)
+    bench.copiedTopics = [left.topic]
+    let commit = bench.send(.end(isCommit: true, producer, raisesEpoch: raisesEpoch))
+    #expect(bench.markers.map(\.isCommit) == [false])
+    bench.writeMarkers()
+    #expect(bench.responses[commit] == .failed(.producerFenced) && bench.record?.state == .completeAbort)
+  }
+
+  @Test(arguments: [false, true]) func aTransactionDoesNotOutlastTheTimeOfItsTopicAsACopy(raisesEpoch: Bool) throws {
+    let producer = try bench.begin(raisesEpoch: raisesEpoch)
+    #expect(bench.shard.ongoing(in: [right.topic]).isEmpty && bench.shard.ongoing(in: [left.topic]) == ["id"])
+    bench.copiedTopics = [left.topic]
+    bench.ask(.abortInCopies)
+    bench.writeMarkers()
+    bench.copiedTopics = []
+    bench.failOver()
+    #expect(bench.ask(.end(isCommit: true, producer, raisesEpoch: raisesEpoch)) == .failed(.producerFenced))
+  }
+
   @Test func theNextTransactionGoesOnTheMomentTheMarkersAreWritten() throws {
     let producer = try bench.begin(raisesEpoch: true)
     #expect(bench.ask(.end(isCommit: true, producer, raisesEpoch: true)) == .done(producer.after(1)))

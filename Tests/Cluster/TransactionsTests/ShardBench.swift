@@ -10,6 +10,7 @@ let (left, right) = (TopicPartition("left", PartitionID(0)), TopicPartition("rig
 struct ShardBench {
   var shard: TransactionShard
   var isReplicating = true
+  var copiedTopics: Set<String> = []
   var log: [(key: [UInt8], value: [UInt8]?)] = []
   var unreplicated: [(token: UInt64, key: [UInt8], value: [UInt8]?)] = []
   var markers: [TransactionMarkers] = []
@@ -73,6 +74,7 @@ struct ShardBench {
     var request = TransactionRequest(id, action, isShared: isShared)
     (lastToken, lastID) = (lastToken + 1, lastID + 1)
     request.unusedID = ProducerID(lastID)
+    request.copiedTopics = copiedTopics
     let token = lastToken
     handle(.request(token: token, request))
     return token

@@ -1,3 +1,4 @@
+import Mirroring
 import Primitives
 import Security
 import Wire
@@ -24,6 +25,7 @@ enum CredentialsHandler {
           var info = DescribeUserScramCredentialsResponse.CredentialInfo()
           info.mechanism = mechanism.rawValue
           info.iterations = Int32(clamping: credential.iterations)
+          if request.wantsStamps { info.addStamp(of: credential) }
           return info
         }
         if count > 1 {

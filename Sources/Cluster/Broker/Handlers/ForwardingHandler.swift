@@ -1,7 +1,9 @@
 import Controller
 import Machine
+import Metadata
 import Partitions
 import Primitives
+import Settings
 import Wire
 
 /// Requests that only the active controller, or the leader of the quorum, can answer.
@@ -24,6 +26,12 @@ final class ForwardingHandler {
       return context.reply(request.failed(.securityDisabled, noAuthorizer))
     }
     if context.refusesSize(of: request) { return }
+    // The controller cannot refuse this, because a mirror sends it the same request.
+    for topic in (request as? CreatePartitionsRequest)?.topics ?? [] {
+      guard let mark = data.cluster.image.mark(ofTopic: topic.name), mark.role == .following else { continue }
+      let reason = "\(topic.name) is a copy. Add the partitions at the source of the mirror \(mark.mirror)."
+      return context.reply(request.failed(.policyViolation, reason))
+    }
     context.pass(gate) { [weak self] bytes in self?.ask(context, request, bytes: bytes) }
   }
 

@@ -73,6 +73,11 @@ final class GroupHost {
     var waiting = Array(coordinator.partitions.reversed())
     var groups: ArraySlice<String> = []
     var answers: [GroupResponse] = []
+    if isOpeningAShard {
+      var incomplete = ListGroupsResponse()
+      incomplete.errorCode = ErrorCode.coordinatorLoadInProgress.rawValue
+      answers.append(.listGroups(incomplete))
+    }
     let access = context.access
     let seesAll = access?.allowsOnCluster(.describe, quietly: true) ?? true
     data.loop.inTurns("groups of a ListGroups") { [weak self] in
@@ -90,6 +95,15 @@ final class GroupHost {
   }
 
   private static let listedAtOnce = 500
+
+  /// Whether this broker leads a shard whose log is not open yet, so that it cannot know its groups. A new one has none.
+  private var isOpeningAShard: Bool {
+    guard let topic = data.cluster.topic(named: InternalTopics.offsets) else { return false }
+    return topic.partitions.indices.contains {
+      topic.partitions[$0].leaderEpoch > .zero
+        && partitions.isOpeningAsLeader(TopicIDPartition(topic.id, PartitionID(Int32(clamping: $0))))
+    }
+  }
 
   private func ask(
     _ shard: PartitionID, _ request: GroupRequest, _ context: RequestContext, _ reply: @escaping (GroupResponse) -> Void

@@ -10,7 +10,11 @@ import Wire
 final class CopiedPartition {
   let partition: HostedPartition
   let mark: MirrorMark
-  var core = PartitionMirror()
+  var core: PartitionMirror
+  /// The connection that has brought all batches since the last comparison.
+  var connection: RemoteBroker.Connection?
+  /// No marker of a transaction was copied after this moment.
+  private(set) var lastMarkerAt: Instant
   /// A comparison is under way.
   var isAsked = false
   /// Where the log ended after the last copied batch.
@@ -20,7 +24,9 @@ final class CopiedPartition {
   /// Where the log ended after each of the last large appends.
   private var largeEnds: [Offset] = []
 
-  init(_ partition: HostedPartition, _ mark: MirrorMark) {
+  init(_ partition: HostedPartition, _ mark: MirrorMark, after stop: StoredStop?, at now: Instant) {
+    core = PartitionMirror(after: stop?.end == partition.log.logEndOffset ? stop?.trouble : nil)
+    lastMarkerAt = now
     (self.partition, self.mark, localEpoch) = (partition, mark, partition.leaderEpoch)
     copiedEnd = partition.log.logEndOffset
   }
@@ -43,6 +49,21 @@ final class CopiedPartition {
 
   func step(at now: Instant) -> PartitionMirror.Step { isCurrent ? core.step(log, below: mark.epoch, at: now) : .wait }
 
+  /// Takes the response to `Step.sample`. Returns whether the comparison has come further.
+  ///
+  /// - Parameter isWhole: whether the source would have sent a batch of any size.
+  func compare(_ bytes: UnsafeRawBufferPointer, isWhole: Bool, at now: Instant) -> Bool {
+    var batches = RecordBatchSequence(bytes)
+    let first: RecordBatchHeader?
+    do throws(RecordError) { first = try batches.next()?.header } catch {
+      core.stop(.unreadable, at: now)
+      return false
+    }
+    guard first != nil || isWhole && partition.log.config.compacts else { return false }
+    core.sampled(first, log, at: now)
+    return true
+  }
+
   /// Appends the whole batches of a response. The last one may be cut off.
   ///
   /// - Parameter behind: for how long the whole mirror has lacked something. Nil if it has never had everything.
@@ -57,6 +78,7 @@ final class CopiedPartition {
           return core.stop(.unreadable, at: now)
         }
         (last, next) = (header.leaderEpoch, header.nextOffset)
+        if header.isControl { lastMarkerAt = now }
         records += Int(max(0, header.recordCount))
       }
     } catch { return core.stop(.unreadable, at: now) }
@@ -94,6 +116,8 @@ final class CopiedPartition {
     var end: Offset { partition.log.logEndOffset }
     var highWatermark: Offset { partition.highWatermark }
     var lastEpoch: LeaderEpoch? { partition.lastRecordEpoch }
+
+    func batch(from offset: Offset) -> RecordBatchHeader? { try? partition.log.header(from: offset) }
 
     func endOffset(for epoch: LeaderEpoch) -> (epoch: LeaderEpoch, offset: Offset)? {
       partition.log.endOffset(for: epoch)

@@ -11,6 +11,7 @@ final class Mirrors {
     let partitions: HostedPartitions
     let controller: ControllerCalls
     let groups: GroupHost
+    let transactions: TransactionHost
     let automaticTopics: AutomaticTopics
     let network: BrokerNetwork
     let secrets: any RandomNumberGenerator
@@ -47,6 +48,7 @@ final class Mirrors {
     }
     for mirror in before where !running.contains(where: { $0 === mirror }) { mirror.close() }
     closePeers { !data.cluster.isLive($0) || data.cluster.image.broker($0)?.epoch != peers[$0]?.epoch }
+    parts.transactions.copiedTopics = Set(running.flatMap(\.copiedTopics))
     if !isTicking { tick() }
   }
 
@@ -59,12 +61,15 @@ final class Mirrors {
     for mirror in running { mirror.tick(at: now) }
     // An operator waits for a switch, and consumers that move after it must find their last offsets.
     let pause: TimeSpan = states.contains(.switching) ? .zero : .milliseconds(states.contains(.switched) ? 150 : 1000)
-    if !isPolling, now - lastPoll >= pause { poll(at: now) }
+    // The first complete moment is stored soon, because from then on an expired record is a lost one.
+    let isNew = running.contains { $0.definition.state.isCopying && $0.definition.completeUntil == nil }
+    if !isPolling, now - lastPoll >= (isNew ? min(pause, .milliseconds(300)) : pause) { poll(at: now) }
   }
 
   /// Collects the reports of all brokers.
   private func poll(at now: Instant) {
     (isPolling, lastPoll) = (true, now)
+    parts.transactions.abortTransactionsInCopies()
     if data.cluster.topic(named: InternalTopics.offsets) == nil {
       parts.automaticTopics.create([InternalTopics.offsets])
     }

@@ -1,5 +1,6 @@
 import Groups
 import Metadata
+import Mirroring
 import Partitions
 import Primitives
 import Settings
@@ -10,17 +11,21 @@ import Wire
 final class OffsetCopier {
   private let data: DataLoop
   private let link: SourceLink
+  private let source: SourceGroups
   private let groups: GroupHost
   private let name: String
   private var isBusy = false
-  /// The offsets that each group last got, so that unchanged ones are not written again, and when.
-  private var copied: [String: (offsets: [TopicIDPartition: Int64], at: Instant)] = [:]
+  /// The offsets that each group last got, and when all of them were written.
+  private var copied: [String: (offsets: Positions, at: Instant)] = [:]
   /// The offsets of groups that are further here than at the source, and since when they have not changed.
-  private var ahead: [String: (offsets: [TopicPartition: Int64], since: Instant)] = [:]
-  /// A group that the last round was not allowed to read.
-  private(set) var deniedGroup: String?
+  private var ahead: [String: (offsets: Positions, since: Instant)] = [:]
+  /// The groups whose offsets here are not the source's.
+  private(set) var localGroups: Set<String> = []
+  private(set) var last: Round?
   /// The last round in which nothing failed.
   private(set) var lastComplete: Round?
+
+  private typealias Positions = OffsetPlan.Positions
 
   final class Round {
     let began: Instant
@@ -30,16 +35,21 @@ final class OffsetCopier {
     fileprivate let ends: [TopicPartition: Int64?]
     fileprivate let hasAllEnds: Bool
     fileprivate let countdown = Countdown()
-    fileprivate var isComplete = true
-    fileprivate var deniedGroup: String?
+    /// Why it is not complete. See `MirrorStatus` for these three.
+    fileprivate(set) var wait: String?
+    fileprivate(set) var trouble: String?
+    fileprivate(set) var note: String?
     fileprivate(set) var groups: Set<String> = []
-    fileprivate(set) var localGroups: Set<String> = []
 
     fileprivate init(_ status: MirrorStatus, _ state: MirrorState, shards: [PartitionID], began: Instant) {
       (self.state, self.shards, self.began) = (state, shards, began)
       let rows = status.partitions.filter { $0.trouble != .deleted }
       ends = Dictionary(rows.map { ($0.place, $0.isVerified || !state.isCopying ? $0.highWatermark : nil) }) { $1 }
       hasAllEnds = status.partitions.count >= status.partitionCount
+    }
+
+    fileprivate func fail(_ group: String, _ reason: String) {
+      wait = wait ?? "the offsets of the group \(printable(group)) are not copied: \(reason)"
     }
   }
 
@@ -48,31 +58,43 @@ final class OffsetCopier {
 
   init(_ data: DataLoop, _ link: SourceLink, _ groups: GroupHost, mirror: String) {
     (self.data, self.link, self.groups, name) = (data, link, groups, mirror)
+    source = SourceGroups(link)
   }
+
+  var notes: [String] { [source.note, last?.note].compactMap(\.self) }
 
   /// `status` has the local high watermarks, from `began` or later.
   func copy(_ definition: MirrorDefinition, _ status: MirrorStatus, began: Instant) {
     guard !isBusy, !link.brokers.isEmpty else { return }
     isBusy = true
     let round = Round(status, definition.state, shards: groups.coordinator.partitions, began: began)
-    for id in link.brokers where !round.shards.isEmpty {
-      guard let broker = link.broker(id, for: .catalog) else { continue }
+    if !round.shards.isEmpty {
       round.countdown.expect()
-      broker.send(ListGroupsRequest()) { [weak self] response in
-        if response?.errorCode != 0 { round.isComplete = false }
-        for group in (response?.groups ?? []).map(\.groupId).sorted() where definition.copies(group: group) {
-          self?.fetch(group, from: broker, round)
-        }
+      source.list(at: began) { [weak self] group, broker in
+        if definition.copies(group: group) { self?.fetch(group, from: broker, round) }
+      } done: { reason in
+        round.wait = reason ?? round.wait
         round.countdown.arrived()
       }
     }
     round.countdown.then { [weak self] in
       guard let self else { return }
-      (self.isBusy, self.deniedGroup) = (false, round.deniedGroup)
+      (self.isBusy, self.last) = (false, round)
       self.ahead = self.ahead.filter { round.groups.contains($0.key) }
-      guard round.isComplete, round.hasAllEnds, round.shards == self.groups.coordinator.partitions else { return }
+      guard round.wait == nil, round.hasAllEnds, round.shards == self.groups.coordinator.partitions else { return }
       self.lastComplete = round
       self.copied = self.copied.filter { round.groups.contains($0.key) }
+      self.localGroups.formIntersection(round.groups)
+    }
+  }
+
+  /// Call it at a promotion. Groups may have read here since the source last answered.
+  func findLocalGroups() {
+    for (group, known) in copied.sorted(by: { $0.key < $1.key }) {
+      readLocalOffsets(of: group) { [weak self] local in
+        guard let local, known.offsets.contains(where: { local[$0.key] != $0.value }) else { return }
+        self?.localGroups.insert(group)
+      }
     }
   }
 
@@ -83,104 +105,143 @@ final class OffsetCopier {
     round.countdown.expect()
     broker.send(request, upTo: 7) { [weak self] response in
       defer { round.countdown.arrived() }
-      guard let response, response.errorCode == 0 else {
-        if response?.errorCode == ErrorCode.groupAuthorizationFailed.rawValue { round.deniedGroup = group }
-        // Groups of other kinds have no such offsets.
-        if response?.errorCode != ErrorCode.groupIdNotFound.rawValue { round.isComplete = false }
-        return
+      guard let self, let response else { return round.fail(group, "the source does not answer") }
+      if response.errorCode == ErrorCode.groupAuthorizationFailed.rawValue {
+        round.trouble = "the mirror's login needs Describe on the group \(printable(group))"
       }
-      self?.commit(response.topics, of: group, in: shard, round)
+      // Groups of other kinds have no such offsets.
+      guard response.errorCode != ErrorCode.groupIdNotFound.rawValue else { return }
+      guard response.errorCode == 0 else {
+        return round.fail(group, "the source says \(Self.name(response.errorCode))")
+      }
+      let (wanted, unknown) = self.positions(in: response, of: group, round)
+      guard !wanted.isEmpty else { return }
+      round.groups.insert(group)
+      round.countdown.expect()
+      self.readLocalOffsets(of: group) { [weak self] local in
+        defer { round.countdown.arrived() }
+        guard let local else { return round.fail(group, "its coordinator here is not ready") }
+        let mirrored = local.filter { round.ends[$0.key] != nil && !unknown.contains($0.key) }
+        self?.commit(wanted, over: mirrored, of: group, round)
+      }
     }
   }
 
-  private func commit(
-    _ topics: [OffsetFetchResponse.OffsetFetchResponseTopic], of group: String, in shard: PartitionID, _ round: Round
-  ) {
-    guard !data.isClosed, data.cluster.image.mirror(name)?.state == round.state else {
-      round.isComplete = false
-      return
-    }
-    let known = copied[group].flatMap { data.now - $0.at < Self.renewal && round.state != .switching ? $0 : nil }
-    // After a switch, offsets only move forward, because the group may have read on here.
-    let least = round.state == .switched ? localOffsets(of: group, in: shard) : [:]
-    guard let least else {
-      round.isComplete = false
-      return
-    }
-    var (request, offsets) = (OffsetCommitRequest(), known?.offsets ?? [:])
-    request.groupId = group
-    for source in topics {
-      var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
-      (topic.name, topic.topicId) = (source.name, data.cluster.topic(named: source.name)?.id ?? .zero)
-      for row in source.partitions {
-        let place = TopicPartition(source.name, PartitionID(row.partitionIndex))
+  /// The offsets that the group should have here, and the partitions for which this round cannot tell.
+  private func positions(
+    in response: OffsetFetchResponse, of group: String, _ round: Round
+  ) -> (wanted: Positions, unknown: Set<TopicPartition>) {
+    var (wanted, unknown) = (Positions(), Set<TopicPartition>())
+    let limit = data.cluster.file.integer(.offsetMetadataMaxBytes)
+    for topic in response.topics {
+      for row in topic.partitions {
+        let place = TopicPartition(topic.name, PartitionID(row.partitionIndex))
         guard let mirrored = round.ends[place], row.committedOffset >= 0 || row.errorCode != 0 else { continue }
         guard let end = mirrored, row.errorCode == 0 else {
-          round.isComplete = false
+          unknown.insert(place)
+          round.fail(
+            group, mirrored == nil ? "\(place) does not follow" : "the source says \(Self.name(row.errorCode))")
           continue
         }
-        round.groups.insert(group)
         // Beyond the end, the group would skip what is written there after a promotion. The source's leader epoch is
         // left out, because this log may not have it.
         let offset = flaw("copied offsets pass the end") ? row.committedOffset : min(row.committedOffset, end)
-        let last = offsets.updateValue(offset, forKey: TopicIDPartition(topic.topicId, place.partition))
-        guard last != offset, offset > least[place] ?? -1 else { continue }
-        var partition = OffsetCommitRequest.OffsetCommitRequestPartition()
-        (partition.partitionIndex, partition.committedOffset) = (row.partitionIndex, offset)
-        partition.committedMetadata = row.metadata
-        topic.partitions.append(partition)
+        wanted[place] = OffsetPlan.Position(offset, metadata: row.metadata)
+        guard let length = row.metadata?.utf16.count, length > limit else { continue }
+        round.note =
+          "the group \(printable(group)) has offsets with \(length) bytes of metadata. They are copied, but for its "
+          + "own commits, raise offset.metadata.max.bytes here"
       }
-      if !topic.partitions.isEmpty { request.topics.append(topic) }
     }
-    guard !request.topics.isEmpty, round.state != .following || mayReplaceOffsets(request, in: shard) else { return }
-    let entry = (offsets, known?.at ?? data.now)
+    return (wanted, unknown)
+  }
+
+  private func commit(_ wanted: Positions, over local: Positions, of group: String, _ round: Round) {
+    guard !data.isClosed, data.cluster.image.state(ofMirror: name) == round.state else {
+      return round.fail(group, "the mirror's state has just changed")
+    }
+    let renewedAt = copied[group].flatMap { data.now - $0.at < Self.renewal ? $0.at : nil }
+    let plan = OffsetPlan(
+      source: wanted, local: local, copied: copied[group]?.offsets ?? [:], state: round.state, renews: renewedAt == nil)
+    if !plan.movesBack { ahead[group] = nil }
+    guard round.state != .following || !plan.movesBack || hasStoodStill(group, at: local) else {
+      localGroups.insert(group)
+      return
+    }
+    let entry = (offsets: wanted, at: renewedAt ?? data.now)
+    let finish: (_ isLocal: Bool) -> Void = { [weak self] isLocal in
+      self?.copied[group] = entry
+      self?.ahead[group] = nil
+      if isLocal {
+        self?.localGroups.insert(group)
+      } else if round.state.isCopying {
+        self?.localGroups.remove(group)
+      }
+    }
+    guard !plan.commits.isEmpty else { return finish(plan.hasOwnOffsets) }
     round.countdown.expect()
-    ask(.offsetCommit(request), shard) { [weak self] answer in
+    ask(.offsetCommit(request(plan.commits, of: group)), of: group) { answer in
       defer { round.countdown.arrived() }
       guard case .offsetCommit(let response)? = answer else {
-        round.isComplete = false
-        return
+        return round.fail(group, "its coordinator here has moved")
       }
-      let codes = Set(response.topics.flatMap { $0.partitions.map(\.errorCode) })
+      guard let code = response.topics.flatMap(\.partitions).map(\.errorCode).first(where: { $0 != 0 }) else {
+        return finish(plan.hasOwnOffsets)
+      }
       // A coordinator refuses such a commit for a group with members.
-      let hasMembers = codes == [ErrorCode.unknownMemberId.rawValue]
-      if hasMembers { round.localGroups.insert(group) }
-      if hasMembers || codes == [0] { self?.copied[group] = entry } else { round.isComplete = false }
+      if code == ErrorCode.unknownMemberId.rawValue { return finish(true) }
+      round.fail(group, "its coordinator here says \(Self.name(code))")
     }
   }
 
   /// After a switch, a group that is still here may commit and leave before the new source has copied its last offsets.
   /// So offsets are lowered only after they have stood still for a while.
-  private func mayReplaceOffsets(_ request: OffsetCommitRequest, in shard: PartitionID) -> Bool {
-    guard let local = localOffsets(of: request.groupId, in: shard) else { return false }
-    let lowers = request.topics.contains { topic in
-      topic.partitions.contains {
-        $0.committedOffset < local[TopicPartition(topic.name, PartitionID($0.partitionIndex))] ?? -1
-      }
-    }
-    guard lowers else { return true }
-    let seen = ahead[request.groupId].flatMap { $0.offsets == local ? $0 : nil } ?? (offsets: local, since: data.now)
-    ahead[request.groupId] = seen
+  private func hasStoodStill(_ group: String, at local: Positions) -> Bool {
+    let seen = ahead[group].flatMap { $0.offsets == local ? $0 : nil } ?? (offsets: local, since: data.now)
+    ahead[group] = seen
     return data.now - seen.since >= .seconds(3)
   }
 
-  /// Nil if the shard does not answer at once.
-  private func localOffsets(of group: String, in shard: PartitionID) -> [TopicPartition: Int64]? {
-    var request = OffsetFetchRequest()
-    (request.groupId, request.topics) = (group, nil)
-    var offsets: [TopicPartition: Int64]?
-    ask(.offsetFetch(request), shard) { answer in
-      guard case .offsetFetch(let response)? = answer, response.errorCode == 0 else { return }
-      let rows = response.topics.flatMap { topic in
-        topic.partitions.map { (TopicPartition(topic.name, PartitionID($0.partitionIndex)), $0.committedOffset) }
+  private func request(_ positions: Positions, of group: String) -> OffsetCommitRequest {
+    var request = OffsetCommitRequest()
+    request.groupId = group
+    for (place, position) in positions.sorted(by: { $0.key < $1.key }) {
+      if request.topics.last?.name != place.topic {
+        var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
+        (topic.name, topic.topicId) = (place.topic, data.cluster.topic(named: place.topic)?.id ?? .zero)
+        request.topics.append(topic)
       }
-      offsets = Dictionary(rows) { $1 }
+      var row = OffsetCommitRequest.OffsetCommitRequestPartition()
+      (row.partitionIndex, row.committedOffset) = (place.partition.rawValue, position.offset)
+      row.committedMetadata = position.metadata
+      request.topics[request.topics.count - 1].partitions.append(row)
     }
-    return offsets
+    return request
   }
 
-  private func ask(_ request: GroupRequest, _ shard: PartitionID, _ done: @escaping (GroupResponse?) -> Void) {
-    let context = GroupRequestContext(version: 7, clientID: "streamsocial-mirror-\(name)", clientHost: "")
-    if !groups.coordinator.ask(shard, (request, context), done) { done(nil) }
+  private func readLocalOffsets(of group: String, _ done: @escaping (Positions?) -> Void) {
+    var request = OffsetFetchRequest()
+    (request.groupId, request.topics) = (group, nil)
+    ask(.offsetFetch(request), of: group) { answer in
+      guard case .offsetFetch(let response)? = answer, response.errorCode == 0 else { return done(nil) }
+      var positions = Positions()
+      for topic in response.topics {
+        for row in topic.partitions where row.committedOffset >= 0 {
+          let place = TopicPartition(topic.name, PartitionID(row.partitionIndex))
+          positions[place] = OffsetPlan.Position(row.committedOffset, metadata: row.metadata)
+        }
+      }
+      done(positions)
+    }
   }
+
+  private func ask(_ request: GroupRequest, of group: String, _ done: @escaping (GroupResponse?) -> Void) {
+    var context = GroupRequestContext(version: 7, clientID: "streamsocial-mirror-\(name)", clientHost: "")
+    context.isFromMirror = true
+    guard let shard = data.cluster.offsetsPartition(of: group)?.partition,
+      groups.coordinator.ask(shard, (request, context), done)
+    else { return done(nil) }
+  }
+
+  private static func name(_ code: Int16) -> String { ErrorCode(rawValue: code)?.name ?? "error \(code)" }
 }

@@ -1,6 +1,7 @@
 import Mirroring
 import Partitions
 import Primitives
+import Records
 import Settings
 import Wire
 
@@ -34,9 +35,11 @@ final class RecordCopier {
   func update(_ led: [HostedPartition], _ definition: MirrorDefinition) {
     completeUntil = definition.completeUntil
     let known = Dictionary(copies.map { ($0.partition.id, $0) }) { $1 }
+    let stops = StoredStop.all(in: definition.stops)
     copies = led.compactMap { partition in
       guard partition.isMirror, let mark = partition.mirrorMark else { return known[partition.id] }
-      return known[partition.id].flatMap { $0.isCurrent ? $0 : nil } ?? CopiedPartition(partition, mark)
+      if let copy = known[partition.id], copy.isCurrent { return copy }
+      return CopiedPartition(partition, mark, after: stops[partition.id], at: data.now)
     }
   }
 
@@ -79,7 +82,7 @@ final class RecordCopier {
           let leader = BrokerID(row.leaderId)
           copy.core.learn(
             leader: leader, epoch: LeaderEpoch(row.leaderEpoch), askedAt: now,
-            isWitness: teller != leader || response.brokers.count == 1)
+            isWitness: teller != leader && teller != .none || response.brokers.count == 1)
         }
       }
       self.askLeaders()
@@ -120,6 +123,8 @@ final class RecordCopier {
         switch answer {
         case .failure(let code): copy.core.refused(code, copy.log, at: self.data.now)
         case .success(let comparison):
+          copy.connection = nil
+          copy.core.wasComplete = self.completeUntil != nil
           copy.core.compared(comparison, about: asked, copy.log, at: self.data.now).map(copy.begin)
         }
       }
@@ -129,32 +134,39 @@ final class RecordCopier {
 
   // MARK: records
 
-  private typealias Wanted = (copy: CopiedPartition, epoch: LeaderEpoch, offset: Offset)
+  private typealias Wanted = (copy: CopiedPartition, epoch: LeaderEpoch, step: PartitionMirror.Step, end: Offset)
 
   private func fetch(from leader: BrokerID) {
     guard !busy.contains(leader), !data.isClosed, !data.storage.room.isFull else { return }
     let now = data.now
-    let all = copies.filter { $0.core.leader == leader && $0.step(at: now) == .fetch }
+    let all = copies.filter { copy in
+      guard copy.core.leader == leader else { return false }
+      return switch copy.step(at: now) {
+      case .fetch, .sample: true
+      case .wait, .compare: false
+      }
+    }
     guard !all.isEmpty, let broker = link.broker(leader, for: .records) else { return }
     busy.insert(leader)
     let ready = all.filter { !$0.isAhead }
     guard !ready.isEmpty else { return resume(leader, after: .milliseconds(2)) }
     // The first partitions may use up the response, so each gets its turn there.
     rotation += 1
-    let asked = Array(ready[(rotation % ready.count)...] + ready[..<(rotation % ready.count)])
-    let wanted = asked.map { Wanted($0, $0.core.epoch, $0.log.end) }
+    let rotated = Array(ready[(rotation % ready.count)...] + ready[..<(rotation % ready.count)])
+    let asked = rotated.filter { !$0.core.isVerified } + rotated.filter(\.core.isVerified)
+    let wanted = asked.map { Wanted($0, $0.core.epoch, $0.step(at: now), $0.log.end) }
     let request = Self.request(
-      for: asked, bytes: fetchBytes, wait: ready.count < all.count ? Self.pause : Self.longPoll)
+      for: asked, bytes: fetchBytes, wait: ready.count < all.count ? Self.pause : Self.longPoll, at: now)
     // From version 13 on, topics are named by their ids. So a topic that was replaced is never read.
     broker.withVersion(of: FetchRequest.self, upTo: asked.contains { $0.mark.source.isZero } ? 12 : 13) {
       [weak self] version in
       guard let version else { return self?.failed(wanted, at: leader) ?? () }
-      broker.channel.sendRaw(request, version: version, timeout: .seconds(30)) { [weak self] result in
+      broker.channel.sendRaw(request, version: version, timeout: .seconds(30)) { [weak self, weak broker] result in
         self?.fitFetchBytes(after: now)
         guard case .success(let frame) = result,
           let response = try? FetchResponse.decodeFrame(UnsafeRawBufferPointer(frame), version: version).response
         else { return self?.failed(wanted, at: leader) ?? () }
-        self?.take(response, UnsafeRawBufferPointer(frame), wanted, from: leader, askedAt: now)
+        self?.take(response, UnsafeRawBufferPointer(frame), wanted, from: leader, on: broker?.connection, askedAt: now)
       }
     }
   }
@@ -165,7 +177,9 @@ final class RecordCopier {
     if took < .seconds(2) { fetchBytes = min(Self.mostBytes, 2 * fetchBytes) }
   }
 
-  private static func request(for copies: [CopiedPartition], bytes: Int32, wait: TimeSpan) -> FetchRequest {
+  private static func request(for copies: [CopiedPartition], bytes: Int32, wait: TimeSpan, at now: Instant)
+    -> FetchRequest
+  {
     var request = FetchRequest()
     (request.maxWaitMs, request.minBytes, request.maxBytes) = (Int32(clamping: wait.milliseconds), 1, bytes)
     request.topics = copies.byTopic.map { list in
@@ -176,6 +190,10 @@ final class RecordCopier {
         (row.partition, row.currentLeaderEpoch) = (copy.partition.id.partition.rawValue, copy.core.epoch.rawValue)
         (row.fetchOffset, row.partitionMaxBytes) = (copy.log.end.rawValue, 4 << 20)
         if flaw("a mirror skips a record"), row.fetchOffset == 7 { row.fetchOffset += 1 }
+        if case .sample(let offset) = copy.step(at: now) {
+          let size = max(16 << 10, copy.log.batch(from: offset)?.totalSize ?? 0)
+          (row.fetchOffset, row.partitionMaxBytes) = (offset.rawValue, Int32(clamping: size))
+        }
         return row
       }
       return topic
@@ -184,13 +202,13 @@ final class RecordCopier {
   }
 
   private func failed(_ wanted: [Wanted], at leader: BrokerID) {
-    for (copy, epoch, _) in wanted where copy.isCurrent && copy.core.epoch == epoch { copy.core.lose(nil, copy.log) }
+    for (copy, epoch, _, _) in wanted where copy.isCurrent && copy.core.epoch == epoch { copy.core.lose(nil, copy.log) }
     resume(leader, after: Self.pause)
   }
 
   private func take(
     _ response: FetchResponse, _ frame: UnsafeRawBufferPointer, _ wanted: [Wanted], from leader: BrokerID,
-    askedAt: Instant
+    on connection: RemoteBroker.Connection?, askedAt: Instant
   ) {
     let places = Dictionary(wanted.map { ($0.copy.partition.name, $0) }) { $1 }
     let names = Dictionary(wanted.map { ($0.copy.mark.source, $0.copy.partition.name.topic) }) { $1 }
@@ -200,17 +218,32 @@ final class RecordCopier {
     for topic in response.responses {
       let name = topic.topic.isEmpty ? names[topic.topicId] ?? "" : topic.topic
       for row in topic.partitions {
-        guard let (copy, epoch, offset) = places[TopicPartition(name, PartitionID(row.partitionIndex))],
-          partitions.current(copy.partition.id) != nil, copy.step(at: now) == .fetch, copy.core.epoch == epoch,
+        guard let (copy, epoch, step, offset) = places[TopicPartition(name, PartitionID(row.partitionIndex))],
+          partitions.current(copy.partition.id) != nil, copy.step(at: now) == step, copy.core.epoch == epoch,
           copy.log.end == offset || flaw("a mirror copies after its promotion")
         else { continue }
         guard row.errorCode == 0 else {
           copy.core.refused(ErrorCode(rawValue: row.errorCode) ?? .unknownServerError, copy.log, at: now)
           continue
         }
-        if case .slice(let range) = row.records {
-          let own = copy.core.progress.caughtUpAt.map { now - $0 }
-          copy.append(UnsafeRawBufferPointer(rebasing: frame[range]), behind: own ?? behind, at: now)
+        // The source may have been replaced between two requests, and none of them has failed.
+        guard copy.connection == nil || copy.connection === connection else {
+          copy.core.compareAgain()
+          continue
+        }
+        copy.connection = connection
+        var bytes = UnsafeRawBufferPointer(start: nil, count: 0)
+        if case .slice(let range) = row.records { bytes = UnsafeRawBufferPointer(rebasing: frame[range]) }
+        if case .sample(let probe) = step {
+          if Offset(row.highWatermark) <= probe {
+            copy.core.compareAgain()
+          } else if copy.compare(bytes, isWhole: copy === wanted.first?.copy && response.throttleTimeMs == 0, at: now) {
+            hasMoved = true
+          }
+          continue
+        }
+        if !bytes.isEmpty {
+          copy.append(bytes, behind: copy.core.progress.caughtUpAt.map { now - $0 } ?? behind, at: now)
         }
         guard copy.core.isVerified, row.highWatermark >= 0 else { continue }
         hasMoved = hasMoved || copy.log.end > offset

@@ -4,14 +4,23 @@ import Wire
 
 /// A connection to a broker of any version. Each request uses the newest version that both sides know.
 final class RemoteBroker {
+  /// Tells one connection of the channel from the next.
+  final class Connection {}
+
   let channel: PeerChannel
-  /// Nil until the broker has told them, and after a failure, because it may return with another version.
+  private(set) var connection = Connection()
+  /// The requests for which the broker knows none of our versions.
+  private(set) var lacking: Set<ApiKey> = []
+  /// Nil until the broker has told them, and after a connection has ended, because it may return with another version.
   private var versions: [Int16: Int16]?
   private var waiting: [() -> Void] = []
 
   static let timeout = TimeSpan.seconds(10)
 
-  init(_ channel: PeerChannel) { self.channel = channel }
+  init(_ channel: PeerChannel) {
+    self.channel = channel
+    channel.connected = { [weak self] in self?.connection = Connection() }
+  }
 
   /// `done` gets nil if there is no response.
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
@@ -30,10 +39,18 @@ final class RemoteBroker {
   /// `work` gets nil if the broker does not answer, or knows no common version.
   func withVersion<Request: RequestMessage>(of _: Request.Type, upTo newest: Int16, _ work: @escaping (Int16?) -> Void)
   {
-    let (key, ours) = (Request.apiKey.rawValue, Request.validVersions)
-    let choose = { [weak self] in
-      work(self?.versions?[key].map { min($0, ours.upperBound, newest) }.flatMap { ours.contains($0) ? $0 : nil })
+    let (key, ours) = (Request.apiKey, Request.validVersions)
+    let choose: () -> Void = { [weak self] in
+      guard let self, let versions = self.versions else { return work(nil) }
+      let version = min(versions[key.rawValue] ?? -1, ours.upperBound, newest)
+      guard ours.contains(version) else {
+        self.lacking.insert(key)
+        return work(nil)
+      }
+      self.lacking.remove(key)
+      work(version)
     }
+    if !channel.isOpen { versions = nil }
     guard versions == nil else { return choose() }
     waiting.append(choose)
     guard waiting.count == 1 else { return }

@@ -1,4 +1,5 @@
 import Metadata
+import Mirroring
 import Partitions
 import Primitives
 import Settings
@@ -13,21 +14,31 @@ final class RunningMirror {
   private let link: SourceLink
   private let records: RecordCopier
   private let catalog: CatalogCopier
+  private let access: AccessCopier
   private let offsets: OffsetCopier
+  private let orders: MirrorOrders
   /// The mirror's partitions that this broker leads, sorted.
   private var led: [HostedPartition] = []
-  private var counts = (topics: 0, partitions: 0)
+  private var topicIDs: [String: TopicID] = [:]
+  private var partitionCount = 0
   private var stateSince: Instant
   private var lastStored = Instant.zero
+  /// When the stored `completeUntil` was found missing. Reports that are under way may still have an older one.
+  private var incompleteSince: Int64
 
   /// For so long after a switch, groups that still read at the source take their offsets along.
   private static let graceOfGroups = TimeSpan.seconds(600)
+  /// How far the source's clocks may be behind ours. Milliseconds.
+  private static let clockMargin: Int64 = 5000
 
   init(_ definition: MirrorDefinition, _ parts: Mirrors.Parts) {
     (self.definition, data, stateSince) = (definition, parts.partitions.data, parts.partitions.data.now)
     link = SourceLink(data, definition, secrets: parts.secrets)
     records = RecordCopier(parts.partitions, link)
     catalog = CatalogCopier(data, link, parts.controller, mirror: definition.name)
+    access = AccessCopier(parts, link, mirror: definition.name)
+    orders = MirrorOrders(parts.controller, mirror: definition.name)
+    incompleteSince = data.loop.wallClock
     offsets = OffsetCopier(data, link, parts.groups, mirror: definition.name)
   }
 
@@ -42,11 +53,14 @@ final class RunningMirror {
 
   func update(_ new: MirrorDefinition, _ partitions: HostedPartitions) {
     if new.state != definition.state { stateSince = data.now }
+    if new.completeUntil == nil, definition.completeUntil != nil { incompleteSince = data.loop.wallClock }
+    if new.state == .promoted, definition.state.isCopying { offsets.findLocalGroups() }
     definition = new
     let topics = data.cluster.image.topics(ofMirror: new.name).filter {
       $0.mark.role == .following || !new.state.isCopying
     }
-    counts = (topics.count, topics.reduce(0) { $0 + $1.topic.partitions.count })
+    topicIDs = Dictionary(topics.map { ($0.topic.name, $0.topic.id) }) { $1 }
+    partitionCount = topics.reduce(0) { $0 + $1.topic.partitions.count }
     led = topics.flatMap { topic, _ in
       topic.partitions.indices.compactMap { partitions[TopicIDPartition(topic.id, PartitionID(Int32(clamping: $0)))] }
     }.filter(\.isLeader)
@@ -54,13 +68,18 @@ final class RunningMirror {
     if new.state == .promoted, !flaw("a mirror copies after its promotion") { link.close() }
   }
 
-  /// The living broker with the lowest id copies the catalog, and keeps the mirror's settings.
+  /// The topics that only this mirror may write to.
+  var copiedTopics: [String] { definition.state.isCopying ? Array(topicIDs.keys) : [] }
+
+  /// The living broker with the lowest id copies the catalog and the rights, and keeps the mirror's settings.
   private var isSteward: Bool { data.cluster.image.liveBrokers.first?.id == data.cluster.nodeID }
 
   func tick(at now: Instant) {
     guard definition.state != .promoted else { return }
     records.tick(at: now)
-    if definition.state.isCopying, isSteward { catalog.tick(definition.state, at: now) }
+    guard definition.state.isCopying, isSteward else { return }
+    catalog.tick(definition.state, at: now)
+    access.tick(definition.state, at: now)
   }
 
   /// Takes the reports of all brokers, which were asked at `began`.
@@ -68,15 +87,20 @@ final class RunningMirror {
     self.status = status
     guard definition.state != .promoted else { return }
     if status.state == definition.state.rawValue { offsets.copy(definition, status, began: began) }
-    if isSteward, definition.state.isCopying { storeStaleTopics(status) }
+    if isSteward, definition.state.isCopying {
+      storeStaleTopics(status)
+      let stops = StoredStop.list(after: definition.stops, status.partitions, topics: topicIDs)
+      if stops != definition.stops { orders.store(.stops, stops) }
+      if let addresses = link.addresses(toReplace: definition.brokers) { orders.store(.brokers, addresses) }
+    }
     guard isSteward, began - lastStored >= .seconds(2) else { return }
     if definition.state == .switched, began - stateSince > Self.graceOfGroups {
-      catalog.store(.state, MirrorState.promoted.rawValue)
+      orders.store(.state, [MirrorState.promoted.rawValue])
     } else if definition.state.isCopying, let moment = status.completeUntil,
-      moment - 100 > definition.completeUntil ?? 0
+      moment - 100 > definition.completeUntil ?? incompleteSince
     {
       // Leaders know it only in memory, and may restart while the source is gone.
-      catalog.store(.complete, "\(moment)")
+      orders.store(.complete, ["\(moment)"])
     } else {
       return
     }
@@ -88,7 +112,7 @@ final class RunningMirror {
     let names = Set(status.partitions.filter { $0.trouble == .compacted }.map(\.topic))
     let ids = Set(names.compactMap { data.cluster.topic(named: $0).map { "\($0.id)" } })
     guard !ids.isSubset(of: definition.stale) else { return }
-    catalog.store(.stale, ids.union(definition.stale).sorted().joined(separator: ","))
+    orders.store(.stale, ids.union(definition.stale).sorted())
   }
 
   func close() { link.close() }
@@ -100,17 +124,19 @@ final class RunningMirror {
     (report.completeUntil, report.rightCount) = (
       definition.completeUntil ?? -1, Int32(clamping: definition.rights.count)
     )
-    (report.topicCount, report.partitionCount) = (Int32(clamping: counts.topics), Int32(clamping: counts.partitions))
+    (report.topicCount, report.partitionCount) = (Int32(clamping: topicIDs.count), Int32(clamping: partitionCount))
     (report.contactAge, report.topicsAge) = (now.age(of: link.lastContact), now.age(of: catalog.completeAt))
-    let denial = offsets.deniedGroup.map { "the mirror's login needs Describe on the group \($0)" }
     report.troubles =
-      [link.trouble, denial].compactMap(\.self) + (isSteward ? catalog.topicTroubles + catalog.settingTroubles : [])
+      [link.trouble, offsets.last?.trouble].compactMap(\.self) + (isSteward ? catalog.troubles + access.troubles : [])
+    report.localGroups = offsets.localGroups.sorted()
     report.allGroupShards = Int32(clamping: data.cluster.topic(named: InternalTopics.offsets)?.partitions.count ?? 0)
     if let round = offsets.lastComplete {
       (report.groupsAge, report.groupShards) = (now.age(of: round.began), Int32(clamping: round.shards.count))
-      (report.groupCount, report.localGroups) = (Int32(clamping: round.groups.count), round.localGroups.sorted())
+      report.groupCount = Int32(clamping: round.groups.count)
     }
     let copies = Dictionary(records.copies.map { ($0.partition.id, $0) }) { $1 }
+    let stops = StoredStop.all(in: definition.stops)
+    report.details = details(copies, at: now)
     report.partitions = led.filter { $0.isHosted && $0.isLeader }.map { partition in
       var row = MirrorReport.Partition()
       (row.topic, row.index) = (partition.name.topic, partition.id.partition.rawValue)
@@ -119,7 +145,11 @@ final class RunningMirror {
       row.openTransactions = partition.copiedTransactions.map(\.id.rawValue)
       row.abortedTransactions = partition.abortedAtPromotion.map(\.rawValue)
       copies[partition.id]?.describe(in: &row, at: now)
-      if row.trouble == nil, partition.isMirror, definition.stale.contains("\(partition.id.topic)") {
+      // After the mirror's end, no leader compares the logs again.
+      if row.trouble == nil, !partition.isMirror, !row.isVerified, let stop = stops[partition.id] {
+        row.troubleName = stop.trouble.rawValue
+      }
+      if row.trouble == nil, definition.stale.contains("\(partition.id.topic)") {
         row.troubleName = MirrorReport.Trouble.compacted.rawValue
       }
       // Records that were written after the promotion do not make up for missing ones.
@@ -129,5 +159,32 @@ final class RunningMirror {
       return row
     }
     return report
+  }
+
+  private func details(_ copies: [TopicIDPartition: CopiedPartition], at now: Instant) -> MirrorDetails {
+    var details = MirrorDetails()
+    details.rightsAge = now.age(of: access.completeAt)
+    details.waits = [offsets.last?.wait, isSteward ? access.wait : nil].compactMap(\.self)
+    details.notes = offsets.notes + (isSteward ? access.notes : [])
+    if isSteward, !definition.state.isCopying {
+      var legacy = MirrorLegacy()
+      (legacy.source, legacy.rights, legacy.users) = (definition.source, definition.rights, definition.users)
+      details.legacies = [legacy]
+    }
+    guard definition.state == .promoted, partitionCount > 1 else { return details }
+    // A transaction's records precede its markers. So it is whole if it ended before the mirror was last complete.
+    let since = (definition.completeUntil ?? 0) - Self.clockMargin
+    for partition in led where partition.isHosted && partition.isLeader {
+      let leastAge = copies[partition.id].map { (now - $0.lastMarkerAt).milliseconds } ?? 0
+      for (producer, endedAt) in partition.copiedTransactions(endedSince: since) {
+        var row = MirrorDetails.Transaction()
+        (row.producer, row.topic, row.index) = (
+          producer.rawValue, partition.name.topic, partition.id.partition.rawValue
+        )
+        row.endAge = max(leastAge, data.wallClock.subtracting(clamping: endedAt.adding(clamping: Self.clockMargin)))
+        details.lateTransactions.append(row)
+      }
+    }
+    return details
   }
 }

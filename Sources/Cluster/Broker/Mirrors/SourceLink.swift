@@ -9,7 +9,7 @@ import Wire
 /// This broker's connections to the source of one mirror, with the mirror's login.
 final class SourceLink {
   /// Responses keep their order, so a long poll and a long list each need a connection of their own.
-  enum Purpose: Int { case leaders, records, catalog }
+  enum Purpose: Int { case leaders, records, catalog, access }
 
   private struct Key: Hashable {
     let address: Address
@@ -24,25 +24,36 @@ final class SourceLink {
   private let data: DataLoop
   private let definition: MirrorDefinition
   private var security: PeerSecurity?
+  /// The operator's addresses, and then those at which the source's brokers were seen before.
   private let bootstrap: [Address]
+  private let givenCount: Int
   private var addresses: [BrokerID: Address] = [:]
   private var connections: [Key: RemoteBroker] = [:]
   /// Where a question about metadata is under way.
   private var asked: Set<Key> = []
-  private var turns = [0, 0, 0]
+  private var turns = [0, 0, 0, 0]
   private var isClosed = false
   private(set) var lastContact: Instant?
-  /// Why the link cannot work, apart from silence.
-  private(set) var trouble: String?
+  private var obstacle: String?
+  /// Why TLS or the login has failed at an address, and when it first and last did so without a long pause.
+  private var rejections: [Address: (reason: String, first: Instant, last: Instant)] = [:]
+
+  /// A mirror cannot work without these.
+  private static let needed: [ApiKey] = [
+    .metadata, .offsetForLeaderEpoch, .listOffsets, .fetch, .describeConfigs, .listGroups, .offsetFetch,
+  ]
+  private static let rejectionLasts = TimeSpan.seconds(5)
 
   init(_ data: DataLoop, _ definition: MirrorDefinition, secrets: any RandomNumberGenerator) {
     (self.data, self.definition) = (data, definition)
-    bootstrap = SettingValue.items(definition.servers).compactMap { text in
+    givenCount = SettingValue.items(definition.servers).count
+    let all = flaw("a mirror forgets the brokers of its source") ? definition.servers : definition.addresses
+    bootstrap = SettingValue.items(all).compactMap { text in
       guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()) else { return nil }
       return Address(host: String(text[..<colon].filter { $0 != "[" && $0 != "]" }), port: port)
     }
     do { security = try Self.security(definition.login, on: data.loop, secrets: secrets) } catch {
-      trouble = "the mirror's login cannot be used: \(error)"
+      obstacle = "the mirror's login cannot be used: \(error)"
     }
   }
 
@@ -62,6 +73,31 @@ final class SourceLink {
     return PeerSecurity(transport, login)
   }
 
+  /// Why the link cannot work, apart from silence.
+  var trouble: String? {
+    if let obstacle { return obstacle }
+    // A broker that dies during a handshake fails it only once.
+    let lasting = rejections.filter { $1.last - $1.first >= .seconds(1) && data.now - $1.last < Self.rejectionLasts }
+    if let reason = lasting.values.map(\.reason).min() {
+      return "the mirror cannot log in at the source: \(printable(reason)). Repeat `mirror create` with --source-config"
+    }
+    guard let key = Self.needed.first(where: { key in connections.values.contains { $0.lacking.contains(key) } }) else {
+      return nil
+    }
+    let name = "\(key)".prefix(1).uppercased() + "\(key)".dropFirst()
+    return "the source has no usable version of the request \(name). A mirror needs the requests of Apache Kafka 2.1"
+  }
+
+  /// The addresses to remember instead of `stored`. Nil if those will do.
+  func addresses(toReplace stored: [String]) -> [String]? {
+    let living: [String] = brokers.prefix(10).compactMap { addresses[$0] }.map {
+      $0.host.contains(":") ? "[\($0.host)]:\($0.port)" : "\($0.host):\($0.port)"
+    }
+    guard !Set(living).isSubset(of: stored) else { return nil }
+    // A broker that is down now may be the only one that answers later.
+    return living + stored.filter { !living.contains($0) }.prefix(5)
+  }
+
   /// The source's living brokers, sorted.
   var brokers: [BrokerID] { addresses.keys.sorted() }
 
@@ -77,8 +113,20 @@ final class SourceLink {
       PeerChannel(
         data.loop, peer: .none, host: key.address.host, port: key.address.port,
         clientId: "streamsocial-mirror-\(definition.name)", maxFrameBytes: 1 << 30, security: security, log: data.log))
+    new.channel.rejected = { [weak self] in self?.noteRejection($0, at: key.address) }
     connections[key] = new
     return new
+  }
+
+  private func noteRejection(_ reason: String, at address: Address) {
+    guard isOfSource(address) else { return }
+    let earlier = rejections[address].flatMap { data.now - $0.last < Self.rejectionLasts ? $0.first : nil }
+    rejections[address] = (reason, earlier ?? data.now, data.now)
+  }
+
+  /// An address that is only remembered may belong to somebody else by now.
+  private func isOfSource(_ address: Address) -> Bool {
+    bootstrap.prefix(givenCount).contains(address) || addresses.values.contains(address)
   }
 
   /// Asks the next of the source's brokers that has no such question open. Nil topics mean all. `done` gets the
@@ -106,18 +154,18 @@ final class SourceLink {
     asked.insert(key)
     broker.send(request, upTo: 12) { [weak self] response in
       self?.asked.remove(key)
-      guard let self, !self.isClosed, let response, self.take(response) else { return done(nil) }
+      guard let self, !self.isClosed, let response, self.take(response, from: key.address) else { return done(nil) }
       done((response, self.addresses.first { $0.value == key.address }?.key ?? .none))
     }
   }
 
-  private func take(_ response: MetadataResponse) -> Bool {
+  private func take(_ response: MetadataResponse, from address: Address) -> Bool {
     guard definition.source.isEmpty || response.clusterId == definition.source else {
-      trouble = "another cluster than the source answers at \(definition.servers)"
+      if isOfSource(address) { obstacle = "another cluster than the source answers at \(definition.servers)" }
       return false
     }
     guard !response.brokers.isEmpty else { return false }
-    (trouble, lastContact) = (nil, data.now)
+    (obstacle, lastContact) = (nil, data.now)
     addresses = Dictionary(
       response.brokers.map { (BrokerID($0.nodeId), Address(host: $0.host, port: UInt16(clamping: $0.port))) }
     ) { $1 }
@@ -138,4 +186,10 @@ final class SourceLink {
     }
     for broker in keys.compactMap({ connections.removeValue(forKey: $0) }) { broker.channel.close() }
   }
+}
+
+/// A text of the source, fit for a sentence in a terminal or a log.
+func printable(_ text: String) -> String {
+  let scalars = text.unicodeScalars.prefix(200).map { $0.properties.generalCategory == .control ? "?" : $0 }
+  return String(String.UnicodeScalarView(scalars))
 }

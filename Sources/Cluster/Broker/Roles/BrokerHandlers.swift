@@ -55,8 +55,8 @@ struct BrokerHandlers {
     leaderEpochs = LeaderEpochHandler(partitions)
     mirrors = Mirrors(
       .init(
-        partitions: partitions, controller: controller, groups: groupHost, automaticTopics: automaticTopics,
-        network: network, secrets: secrets))
+        partitions: partitions, controller: controller, groups: groupHost, transactions: transactionHost,
+        automaticTopics: automaticTopics, network: network, secrets: secrets))
     logs = LogsHandler(partitions, directory.configuration.logDirectory, mirrors)
     metadata = MetadataHandler(data, directory.clusterID, leaders, automaticTopics)
     cluster = ClusterHandler(view, directory.clusterID)

@@ -20,6 +20,10 @@ final class TransactionHost {
   private let partitions: HostedPartitions
   private let producerIDs: ProducerIDs
   private var ended = Counts()
+  /// The topics that follow another cluster. No transaction can commit in them.
+  var copiedTopics: Set<String> = [] {
+    didSet { if !copiedTopics.isSubset(of: oldValue) { abortTransactionsInCopies() } }
+  }
 
   init(_ partitions: HostedPartitions, _ producerIDs: ProducerIDs, _ markers: MarkerSender) {
     self.partitions = partitions
@@ -54,7 +58,9 @@ final class TransactionHost {
     guard let id = partitions.data.cluster.transactionsPartition(of: request.id) else {
       return reply(.failed(.notCoordinator))
     }
-    let isTaken = coordinator.ask(id.partition, request) { [weak self] response in
+    var request = request
+    request.copiedTopics = copiedTopics
+    let isTaken = coordinator.ask(id.partition, request) { [weak self, request] response in
       guard response == .needsProducerID, let self else { return reply(response) }
       self.producerIDs.allocate { [weak self] unused in
         guard let unused, let self else { return reply(.failed(.coordinatorLoadInProgress)) }
@@ -66,9 +72,18 @@ final class TransactionHost {
     if isTaken { return }
     guard partitions.isOpeningAsLeader(id) else { return reply(.failed(.notCoordinator)) }
     // The first producers wait for the partition's log, so they need not look for a coordinator again.
-    partitions.whenOpen(id) { [weak self] in
+    partitions.whenOpen(id) { [weak self, request] in
       guard let self, self.partitions[id] != nil else { return reply(.failed(.notCoordinator)) }
       self.request(request, reply)
+    }
+  }
+
+  /// Otherwise such a transaction could wait until its topics take writes again, and commit then.
+  func abortTransactionsInCopies() {
+    for shard in coordinator.partitions where !copiedTopics.isEmpty {
+      for id in coordinator.read(shard, { $0.ongoing(in: copiedTopics) }) ?? [] {
+        request(TransactionRequest(id, .abortInCopies)) { _ in }
+      }
     }
   }
 

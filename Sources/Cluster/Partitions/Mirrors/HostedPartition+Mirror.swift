@@ -94,6 +94,18 @@ extension HostedPartition {
     }.sorted { $0.id < $1.id }
   }
 
+  /// The source's producers whose last marker has this timestamp or a later one, apart from those that this leader has
+  /// aborted. Sorted.
+  package func copiedTransactions(endedSince moment: Int64) -> [(producer: ProducerID, endedAt: Int64)] {
+    let ownRange = data.cluster.image.nextProducerID.rawValue >> 40
+    let late = log.producers.producers.filter { id, producer in
+      producer.coordinatorEpoch >= 0 && producer.lastTimestamp >= moment && id.rawValue >> 40 != ownRange
+    }
+    return late.filter { !abortedAtPromotion.contains($0.key) }.sorted { $0.key < $1.key }.map {
+      ($0, $1.lastTimestamp)
+    }
+  }
+
   /// Every leader after a promotion does this, because the markers of an earlier one may not have been replicated.
   func abortCopiedTransactions() {
     guard mirrorMark != nil, !isMirror, isLeader, !flaw("copied transactions stay open") else { return }

@@ -1,0 +1,197 @@
+import Controller
+import Metadata
+import Mirroring
+import Partitions
+import Peers
+import Primitives
+import Security
+import Settings
+import Wire
+
+/// Copies the source's rights, and takes away the users and passwords that the source has taken away. One broker does
+/// this for a mirror.
+final class AccessCopier {
+  /// When the last round began that found nothing to change.
+  private(set) var completeAt: Instant?
+  /// See `MirrorStatus` for these.
+  private(set) var troubles: [String] = []
+  private(set) var notes: [String] = []
+  private(set) var wait: String?
+  private let data: DataLoop
+  private let link: SourceLink
+  private let orders: MirrorOrders
+  private let name: String
+  /// Who this broker is at the other brokers.
+  private let ownLogin: String?
+  private var isBusy = false
+  private var nextRound = Instant.zero
+  private var turn = 0
+  /// Since when each user's password should go.
+  private var outdatedSince: [String: Instant] = [:]
+
+  /// What one broker of the source says. Nil for what it does not tell.
+  private final class Answer {
+    var rights: [AccessControlEntry]?
+    var passwords: Passwords?
+    var hasFailed = false
+    var isDenied = false
+    var hidesRights = false
+
+    func agrees(with other: Answer) -> Bool {
+      !hasFailed && rights.map { Set($0) } == other.rights.map { Set($0) } && passwords == other.passwords
+    }
+  }
+
+  /// An operator who sets a password in both clusters must not race with its deletion.
+  private static let graceOfPasswords = TimeSpan.seconds(3)
+
+  init(_ parts: Mirrors.Parts, _ link: SourceLink, mirror: String) {
+    (data, self.link, name) = (parts.partitions.data, link, mirror)
+    orders = MirrorOrders(parts.controller, mirror: mirror)
+    ownLogin = parts.network.security.user.map { "User:\($0)" }
+  }
+
+  /// Asks two brokers, because one with old metadata would bring back a right, or seem to have deleted a user.
+  func tick(_ state: MirrorState, at now: Instant) {
+    guard !isBusy, state == .switching || now >= nextRound else { return }
+    let all = link.brokers
+    turn += 1
+    let asked = (0..<min(2, all.count)).compactMap { link.broker(all[(turn + $0) % all.count], for: .access) }
+    guard !asked.isEmpty else { return }
+    (isBusy, nextRound) = (true, now + .seconds(1))
+    let countdown = Countdown()
+    let answers = asked.map { Self.ask($0, countdown) }
+    countdown.then { [weak self] in self?.copy(answers, began: now) }
+  }
+
+  private static func ask(_ broker: RemoteBroker, _ countdown: Countdown) -> Answer {
+    let answer = Answer()
+    countdown.expect()
+    broker.send(DescribeAclsRequest(AccessControlFilter())) { [weak broker] response in
+      switch response.flatMap({ ErrorCode(rawValue: $0.errorCode) }) {
+      case ErrorCode.none?: answer.rights = response.map { AccessControlEntry.entries(in: $0) }
+      case .securityDisabled?: break
+      case .clusterAuthorizationFailed?: answer.isDenied = true
+      case let code? where !code.isRetriable: answer.hidesRights = true
+      default:
+        if broker?.lacking.contains(.describeAcls) == true {
+          answer.hidesRights = true
+        } else {
+          answer.hasFailed = true
+        }
+      }
+      countdown.arrived()
+    }
+    countdown.expect()
+    broker.send(DescribeUserScramCredentialsRequest.withStamps) { [weak broker] response in
+      if let response, response.errorCode == 0 { answer.passwords = Passwords(response) }
+      if response == nil, broker?.lacking.contains(.describeUserScramCredentials) != true { answer.hasFailed = true }
+      countdown.arrived()
+    }
+    return answer
+  }
+
+  private func copy(_ answers: [Answer], began: Instant) {
+    guard !data.isClosed, let definition = data.cluster.image.mirror(name), definition.state.isCopying,
+      let answer = answers.first, answers.allSatisfy({ $0.agrees(with: answer) })
+    else {
+      (isBusy, wait) = (false, "the source's brokers have not yet told the same rights and users")
+      return
+    }
+    (orders.troubles, notes) = ([], [])
+    if answer.isDenied {
+      orders.complain("the mirror's login needs Describe on the source's cluster, to find its groups and rights")
+    }
+    if answer.hidesRights { notes.append("the source does not tell its rights, so none are copied") }
+    let countdown = Countdown()
+    let hasRights = answer.rights.map { copyRights($0, definition, countdown) } ?? !answer.isDenied
+    let hasUsers = withdrawPasswords(answer.passwords, definition, countdown)
+    countdown.then { [weak self] in
+      guard let self else { return }
+      (self.isBusy, self.troubles) = (false, self.orders.troubles)
+      self.wait = !hasRights ? "rights are being copied" : !hasUsers ? "outdated passwords are being removed" : nil
+      if self.wait == nil {
+        self.completeAt = began
+        if definition.rights.count + definition.users.count > 1000 { self.nextRound = began + .seconds(5) }
+      } else if self.troubles.isEmpty {
+        self.nextRound = self.data.now + .milliseconds(100)
+      }
+    }
+  }
+
+  /// Returns whether there was nothing to change.
+  private func copyRights(_ source: [AccessControlEntry], _ definition: MirrorDefinition, _ countdown: Countdown)
+    -> Bool
+  {
+    guard data.cluster.file.value(.authorizerClassName)?.text?.isEmpty == false else {
+      if !source.isEmpty { notes.append("this cluster has no authorizer, so the source's rights are not copied") }
+      return true
+    }
+    let local = data.cluster.image.security.acls.entries.sorted { $0.key < $1.key }.map(\.value)
+    let plan = RightsPlan(source: source, local: local, copied: definition.rights)
+    if !plan.deletions.filters.isEmpty {
+      orders.send(plan.deletions, countdown) { $0.filterResults.map { ("a right", $0.errorCode, $0.errorMessage) } }
+    }
+    guard plan.fingerprints != definition.rights else {
+      grant(plan, countdown)
+      return plan.isEmpty
+    }
+    orders.send(orders.change(.rights, to: plan.fingerprints, from: definition.rights), countdown) {
+      [weak self] response in
+      if response.responses.first?.errorCode == 0 { self?.grant(plan, countdown) }
+      return response.responses.map { ("the list of rights", $0.errorCode, $0.errorMessage) }
+    }
+    return false
+  }
+
+  private func grant(_ plan: RightsPlan, _ countdown: Countdown) {
+    guard !plan.creations.creations.isEmpty else { return }
+    orders.send(plan.creations, countdown) { $0.results.map { ("a right", $0.errorCode, $0.errorMessage) } }
+  }
+
+  /// Returns whether there was nothing to delete.
+  private func withdrawPasswords(_ source: Passwords?, _ definition: MirrorDefinition, _ countdown: Countdown) -> Bool {
+    let credentials = data.cluster.image.security.credentials
+    guard let source else {
+      if credentials.values.contains(where: { !$0.isEmpty }) {
+        notes.append("the source does not tell its users, so those that it deletes stay here")
+      }
+      return true
+    }
+    let spared = administrators
+    // A cluster that copies only some topics has a life of its own, and its users may only share their names.
+    let plan = UserPlan(source: source, local: Passwords(credentials), remembered: definition.users) {
+      definition.topics.isEmpty && !spared.contains("User:\($0)")
+    }
+    note("these users of the source have no password here", plan.missing)
+    note("the source has deleted these users or replaced their passwords, but the old ones work here", plan.outdated)
+    if plan.memory != definition.users { orders.store(.users, plan.memory, before: definition.users, countdown) }
+    var request = plan.request
+    let now = data.now
+    outdatedSince = Dictionary(request.deletions.map { ($0.name, outdatedSince[$0.name] ?? now) }) { $1 }
+    request.deletions.removeAll { now - (outdatedSince[$0.name] ?? now) < Self.graceOfPasswords }
+    guard !request.deletions.isEmpty else { return outdatedSince.isEmpty }
+    for deletion in request.deletions {
+      data.log.warn(
+        "removing a password that the source has withdrawn", "mirror=\(name) user=\"\(printable(deletion.name))\"")
+    }
+    orders.send(request, countdown) { $0.results.map { ("the removal of a password", $0.errorCode, $0.errorMessage) } }
+    return false
+  }
+
+  /// Without their passwords, the brokers or the operator could be locked out.
+  private var administrators: Set<String> {
+    let powers: [AclOperation] = [.all, .alter, .clusterAction]
+    let entitled = data.cluster.image.security.acls.entries.values.filter {
+      $0.pattern.type == .cluster && $0.permission == .allow && powers.contains($0.operation)
+    }
+    let superUsers = Principal.list(data.cluster.file.value(.superUsers)?.text ?? "") ?? []
+    return Set(entitled.map(\.principal) + superUsers.map { "\($0)" } + [ownLogin].compactMap(\.self))
+  }
+
+  private func note(_ sentence: String, _ users: Set<String>) {
+    guard !users.isEmpty else { return }
+    let names = users.sorted().prefix(10).map(printable).joined(separator: ", ")
+    notes.append("\(sentence): \(names)" + (users.count > 10 ? " and \(users.count - 10) more" : ""))
+  }
+}

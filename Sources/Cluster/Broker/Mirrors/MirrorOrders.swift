@@ -1,0 +1,53 @@
+import Controller
+import Primitives
+import Settings
+import Wire
+
+/// The requests of one part of a mirror to this cluster's controller, and that part's troubles.
+final class MirrorOrders {
+  /// What was asked for, an error code, and its message.
+  typealias Outcome = (String, Int16, String?)
+
+  var troubles: [String] = []
+  private let controller: ControllerCalls
+  private let mirror: String
+
+  /// This broker's metadata may not show its last order yet.
+  private static let harmless: [ErrorCode] = [
+    .none, .topicAlreadyExists, .invalidPartitions, .unknownTopicOrPartition, .resourceNotFound,
+  ]
+
+  init(_ controller: ControllerCalls, mirror: String) { (self.controller, self.mirror) = (controller, mirror) }
+
+  func send<Request: ControllerRequest>(
+    _ request: Request, _ countdown: Countdown, results: @escaping (Request.Response) -> [Outcome]
+  ) {
+    countdown.expect()
+    controller.call(request, timeout: .seconds(10)) { [weak self] response in
+      for (subject, number, message) in response.map(results) ?? [] {
+        guard let code = ErrorCode(rawValue: number), !Self.harmless.contains(code), !code.isRetriable else { continue }
+        self?.complain("\(subject) cannot be copied: \(message ?? code.name)")
+      }
+      countdown.arrived()
+    }
+  }
+
+  /// The request that changes one of the mirror's own fields.
+  func change(_ field: MirrorDefinition.Field, to items: [String], from before: [String])
+    -> IncrementalAlterConfigsRequest
+  {
+    let settings = MirrorDefinition.settings(of: mirror, field, items, before: before)
+    return IncrementalAlterConfigsRequest(type: 4, name: "", settings)
+  }
+
+  /// Nobody hears of a failure. The caller finds the old value in the metadata, and stores again.
+  func store(
+    _ field: MirrorDefinition.Field, _ items: [String], before: [String] = [], _ countdown: Countdown = Countdown()
+  ) {
+    send(change(field, to: items, from: before), countdown) { _ in [] }
+  }
+
+  func complain(_ sentence: String) {
+    if troubles.count < 5, !troubles.contains(sentence) { troubles.append(sentence) }
+  }
+}

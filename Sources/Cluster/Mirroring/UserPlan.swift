@@ -1,0 +1,74 @@
+import Wire
+
+/// Takes away here the users that the source has deleted, and the passwords that it has replaced.
+///
+/// Passwords can be neither copied nor compared. So the mirror remembers both clusters' stamps, and sees which side has
+/// changed. A password that was set anew in both clusters stays, in whichever order that happened.
+package struct UserPlan: Sendable {
+  package private(set) var request = AlterUserScramCredentialsRequest()
+  /// What the mirror must remember from now on, sorted.
+  package private(set) var memory: [String] = []
+  /// The source's users that have no password here.
+  package let missing: Set<String>
+  /// Users whose password should go, but must be left to the operator.
+  package private(set) var outdated: Set<String> = []
+
+  /// Stored as `OWNER:SOURCE:LOCAL:AHEAD`. An empty stamp means no password.
+  private struct Entry {
+    var source: String
+    var local: String
+    /// The password was replaced here, and not yet at the source.
+    var isAhead = false
+
+    func text(for key: String) -> String { "\(key):\(source):\(local):\(isAhead ? "1" : "")" }
+  }
+
+  private static let mostDeletions = 1000
+
+  package init(source: Passwords, local: Passwords, remembered: [String], mayDelete: (String) -> Bool) {
+    missing = Set(source.stamps.keys.map(\.user)).subtracting(local.stamps.keys.map(\.user))
+    let known = Self.entries(in: remembered)
+    let owners = local.stamps.keys.sorted { ($0.user, $0.mechanism) < ($1.user, $1.mechanism) }
+    for owner in owners {
+      let key = shortHash("\(owner.mechanism) \(owner.user)".utf8)
+      var next = Entry(source: source.stamps[owner] ?? "", local: local.stamps[owner] ?? "")
+      let last = known[key] ?? next
+      let isNewHere = Self.differ(last.local, next.local)
+      if !Self.differ(last.source, next.source) {
+        next.isAhead = last.isAhead || isNewHere
+      } else if !isNewHere, next.source.isEmpty || !last.isAhead {
+        // It is remembered until it is gone.
+        next = last
+        if mayDelete(owner.user) { delete(owner) } else { outdated.insert(owner.user) }
+      }
+      if !next.source.isEmpty { memory.append(next.text(for: key)) }
+    }
+    memory.sort()
+  }
+
+  /// The memory of a mirror in the other direction.
+  static func reversed(_ memory: [String]) -> [String] {
+    entries(in: memory).map { Entry(source: $1.local, local: $1.source).text(for: $0) }.sorted()
+  }
+
+  private static func differ(_ old: String, _ new: String) -> Bool {
+    old != new && (new.isEmpty || ![old, new].contains(Passwords.unknownStamp))
+  }
+
+  /// A request may name a user only once. A later plan has the rest.
+  private mutating func delete(_ owner: Passwords.Owner) {
+    guard request.deletions.last?.name != owner.user, request.deletions.count < Self.mostDeletions else { return }
+    var deletion = AlterUserScramCredentialsRequest.ScramCredentialDeletion()
+    (deletion.name, deletion.mechanism) = (owner.user, owner.mechanism)
+    request.deletions.append(deletion)
+  }
+
+  private static func entries(in memory: [String]) -> [String: Entry] {
+    var entries: [String: Entry] = [:]
+    for text in memory {
+      let words = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+      if words.count == 4 { entries[words[0]] = Entry(source: words[1], local: words[2], isAhead: !words[3].isEmpty) }
+    }
+    return entries
+  }
+}

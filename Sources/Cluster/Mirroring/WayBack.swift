@@ -1,0 +1,31 @@
+import Primitives
+import Security
+import Wire
+
+/// What a cluster's new mirror starts from, when it follows the cluster that has taken over from it. The ended mirror
+/// there remembers what both had in common, so the new one takes away here what was taken away there.
+package struct WayBack: Sendable {
+  /// For the fields of the same names in the new `MirrorDefinition`.
+  package let rights: [String]
+  package let users: [String]
+  /// Entries that only this cluster has. The mirror removes `revoked`. The source never had `kept`.
+  package let revoked: [AccessControlEntry]
+  package let kept: [AccessControlEntry]
+  /// Rights that this cluster has revoked while the two were apart. The mirror would grant them again.
+  package let returning: [AccessControlEntry]
+
+  /// - Parameter legacy: nil if the ended mirror was deleted. Then every right that the source lacks counts as revoked.
+  package init(local: [AccessControlEntry], source: [AccessControlEntry], legacy: MirrorLegacy?) {
+    let (here, there, common) = (Set(local), Set(source), legacy.map { Set($0.rights) })
+    func wasCommon(_ entry: AccessControlEntry) -> Bool {
+      common?.contains(entry.fingerprint) ?? (entry.permission == .allow)
+    }
+    let onlyHere = local.withoutFence.filter { !there.contains($0) }
+    revoked = onlyHere.filter(wasCommon)
+    kept = onlyHere.filter { !wasCommon($0) }
+    returning = source.filter { common != nil && $0.permission == .allow && !here.contains($0) && wasCommon($0) }
+    let adopted = here.intersection(there).union(revoked)
+    rights = flaw("the way back keeps revoked rights") ? [] : Set(adopted.map(\.fingerprint)).sorted()
+    users = flaw("the way back keeps old passwords") ? [] : UserPlan.reversed(legacy?.users ?? [])
+  }
+}
