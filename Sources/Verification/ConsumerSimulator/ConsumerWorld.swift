@@ -24,10 +24,4 @@ package struct ConsumerCounters: SimulationCounters {
   package var lostLogEnds = 0
 
   package init() {}
-
-  package static var paths: [WritableKeyPath<ConsumerCounters, Int>] {
-    [
-      \.claims, \.pauses, \.fencedOwners, \.repeatedReads, \.lostRecords, \.crashes, \.powerLosses, \.lostLogEnds,
-    ]
-  }
 }

@@ -66,15 +66,6 @@ package struct RaftCounters: SimulationCounters {
   package var voterChanges = 0
 
   package init() {}
-
-  package static var paths: [WritableKeyPath<RaftCounters, Int>] {
-    [
-      \.steps, \.elections, \.lostElections, \.truncations, \.snapshotsCreated, \.snapshotInstalls, \.crashes,
-      \.tornCrashes, \.partitions, \.oneWayPartitions, \.pauses, \.losses, \.duplicates, \.resignations,
-      \.isolatedLeaderResignations, \.isolatedFollowers, \.proposalsAcknowledged, \.proposalsRefused,
-      \.proposalsUnknown, \.observerCommits, \.lostDisks, \.forgeries, \.voterChanges,
-    ]
-  }
 }
 
 extension RaftConfiguration {

@@ -1,3 +1,5 @@
+import Primitives
+
 /// A history that is controlled by a seed. The same seed and world always give the same history.
 package protocol SeededSimulation: Sendable {
   associatedtype World: Sendable
@@ -38,9 +40,6 @@ package struct SimulationOutcome<Counters: SimulationCounters>: Sendable {
 
 /// Counts events, to check that all kinds happen in a series of runs. It may only have `Int` properties.
 package protocol SimulationCounters: Hashable, Sendable {
-  /// All properties.
-  static var paths: [WritableKeyPath<Self, Int>] { get }
-
   init()
 }
 
@@ -54,6 +53,12 @@ extension SimulationCounters {
   }
 
   package static func += (a: inout Self, b: Self) {
-    for path in paths { a[keyPath: path] += b[keyPath: path] }
+    let values = b.all.map(\.value)
+    // Reflection cannot write. But a struct of `Int`s lies in memory like an array of them.
+    invariant(MemoryLayout<Self>.size == values.count * MemoryLayout<Int>.size, "\(Self.self) may only have Ints")
+    withUnsafeMutableBytes(of: &a) { bytes in
+      let sums = bytes.assumingMemoryBound(to: Int.self)
+      for (index, value) in values.enumerated() { sums[index] += value }
+    }
   }
 }

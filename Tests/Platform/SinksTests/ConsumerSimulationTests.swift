@@ -15,7 +15,6 @@ import Testing
 
 /// Otherwise `simulate --seed N --trace` could not repeat a history.
 @Test func sameSeedSameConsumerHistory() {
-  #expect(ConsumerCounters.paths.count == ConsumerCounters().all.count)
   for seed: UInt64 in 0..<5 {
     let first = ConsumerSimulation(seed: seed).run()
     let second = ConsumerSimulation(seed: seed).run()

@@ -65,7 +65,6 @@ struct SimulationBatch<Simulation: SeededSimulation>: Sendable {
 
   /// Two runs of a seed have equal trace hashes and counters. Different seeds have different hashes.
   func repeatsItself(sourceLocation: SourceLocation = #_sourceLocation) {
-    #expect(Simulation.Counters.paths.count == Simulation.Counters().all.count, sourceLocation: sourceLocation)
     var hashes: Set<UInt64> = []
     for seed in UInt64(1)...10 {
       let first = Simulation(seed: seed).run()

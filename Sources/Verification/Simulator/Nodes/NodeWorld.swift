@@ -127,19 +127,4 @@ package struct NodeCounters: SimulationCounters {
   package var classicJoinsOfConsumerGroups = 0
 
   package init() {}
-
-  package static var paths: [WritableKeyPath<NodeCounters, Int>] {
-    [
-      \.turns, \.partitionLeaders, \.activations, \.kills, \.powerLosses, \.stops, \.emptyDisks, \.cuts, \.slowLinks,
-      \.resets, \.pauses, \.diskFailures, \.accidentsInARow, \.killsOfAll, \.untimelyPowerLosses, \.lostJoiners,
-      \.damagedSnapshots, \.reassignments,
-      \.reassignmentsCancelled, \.reassignmentsEnded, \.topicsMade, \.topicsDeleted, \.recordsDeleted, \.quotasSet,
-      \.quotasLifted, \.truncations, \.compactions, \.retentions,
-      \.acknowledged, \.refusedProduces, \.throttledProduces, \.recompressed, \.largeBatches, \.turnsWithLargeBatch,
-      \.transactionsCommitted, \.transactionsAborted, \.transactorsRefused, \.lateRequests,
-      \.producersReplaced, \.producerEpochs, \.producerGaps, \.consumed,
-      \.consumedFromFollowers, \.throttledFetches, \.commits, \.offsetFetches, \.generations,
-      \.membersLeft, \.partitionsAssigned, \.classicJoinsOfConsumerGroups,
-    ]
-  }
 }
