@@ -72,6 +72,7 @@ let base: [Target] = part(
     library("Machine", ["Primitives"]),
     library("JSON", ["Primitives"]),
     library("BrokerMetrics", ["Primitives"], settings: testable),
+    .target(name: "CRelease"),
   ])
 
 /// Kafka's formats, settings and rules of access.
@@ -125,7 +126,7 @@ let cluster: [Target] = part(
       "BrokerProcess",
       [
         "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
-        "ProcessResources", "Libc",
+        "ProcessResources", "Libc", "CRelease",
       ], settings: testable),
   ])
 
@@ -239,6 +240,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial",
       dependencies: [
+        "CRelease",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
         "Importer", "Settings", "Postgres", "Database",
@@ -248,11 +250,11 @@ let programs: [Target] = part(
       name: "streamsocial-platform",
       dependencies: [
         "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
-        "Primitives", "Social",
+        "Primitives", "Social", "CRelease",
       ],
       swiftSettings: strict),
     .executableTarget(
-      name: "simulate", dependencies: ["Simulator", "ConsumerSimulator", "CommandLineTool", "Primitives"],
+      name: "simulate", dependencies: ["Simulator", "ConsumerSimulator", "CommandLineTool", "Primitives", "CRelease"],
       swiftSettings: strict),
   ])
 
@@ -275,10 +277,19 @@ func optimization(of module: String) -> [String] {
   }
 }
 
+/// Packages and images are built once and run for long, so `scripts/build --shipped` optimizes every module fully.
+let optimizesAll = Context.environment["OPTIMIZE_ALL"] != nil
+
 for module in modules where !isFetched {
   // Backtraces need only functions and lines. Without `-Xfrontend`, SwiftPM's own `-g` would win.
-  let flags = optimization(of: module.name) + ["-Xfrontend", "-gline-tables-only"]
+  let flags = (optimizesAll ? [] : optimization(of: module.name)) + ["-Xfrontend", "-gline-tables-only"]
   module.swiftSettings?.append(.unsafeFlags(flags, .when(configuration: .release)))
+}
+
+// The commit for `--version`, from `scripts/commit`. Only the step that links a program gets it: see `release.c`.
+if !isFetched, let commit = Context.environment["STREAMSOCIAL_COMMIT"], !commit.isEmpty {
+  let words = ["-fPIC", "-DCOMMIT=\"\(commit)\"", "\(Context.packageDirectory)/Sources/Base/CRelease/release.c"]
+  for program in programs { program.linkerSettings = [.unsafeFlags(words.flatMap { ["-Xclang-linker", $0] })] }
 }
 
 let testParts: [[Target]] = [

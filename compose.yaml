@@ -96,6 +96,8 @@ services:
     build:
       context: .
       dockerfile: deploy/Dockerfile
+      args:
+        STREAMSOCIAL_COMMIT: ${STREAMSOCIAL_COMMIT:-}
     environment:
       <<: *settings
       KAFKA_NODE_ID: '1'

@@ -17,9 +17,12 @@ COPY scripts/setup scripts/
 RUN scripts/setup && apt-get update && apt-get install -y --no-install-recommends patchelf
 COPY Package.swift ./
 COPY Sources Sources
-RUN ONLY_PROGRAMS=1 swift build -c release
+COPY scripts/build scripts/commit scripts/
+# For `--version`. The context has no .git, so a checkout passes --build-arg STREAMSOCIAL_COMMIT=$(scripts/commit).
+ARG STREAMSOCIAL_COMMIT
+RUN scripts/build --shipped
 COPY . .
-RUN scripts/package --programs .build/release --output /packages
+RUN scripts/package --programs .build/shipped/release --output /packages
 
 FROM ${DEBIAN}
 COPY --from=packages /packages/*.deb /tmp/

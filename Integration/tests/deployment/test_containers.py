@@ -29,7 +29,7 @@ def test_the_context_has_all_that_the_image_needs(tmp_path):
     packed = re.findall(r'\$here"?/((?:deploy|docs)/[\w*./-]+)', (ROOT / "scripts" / "package").read_text())
     assert copied and packed and not [name for name in copied + packed if name != "." and not list(context.glob(name))]
     # What the compiler sees: the files that are copied before it runs.
-    before, variable = re.match(r"(.*)^RUN (\w+)=1 swift build", DOCKERFILE, re.DOTALL | re.MULTILINE).groups()
+    before, variable = DOCKERFILE[: DOCKERFILE.index("RUN scripts/build --shipped")], "ONLY_PROGRAMS"
     stage.mkdir()
     for name in re.findall(r"^COPY ([^\s/]+) ", before, re.MULTILINE):
         (context / name).rename(stage / name)

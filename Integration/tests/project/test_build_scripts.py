@@ -25,6 +25,7 @@ def tree(tmp_path):
         (tmp_path / folder).mkdir(parents=True)
     for name in ["streamsocial", "Package.swift", "scripts/build", "scripts/test", "scripts/long-tests.txt"]:
         shutil.copy(ROOT / name, tmp_path / name)
+    shutil.copy(ROOT / "scripts/commit", tmp_path / "scripts")
     for name, text in [("bin/swift", SWIFT), ("Integration/run", NOTE), ("scripts/setup", "#!/bin/sh\n")]:
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)

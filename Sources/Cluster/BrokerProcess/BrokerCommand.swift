@@ -1,4 +1,5 @@
 import Broker
+import CRelease
 import CommitLog
 import EventLoop
 import Libc
@@ -15,6 +16,7 @@ extension BrokerProcess {
                               without any, runs a single node on port 9092 of all addresses
       --metadata-is-complete  does not run the node, but allows it to vote with a new disk even if some
                               controllers cannot be reached (see docs/guides/repair.md)
+      --version               prints the release and its commit
 
     Example:
       streamsocial-broker --config broker-1/server.properties
@@ -38,6 +40,9 @@ extension BrokerProcess {
         }
         settings.overrides += entry + "\n"
       case "--metadata-is-complete": isDeclaration = true
+      case "--version":
+        print("streamsocial-broker \(String(cString: release_version()))")
+        endProcess(0)
       case "--help", "-h":
         print(usage, terminator: "")
         endProcess(0)

@@ -1,3 +1,4 @@
+import CRelease
 import ClusterHost
 import CommandLineTool
 import Primitives
@@ -5,7 +6,7 @@ import Primitives
 /// The social platform's processes: the consumers and the gateway.
 @main
 struct StreamSocialPlatform {
-  static let version = "0.1.0"
+  static let version = String(cString: release_version())
 
   static let root = Command(
     "streamsocial-platform", summary: "The social platform's processes, on any Kafka cluster",

@@ -1,3 +1,4 @@
+import CRelease
 import ClusterHost
 import CommandLineTool
 import Libc
@@ -5,7 +6,7 @@ import Primitives
 
 @main
 struct StreamSocial {
-  static let version = "0.1.0"
+  static let version = String(cString: release_version())
 
   static func main() async {
     // Only the owner may read the cluster's folders and files.
