@@ -4,10 +4,11 @@ import Primitives
 import Simulator
 
 /// The part of the work that one process does. It prints its results as lines for the process that started it: `seed N`
-/// before each history, `broken …` or `found …`, and at the end `count NAME N`.
+/// before each history, `broken …` or `found …`, `new …` with a line for `FlawSeeds`, and at the end `count NAME N`.
 struct Share {
   var number: Int
   var of: Int
+  var remembered: FlawSeeds
 
   static var executable: String {
     #if os(Linux)
@@ -45,25 +46,27 @@ struct Share {
   private func findFlaws<Simulation: FlawedSimulation>(of _: Simulation.Type, in seeds: Range<UInt64>) -> Bool {
     var areFound = true
     for (index, flaw) in Simulation.flaws.enumerated() where index % of == number {
-      areFound = Self.find(flaw, of: Simulation.self, in: seeds) && areFound
+      areFound = find(flaw, of: Simulation.self, in: seeds) && areFound
     }
     return areFound
   }
 
   /// Whether a seed finds the flaw: it must break one of the promises that this rule protects, and no other promise
-  /// before that. With the rule in force, the same history must break none.
-  static func find<Simulation: SeededSimulation>(
+  /// before that. With the rule in force, the same history must break none. The remembered seed is tried first.
+  func find<Simulation: SeededSimulation>(
     _ flaw: SimulatedFlaw<Simulation.World>, of _: Simulation.Type, in seeds: Range<UInt64>
   ) -> Bool {
-    for seed in seeds {
+    let key = Simulation.key(ofFlaw: flaw.name)
+    let first = remembered[key].map { [$0] } ?? []
+    for seed in [AnySequence(first), AnySequence(seeds)].joined() {
       var simulation = Simulation(seed: seed)
       flaw.change(&simulation.world)
       var flawed = simulation
       flaw.fault(&flawed.world)
       Terminal.print("seed \(seed)")
-      plant(flaw.name)
+      Self.plant(flaw.name)
       let found = flawed.run().violation
-      plant("")
+      Self.plant("")
       guard let violation = found else { continue }
       if let other = simulation.run().violation {
         Terminal.print("broken \(flaw.name): seed \(seed) breaks a promise without the flaw, too: \(other)")
@@ -74,6 +77,7 @@ struct Share {
         return false
       }
       Terminal.print("found \(flaw.name): \(Simulation.self), seed \(seed): \(violation)")
+      if seed != remembered[key] { Terminal.print("new \(seed) \(key)") }
       return true
     }
     Terminal.print("broken \(flaw.name): not found with \(seeds.count) seeds")
@@ -98,7 +102,9 @@ struct Share {
   // MARK: in the first process
 
   /// Starts one process for each job, and adds up their results. `options` are passed on to them.
-  static func runAll(_ jobs: Int, _ seeds: Range<UInt64>, findsFlaws: Bool, _ options: [String]) -> ExitCode {
+  static func runAll(
+    _ jobs: Int, _ seeds: Range<UInt64>, findsFlaws: Bool, _ options: [String], onNewSeed: (String) throws -> Void
+  ) rethrows -> ExitCode {
     let began = time(nil)
     // All processes run in parallel. Their output fits into the pipes until we read it.
     let processes = (0..<jobs).map { number in
@@ -117,6 +123,7 @@ struct Share {
         switch kind {
         case "seed": last = text
         case "count": add(text, to: &total)
+        case "new": try onNewSeed(text)
         case "found": Terminal.print(text)
         default:
           isTold = true

@@ -1,3 +1,4 @@
+import CRelease
 import CommandLineTool
 import ConsumerSimulator
 import Libc
@@ -24,6 +25,9 @@ struct Simulate {
   static let troubles = Option<String>.text(
     "troubles-of", "NAME", help: "Run with the faults that make this flaw matter, but break no rule")
   static let flaws = Option<Bool>.flag("flaws", help: "Break one rule after the other; the simulations must find each")
+  static let renew = Option<Bool>.flag("renew", help: "With --flaws: remember the seeds that had to be searched")
+  static let seedFile = Option<String>.text(
+    "flaw-seeds", "FILE", help: "The seed to try first for each flaw (default: scripts/flaw-seeds.txt)")
   static let jobs = Option<Int>.integer(
     "jobs", in: 1...256, default: max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))), showsDefault: false,
     help: "Number of processes; by default one for each processor")
@@ -37,7 +41,7 @@ struct Simulate {
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
       seeds.spec, from.spec, seed.spec, trace.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
-      regions.spec, jobs.spec, share.spec, shares.spec,
+      regions.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
     ],
     examples: [
       Example("simulate --seeds 1000", "a thousand histories"),
@@ -46,12 +50,14 @@ struct Simulate {
       Example("simulate --consumers --seeds 1000", "a thousand histories of the platform's consumers"),
       Example("simulate --growth --seeds 200", "two hundred histories of a cluster that grows and shrinks"),
       Example("simulate --flaws", "checks that the simulations find all planted flaws"),
+      Example("simulate --flaws --renew", "the same, and remembers the seed that finds each"),
     ],
     run: run)
 
   static func main() async {
     runWithFixedHashes()
-    let code = await Program.run(command, version: "0.1.0", Array(CommandLine.arguments.dropFirst()))
+    let code = await Program.run(
+      command, version: String(cString: release_version()), Array(CommandLine.arguments.dropFirst()))
     endProcess(code.rawValue)
   }
 
@@ -80,12 +86,14 @@ struct Simulate {
   private static func run<Simulation: FlawedSimulation>(
     _: Simulation.Type, _ arguments: Arguments
   ) throws -> ExitCode {
+    if arguments[renew], !arguments[flaws] { throw UsageError("--renew needs --flaws") }
     if arguments.has(seed) { return try tell(Simulation.self, arguments) }
     let first = UInt64(arguments[from])
     // The search for a flaw ends at the first seed that shows it, and some are rare.
     let isSearch = (arguments[flaws] || arguments.has(flaw)) && !arguments.has(seeds)
     let range = first..<(first + UInt64(isSearch ? 1000 : arguments[seeds]))
-    let share = Share(number: arguments[Self.share], of: arguments[shares])
+    var remembered = try FlawSeeds(path: arguments.has(seedFile) ? arguments[seedFile] : "scripts/flaw-seeds.txt")
+    let share = Share(number: arguments[Self.share], of: arguments[shares], remembered: remembered)
     let troubled = arguments.has(troubles) ? try named(arguments[troubles], in: Simulation.self) : nil
     if arguments.has(shares) {
       if arguments[flaws] { return share.findFlaws(of: simulations(arguments), in: range) }
@@ -93,13 +101,29 @@ struct Simulate {
     }
     if arguments.has(flaw) {
       let flaw = try named(arguments[flaw], in: Simulation.self)
-      return Share.find(flaw, of: Simulation.self, in: range) ? .success : .invariantViolated
+      return share.find(flaw, of: Simulation.self, in: range) ? .success : .invariantViolated
     }
     if arguments[flaws], !Share.canPlant { throw Unbuilt() }
     let options =
       [flaws, quorum, consumers, database, growth, regions].filter { arguments[$0] }.map { "--\($0.spec.name)" }
       + (arguments.has(troubles) ? ["--troubles-of", arguments[troubles]] : [])
-    return Share.runAll(arguments[jobs], range, findsFlaws: arguments[flaws], options)
+    if arguments[renew] {
+      remembered.forgetFlaws(notIn: allSimulations)
+      try remembered.save()
+    }
+    var searched = 0
+    let passedOn = options + ["--flaw-seeds", remembered.path]
+    let code = try Share.runAll(arguments[jobs], range, findsFlaws: arguments[flaws], passedOn) { line in
+      searched += 1
+      try remembered.add(line)
+      // After each flaw, so that an interrupted search keeps the seeds that it has printed.
+      if arguments[renew] { try remembered.save() }
+    }
+    if searched > 0 {
+      let advice = arguments[renew] ? "\(remembered.path) has their seeds now" : "Add --renew to remember their seeds"
+      Terminal.print("Flaws that needed a search: \(searched). \(advice).")
+    }
+    return code
   }
 
   /// The simulations whose flaws `--flaws` plants.
@@ -109,7 +133,11 @@ struct Simulate {
     if arguments[database] { return [DatabaseSimulation.self] }
     if arguments[growth] { return [GrowthSimulation.self] }
     if arguments[regions] { return [RegionSimulation.self] }
-    return [
+    return allSimulations
+  }
+
+  private static var allSimulations: [any FlawedSimulation.Type] {
+    [
       RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, RegionSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self,
     ]
   }
