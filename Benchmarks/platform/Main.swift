@@ -4,9 +4,8 @@ import Social
 
 /// Measures the processor time of the platform's consumers with the usual mix of events.
 ///
-///     swift build -c release --product platform-benchmark
-///     .build/release/platform-benchmark [EVENTS]
-///     .build/release/platform-benchmark --recommendations FILE    (see Benchmarks/recommendations)
+///     platform-benchmark [EVENTS]                  for `scripts/benchmark sinks`
+///     platform-benchmark --recommendations FILE    for `scripts/benchmark recommendations`
 ///
 /// Exit codes: 0, or 12 if all sinks together need more than 35 µs for each event, at 10,000 events per second.
 @main
@@ -38,6 +37,7 @@ struct PlatformBenchmark {
     let sum = steady.reduce(0, +)
     print("all".padding(toLength: 34, withPad: " ", startingAt: 0), text(sum), text(catchingUp.reduce(0, +)))
     try measureReading(folder + "/steady", now: start + Int64(count / rate) * 1000)
+    try FileManager.default.removeItem(atPath: folder)
     exit(sum <= allowedMicroseconds ? 0 : 12)
   }
 

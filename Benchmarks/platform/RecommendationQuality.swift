@@ -35,7 +35,7 @@ struct RecommendationQuality {
     print(
       """
 
-      | MovieLens 100K | recall@10, random split | NDCG@10, random split | recall@10, split by time |
+      | method | recall@10, random split | NDCG@10, random split | recall@10, split by time |
       |---|---|---|---|
       """)
     for (name, values) in figures {

@@ -1,1 +1,0 @@
-"""The benchmark of mirrors. `Benchmarks/mirror` runs it."""

@@ -1,0 +1,23 @@
+"""The benchmarks of `scripts/benchmark`, on the harness in Integration/support.
+
+Each is a module with `add_options(parser)`, `measure(options, report)`, and `TINY`: the defaults of `--tiny`.
+"""
+
+# For each name: its module, and what it measures.
+BENCHMARKS = {
+    "compare": ("compare", "start, memory, latency and throughput beside Apache Kafka, or of two builds"),
+    "failover": ("failover", "the recovery from a killed broker, beside Apache Kafka"),
+    "silent-broker": ("silent_broker", "how long clients wait for a frozen broker"),
+    "partitions": ("partitions", "the recovery with thousands of partitions"),
+    "transactions": ("transactions", "small transactions, and a killed coordinator"),
+    "groups": ("groups", "how long a new member of a large group waits"),
+    "growth": ("growth", "fifty brokers, moves of replicas, and reads of old records"),
+    "mirror": ("mirror", "a mirror's lag and speed, a switch and a promotion"),
+    "monitor": ("monitor", "the cost of the dashboard"),
+    "gateway": ("gateway", "the gateway's processor time for an event"),
+    "sinks": ("sinks", "the consumers' processor time for an event, without a cluster"),
+    "latency": ("latency", "how long the platform's users wait under load"),
+    "database": ("database", "the platform on PostgreSQL"),
+    "import": ("importing", "the time and memory of an import"),
+    "recommendations": ("recommendations", "the quality of the recommendations"),
+}

@@ -1,0 +1,50 @@
+"""The programs in this folder, which do the same with Apache Kafka's Java client and with librdkafka."""
+
+import argparse
+import pathlib
+import sys
+from collections.abc import Callable
+
+from support.meter import OtherWork, describe_machine
+from support.paths import RELEASE
+from support.report import Report
+
+from ..engines import ENGINES, Engine, kafka_home
+from ..options import some_of
+
+CLIENTS = ("java", "librdkafka")
+HERE = pathlib.Path(__file__).resolve().parent
+TINY = {"engines": "streamsocial", "clients": "librdkafka"}
+
+
+def java(source: str) -> list[str]:
+    # Without a logger among its jars, the client prints no log.
+    jars = (jar for name in ("kafka-clients", "slf4j-api") for jar in kafka_home().glob(f"libs/{name}-*.jar"))
+    return ["java", "-XX:+UseSerialGC", "-Xmx512M", "-cp", ":".join(map(str, jars)), str(HERE / source)]
+
+
+def command(client: str, name: str) -> list[str]:
+    """Runs Name.java or name.py."""
+    return java(f"{name.title()}.java") if client == "java" else [sys.executable, str(HERE / f"{name}.py")]
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    add = parser.add_argument
+    add("--engines", type=some_of(ENGINES), default=ENGINES, help="streamsocial, kafka or both (both)")
+    add("--clients", type=some_of(CLIENTS), default=CLIENTS, help="java, librdkafka or both (both)")
+    add("--binaries", type=pathlib.Path, metavar="FOLDER", help="our build (.build/release)")
+
+
+def side_by_side(options: argparse.Namespace, report: Report, measure: Callable[[Engine], dict[str, float]]) -> None:
+    other_work = OtherWork()
+    engines = [Engine.named(name, options.binaries or RELEASE) for name in options.engines]
+    columns = {engine.name: measure(engine) for engine in engines}
+    for column, figures in columns.items():
+        for row, value in figures.items():
+            report.add(row, value, column)
+    report.document = {
+        "machine": describe_machine(),
+        "otherCores": other_work.cores(),
+        "engines": columns,
+        "notes": report.notes,
+    }

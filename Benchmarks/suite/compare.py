@@ -1,0 +1,90 @@
+"""Measures three of our brokers, then three of Apache Kafka, and prints the table of docs/reference/benchmarks.md.
+
+  KAFKA_HOME=/opt/kafka scripts/benchmark compare
+  scripts/benchmark compare --binaries .build/release --binaries OLD --rows small,bulk --rounds 5
+
+Apache Kafka repeats each row until its JIT has settled, which takes long on few cores. The second command compares two
+builds. The ratio is the first column divided by the second. It needs cc, a JDK, and 3 GB in TMPDIR.
+"""
+
+import argparse
+import functools
+import pathlib
+import statistics
+
+from support.load import Generator
+from support.meter import OtherWork, describe_machine
+from support.paths import RELEASE
+from support.report import Failure, Report
+
+from . import jit
+from .engines import ENGINES, Engine, temporary_folder
+from .jit import Figures
+from .options import WRONG_USAGE, announce, between, some_of
+from .trial import LOADS, PROPERTIES, ROWS, Trial
+
+TINY = {"engines": "streamsocial", "seconds": 0.1}
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    add = parser.add_argument
+    add("--engines", type=some_of(ENGINES), help="streamsocial, kafka or both (default: both; ours with --binaries)")
+    add("--binaries", action="append", default=[], metavar="FOLDER", help="a build of ours; repeat it for more columns")
+    add("--rows", type=some_of(ROWS), default=list(ROWS), help=f"some of {','.join(ROWS)} (default: all)")
+    add("--seconds", type=between(0.1, 600, float), default=8, help="for each row; bulk writes 50 MB for each (8)")
+    add("--warm-up", type=between(0, 7200), default=1200, metavar="SECONDS", help="at most, for each row (1200)")
+    add("--rounds", type=between(1, 100), default=1, help="the engines take turns; shows median and range (1)")
+
+
+def find_engines(options: argparse.Namespace) -> list[Engine]:
+    if not options.binaries:
+        return [Engine.named(name, RELEASE) for name in options.engines or ENGINES]
+    if options.engines == ["kafka"]:
+        raise Failure("--binaries needs streamsocial in --engines", WRONG_USAGE)
+    if len(set(options.binaries)) < len(options.binaries):
+        raise Failure("--binaries names a folder twice", WRONG_USAGE)
+    ours = [Engine(folder, pathlib.Path(folder)) for folder in options.binaries]
+    return ours + [Engine.named(name, ours[0].folder) for name in options.engines or () if name == "kafka"]
+
+
+def measure_round(engine: Engine, generator: Generator, options: argparse.Namespace, report: Report) -> Figures:
+    figures: Figures = {}
+    other_work = OtherWork()
+    with engine.running(options.port, *PROPERTIES) as cluster:
+        trial = Trial(cluster, generator)
+        for row in options.rows:
+            announce(f"{engine.name}: measuring {row}")
+            if row in LOADS:
+                # The first run takes the cost of memory and code that the brokers have not used yet.
+                trial.measure(row, options.seconds / 5)
+            run = functools.partial(trial.measure, row, options.seconds)
+            if engine.has_jit and row != "start":
+                found, evidence = jit.when_settled(trial.meter.process_ids, options.warm_up, run)
+                figures |= {f"{row}_{key}": value for key, value in evidence.items()}
+                report.notes.append(jit.describe(f"{engine.name}, {row}", evidence))
+            else:
+                found = run()
+            for key, label in ROWS[row].items():
+                figures[key] = found[key.removeprefix(f"{row}_")]
+                report.add(label, figures[key], engine.name)
+                announce(f"  {label}: {figures[key]:.3f}")
+    return figures | {"other_cores": other_work.cores()}
+
+
+def measure(options: argparse.Namespace, report: Report) -> None:
+    engines = find_engines(options)
+    results: dict[str, list[Figures]] = {engine.name: [] for engine in engines}
+    with temporary_folder() as folder:
+        generator = Generator(folder)
+        for number in range(options.rounds):
+            announce(f"round {number + 1} of {options.rounds}")
+            # No engine always runs on a machine that another one has just used.
+            for engine in reversed(engines) if number % 2 else engines:
+                results[engine.name].append(measure_round(engine, generator, options, report))
+    columns = [{"name": name, "medians": medians(rounds), "rounds": rounds} for name, rounds in results.items()]
+    report.has_ratio = True
+    report.document = {"machine": describe_machine(), "seconds": options.seconds, "engines": columns}
+
+
+def medians(rounds: list[Figures]) -> Figures:
+    return {key: statistics.median(figures[key] for figures in rounds) for key in rounds[0]}

@@ -1,0 +1,92 @@
+"""Temporary clusters of the harness, and the engines that benchmarks compare."""
+
+import contextlib
+import dataclasses
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from typing import Any
+
+from support.cluster import Cluster
+from support.paths import RELEASE
+from support.report import Failure
+
+ENGINES = ("streamsocial", "kafka")
+PARTITIONS = 7
+# `up` tunes Apache Kafka for a quick failover and a small machine. These give it its own defaults back.
+KAFKA_PROPERTIES = (
+    "broker.heartbeat.interval.ms=2000",
+    "broker.session.timeout.ms=9000",
+    "controller.quorum.election.timeout.ms=1000",
+    "controller.quorum.fetch.timeout.ms=2000",
+)
+KAFKA_VARIABLES = {"KAFKA_HEAP_OPTS": "-Xmx1G -Xms1G", "KAFKA_JVM_PERFORMANCE_OPTS": ""}
+
+
+@contextlib.contextmanager
+def temporary_folder() -> Iterator[pathlib.Path]:
+    with tempfile.TemporaryDirectory(prefix="streamsocial-benchmark-") as folder:
+        yield pathlib.Path(folder)
+
+
+@contextlib.contextmanager
+def running(port: int | None, **keywords: Any) -> Iterator[Cluster]:
+    """Takes the keywords of `Cluster`. The parent of the cluster's directory is deleted with it."""
+    with temporary_folder() as folder, Cluster(folder / "cluster", port=port, **keywords) as cluster:
+        yield cluster
+
+
+def operate(cluster: Cluster, *words: object) -> str:
+    """The output of a command for this cluster, which may take long."""
+    return str(cluster.command(*words, "--data-dir", cluster.directory, limit=None).stdout)
+
+
+def ask(cluster: Cluster, *words: object) -> Any:
+    return json.loads(operate(cluster, *words, "--output", "json"))
+
+
+def kafka_home() -> pathlib.Path:
+    home = pathlib.Path(os.environ.get("KAFKA_HOME", "")).absolute()
+    if not any(home.glob("libs/kafka-clients-*.jar")):
+        raise Failure(
+            "KAFKA_HOME does not name a folder with Apache Kafka 4. Unpack it from https://kafka.apache.org/downloads "
+            "and set KAFKA_HOME. To measure without it, see --help."
+        )
+    return home
+
+
+@dataclasses.dataclass(frozen=True)
+class Engine:
+    """A build of ours, or Apache Kafka with its default settings. The programs in `folder` start it."""
+
+    name: str
+    folder: pathlib.Path = RELEASE
+    has_jit: bool = False
+
+    def __post_init__(self) -> None:
+        for program in ("streamsocial-broker", "streamsocial"):
+            if not os.access(self.folder / program, os.X_OK):
+                raise Failure(f"{self.folder} has no program {program}. Give --binaries a folder like .build/release.")
+
+    @staticmethod
+    def named(name: str, folder: pathlib.Path) -> "Engine":
+        if name != "kafka":
+            return Engine("StreamSocial", folder)
+        jar = next(kafka_home().glob("libs/kafka-clients-*.jar"))
+        return Engine("Apache Kafka " + jar.stem.removeprefix("kafka-clients-"), folder, has_jit=True)
+
+    def running(self, port: int | None, *properties: str) -> contextlib.AbstractContextManager[Cluster]:
+        """Three brokers, which create topics when a producer names them."""
+        program = self.folder.absolute() / "streamsocial"
+        own = KAFKA_PROPERTIES if self.has_jit else ()
+        return running(
+            port,
+            program=program,
+            engine="kafka" if self.has_jit else "embedded",
+            platform=False if b"--gateway-port" in subprocess.check_output([program, "up", "--help"]) else None,
+            properties=["auto.create.topics.enable=true", f"num.partitions={PARTITIONS}", *own, *properties],
+            environment={name: os.environ.get(name, value) for name, value in KAFKA_VARIABLES.items() if self.has_jit},
+        )

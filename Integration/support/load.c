@@ -1,0 +1,252 @@
+// The load generator of the benchmarks. Each command prints one JSON object.
+//
+//   load create SERVERS TOPIC
+//       Waits until the brokers have created the topic, and all its replicas are in sync.
+//   load write SERVERS TOPIC EVENTS BYTES RATE [PROPERTY=VALUE]...
+//       Writes the events to a new topic, RATE of them a second. With 0, as fast as the brokers take them.
+//   load read SERVERS TOPIC EVENTS BYTES
+//       Checks that the topic has exactly these events, in order.
+//
+// The number of an event determines its partition, its offset and its bytes. So `read` needs no list from `write`.
+// The brokers must create topics by themselves, with three replicas.
+// Exit codes: 0, 1 for an error, 2 for a wrong command line, 11 if the topic does not have what was written.
+#include <librdkafka/rdkafka.h>
+#include <pthread.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+enum { FAILED = 1, WRONG_USAGE = 2, WRONG_EVENTS = 11 };
+enum { REPLICAS = 3, PATIENCE_MS = 60000, MILLISECOND = 1000000, SECOND = 1000000000 };
+
+static const char *topic_name;
+static int partitions;
+static long event_count, event_bytes;
+/// Nanoseconds for each event: first when it is due, and after its acknowledgement how long that took.
+static int64_t *times;
+
+static _Noreturn __attribute__((format(printf, 2, 3))) void fail(int code, const char *format, ...) {
+  va_list values;
+  va_start(values, format);
+  vfprintf(stderr, format, values);
+  fputc('\n', stderr);
+  // `exit` would end libraries that librdkafka's threads still use.
+  _Exit(code);
+}
+
+static int64_t now(void) {
+  struct timespec time;
+  clock_gettime(CLOCK_MONOTONIC, &time);
+  return (int64_t)time.tv_sec * SECOND + time.tv_nsec;
+}
+
+static void sleep_until(int64_t moment) {
+  struct timespec time = {.tv_sec = moment / SECOND, .tv_nsec = moment % SECOND};
+  while (now() < moment) clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL);
+}
+
+static void *allocate(size_t bytes) {
+  void *memory = malloc(bytes);
+  if (!memory) fail(FAILED, "no memory for %zu bytes", bytes);
+  return memory;
+}
+
+static void fill_event(char *event, long number) {
+  memset(event, (int)(number % 251), event_bytes);
+  memcpy(event, &number, sizeof number);
+}
+
+static void set(rd_kafka_conf_t *settings, const char *name, const char *value) {
+  char error[512];
+  if (rd_kafka_conf_set(settings, name, value, error, sizeof error)) fail(WRONG_USAGE, "%s", error);
+}
+
+static rd_kafka_t *new_client(rd_kafka_type_t type, rd_kafka_conf_t *settings) {
+  char error[512];
+  rd_kafka_t *client = rd_kafka_new(type, settings, error, sizeof error);
+  if (!client) fail(WRONG_USAGE, "%s", error);
+  return client;
+}
+
+/// Sets `partitions`, as soon as all are in sync. A producer's question makes the brokers create the topic.
+static rd_kafka_topic_t *await_topic(rd_kafka_t *client) {
+  rd_kafka_topic_t *topic = rd_kafka_topic_new(client, topic_name, NULL);
+  if (!topic) fail(WRONG_USAGE, "%s: %s", topic_name, rd_kafka_err2str(rd_kafka_last_error()));
+  for (int64_t end = now() + (int64_t)PATIENCE_MS * MILLISECOND; now() < end; sleep_until(now() + 20 * MILLISECOND)) {
+    const rd_kafka_metadata_t *metadata;
+    if (rd_kafka_metadata(client, false, topic, &metadata, 1000)) continue;
+    partitions = metadata->topic_cnt == 1 ? metadata->topics->partition_cnt : 0;
+    int whole = 0;
+    for (int index = 0; index < partitions; index++) whole += metadata->topics->partitions[index].isr_cnt == REPLICAS;
+    rd_kafka_metadata_destroy(metadata);
+    if (whole > 0 && whole == partitions) return topic;
+  }
+  fail(FAILED, "topic %s did not get %d replicas in sync within %d s", topic_name, REPLICAS, PATIENCE_MS / 1000);
+}
+
+// Writing
+
+/// Only one thread at a time polls, and uses this.
+static long acknowledged;
+
+static void note_acknowledgement(rd_kafka_t *client, const rd_kafka_message_t *message, void *unused) {
+  (void)client, (void)unused;
+  long number = (long)(intptr_t)message->_private;
+  if (message->err) fail(FAILED, "event %ld was not acknowledged: %s", number, rd_kafka_err2str(message->err));
+  times[number] = now() - times[number];
+  acknowledged++;
+}
+
+/// A thread of its own notes each acknowledgement at once, also while the writer sleeps.
+static void *await_acknowledgements(void *client) {
+  while (acknowledged < event_count) rd_kafka_poll(client, 10);
+  return NULL;
+}
+
+static void send_event(rd_kafka_topic_t *topic, char *event, long number, int64_t due) {
+  fill_event(event, number);
+  times[number] = due;
+  // BLOCK waits for room in the client's queue.
+  int flags = RD_KAFKA_MSG_F_COPY | RD_KAFKA_MSG_F_BLOCK;
+  if (rd_kafka_produce(topic, number % partitions, flags, event, event_bytes, NULL, 0, (void *)(intptr_t)number)) {
+    fail(FAILED, "event %ld was not sent: %s", number, rd_kafka_err2str(rd_kafka_last_error()));
+  }
+}
+
+static int compare_times(const void *left, const void *right) {
+  int64_t difference = *(const int64_t *)left - *(const int64_t *)right;
+  return (difference > 0) - (difference < 0);
+}
+
+static void print_latencies(int64_t *latencies, long count) {
+  qsort(latencies, count, sizeof *latencies, compare_times);
+  printf(", \"p50_ms\": %.3f, \"p99_ms\": %.3f, \"p999_ms\": %.3f", (double)latencies[count / 2] / MILLISECOND,
+         (double)latencies[count * 99 / 100] / MILLISECOND, (double)latencies[count * 999 / 1000] / MILLISECOND);
+}
+
+/// Events are due at whole milliseconds of a fixed schedule, and latency counts from then. So a stall of the brokers or
+/// of this program counts for every event that it delays, and not only for those that were under way.
+static void write_events(rd_kafka_conf_t *settings, long rate) {
+  rd_kafka_conf_set_dr_msg_cb(settings, note_acknowledgement);
+  rd_kafka_t *client = new_client(RD_KAFKA_PRODUCER, settings);
+  rd_kafka_topic_t *topic = await_topic(client);
+  char *event = allocate(event_bytes);
+  times = allocate(event_count * sizeof *times);
+
+  // The first event of each partition waits for a connection and a producer id. It is not measured.
+  long first = partitions < event_count ? partitions : event_count;
+  for (long number = 0; number < first; number++) send_event(topic, event, number, now());
+  while (acknowledged < first) rd_kafka_poll(client, 1);
+
+  pthread_t listener;
+  if (pthread_create(&listener, NULL, await_acknowledgements, client)) fail(FAILED, "cannot start a thread");
+  int64_t began = now();
+  for (long number = first; number < event_count; number++) {
+    int64_t due = rate == 0 ? began : began + (number - first) * 1000 / rate * MILLISECOND;
+    sleep_until(due);
+    send_event(topic, event, number, due);
+  }
+  pthread_join(listener, NULL);
+
+  printf("{\"seconds\": %.6f", (double)(now() - began) / SECOND);
+  if (rate > 0 && event_count > first) print_latencies(times + first, event_count - first);
+  puts("}");
+}
+
+// Reading
+
+static void check_event(const rd_kafka_message_t *message, long number, char *expected) {
+  fill_event(expected, number);
+  if (number >= event_count || message->len != (size_t)event_bytes || memcmp(message->payload, expected, event_bytes)) {
+    fail(WRONG_EVENTS, "offset %lld of %s-%d has an event that was not written there", (long long)message->offset,
+         topic_name, message->partition);
+  }
+}
+
+static void read_events(rd_kafka_conf_t *settings) {
+  set(settings, "enable.partition.eof", "true");
+  set(settings, "check.crcs", "true");
+  set(settings, "fetch.wait.max.ms", "10");
+  // When its queue is full, librdkafka does not fetch for a second.
+  set(settings, "queued.min.messages", "10000000");
+  set(settings, "queued.max.messages.kbytes", "1000000");
+  rd_kafka_t *client = new_client(RD_KAFKA_CONSUMER, settings);
+  rd_kafka_topic_t *topic = await_topic(client);
+  rd_kafka_queue_t *queue = rd_kafka_queue_new(client);
+  char *expected = allocate(event_bytes);
+  long *next_numbers = allocate(partitions * sizeof *next_numbers);
+  for (int partition = 0; partition < partitions; partition++) {
+    next_numbers[partition] = partition;
+    if (rd_kafka_consume_start_queue(topic, partition, RD_KAFKA_OFFSET_BEGINNING, queue)) {
+      fail(FAILED, "cannot read %s: %s", topic_name, rd_kafka_err2str(rd_kafka_last_error()));
+    }
+  }
+
+  long found = 0;
+  for (int ended = 0; ended < partitions;) {
+    rd_kafka_message_t *message = rd_kafka_consume_queue(queue, PATIENCE_MS);
+    if (!message) fail(FAILED, "nothing of %s arrived for %d s", topic_name, PATIENCE_MS / 1000);
+    if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+      ended++;
+    } else if (message->err) {
+      fail(FAILED, "cannot read %s: %s", topic_name, rd_kafka_message_errstr(message));
+    } else {
+      check_event(message, next_numbers[message->partition], expected);
+      next_numbers[message->partition] += partitions;
+      found++;
+    }
+    rd_kafka_message_destroy(message);
+  }
+  if (found < event_count) fail(WRONG_EVENTS, "%s has only %ld of %ld events", topic_name, found, event_count);
+  printf("{\"events\": %ld}\n", found);
+}
+
+// The command line
+
+static long number_from(const char *text, long least) {
+  char *end;
+  long number = strtol(text, &end, 10);
+  if (end == text || *end || number < least || number > INT32_MAX) {
+    fail(WRONG_USAGE, "%s is not a number from %ld to %d", text, least, INT32_MAX);
+  }
+  return number;
+}
+
+int main(int count, char **words) {
+  bool creates = count == 4 && !strcmp(words[1], "create");
+  bool writes = count >= 7 && !strcmp(words[1], "write");
+  bool reads = count == 6 && !strcmp(words[1], "read");
+  if (!creates && !writes && !reads) fail(WRONG_USAGE, "wrong arguments; the first lines of load.c describe them");
+  topic_name = words[3];
+  if (!creates) {
+    event_count = number_from(words[4], 1);
+    event_bytes = number_from(words[5], sizeof(long));
+  }
+
+  rd_kafka_conf_t *settings = rd_kafka_conf_new();
+  set(settings, "bootstrap.servers", words[2]);
+  set(settings, "log_level", "2");
+  if (creates) {
+    await_topic(new_client(RD_KAFKA_PRODUCER, settings));
+    printf("{\"partitions\": %d}\n", partitions);
+  } else if (writes) {
+    set(settings, "acks", "all");
+    set(settings, "enable.idempotence", "true");
+    set(settings, "message.timeout.ms", "60000");
+    for (int index = 7; index < count; index++) {
+      char *equals = strchr(words[index], '=');
+      if (!equals) fail(WRONG_USAGE, "%s is not PROPERTY=VALUE", words[index]);
+      *equals = 0;
+      set(settings, words[index], equals + 1);
+    }
+    write_events(settings, number_from(words[6], 0));
+  } else {
+    read_events(settings);
+  }
+  fflush(stdout);
+  _Exit(0);
+}

@@ -1,0 +1,75 @@
+"""Every benchmark runs to its report, and the parts that they share are right. No figure is judged."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+
+from support.meter import Meter, seconds_with_children
+from support.paths import RELEASE, ROOT
+from support.report import Report
+
+sys.path.append(str(ROOT / "Benchmarks"))
+
+from suite import BENCHMARKS, jit  # noqa: E402
+
+pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
+IN_SWIFT = ("sinks", "recommendations")
+
+
+@pytest.mark.parametrize("name", BENCHMARKS)
+def test_a_tiny_run_reports_and_leaves_nothing(name, tmp_path):
+    words = [ROOT / "scripts/benchmark", name, "--tiny", "--output", tmp_path / "report.json"]
+    if name in IN_SWIFT:
+        if not (RELEASE / "platform-benchmark").exists():
+            pytest.skip("platform-benchmark is not built; `scripts/test --long` builds it")
+        words += ["--binaries", RELEASE]
+    variables = os.environ | {"TMPDIR": str(tmp_path), "STREAMSOCIAL_DATABASE": "the user's own"}
+    ended = subprocess.run(words, env=variables, capture_output=True, text=True, timeout=400)
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert re.search(r" \d+\.\d+|\| [1-9]\d* +\|", ended.stdout) and "tiny run" in ended.stdout
+    assert json.loads((tmp_path / "report.json").read_text())
+    assert [path.name for path in tmp_path.glob("streamsocial*")] == []
+
+
+def test_the_older_commands_and_the_manual_have_all_benchmarks():
+    page = (ROOT / "docs/reference/benchmarks.md").read_text()
+    assert [name for name in BENCHMARKS if f"scripts/benchmark {name}" not in page] == []
+    for name in BENCHMARKS.keys() - {"sinks"}:
+        command = ROOT / "Benchmarks" / name.replace("failover", "run")
+        assert subprocess.check_output([command, "--help"], text=True).startswith(f"usage: scripts/benchmark {name}")
+
+
+def test_a_report_has_one_figure_in_a_cell_and_judges_the_median():
+    report = Report()
+    for value in (1.0, 2.0, 30.0):
+        report.add("wait, s", value, at_most=2)
+    assert not report.is_missed
+    report.add("events", 1200, at_least=2000)
+    assert report.is_missed
+    assert [[cell.strip() for cell in line.split("|")[1:-1]] for line in report.markdown("").splitlines()[2:]] == [
+        ["wait, s", "2.00", "1.00", "30.0", "at most 2"],
+        ["events", "1,200", "", "", "at least 2,000: MISSED"],
+    ]
+
+
+def test_the_meter_sees_what_a_process_has_used_also_after_its_end():
+    work = "import time\nkept = b'x' * 50_000_000\nwhile time.process_time() < 0.3: pass\nprint(flush=True)\ninput()"
+    before = seconds_with_children(os.getpid())
+    with subprocess.Popen([sys.executable, "-c", work], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:
+        child.stdout.readline()
+        meter = Meter([child.pid])
+        assert meter.processor_seconds() >= 0.3 and 50e6 < meter.resident_bytes() < 100e6
+        assert seconds_with_children(os.getpid()) - before >= 0.25
+        child.kill()
+    assert seconds_with_children(os.getpid()) - before >= 0.25
+    with pytest.raises(OSError):
+        meter.processor_seconds()
+
+
+def test_a_jit_has_settled_only_after_two_quiet_runs_in_a_row():
+    assert jit.is_settled([1.5, 0.04, 0.01])
+    assert not any(map(jit.is_settled, [[0.01], [0.01, 0.6, 0.01], [0.01, 0.01, 0.6]]))
