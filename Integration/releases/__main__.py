@@ -7,7 +7,9 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from . import command_line, outputs, stored
+from support.ports import Ports
+
+from . import command_line, outputs, stored, two_regions
 from .build import Build
 
 RECORDED = pathlib.Path(__file__).resolve().parent.parent / "recorded"
@@ -38,25 +40,33 @@ def main() -> None:
     parser.add_argument("name", help="the release's commit, which names its folder in Integration/recorded")
     parser.add_argument("checkout", type=pathlib.Path, help="the release's sources")
     parser.add_argument("--programs", type=pathlib.Path, help="its built programs (CHECKOUT/.build/release)")
-    parser.add_argument("--port", type=int, default=28092, help="first port of the cluster (28092)")
+    parser.add_argument("--port", type=int, help="first port of the cluster (default: a free one)")
     arguments = parser.parse_args()
     programs = (arguments.programs or arguments.checkout / ".build" / "release").resolve()
     if not (programs / "streamsocial").is_file():
         parser.error(f"{programs} has no streamsocial; build the release, or name its folder with --programs")
     folder = RECORDED / arguments.name
     folder.mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory() as scratch:
+    with tempfile.TemporaryDirectory() as scratch, Ports(arguments.port) as ports:
 
         def fresh() -> Build:
-            return Build(programs, pathlib.Path(tempfile.mkdtemp(dir=scratch)) / ".streamsocial", arguments.port)
+            return Build(programs, pathlib.Path(tempfile.mkdtemp(dir=scratch)) / ".streamsocial", ports.first)
 
-        write(folder / "command-line.txt", command_line.record(fresh(), arguments.checkout / "Sources"))
-        # What only one of two runs shows is chance, and no promise.
-        lines = steady_outputs(fresh()) & steady_outputs(fresh()) | outputs.demo(fresh()) & outputs.demo(fresh())
-        # A field with its type, or a metric with a label, also stands for the bare name.
-        write(folder / "outputs.txt", lines - {line.rpartition(" ")[0] for line in lines})
-        if fresh().has_platform and not (folder / "data.tar.xz").exists():
+        def is_missing(name: str) -> bool:
+            print(f"{name}: {'exists; delete it to record it again' if (folder / name).exists() else 'recording'}")
+            return not (folder / name).exists()
+
+        if is_missing("command-line.txt"):
+            write(folder / "command-line.txt", command_line.record(fresh(), arguments.checkout / "Sources"))
+        if fresh().has_platform and is_missing("data.tar.xz"):
             stored.record(fresh(), folder / "data.tar.xz")
+        if fresh().has_command("mirror") and is_missing("two-regions.tar.xz"):
+            two_regions.record(programs, fresh().directory.parent, folder / "two-regions.tar.xz")
+        if is_missing("outputs.txt"):
+            # What only one of two runs shows is chance, and no promise.
+            lines = steady_outputs(fresh()) & steady_outputs(fresh()) | outputs.demo(fresh()) & outputs.demo(fresh())
+            # A field with its type, or a metric with a label, also stands for the bare name.
+            write(folder / "outputs.txt", lines - {line.rpartition(" ")[0] for line in lines})
 
 
 main()

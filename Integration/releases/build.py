@@ -11,6 +11,8 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
+from support.ports import Ports
+
 Value = TypeVar("Value")
 
 
@@ -50,10 +52,22 @@ class Build:
     programs: pathlib.Path
     directory: pathlib.Path
     port: int
+    database: str = ""
+
+    @property
+    def ports(self) -> Ports:
+        return Ports(self.port)
 
     @property
     def gateway_port(self) -> int:
-        return self.port + 31
+        return self.ports.gateway
+
+    @property
+    def servers(self) -> str:
+        return ",".join(f"127.0.0.1:{self.ports.client(node)}" for node in (1, 2, 3))
+
+    def has_command(self, name: str) -> bool:
+        return self.attempt("streamsocial", name, "--help").returncode == 0
 
     @property
     def has_platform(self) -> bool:
@@ -62,7 +76,11 @@ class Build:
     @property
     def surroundings(self) -> dict[str, Any]:
         """Releases that do not know the variable find the cluster only if its directory is named `.streamsocial`."""
-        return {"cwd": self.directory.parent, "env": {**os.environ, "STREAMSOCIAL_CLUSTER": str(self.directory)}}
+        variables = {name: value for name, value in os.environ.items() if not name.startswith("STREAMSOCIAL_")}
+        variables["STREAMSOCIAL_CLUSTER"] = str(self.directory)
+        if self.database:
+            variables["STREAMSOCIAL_DATABASE"] = self.database
+        return {"cwd": self.directory.parent, "env": variables}
 
     def attempt(self, program: str, *words: object, given: bytes = b"") -> subprocess.CompletedProcess[bytes]:
         """Runs a program to its end, whatever its exit code."""
@@ -76,14 +94,22 @@ class Build:
         return ended.stdout.decode()
 
     @contextlib.contextmanager
-    def background(self, *words: str) -> Iterator[None]:
-        """Runs a `streamsocial` command meanwhile, and ignores its output."""
-        line, nothing = [str(self.programs / "streamsocial"), *words], subprocess.DEVNULL
+    def background(self, *words: object, program: str = "streamsocial") -> Iterator[None]:
+        """Runs a command meanwhile, and ignores its output."""
+        line, nothing = [str(word) for word in (self.programs / program, *words)], subprocess.DEVNULL
         with subprocess.Popen(line, stdin=nothing, stdout=nothing, stderr=nothing, **self.surroundings) as process:
             try:
                 yield
             finally:
                 process.kill()
+
+    @contextlib.contextmanager
+    def gateway_alone(self) -> Iterator[None]:
+        """No broker and no consumer runs, so nothing can be rebuilt from the log."""
+        words = ["gateway", "--data-dir", self.directory, "--port", self.gateway_port, "-b", self.servers]
+        with self.background(*words, program="streamsocial-platform"):
+            wait_for(lambda: ask(self.gateway_port, "GET", "/health/readable").status == 200, "the gateway can read")
+            yield
 
     @contextlib.contextmanager
     def cluster(self, *options: object, platform: bool = True) -> Iterator[None]:
@@ -93,6 +119,7 @@ class Build:
             words += ["--gateway-port", self.gateway_port if platform else 0]
         for line in (
             "offsets.topic.num.partitions=3",
+            "transaction.state.log.num.partitions=3",
             "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "super.users=User:ANONYMOUS",
         ):

@@ -11,8 +11,10 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, ConfigResource
 
+from . import stored
 from .build import Build, ask, wait_for
 
 # Gets the situation's name and a function that takes one look. It decides how often to look.
@@ -28,6 +30,11 @@ COMMANDS = [
     "consume posts -e",
     "users list -o json",
     "acls list -o json",
+    "nodes list -o json",
+    "voters list -o json",
+    "balance -o json",
+    "transactions list -o json",
+    "transactions describe writer -o json",
 ]
 DASHBOARD = ["/", "/health/live", "/metrics", "/api/v1/topics/none"] + [
     f"/api/v1/{path}"
@@ -37,6 +44,8 @@ BROKER = ["/metrics", "/health/live", "/health/ready"]
 GATEWAY = ["/", *BROKER, "/v1/openapi.json", "/v1/search?q=rain", "/v1/trends", "/v1/counts", "/v1/posts/none"] + [
     f"/v1/users/1/{what}" for what in ("timeline", "following", "notifications", "recommendations")
 ]
+GATEWAY += ["/health/readable", "/v1/users/1?as=2"]
+GATEWAY += [f"/v1/users/1/{what}" for what in ("posts", "followers", "mutes", "blocks")]
 
 
 def fields(value: Any, path: str = "") -> Iterator[str]:
@@ -71,7 +80,7 @@ class Tour:
 
     def __init__(self, build: Build):
         self.build = build
-        self.ports = {"dashboard": build.port + 30, "gateway": build.gateway_port}
+        self.ports = {"dashboard": build.ports.dashboard, "gateway": build.gateway_port}
 
     def run(self, watch: Watcher) -> None:
         with self.build.cluster("--dashboard-port", self.ports["dashboard"], "--allow-actions"):
@@ -96,7 +105,7 @@ class Tour:
             return set()
         method, target = line.split()
         answer = ask(self.ports[server], method, target, body)
-        if method == "POST" and answer.status in (404, 405):
+        if answer.status in (404, 405) and not target.endswith("/none"):
             return set()
         # The description of the API is a document, whose parts may move.
         found = facts(answer.text) if not target.endswith("openapi.json") else ()
@@ -120,7 +129,17 @@ class Tour:
             "alerts/silences": {"name": "DiskSpace", "minutes": 30},
         }.items():
             seen |= self.request("dashboard", f"POST /api/v1/{path}", body)
+        if self.build.has_command("transactions"):
+            self.transact()
+        seen |= self.command(f"import - -o json --data-dir {self.build.directory}", stored.as_lines(stored.PAST))
         return seen | self.post()
+
+    def transact(self) -> None:
+        producer = Producer({"bootstrap.servers": self.build.servers, "transactional.id": "writer", "log_level": 0})
+        producer.init_transactions(60)
+        producer.begin_transaction()
+        producer.produce("other", b"committed")
+        producer.commit_transaction(60)
 
     def post(self) -> set[str]:
         if not self.build.has_platform:
@@ -139,7 +158,7 @@ class Tour:
             seen.update(fact for path in paths for fact in self.request(server, f"GET {path}"))
         # Some metrics are only on the active controller, which may be any of them.
         for broker in (1, 2, 3):
-            self.ports["broker"] = self.build.port + 311 + broker
+            self.ports["broker"] = self.build.ports.metrics(broker)
             seen.update(fact for path in BROKER for fact in self.request("broker", f"GET {path}"))
         if self.build.has_platform:
             seen |= self.request("gateway", f"GET /v1/posts/{self.post_id}?as=2", name="GET /v1/posts/ID")

@@ -4,6 +4,7 @@ import hashlib
 import json
 import pathlib
 import tarfile
+from collections.abc import Iterable
 from typing import Any
 
 from .build import Build, ask, wait_for
@@ -28,17 +29,26 @@ QUESTIONS = [
     "/v1/search?q=from:2",
     *(f"/v1/users/{user}/{what}" for user in (1, 2, 3) for what in ("timeline", "following", "notifications")),
 ]
+# An app's past, with the app's own ids.
+PAST = [
+    {"type": "user", "id": "grace", "name": "Grace", "handle": "grace"},
+    {"type": "post", "id": "p1", "user_id": "grace", "text": "Fog in the harbour", "created_at": 1_600_000_000},
+    {"type": "comment", "id": "c1", "user_id": "alan", "post_id": "p1", "text": "Still?", "created_at": 1_600_000_100},
+    {"type": "like", "user_id": "alan", "post_id": "p1", "created_at": 1_600_000_200},
+    {"type": "follow", "user_id": "alan", "target_id": "grace", "created_at": 1_600_000_300},
+]
+QUESTIONS_ON_THE_PAST = ["/v1/posts/p1?as=alan", "/v1/users/grace", "/v1/users/grace/blocks", "/v1/users/alan/timeline"]
 
 
 def record(build: Build, archive: pathlib.Path) -> None:
     """Writes the directory and `expected.json` into the archive. One broker and one consumer end with a crash."""
     with build.cluster("--dashboard-port", 0):
         write_records(build)
-        post = write_events(build)
+        questions = fill_platform(build)
         wait_for(lambda: is_caught_up(build), "the consumers have read all events")
         expected = {
             "commands": {command: output(build, command) for command in COMMANDS},
-            "answers": {target: answer(build.gateway_port, target) for target in [*QUESTIONS, f"/v1/posts/{post}"]},
+            "answers": {target: answer(build.gateway_port, target) for target in questions},
         }
         build.run("kill", "timeline", "--data-dir", build.directory)
         build.run("kill", 3, "--data-dir", build.directory)
@@ -63,6 +73,20 @@ def answer(port: int, target: str) -> Any:
     return without(ask(port, "GET", target).json, "behind_ms")
 
 
+def contains(present: Any, old: Any) -> bool:
+    """Whether the present JSON has the same values. Objects may have gained fields."""
+    if isinstance(old, dict):
+        return isinstance(present, dict) and all(key in present and contains(present[key], old[key]) for key in old)
+    if isinstance(old, list):
+        return isinstance(present, list) and len(present) == len(old) and all(map(contains, present, old))
+    return bool(present == old)
+
+
+def wrong_answers(build: Build, expected: Any) -> dict[str, Any]:
+    answers = {target: answer(build.gateway_port, target) for target in expected["answers"]}
+    return {target: found for target, found in answers.items() if not contains(found, expected["answers"][target])}
+
+
 def without(value: Any, name: str) -> Any:
     """Leaves out a field that depends on the moment."""
     return {key: part for key, part in value.items() if key != name} if isinstance(value, dict) else value
@@ -74,7 +98,7 @@ def write_records(build: Build) -> None:
             {"key": f"{number % 7}", "value": f"{number} ".ljust(size, "x"), "headers": {"number": f"{number}"}}
             for number in range(first, first + count)
         )
-        return "".join(json.dumps(record) + "\n" for record in records).encode()
+        return as_lines(records)
 
     build.run("topics", "create", "codecs", "--partitions", 1, *FOREVER)
     for step, codec in enumerate(CODECS):
@@ -86,6 +110,45 @@ def write_records(build: Build) -> None:
     build.run("consume", "codecs", "--group", "readers", "-n", 17)
     build.run("users", "create", "ada")
     build.run("acls", "allow", "ada", "read", "--topic", "codecs", "--group", "readers")
+
+
+def fill_platform(build: Build) -> list[str]:
+    """Returns the questions whose answers show what was written."""
+    questions = [*QUESTIONS, f"/v1/posts/{write_events(build)}"]
+    if not build.has_command("import"):
+        return questions
+    import_rows(build, PAST)
+    events = [
+        {"type": "edit", "user_id": "grace", "post_id": "p1", "text": "Fog on the river", "attachments": [{"w": 1}]},
+        {"type": "profile", "user_id": "grace", "bio": "Sails"},
+        {"type": "block", "user_id": "grace", "target_id": "spammer"},
+        *({"type": kind, "user_id": "alan", "post_id": "p1"} for kind in ("share", "unshare")),
+    ]
+    sent = ask(build.gateway_port, "POST", "/v1/events", events)
+    assert sent.status == 200, sent.text
+    return questions + QUESTIONS_ON_THE_PAST
+
+
+def as_lines(rows: Iterable[object]) -> bytes:
+    return "".join(json.dumps(row) + "\n" for row in rows).encode()
+
+
+def import_rows(build: Build, rows: Iterable[object]) -> None:
+    build.run("import", "-", "--data-dir", build.directory, given=as_lines(rows))
+
+
+def import_more(build: Build) -> None:
+    """A later import must find the post by the app's id, and a repeated one must count nothing twice."""
+
+    def post() -> Any:
+        return answer(build.gateway_port, "/v1/posts/p1")["post"]
+
+    before = post()
+    import_rows(build, [{"type": "like", "user_id": "edsger", "post_id": "p1", "created_at": 1_600_000_400}])
+    import_rows(build, PAST)
+    wait_for(lambda: post() != before, "the new like counts")
+    assert post() == before | {"likes": before["likes"] + 1}, (before, post())
+    assert len(answer(build.gateway_port, "/v1/users/grace/posts")["posts"]) == 1
 
 
 def write_events(build: Build) -> str:

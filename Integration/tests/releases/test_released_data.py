@@ -2,7 +2,6 @@
 
 import json
 import shutil
-import subprocess
 import tarfile
 
 import confluent_kafka
@@ -11,7 +10,7 @@ from confluent_kafka.admin import AdminClient
 
 from releases import stored
 from releases.build import Build, ask, wait_for
-
+from releases.stored import contains, wrong_answers
 from support.paths import RELEASE, ROOT
 
 ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/data.tar.xz"))
@@ -25,7 +24,8 @@ def recorded(request, tmp_path, port):
     with tarfile.open(request.param) as files:
         files.extractall(tmp_path, filter="data")
     build = Build(RELEASE, tmp_path / "cluster", port)
-    return build, corrected(json.loads((tmp_path / "expected.json").read_text()))
+    expected = json.loads((tmp_path / "expected.json").read_text())
+    return build, corrected(expected) if request.param.parent.name == "a89a16c3" else expected
 
 
 def corrected(expected):
@@ -35,31 +35,10 @@ def corrected(expected):
     return expected
 
 
-def contains(present, old):
-    """Whether the present JSON has the same values. Objects may have gained fields."""
-    if isinstance(old, dict):
-        return isinstance(present, dict) and all(key in present and contains(present[key], old[key]) for key in old)
-    if isinstance(old, list):
-        return isinstance(present, list) and len(present) == len(old) and all(map(contains, present, old))
-    return present == old
-
-
-def wrong_answers(build, expected):
-    answers = {target: stored.answer(build.gateway_port, target) for target in expected["answers"]}
-    return {target: found for target, found in answers.items() if not contains(found, expected["answers"][target])}
-
-
 def test_result_files_answer_without_a_cluster(recorded):
-    """No consumer runs, so nothing can be rebuilt from the log."""
     build, expected = recorded
-    words = ["gateway", "--data-dir", build.directory, "--port", build.gateway_port, "-b", f"127.0.0.1:{build.port}"]
-    gateway = subprocess.Popen([build.programs / "streamsocial-platform", *map(str, words)], stdin=subprocess.DEVNULL)
-    try:
-        wait_for(lambda: ask(build.gateway_port, "GET", "/v1/openapi.json"), "the gateway listens")
+    with build.gateway_alone():
         assert wrong_answers(build, expected) == {}
-    finally:
-        gateway.kill()
-        gateway.wait()
 
 
 def test_brokers_and_consumers_continue(recorded):
@@ -80,6 +59,8 @@ def test_brokers_and_consumers_continue(recorded):
         wait_for(
             lambda: all(row["equals_log"] for row in json.loads(build.run("verify", "-o", "json"))), "all is rebuilt"
         )
+        if stored.QUESTIONS_ON_THE_PAST[0] in expected["answers"]:
+            stored.import_more(build)
         build.run("verify")
 
 

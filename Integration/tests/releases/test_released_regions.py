@@ -1,0 +1,78 @@
+"""The grown quorum, transactions, groups, mirror and PostgreSQL database that a release stored continue here."""
+
+import contextlib
+import json
+import socket
+import tarfile
+
+import pytest
+
+from releases import outputs, stored, two_regions
+from releases.stored import contains, wrong_answers
+from releases.two_regions import PROTOCOLS, Regions, begin, copied, ledger, read_as_member, running
+from support.paths import RELEASE, ROOT
+from support.ports import free_port
+from support.postgres import Postgres, address
+from support.waiting import until
+
+ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/two-regions.tar.xz"))
+
+pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
+
+
+@pytest.fixture(params=ARCHIVES, ids=lambda path: path.parent.name)
+def recorded(request, tmp_path):
+    """The data needs its recorded ports, so runs on one machine take turns."""
+
+    def reserve():
+        with contextlib.suppress(OSError):
+            reservation.bind(("127.0.0.1", two_regions.EAST_PORT))
+            return True
+
+    with tarfile.open(request.param) as files:
+        files.extractall(tmp_path, filter="data")
+    with socket.socket(type=socket.SOCK_DGRAM) as reservation:
+        until(reserve, 300, "no other run uses the recorded ports")
+        yield Regions(RELEASE, tmp_path), json.loads((tmp_path / "expected.json").read_text())
+
+
+def test_quorum_transactions_groups_and_mirror_continue(recorded):
+    regions, expected = recorded
+    east, west = regions.east, regions.west
+    with running(west):
+        # Its source does not run yet, so nothing can be copied again.
+        assert copied(west) == expected["copied"]
+        with running(east):
+            assert copied(east) == expected["copied"]
+            found = two_regions.state(east)
+            assert contains(found, expected["cluster"]), found
+
+            # The next producer with its id aborts the open transaction, unless its timeout has done so.
+            begin(east, "unfinished", b"5").commit_transaction(60)
+            for protocol in PROTOCOLS:
+                assert read_as_member(east, protocol, 3) == [b"3", b"4", b"5"]
+            status = json.loads(west.run("mirror", "status", "east", "--wait", "-o", "json"))
+            assert set(expected["mirror"]) - set(outputs.fields(status)) == set()
+            until(lambda: copied(west) == copied(east), 60, "the mirror has the new offsets")
+
+            # Without node 2, a majority needs the vote of the added node.
+            east.run("kill", 2, "--data-dir", east.directory)
+            east.run("topics", "create", "later", "--partitions", 1)
+        west.run("mirror", "promote", "east")
+        begin(west, "successor", b"6").commit_transaction(60)
+        until(lambda: "6" in ledger(west), 60, "the commit has reached the partition")
+        assert ledger(west) == list("123456")
+
+
+def test_the_database_answers_and_continues(recorded):
+    regions, expected = recorded
+    with contextlib.closing(Postgres(free_port())) as database:
+        (database.folder / "dump.sql").write_bytes(regions.dump.read_bytes())
+        (database.folder / "dump.sql").chmod(0o644)
+        database.run("psql", "-X", "-v", "ON_ERROR_STOP=1", "-f", "dump.sql", address(database.port))
+        with regions.on(database).gateway_alone():
+            assert wrong_answers(regions.east, expected) == {}
+        with running(platform := regions.on(database)):
+            until(lambda: two_regions.has_whole_log(platform), 120, "the results have the whole log", every=0.5)
+            assert wrong_answers(platform, expected) == {}
+            stored.import_more(platform)
