@@ -65,7 +65,7 @@ def lag(options: argparse.Namespace, report: Report) -> None:
                 messages = consumer.consume(1000, 0.005)
                 now = time.time() * 1000
                 lags.extend(now - message.timestamp()[1] for message in messages if not message.error())
-                return len(lags) >= records
+                return bool(len(lags) >= records)
 
             until(has_all, 120, "the mirror has all records", every=0)
     ordered = sorted(lags[ignored:])
