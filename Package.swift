@@ -185,6 +185,7 @@ let operations: [Target] = part(
         "Wire",
       ],
       settings: testable),
+    library("Takeover", ["Primitives", "Wire", "Records", "Settings", "Security", "Mirroring"], settings: testable),
     library("CommandLineTool", ["Primitives"], settings: testable),
   ])
 
@@ -205,7 +206,7 @@ let verification: [Target] = part(
       "Simulator",
       [
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
-        "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings",
+        "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover",
       ]),
     library(
       "ConsumerSimulator",
@@ -243,7 +244,7 @@ let programs: [Target] = part(
         "CRelease",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
-        "Importer", "Settings", "Postgres", "Database",
+        "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -392,6 +393,7 @@ let testParts: [[Target]] = [
           "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives",
           "Wire", "JSON",
         ]),
+      tests("TakeoverTests", ["Takeover", "Primitives", "Records"]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
       tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS"]),
     ]),

@@ -198,6 +198,7 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, request: pyt
 
     guide.run("mirror create")
     assert "FOLLOWING" in guide.run("mirror status")
+    assert "Equal." in guide.run("mirror verify")
     guide.run("platform", "--gateway-port", west.ports.gateway, "--data-dir", folder / "in-west")
 
     def posts() -> list[str]:
@@ -231,7 +232,7 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, request: pyt
     assert "exist only here" in guide.run("--rejoin", code=10)
     saved = [json.loads(line) for line in (folder / "diverged.jsonl").read_text().splitlines()]
     only_east = [row.get("value", "").encode() or row["commit_of_producer"] for row in saved if row["topic"] == "posts"]
-    assert only_east == [*numbered("only-east", 4), teller.id]
+    assert only_east == [*numbered("only-east", 4), b"committed too late", teller.id]
     assert write(east, "posts", [b"refused"]) == [POLICY_VIOLATION]
     assert b"only-east-3" in b"".join(batches(east, "posts", 0).values())
     guide.run("--discard")
@@ -270,6 +271,7 @@ def move_under_load(old: Cluster, new: Cluster, guide: Guide) -> None:
     written = writer.acknowledged + numbered("new", 30)
     assert sorted(read + Member(new, "readers", "posts").read(len(written) - len(read)).close()) == sorted(written)
     assert sorted(read_committed(new.bootstrap, "posts")) == sorted(written)
+    assert "Equal." in guide.run("mirror verify")
 
 
 def test_the_guide_to_a_blue_green_upgrade(start: Start, folder: pathlib.Path) -> None:
@@ -284,7 +286,8 @@ def test_the_guide_to_a_blue_green_upgrade(start: Start, folder: pathlib.Path) -
     teller = ManualProducer(green, "teller", "posts")
     assert teller.init() == 0
     teller.begin(0, b"in time")
-    assert "open transaction" in mirror(blue, "switch", "successor", "--timeout", 3, code=3)
+    mirror(blue, "status", "successor", "--wait")
+    assert "transactions abort teller" in mirror(blue, "switch", "successor", "--timeout", 6, code=3)
     assert teller.write(0, b"still writable") == 0 and teller.end(True) == 0
     assert "Aborted" in mirror(blue, "switch", "successor", "--abort")
     assert "nothing lost" in guide.run("mirror switch")

@@ -53,13 +53,21 @@ public final class BrokerConnection: Sendable {
     end: ContinuousClock.Instant? = nil, security: ClientSecurity = .ofThisProcess
   ) async throws(BrokerError) -> BrokerConnection {
     try await WorkerThread.run(orIfCancelled: BrokerError.cancelled) { () throws(BrokerError) in
-      let deadline = Self.deadline(after: timeout, end: end)
-      let connection = try BrokerConnection(address, clientID: clientID, security, by: deadline, end: end)
-      let response = try connection.exchange(ApiVersionsRequest(), version: 0, by: deadline)
-      connection.learn(response)
-      try connection.state.withLock { state throws(BrokerError) in try connection.logIn(on: &state, by: deadline) }
-      return connection
+      try connectBlocking(to: address, clientID: clientID, timeout: timeout, end: end, security: security)
     }
+  }
+
+  /// Like `connect`, on the caller's thread.
+  package static func connectBlocking(
+    to address: ServerAddress, clientID: String, timeout: Duration, end: ContinuousClock.Instant?,
+    security: ClientSecurity
+  ) throws(BrokerError) -> BrokerConnection {
+    let deadline = Self.deadline(after: timeout, end: end)
+    let connection = try BrokerConnection(address, clientID: clientID, security, by: deadline, end: end)
+    let response = try connection.exchange(ApiVersionsRequest(), version: 0, by: deadline)
+    connection.learn(response)
+    try connection.state.withLock { state throws(BrokerError) in try connection.logIn(on: &state, by: deadline) }
+    return connection
   }
 
   private static func deadline(after timeout: Duration, end: ContinuousClock.Instant?) -> ContinuousClock.Instant {
@@ -112,12 +120,20 @@ public final class BrokerConnection: Sendable {
     _ request: Request, upTo newest: Int16 = .max, timeout: Duration = .seconds(30)
   ) async throws(BrokerError) -> Request.Response {
     try await WorkerThread.run(orIfCancelled: BrokerError.cancelled) { [self] () throws(BrokerError) in
-      let deadline = Self.deadline(after: timeout, end: end)
-      guard let version = version(for: Request.self, upTo: newest) else {
-        throw BrokerError.unsupported(api: Request.apiKey.name)
-      }
-      return try exchange(request, version: version, by: deadline)
+      try sendBlocking(request, versions: Int16.min...newest, timeout: timeout)
     }
+  }
+
+  /// Like `send`, on the caller's thread.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+  package func sendBlocking<Request: RequestMessage>(
+    _ request: Request, versions: ClosedRange<Int16>, timeout: Duration
+  ) throws(BrokerError) -> Request.Response {
+    let deadline = Self.deadline(after: timeout, end: end)
+    guard let version = version(for: Request.self, upTo: versions.upperBound), versions.contains(version) else {
+      throw .unsupported(api: Request.apiKey.name)
+    }
+    return try exchange(request, version: version, by: deadline)
   }
 
   /// The newest version that both sides support. Nil if there is none.

@@ -102,6 +102,21 @@ extension ActiveController {
     append([.producerIds(record)], at: now, into: &effects)
   }
 
+  /// Remembers the originals of the promoted topics that these records delete. The last thousand fit into a setting.
+  func recordsOfDeletedCopies(among records: [MetadataRecord]) -> [MetadataRecord] {
+    var originals: [String: [String]] = [:]
+    for case .removeTopic(let removal) in records {
+      guard let topic = image.topic(removal.topicId), let mark = image.mark(ofTopic: topic.name),
+        mark.role == .promoted, !mark.source.isZero
+      else { continue }
+      originals[MirrorDefinition.key(mark.mirror, .deleted), default: []].append("\(mark.source)")
+    }
+    return originals.sorted { $0.key < $1.key }.map { key, ids in
+      let all = SettingValue.items(image.configs[.clusterDefault]?[key] ?? "") + ids
+      return MetadataImage.config(.clusterDefault, key, all.suffix(1000).joined(separator: ","))
+    }
+  }
+
   /// A mirror that loses a topic is no longer complete up to any moment. A fenced topic makes room for a new copy.
   func recordsForMirror(losing topic: String) -> [MetadataRecord] {
     guard let mark = image.mark(ofTopic: topic), mark.role != .promoted else { return [] }

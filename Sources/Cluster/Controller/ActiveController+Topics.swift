@@ -51,7 +51,7 @@ extension ActiveController {
       result.errorMessage = error == .none ? nil : error.name
       response.responses.append(result)
     }
-    append(records, at: now, into: &effects)
+    append(recordsOfDeletedCopies(among: records) + records, at: now, into: &effects)
   }
 
   // MARK: more partitions

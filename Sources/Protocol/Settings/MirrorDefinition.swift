@@ -15,6 +15,8 @@ package enum MirrorState: String, Sendable, CaseIterable {
 package struct MirrorDefinition: Equatable, Sendable {
   package enum Field: String, Sendable, CaseIterable {
     case state, servers, source, login, topics, exclude, groups, complete, rights, stale, brokers, users, stops, doubts
+    /// Only the controller writes it, and it outlives the mirror. See `deletedOriginals`.
+    case deleted
 
     /// How many items fit into one setting, for lists that continue in further ones: `rights`, `rights-1`, and so on.
     fileprivate var itemsPerSetting: Int? { self == .rights ? 3500 : self == .users ? 1000 : nil }
@@ -81,6 +83,12 @@ package struct MirrorDefinition: Equatable, Sendable {
     }
   }
 
+  /// The ids of other clusters' topics whose copies were deleted here after a takeover. On the way back, they tell a
+  /// deleted topic from one that was never copied.
+  package static func deletedOriginals(in settings: [String: String]) -> Set<String> {
+    Set(settings.filter { field($0.key)?.field == .deleted }.values.flatMap { SettingValue.items($0) })
+  }
+
   /// The settings that store it. Nil removes one.
   package var settings: [(name: String, value: String?)] {
     let lists: [(Field, [String])] = [
@@ -135,7 +143,7 @@ package struct MirrorDefinition: Equatable, Sendable {
       case .login: .password
       case .complete: .long(from: 0)
       case .servers, .source, .doubts: .string
-      case .topics, .exclude, .groups, .rights, .stale, .brokers, .users, .stops: .list
+      case .topics, .exclude, .groups, .rights, .stale, .brokers, .users, .stops, .deleted: .list
       }
     return Setting(key, rule, nil, .anyTime)
   }

@@ -35,6 +35,8 @@ package struct MirrorStatus: Sendable {
   package let groupsCopiedAt: Int64?
   /// When the last comparison began that found nothing left to grant or to take away.
   package let rightsCopiedAt: Int64?
+  /// False for brokers of release 0.3. `rightsCopiedAt` is then the time of the topics.
+  package let reportsRights: Bool
   /// Sentences about why offsets or rights are not up to date. The reasons may pass by themselves.
   package let waits: [String]
   /// Sentences about what the mirror leaves out or cannot see. They stop nothing.
@@ -93,6 +95,7 @@ package struct MirrorStatus: Sendable {
 
     let details = reports.compactMap(\.details)
     rightsCopiedAt = known(most { moment($0.details?.rightsAge ?? $0.topicsAge) })
+    reportsRights = details.count == reports.count
     waits = isPromoted ? [] : Set(details.flatMap(\.waits)).sorted()
     notes = Set(details.flatMap(\.notes)).sorted()
     ownLegacy = details.flatMap(\.legacies).first
@@ -120,25 +123,6 @@ package struct MirrorStatus: Sendable {
 
   /// The offsets that the source is known to have, and this cluster lacks.
   package var missingRecords: Int64 { partitions.reduce(0) { $0.adding(clamping: $1.missingRecords) } }
-
-  /// Why a promotion would lose something of a source whose logs end at `ends`. Nil if it would not.
-  package func obstacle(toSwitchAt ends: [TopicPartition: Int64]) -> String? {
-    let rows = Dictionary(partitions.map { ($0.place, $0) }) { first, _ in first }
-    for (place, end) in ends.sorted(by: { $0.key < $1.key }) {
-      guard let row = rows[place] else { return "\(place) has no leader here" }
-      if let trouble = row.trouble { return "\(place) \(trouble.explanation)" }
-      guard row.isVerified else { return "\(place) has not reached its leader at the source" }
-      // This module is not optimized, so the compiler would keep the flaw's name.
-      #if PlantedFlaws
-        if flaw("a switch does not wait for the last records"), row.openTransactions.isEmpty { continue }
-      #endif
-      guard row.highWatermark == end else {
-        return "\(place) ends at \(row.highWatermark) here, and at \(end) at the source"
-      }
-      if let producer = row.openTransactions.first { return "producer \(producer) has an open transaction in \(place)" }
-    }
-    return nil
-  }
 }
 
 extension MirrorReport.Partition {

@@ -18,7 +18,7 @@ private let broker: Set<String> = [
 ]
 /// Modules that connect the cores to a node, on any machine. They must be as pure as the cores.
 private let composition: Set<String> = [
-  "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator",
+  "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator", "Takeover",
 ]
 private let system: Set<String> = ["Libc", "Glibc", "Darwin", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
@@ -234,7 +234,7 @@ private func unseeded(_ file: SourceText) -> [Int] {
         }
       })
   }
-  for (modules, simulator) in [(reached, "Simulator"), (["Sinks"], "ConsumerSimulator")] {
+  for (modules, simulator) in [(reached + ["Takeover"], "Simulator"), (["Sinks"], "ConsumerSimulator")] {
     let planted = try modules.reduce(into: Set<String>()) { all, module in
       all.formUnion(try names(after: "flaw(", in: module))
     }

@@ -20,51 +20,22 @@ struct DivergedRecords {
   /// A second file has the tombstones, and the platform's events that delete something. Nil if there are none.
   var deletionsPath: String? { deletions > 0 ? deleting.path : nil }
 
-  /// The files are durable when this returns. No existing file is changed, and none is created without a record.
-  static func save(_ ranges: [TopicPartition: Range<Int64>], from admin: MirrorAdmin, to wanted: String) async throws
-    -> Self
-  {
-    let stem = wanted.hasSuffix(".jsonl") ? String(wanted.dropLast(6)) : wanted
-    var saved = DivergedRecords(
-      all: Output(wanted, stem: stem), deleting: Output("\(stem)-deletions.jsonl", stem: "\(stem)-deletions"))
-    let (state, first) = (try await admin.state(), try await admin.nodes.call { $0 })
-    var line = ProgressLine()
-    defer { line.clear() }
-    for (place, range) in ranges.sorted(by: { $0.key < $1.key }) where !range.isEmpty {
-      let index = place.partition.rawValue
-      let partition = state.topics.first { $0.name == place.topic }?.partitions.first { $0.id == index }
-      guard let address = partition.flatMap({ state.address(of: $0.leader) }) else {
-        throw unreadable(place, "it has no leader")
-      }
-      let leader = try await first.connect(to: address)
-      var next = max(
-        range.lowerBound, try await leader.offsets(of: [(place.topic, [index])], at: .earliest).first?.offset ?? 0)
-      while next < range.upperBound {
-        line.show("Saving \(place): \(Text.grouped(saved.count)) records")
-        let position = FetchPosition(partition: index, offset: next)
-        let answer = try await leader.fetch(place.topic, [position], wait: .seconds(5), isolation: .readUncommitted)
-          .first
-        let reached = try answer?.batches.withUnsafeBytes { try saved.add($0, of: place, from: next) } ?? next
-        guard reached > next else { throw unreadable(place, answer?.error?.name ?? "no record at offset \(next)") }
-        next = reached
-      }
-    }
-    try saved.all.finish()
-    try saved.deleting.finish()
-    return saved
+  /// No existing file is changed, and none is created without a record.
+  init(file: String) {
+    let stem = file.hasSuffix(".jsonl") ? String(file.dropLast(6)) : file
+    (all, deleting) = (Output(file, stem: stem), Output("\(stem)-deletions.jsonl", stem: "\(stem)-deletions"))
   }
 
-  private static func unreadable(_ place: TopicPartition, _ reason: String) -> ClusterError {
-    ClusterError(.environment, "\(place) cannot be saved: \(reason). Nothing was discarded; repeat the command")
+  /// The files are durable when this returns.
+  mutating func finish() throws {
+    try all.finish()
+    try deleting.finish()
   }
 
-  /// Returns the offset after the last whole batch.
-  private mutating func add(_ bytes: UnsafeRawBufferPointer, of place: TopicPartition, from first: Int64) throws
-    -> Int64
-  {
-    var (batches, next) = (RecordBatchSequence(bytes), first)
+  mutating func add(_ bytes: UnsafeRawBufferPointer, of place: TopicPartition, from first: Int64) throws {
+    var batches = RecordBatchSequence(bytes)
     while let (header, batch) = try batches.next() {
-      next = header.nextOffset.rawValue
+      let next = header.nextOffset.rawValue
       // The source has aborted this transaction, even if it has all its records.
       if header.isControl, next > first, try EndTransactionMarker.read(batch: batch)?.isCommit == true {
         let commit: JSON = [
@@ -95,7 +66,6 @@ struct DivergedRecords {
         try deleting.add(text)
       }
     }
-    return next
   }
 
   private static func deletes(_ record: RecordFields) -> Bool {

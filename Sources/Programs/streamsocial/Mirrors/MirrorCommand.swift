@@ -4,6 +4,7 @@ import JSON
 import KafkaClient
 import Primitives
 import Settings
+import Takeover
 import Wire
 
 /// `streamsocial mirror …`: copies of another cluster with the same offsets.
@@ -16,7 +17,9 @@ enum MirrorCommand {
       Example("streamsocial mirror switch east", "takes over without losing anything"),
       Example("streamsocial mirror promote east", "takes over because east is gone"),
     ],
-    subcommands: [MirrorCreation.command, status, MirrorSwitch.command, promote, delete])
+    subcommands: [
+      MirrorCreation.command, status, MirrorVerification.command, MirrorSwitch.command, MirrorPromotion.command, delete,
+    ])
 
   static let waits = Option.flag("wait", help: "Wait until the mirror follows, for at most --timeout")
 
@@ -34,12 +37,16 @@ enum MirrorCommand {
     if isOne, all.isEmpty { throw session.unknown }
     if arguments[waits] {
       let began = WallClock.milliseconds
-      all = [try await session.wait { $0.word == .promoted || $0.hasAll(from: began) ? nil : headline($0) }]
+      all = [try await session.wait { $0.word == .promoted || $0.hasAll(from: began) ? nil : obstacle($0) }]
     }
     let lines = all.flatMap { [(isOne ? "" : "\($0.name): ") + headline($0)] + details($0, session.place) }
     let none = "There is no mirror. To create one: \(session.place.command("mirror create NAME --from HOST:PORT"))"
     session.show(isOne ? all[0].json : .array(all.map(\.json)), or: all.isEmpty ? [none] : lines)
     return all.contains { $0.word == .stopped || $0.word == .disconnected } ? .unhealthy : .success
+  }
+
+  private static func obstacle(_ status: MirrorStatus) -> String {
+    headline(status) + ((status.troubles + status.waits).first.map { " Reason: \($0)" } ?? "")
   }
 
   private static func headline(_ status: MirrorStatus) -> String {
@@ -52,10 +59,13 @@ enum MirrorCommand {
   }
 
   private static func details(_ status: MirrorStatus, _ place: ClusterPlace) -> [String] {
-    var lines = ["\(status.contents) of \(status.servers). \(status.completeness)"] + status.troubles.map { "- \($0)" }
+    let troubles = status.troubles + status.troublesAtPromotion
+    var lines = ["\(status.contents) of \(status.servers). \(status.completeness(despite: troubles))"]
+    lines += troubles.map { status.word == .promoted ? "- at the takeover: \($0)" : "- \($0)" }
+    lines += status.waits.map { "Waiting: \($0)." } + MirrorSession.notes(status.notes)
     guard status.word != .promoted else { return lines }
-    let kinds = Set(status.partitions.compactMap(\.trouble))
-    if !kinds.isDisjoint(with: MirrorRejoin.mendable) || status.troubles.contains(where: { $0.contains("is no copy") })
+    if status.partitions.contains(where: \.needsRejoin)
+      || status.troubles.contains(where: { $0.contains("is no copy") })
     {
       let words = "mirror create \(status.name) --from \(Shell.word(status.servers)) --rejoin"
       lines.append("To save what exists only here, and follow again: \(place.command(words))")
@@ -71,40 +81,6 @@ enum MirrorCommand {
       lines.append("If no switch runs, repeat it, or: \(place.command("mirror switch \(status.name) --abort"))")
     }
     return lines
-  }
-
-  static let promote: Command = Command(
-    "promote", summary: "Take writes at once, because the source is gone",
-    discussion: """
-      Records that were not copied yet stay at the source, and open transactions are aborted. If the source still runs,
-      use `mirror switch`, which loses nothing.
-      """,
-    positionals: [MirrorSession.mirror], options: MirrorSession.options,
-    examples: [Example("streamsocial mirror promote east", "says up to which moment everything is here")]
-  ) { arguments in
-    let session = try MirrorSession(arguments)
-    let definition = try await session.definition()
-    guard let status = try await session.admin.promote(session.name) else { throw session.unknown }
-    let missing = Int(status.missingRecords)
-    var lines = [
-      "Promoted. \(status.completeness) "
-        + (missing > 0
-          ? "At least \(MirrorSession.count(missing, "later record")) missing." : "Later records may be missing.")
-    ]
-    let aborted = status.partitions.flatMap { row in row.abortedTransactions.map { "producer \($0) in \(row.place)" } }
-    if !aborted.isEmpty {
-      lines.append("Aborted transactions, which may be committed in other partitions: \(MirrorSession.list(aborted)).")
-    }
-    if case let absent = status.partitionCount - status.partitions.count, absent > 0 {
-      lines.append(
-        "No leader answers for \(MirrorSession.count(absent, "partition")): \(session.place.command("status"))")
-    }
-    let servers = try await session.admin.state(ofTopics: []).servers
-    let rejoin =
-      "mirror create \(MirrorSwitch.reverseName) --from \(servers) --rejoin -b \(Shell.word(definition.servers))"
-    session.show(
-      status.json, or: lines + ["Keep writers away from the source. When it is back: \(Shell.command(rejoin))"])
-    return .success
   }
 
   static let delete: Command = Command(
@@ -126,9 +102,9 @@ enum MirrorCommand {
 }
 
 extension MirrorStatus {
-  /// Whether the source's topics, records and offsets of this moment are here.
+  /// Whether the source's topics, records, offsets and rights of this moment are here.
   func hasAll(from moment: Int64) -> Bool {
-    min(completeUntil ?? -1, groupsCopiedAt ?? -1) >= moment && troubles.isEmpty
+    min(completeUntil ?? -1, groupsCopiedAt ?? -1, rightsCopiedAt ?? -1) >= moment && troubles.isEmpty
   }
 }
 

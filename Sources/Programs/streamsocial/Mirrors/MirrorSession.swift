@@ -4,6 +4,7 @@ import JSON
 import KafkaClient
 import Primitives
 import Settings
+import Takeover
 import Wire
 
 /// What the sub-commands of `mirror` have in common: one mirror in the cluster that the options name.
@@ -19,15 +20,16 @@ struct MirrorSession {
     "source-config", "FILE", kind: .path, help: "Client properties for the source: encryption and login")
 
   init(_ arguments: Arguments) throws {
-    let admin = MirrorAdmin(servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
-    try self.init(arguments, name: arguments.positionals.first ?? "", admin, SharedOptions.place(arguments))
+    self.arguments = arguments
+    admin = MirrorAdmin(servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
+    (name, place) = (arguments.positionals.first ?? "", SharedOptions.place(arguments))
+    try check(name: name)
   }
 
-  init(_ arguments: Arguments, name: String, _ admin: MirrorAdmin, _ place: ClusterPlace) throws {
+  func check(name: String) throws {
     guard MirrorDefinition.isName(name) || arguments.positionals.isEmpty else {
       throw UsageError("a mirror's name has up to 64 letters, digits, - and _; got “\(name)”", path: arguments.path)
     }
-    (self.arguments, self.name, self.admin, self.place) = (arguments, name, admin, place)
   }
 
   func show(_ json: JSON, or lines: [String]) {
@@ -44,15 +46,42 @@ struct MirrorSession {
     return found
   }
 
+  typealias Source = (admin: MirrorAdmin, member: ClusterPair.Member)
+
   /// Connects to the source with `--source-config`, never with the login for this cluster.
-  func source(at servers: String) async throws -> (admin: MirrorAdmin, state: ClusterState) {
+  func source(at servers: String) async throws -> Source {
     let security =
       arguments.has(Self.sourceConfig) ? try ClientSecurity(file: arguments[Self.sourceConfig]) : ClientSecurity()
     let source = MirrorAdmin(servers: servers, patience: SharedOptions.patience(arguments), security: security)
-    do { return (source, try await source.state()) } catch {
+    let login = typed(Self.sourceConfig, as: "command-config")
+    do {
+      let link = try await link(to: source, security)
+      return (source, ClusterPair.Member(link: link) { ClusterPlace.servers(servers).command($0) + login })
+    } catch {
       let hint = arguments.has(Self.sourceConfig) ? "" : ". If it requires TLS or a login, add --source-config FILE"
       throw ClusterError(.environment, "the source does not answer: \(error)\(hint)")
     }
+  }
+
+  /// Nil for a procedure that asks no source.
+  func pair(with source: Source?) async throws -> ClusterPair {
+    let login = source == nil ? "" : typed(Self.sourceConfig, as: "source-config")
+    let here = ClusterPair.Member(link: try await link(to: admin, .ofThisProcess)) { [place] words in
+      place.command(words + (words.hasPrefix("mirror create") || words.hasPrefix("mirror switch") ? login : ""))
+    }
+    let patience = Int64(SharedOptions.patience(arguments).wholeMilliseconds)
+    return ClusterPair(here: here, source: source?.member ?? here, patienceMilliseconds: patience)
+  }
+
+  /// It begins at a broker that has just answered.
+  private func link(to cluster: MirrorAdmin, _ security: ClientSecurity) async throws -> BrokerLink {
+    let address = try await cluster.nodes.call { $0.address }
+    return BrokerLink(servers: "\(address)", security: security, patience: SharedOptions.patience(arguments))
+  }
+
+  /// An option's value under another name, for the next command. Empty if it was not given.
+  func typed(_ option: Option<String>, as name: String) -> String {
+    arguments.has(option) ? " --\(name) \(Shell.word(arguments[option]))" : ""
   }
 
   /// Calls `obstacle` until it returns nil, for at most `--timeout`. Its texts show the progress.
@@ -81,31 +110,41 @@ struct MirrorSession {
     String(decoding: Timestamp.text(milliseconds: milliseconds), as: UTF8.self)
   }
 
-  static func list(_ names: [String]) -> String {
-    names.prefix(10).joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
+  /// No line without names.
+  static func naming(_ sentence: String, _ names: [String]) -> [String] {
+    names.isEmpty ? [] : ["\(sentence): \(names.listed)."]
   }
+
+  static func notes(_ sentences: [String]) -> [String] { sentences.map { "Note: \($0)." } }
 }
 
 extension MirrorStatus {
-  var json: JSON {
-    [
+  var json: JSON { json(troubles: troubles + troublesAtPromotion, absentTopics: nil) }
+
+  func json(troubles: [String], absentTopics: [String]?) -> JSON {
+    let doubtful = Dictionary(grouping: doubtfulTransactions, by: \.place).mapValues { $0.map(\.producer) }
+    return [
       "name": name.json, "source": servers.json, "state": word.rawValue.json,
       "lagSeconds": lag.map { Double($0) / 1000 }.json, "completeUntil": completeUntil.json,
       "missingRecords": missingRecords.json, "topics": topicCount.json, "groups": groupCount.json,
-      "rights": rightCount.json, "troubles": troubles.json,
+      "rights": rightCount.json, "troubles": troubles.json, "waits": waits.json, "notes": notes.json,
+      "groupsCopiedAt": groupsCopiedAt.json, "rightsCopiedAt": rightsCopiedAt.json, "localGroups": localGroups.json,
+      "absentTopics": absentTopics.json,
       "partitions": .array(
         partitions.map { row in
           [
             "topic": row.topic.json, "partition": row.index.json, "end": row.highWatermark.json,
             "sourceEnd": row.sourceEnd < 0 ? .null : row.sourceEnd.json, "trouble": (row.trouble?.rawValue).json,
             "abortedProducers": row.abortedTransactions.json,
+            "doubtfulProducers": doubtful[row.place, default: []].json,
           ]
         }),
     ]
   }
 
-  var completeness: String {
-    completeUntil.map { "Complete until \(MirrorSession.time($0))." } ?? "It has never had everything."
+  func completeness(despite troubles: [String]) -> String {
+    guard let time = completeUntil.map(MirrorSession.time) else { return "It has never had everything." }
+    return troubles.isEmpty ? "Complete until \(time)." : "Apart from the troubles below, complete until \(time)."
   }
 
   var contents: String {

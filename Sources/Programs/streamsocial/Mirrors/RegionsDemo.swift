@@ -1,7 +1,11 @@
 import ClusterHost
 import CommandLineTool
+import KafkaClient
 import Lab
+import Settings
 import Synchronization
+import Takeover
+import Wire
 
 /// `streamsocial demo --regions 2`: loses a whole region under load, and promotes the other.
 enum RegionsDemo {
@@ -25,11 +29,18 @@ enum RegionsDemo {
     options.cluster.dataDirectory += "/regions-\(number)"
     let line = Mutex(ProgressLine())
     defer { line.withLock { $0.clear() } }
-    let result = try await RegionsRun(options) { text in line.withLock { $0.show(text) } }.run()
+    let result = try await RegionsRun(options, promote: promote) { text in line.withLock { $0.show(text) } }.run()
     line.withLock { $0.clear() }
     Demo.show(
       json: result.json, summary: result.summary, markdown: "# Two regions\n\n```\n\(result.summary)\n```\n", options,
       arguments)
     return result.exitCode
+  }
+
+  @Sendable private static func promote(_ mirror: String, at servers: String) throws -> MirrorStatus? {
+    let link = BrokerLink(servers: servers, security: .ofThisProcess, patience: .seconds(60))
+    let west = ClusterPair.Member(link: link, command: ClusterPlace.servers(servers).command)
+    let pair = ClusterPair(here: west, source: west, patienceMilliseconds: 60_000)
+    return try pair.run(Promotion(MirrorDefinition(name: mirror))).outcome?.status
   }
 }

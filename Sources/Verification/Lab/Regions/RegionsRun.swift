@@ -10,6 +10,10 @@ import Wire
 /// Runs the demo of two regions. West mirrors east, and east loses all brokers after half of the time. West is promoted
 /// and takes the rest of the traffic. Then the checker must agree with what the promotion has reported.
 public struct RegionsRun: Sendable {
+  /// Does what `streamsocial mirror promote` does, and blocks meanwhile.
+  package typealias Promote = @Sendable (_ mirror: String, _ servers: String) throws -> MirrorStatus?
+
+  private let promote: Promote
   private let options: DemoOptions
   private let east: LocalCluster
   private let west: LocalCluster
@@ -43,7 +47,9 @@ public struct RegionsRun: Sendable {
   }
 
   /// The regions' directories must not exist yet.
-  public init(_ options: DemoOptions, progress: @escaping @Sendable (String) -> Void) throws {
+  package init(_ options: DemoOptions, promote: @escaping Promote, progress: @escaping @Sendable (String) -> Void)
+    throws
+  {
     func region(_ name: String, ports: Int) throws -> LocalCluster {
       var cluster = options.cluster
       (cluster.dataDirectory, cluster.portBase) = ("\(cluster.dataDirectory)/\(name)", cluster.portBase + ports)
@@ -51,7 +57,7 @@ public struct RegionsRun: Sendable {
       guard let made = try cluster.makeCluster() else { throw LabError("the regions need brokers on this machine") }
       return made
     }
-    (self.options, report) = (options, progress)
+    (self.options, self.promote, report) = (options, promote, progress)
     (east, west) = (try region("east", ports: 0), try region("west", ports: Self.portDistance))
   }
 
@@ -96,7 +102,7 @@ public struct RegionsRun: Sendable {
     await first.load.stop()
 
     let promotion = MonotonicClock.nanoseconds
-    let status = try await admin.promote(Self.mirror)
+    let status = try await WorkerThread.run { try promote(Self.mirror, west.bootstrapServers) }
     (result.completeUntil, result.reportedMissing) = (status?.completeUntil, Int(status?.missingRecords ?? 0))
     let second = try Phase(options, counts, servers: west.bootstrapServers, events: max(1, options.eventCount / 2))
     phases.append(second)

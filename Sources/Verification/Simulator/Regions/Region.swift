@@ -1,9 +1,12 @@
 import Broker
 import CommitLog
 import Machine
+import Metadata
 import Peers
 import Primitives
 import Records
+import Security
+import Settings
 import SimulatedMachine
 import Wire
 
@@ -15,6 +18,9 @@ final class Region {
   private(set) var nodes: [Node?] = [nil, nil, nil]
   /// Why nodes have ended, or did not start.
   private(set) var failures: [String] = []
+  var offsetsReplicas = 3
+  /// From the operator's login.
+  var hidesTransactions = false
   private let world: SimulatedWorld
   private let tell: (String) -> Void
   private var channels: [Int: PeerChannel] = [:]
@@ -25,7 +31,6 @@ final class Region {
     client = SimulatedHost("\(name)-client", in: world).start()
   }
 
-  var servers: String { hosts.map { "\($0.name):9092" }.joined(separator: ",") }
   var isRunning: Bool { nodes.allSatisfy { $0?.isRunning == true } }
 
   /// Does nothing if the node runs.
@@ -51,6 +56,9 @@ final class Region {
       leader.imbalance.check.interval.seconds=1
       offsets.topic.num.partitions=2
       transaction.state.log.num.partitions=1
+      offsets.topic.replication.factor=\(offsetsReplicas)
+      authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+      allow.everyone.if.no.acl.found=true
       """
     do {
       if !host.disk.exists("/data") { try host.disk.makeDirectory("/data") }
@@ -64,6 +72,8 @@ final class Region {
     if losesPower { hosts[index].losePower() } else { hosts[index].kill() }
     nodes[index] = nil
   }
+
+  func killAll() { for index in hosts.indices { kill(index) } }
 
   func end() { (nodes, channels) = ([nil, nil, nil], [:]) }
 
@@ -92,18 +102,12 @@ final class Region {
     _ request: Request, version: Int16, rounds: Int = 100, _ isGood: (Request.Response) -> Bool
   ) -> Request.Response? {
     for _ in 0..<rounds {
-      for index in hosts.indices {
+      for index in hosts.indices where nodes[index]?.isRunning == true {
         if let response = ask(index, request, version: version), isGood(response) { return response }
       }
       world.run(for: .milliseconds(100))
     }
     return nil
-  }
-
-  func alter(type: Int8, _ name: String, _ settings: [(name: String, value: String?)]) -> Bool {
-    insist(IncrementalAlterConfigsRequest(type: type, name: name, settings), version: 1) {
-      $0.responses.first?.errorCode == 0
-    } != nil
   }
 
   var mirrorStatus: MirrorStatus? {
@@ -115,6 +119,41 @@ final class Region {
 
   // MARK: looking inside
 
+  /// The newest metadata that a node has.
+  var image: MetadataImage? { nodes.compactMap { $0?.metadata }.max { $0.end < $1.end }?.image }
+  var rights: Set<AccessControlEntry> { image.map { Set($0.security.acls.entries.values) } ?? [] }
+  var takesWrites: Bool { image.map { $0.mark(ofTopic: RegionPair.topic)?.role ?? .promoted == .promoted } ?? false }
+
+  func hasPassword(of user: String) -> Bool { image?.security.credentials.values.contains { $0[user] != nil } == true }
+
+  private var places: [TopicPartition] {
+    (image.map { Array($0.topics.values) } ?? []).flatMap { topic in
+      topic.partitions.indices.map { TopicPartition(topic.name, PartitionID(Int32($0))) }
+    }
+  }
+
+  private var clientsPlaces: [TopicPartition] { places.filter { !MirrorDefinition.belongsToCluster(topic: $0.topic) } }
+
+  /// Whether all nodes run, and all replicas are in sync.
+  var isWhole: Bool { isRunning && places.allSatisfy { leader(of: $0)?.replica.isr.count == replicas(of: $0).count } }
+
+  /// Whether all records are committed.
+  var isSettled: Bool {
+    clientsPlaces.allSatisfy { place in
+      leader(of: place).map { $0.replica.highWatermark == $0.replica.log.logEndOffset } ?? false
+    }
+  }
+
+  /// For each partition, the replica that knows most to be committed.
+  var logs: RegionLogs {
+    var logs = RegionLogs()
+    for place in clientsPlaces {
+      let batches = replicas(of: place).map(\.replica).max { $0.highWatermark < $1.highWatermark }?.batches ?? []
+      logs[place] = Dictionary(batches.map { ($0.header.baseOffset, $0) }) { $1 }
+    }
+    return logs
+  }
+
   func replicas(of place: TopicPartition) -> [(node: Int, replica: Node.Replica)] {
     nodes.indices.compactMap { index in nodes[index]?.replicas.first { $0.name == place }.map { (index, $0) } }
   }
@@ -125,10 +164,16 @@ final class Region {
   }
 }
 
+typealias RegionLogs = [TopicPartition: [Offset: StoredBatch]]
+
 /// A batch as it is in a log.
 struct StoredBatch: Equatable {
   var header: RecordBatchHeader
   var bytes: [UInt8]
+
+  var isCommit: Bool {
+    header.isControl && bytes.withUnsafeBytes { (try? EndTransactionMarker.read(batch: $0))?.isCommit == true }
+  }
 }
 
 extension Node.Replica {

@@ -1,7 +1,7 @@
 import Primitives
 
 /// One history of two clusters and a slow link that fails. West follows east, takes over by a switch or a promotion, and
-/// is then followed by east. `RegionHistory` has the steps and the invariants.
+/// is then followed by east. `RegionHistory` has the steps, and `RegionInvariants` what must hold.
 package struct RegionSimulation: FlawedSimulation {
   package let seed: UInt64
   package var world = RegionWorld()
@@ -15,29 +15,34 @@ package struct RegionSimulation: FlawedSimulation {
     (world.killsNodes, world.cutsLink) = (draw.chance(0.7), draw.chance(0.7))
     world.ending = RegionWorld.Ending.allCases.randomElement(using: &draw) ?? .planned
     world.steps = Int.random(in: 10...50, using: &draw)
+    (world.killsCommands, world.hidesTransactions) = (draw.chance(0.6), draw.chance(0.2))
+    if draw.chance(0.7) { world.incident = (RegionWorld.Incident.allCases + [.restore]).randomElement(using: &draw) }
+    if world.incident == .stuckTransaction || world.incident == .lateWriter { world.ending = .planned }
   }
 
   package func run() -> SimulationOutcome<RegionCounters> {
     let pair = RegionPair(world, seed: seed, narrates: narrates)
     defer { pair.end() }
-    let history = RegionHistory(pair: pair)
+    let history = RegionHistory(pair)
     var violation: String?
-    do throws(RegionHistory.Violation) {
-      try history.follow(steps: world.steps)
+    do {
+      try history.begin()
+      try history.follow()
+      try history.haveIncident()
       if world.ending == .planned {
-        try history.switchOver()
+        try history.switchOver(to: pair.west)
       } else {
         try history.failOver(eastSurvives: world.ending == .cutOff)
       }
-      try history.rejoin()
-    } catch { violation = error.text }
+      try history.goBack()
+    } catch { violation = (error as? RegionPair.Violation)?.text ?? "S1: \(error)" }
     var hash = ContentHash()
     hash.add("\(pair.world.time) \(pair.counters.all)".utf8)
     return SimulationOutcome(
       seed: seed, traceHash: hash.value, violation: violation, counters: pair.counters, story: pair.story)
   }
 
-  package static let flaws = [
+  package static let flaws: [RegionFlaw] = [
     RegionFlaw("a mirror skips a record", noticedBy: ["M1"]),
     RegionFlaw("clients write to a mirror", noticedBy: ["M2"]),
     RegionFlaw("a mirror copies after its promotion", noticedBy: ["M2"]) { $0.ending = .cutOff },
@@ -46,8 +51,47 @@ package struct RegionSimulation: FlawedSimulation {
     RegionFlaw("copied offsets pass the end", noticedBy: ["M4"]) { $0.ending = .lost },
     RegionFlaw("copied transactions stay open", noticedBy: ["M5"]) { $0.ending = .lost },
     RegionFlaw("a mirror keeps its producer ids", noticedBy: ["M5", "M7"]),
-    RegionFlaw("a mirror ignores a fork", noticedBy: ["M6"]) { $0.ending = .cutOff },
-    RegionFlaw("a cut leaves the old records", noticedBy: ["M6"]) { $0.ending = .cutOff },
+    RegionFlaw("a mirror ignores a fork", noticedBy: ["M1", "M6", "M7"]) { $0.ending = .cutOff },
+    RegionFlaw("a cut leaves the old records", noticedBy: ["M6", "M7"]) { $0.ending = .cutOff },
+    RegionFlaw("a mirror trusts equal epochs", noticedBy: ["M1", "M6"]) { $0.incident = .restore },
+    RegionFlaw("a cut ignores reused epochs", noticedBy: ["M3", "M6", "M7"]) {
+      ($0.incident, $0.ending) = (.restore, .planned)
+    },
+    RegionFlaw("a stopped copy resumes without proof", noticedBy: ["M1"]) { $0.incident = .restore },
+    RegionFlaw("an empty copy skips expired records", noticedBy: ["M3"]) { $0.incident = .expiry },
+    RegionFlaw("a transaction commits into a copy", noticedBy: ["M10"]) {
+      ($0.ending, $0.hidesTransactions) = (.cutOff, true)
+    },
+    RegionFlaw("groups of a dead coordinator count as copied", noticedBy: ["M4"]) { $0.incident = .deadCoordinator },
+    RegionFlaw("a tried group keeps its offsets", noticedBy: ["M4"]) { $0.incident = .triedGroup },
+    RegionFlaw("a mirror forgets the brokers of its source", noticedBy: ["M7"]) { $0.incident = .lostAddress },
+    RegionFlaw("a switch does not wait for the last offsets", noticedBy: ["M4"]) { $0.ending = .planned },
+    RegionFlaw("a switch does not wait for the last rights", noticedBy: ["M9"]) { $0.ending = .planned },
+    RegionFlaw("a switch fences behind an old transaction", noticedBy: ["M8"]) {
+      ($0.incident, $0.ending) = (.stuckTransaction, .planned)
+    },
+    RegionFlaw("a switch brings deleted topics back", noticedBy: ["M9"]) {
+      ($0.incident, $0.ending) = (.deletion, .planned)
+    },
+    RegionFlaw("a repeated switch does not look", noticedBy: ["M3"]) {
+      ($0.incident, $0.ending) = (.lateWriter, .planned)
+    },
+    RegionFlaw("hidden topics are not named", noticedBy: ["M3"]) {
+      ($0.incident, $0.ending) = (.hiddenTopic, .planned)
+    },
+    RegionFlaw("an abort does not ask whether the mirror has switched", noticedBy: ["M8"]) {
+      ($0.ending, $0.killsCommands) = (.planned, true)
+    },
+    RegionFlaw("a promotion names only aborted transactions", noticedBy: ["M10"]) {
+      ($0.ending, $0.incident) = (.lost, nil)
+    },
+    RegionFlaw("a promotion forgets the troubles", noticedBy: ["M9"]) { ($0.incident, $0.ending) = (.deletion, .lost) },
+    RegionFlaw("contents are not compared", noticedBy: ["M11"]) { $0.incident = .restore },
+    RegionFlaw("a rejoin discards without saving", noticedBy: ["M6"]) { $0.ending = .cutOff },
+    RegionFlaw("a commit is saved without its records", noticedBy: ["M10"]) { $0.ending = .cutOff },
+    RegionFlaw("the way back keeps revoked rights", noticedBy: ["M9"]),
+    RegionFlaw("the way back keeps old passwords", noticedBy: ["M9"]),
+    RegionFlaw("the way back keeps deleted topics", noticedBy: ["M9"]),
   ]
 }
 
@@ -61,12 +105,31 @@ package struct RegionWorld: Sendable {
     case cutOff
   }
 
+  package enum Incident: Sendable, CaseIterable {
+    /// East goes back to an older copy of its disks.
+    case restore
+    /// East deletes a topic, and may create it again.
+    case deletion, recreation
+    /// Retention deletes records before they are copied.
+    case expiry
+    case hiddenTopic, triedGroup, deadCoordinator, stuckTransaction
+    /// The only broker that the mirror was given dies.
+    case lostAddress
+    /// Somebody lifts the fence after a switch.
+    case lateWriter
+  }
+
   /// Of the link between the regions, in each direction.
   package var delay: ClosedRange<TimeSpan> = .milliseconds(1) ... .milliseconds(40)
   package var loss = 0.0
   package var killsNodes = true
   package var cutsLink = true
   package var ending = Ending.planned
+  package var incident: Incident?
+  /// Whether each command is killed after each of its steps.
+  package var killsCommands = true
+  /// Whether the rejoin cannot see east's transactions, so that the brokers must end them.
+  package var hidesTransactions = false
   /// For how long west follows. A step takes about 0.15 s.
   package var steps = 30
 }
@@ -85,14 +148,15 @@ package struct RegionCounters: SimulationCounters {
   package var abortedTransactions = 0
   package var lostRecords = 0
   package var forks = 0
+  package var killedCommands = 0
+  package var abortedSwitches = 0
+  package var refusedSwitches = 0
+  package var incidents = 0
+  package var restores = 0
+  package var revocations = 0
+  package var halfTransactions = 0
+  package var savedCommits = 0
+  package var foundDifferences = 0
 
   package init() {}
-
-  package static var paths: [WritableKeyPath<RegionCounters, Int>] {
-    [
-      \.kills, \.cuts, \.resets, \.copiedBatches, \.transactions, \.commits, \.switches, \.promotions,
-      \.reportedMoments,
-      \.abortedTransactions, \.lostRecords, \.forks,
-    ]
-  }
 }

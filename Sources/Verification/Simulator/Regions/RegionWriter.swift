@@ -6,15 +6,23 @@ import Wire
 /// An idempotent producer with acks=all for one partition of one region. It repeats a batch until it is acknowledged.
 final class RegionWriter {
   struct Acknowledgement {
+    var place: TopicPartition
     var offset: Offset
     var producer: ProducerID
-    var sequence: Int32
+    var value: String
     /// Milliseconds since 1970.
     var at: Int64
 
-    /// Whether the log has this record at its offset.
-    func isAmong(_ batches: [Offset: StoredBatch]) -> Bool {
-      batches[offset].map { $0.header.producerID == producer && $0.header.baseSequence == sequence } ?? false
+    /// Whether this record is at its offset. A batch ends with its value, and one byte for the number of headers.
+    func isAmong(_ logs: RegionLogs) -> Bool {
+      guard let batch = logs[place]?[offset], batch.header.producerID == producer else { return false }
+      return batch.bytes.dropLast().suffix(value.utf8.count).elementsEqual(value.utf8)
+    }
+
+    /// Whether it is there, and its producer's next marker is a commit.
+    func isVisible(in logs: RegionLogs) -> Bool {
+      let markers = logs[place]?.filter { $0 > offset && $1.header.isControl && $1.header.producerID == producer }
+      return isAmong(logs) && markers?.min { $0.key < $1.key }?.value.isCommit == true
     }
   }
 
@@ -34,12 +42,13 @@ final class RegionWriter {
   }
 
   static func request(
-    _ place: TopicPartition, by producer: ProducerIdentity, sequence: Int32, in transaction: String? = nil
+    _ value: String, to place: TopicPartition, by producer: ProducerIdentity, sequence: Int32,
+    in transaction: String? = nil
   ) -> ProduceRequest {
     var builder = RecordBatchBuilder(
       producerID: producer.id, producerEpoch: producer.epoch, baseSequence: sequence,
       isTransactional: transaction != nil)
-    builder.append(key: nil, value: Array("\(producer.id):\(sequence)".utf8), timestamp: 1_700_001_000_000)
+    builder.append(key: nil, value: Array(value.utf8), timestamp: 1_700_001_000_000)
     var (request, topic, row) = (
       ProduceRequest(), ProduceRequest.TopicProduceData(), ProduceRequest.PartitionProduceData()
     )
@@ -53,14 +62,15 @@ final class RegionWriter {
     guard !isStopped else { return }
     guard let id else { return askForID() }
     let sequence = Int32(clamping: acknowledged.count)
-    let request = Self.request(place, by: ProducerIdentity(id, epoch: 0), sequence: sequence)
+    let value = "\(region.name) \(id):\(sequence)"
+    let request = Self.request(value, to: place, by: ProducerIdentity(id, epoch: 0), sequence: sequence)
     channels[node].send(request, version: 11, timeout: .seconds(1)) { [weak self] result in
       guard let self else { return }
       let row = (try? result.get())?.responses.first?.partitionResponses.first
       guard let row, row.errorCode == 0 else { return self.goOn(hasFailed: true) }
       let now = self.region.client.data.wallClock
       self.acknowledged.append(
-        Acknowledgement(offset: Offset(row.baseOffset), producer: id, sequence: sequence, at: now))
+        Acknowledgement(place: self.place, offset: Offset(row.baseOffset), producer: id, value: value, at: now))
       self.goOn(hasFailed: false)
     }
   }

@@ -1,0 +1,102 @@
+"""What the commands say about a mirror is true, also after an operator's mishaps."""
+
+import json
+import pathlib
+import shutil
+from collections.abc import Callable
+
+import pytest
+
+from support.cluster import Cluster
+from support.regions import mirror, numbered, write
+from support.transactions import ManualProducer, read_committed
+
+pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
+
+PROPERTIES = [
+    "offsets.topic.num.partitions=2",
+    "transaction.state.log.num.partitions=2",
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found=true",
+]
+Regions = tuple[Cluster, Cluster]
+
+
+@pytest.fixture
+def regions(start_cluster: Callable[..., Cluster]) -> Regions:
+    east, west = (start_cluster(name=name, brokers=1, properties=PROPERTIES) for name in ("east", "west"))
+    for topic in ("posts", "drafts"):
+        east.create_topic(topic, 1, replication_factor=1)
+        write(east, topic, numbered("first", 2))
+    return east, west
+
+
+def at(cluster: Cluster, *words: object) -> str:
+    return str(cluster.command(*words, "--data-dir", cluster.directory).stdout)
+
+
+def follow(east: Cluster, west: Cluster, *options: str) -> None:
+    mirror(west, "create", "east", "--from", east.bootstrap, *options)
+    mirror(west, "status", "east", "--wait")
+
+
+def test_the_records_that_a_restored_source_lacks_are_found_and_saved(regions: Regions, tmp_path: pathlib.Path) -> None:
+    east, west = regions
+    east.down()
+    shutil.copytree(east.log_directory(1), tmp_path / "backup")
+    east.up()
+    write(east, "posts", numbered("old", 2))
+    follow(east, west)
+    east.down()
+    shutil.rmtree(east.log_directory(1))
+    shutil.copytree(tmp_path / "backup", east.log_directory(1))
+    east.up()
+    write(east, "posts", numbered("new", 3))
+
+    found = mirror(west, "verify", "east", code=11)
+    assert "posts-0 has other records than the source between the offsets 2 and 3" in found
+    assert "not switched" in mirror(west, "switch", "east", code=1)
+    saved = tmp_path / "saved.jsonl"
+    follow(east, west, "--rejoin", "--discard", "--save-to", str(saved))
+    assert [json.loads(line)["value"] for line in saved.read_text().splitlines()] == ["old-0", "old-1"]
+    assert "Equal." in mirror(west, "verify", "east")
+
+
+def test_a_switch_names_what_it_does_not_cover(regions: Regions) -> None:
+    east, west = regions
+    for topic in ("payments", "logs"):
+        east.create_topic(topic, 1, replication_factor=1)
+    at(east, "acls", "allow", "shop", "write", "--topic", "payments")
+    follow(east, west, "--exclude", "logs")
+    at(east, "topics", "delete", "drafts")
+    assert "topics delete drafts" in mirror(west, "switch", "east", code=1)
+
+    result = json.loads(at(west, "mirror", "switch", "east", "--keep-deleted", "--no-reverse", "-o", "json"))
+    assert not result["nothingLost"] and "payments" in result["coverage"]["unseen"][0]
+    assert result["coverage"]["topicsLeftOut"] == ["logs"] and result["localTopics"] == ["drafts"]
+    east.create_topic("late", 1, replication_factor=1)
+    write(east, "late", [b"after the switch"])
+    assert "missing here: late-0" in mirror(west, "switch", "east", code=11)
+
+
+def test_what_was_taken_away_stays_away_on_the_way_back(regions: Regions, tmp_path: pathlib.Path) -> None:
+    east, west = regions
+    at(east, "acls", "allow", "app", "read", "--group", "billing")
+    teller = ManualProducer(east, "teller", "posts")
+    assert teller.init() == 0
+    teller.begin(0, b"paid")
+    follow(east, west)
+    assert f"producer {teller.id} in posts-0 (aborted now)" in mirror(west, "promote", "east")
+    at(west, "acls", "remove", "app", "read", "--group", "billing")
+    at(west, "topics", "delete", "drafts")
+    mirror(west, "delete", "east")
+    east.create_topic("never-copied", 1, replication_factor=1)
+
+    words = ["--from", west.bootstrap, "--rejoin", "--discard", "--save-to", tmp_path / "saved.jsonl", "-o", "json"]
+    result = json.loads(at(east, "mirror", "create", "west", *words))
+    assert (result["deletedTopics"], result["localTopics"]) == (["drafts"], ["never-copied"])
+    assert result["fencedProducers"] == ["teller"] and teller.end(True) != 0
+    assert "nothing lost" in mirror(east, "switch", "west")
+    for cluster in regions:
+        assert "billing" not in at(cluster, "acls", "list") and "drafts" not in at(cluster, "topics", "list")
+        assert read_committed(cluster.bootstrap, "posts", [0]) == numbered("first", 2)

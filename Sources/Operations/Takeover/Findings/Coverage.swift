@@ -1,0 +1,50 @@
+import Primitives
+import Settings
+
+/// What a claim about a mirror covers, what the operator has left out, and what could not be seen.
+package struct Coverage: Sendable {
+  package var topics = 0
+  package var groups = 0
+  package var rights = 0
+  /// By the mirror's filters.
+  package var topicsLeftOut: [String] = []
+  package var groupsLeftOut: [String] = []
+  /// Sentences. With any of them, nobody may say that nothing is lost.
+  package var unseen: [String] = []
+
+  init() {}
+
+  /// Needs both clusters' rights, and the source's hidden topics and groups.
+  init(_ audit: Audit) {
+    let (source, mirrored) = (audit.source, Set(audit.topics))
+    topics = mirrored.count
+    topicsLeftOut = source.topics { !mirrored.contains($0) && !MirrorDefinition.belongsToCluster(topic: $0) }
+    unseen = Self.sentences(aboutHidden: source.hiddenTopics)
+    addGroups(audit, of: mirrored)
+    switch (source.rights, audit.here.rights) {
+    case (.entries(let theirs), .entries(let ours)): rights = theirs.intersection(ours).count
+    case (.invisible, _): unseen.append("the source does not show its rights")
+    case (.entries, .invisible): unseen.append("this cluster does not show its rights")
+    case (.entries(let theirs), .noAuthorizer):
+      if !theirs.isEmpty { unseen.append("the source's rights do not hold here, because there is no authorizer") }
+    case (.noAuthorizer, _): break
+    }
+  }
+
+  static func sentences(aboutHidden patterns: [String]) -> [String] {
+    guard !flaw("hidden topics are not named") else { return [] }
+    let named = patterns.filter { $0 != "*" }
+    let some = "the login may not see these topics of the source, if they exist: \(named.listed)"
+    let any = "the login lacks Describe on all topics, so the source may have more than it shows"
+    return (named.isEmpty ? [] : [some]) + (patterns.contains("*") ? [any] : [])
+  }
+
+  private mutating func addGroups(_ audit: Audit, of mirrored: Set<String>) {
+    guard let all = audit.source.groups else { return unseen.append("the source does not list its groups") }
+    groupsLeftOut = all.map(\.id).filter { !audit.definition.copies(group: $0) }
+    let copied = all.filter { audit.definition.copies(group: $0.id) }
+    groups = copied.count { $0.offsets?.keys.contains { mirrored.contains($0.topic) } == true }
+    let denied = Set((copied + (audit.here.groups ?? [])).filter { $0.offsets == nil }.map(\.id)).sorted()
+    if !denied.isEmpty { unseen.append("the login may not read the offsets of these groups: \(denied.listed)") }
+  }
+}

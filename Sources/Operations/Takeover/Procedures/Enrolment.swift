@@ -1,0 +1,112 @@
+import Mirroring
+import Primitives
+import Security
+import Settings
+import Wire
+
+/// Checks a mirror against both clusters, and stores it. It is also the first part of a `Rejoin`.
+package struct Enrolment: Procedure {
+  package private(set) var definition: MirrorDefinition
+  /// Nil unless the mirror is new, and one cluster has taken over from the other.
+  package private(set) var wayBack: WayBack?
+  /// Topics that this cluster has deleted, and whose promoted copies the source still has.
+  package private(set) var returningTopics: [String] = []
+  package private(set) var missingUsers: [String] = []
+  /// Whether the brokers remove the passwords that the source withdraws.
+  package private(set) var followsUsers = true
+  /// Only its topics.
+  package private(set) var coverage = Coverage()
+  private let rejoins: Bool
+  private var phase = Phase.beginning
+
+  private enum Phase { case beginning, looking, checking, storing }
+
+  /// - Parameter rejoins: whether topics may exist in both clusters.
+  package init(_ definition: MirrorDefinition, rejoins: Bool = false) {
+    (self.definition, self.rejoins) = (definition, rejoins)
+  }
+
+  package mutating func handle(_ event: ProcedureEvent, at now: Int64) throws -> [ProcedureEffect] {
+    // Brokers of release 0.3 refuse the setting for users.
+    if case .failed(let error) = event, phase == .storing, error.kind == .refused, !definition.users.isEmpty {
+      (definition.users, followsUsers) = ([], false)
+      return [.change(.here, .define(definition))]
+    }
+    let audit = Audit(definition, try event.survey())
+    switch phase {
+    case .beginning:
+      phase = .looking
+      return [
+        .look(.here, [.statuses, .definitions, .marks, .rights, .users]),
+        .look(.source, [.rights, .hiddenTopics, .users]),
+      ]
+    case .looking:
+      phase = .checking
+      // Both need Describe on the cluster. A login without it is the brokers' to report.
+      let statuses: [ClusterFacts.Aspect] = audit.source.rights == .invisible ? [] : [.statuses]
+      return [.look(.source, statuses + (rejoins ? [.definitions, .marks] : []))]
+    case .checking:
+      try check(audit)
+      take(audit)
+      phase = .storing
+      return [.change(.here, .define(definition))]
+    case .storing: return []
+    }
+  }
+
+  private func check(_ audit: Audit) throws {
+    let (here, source) = (audit.here, audit.source)
+    guard source.id != here.id else {
+      throw TakeoverError(
+        .refused, "\(definition.servers) is this cluster itself, or has its id. Name the copy's cluster with -b")
+    }
+    guard definition.source.isEmpty || definition.source == source.id else {
+      throw TakeoverError(
+        .refused, "the mirror \(definition.name) follows another cluster than \(definition.servers). Use another name")
+    }
+    for name in audit.topics {
+      guard let mark = here.marks[name], mark.role == .following, mark.mirror != definition.name else { continue }
+      throw TakeoverError(.refused, "the mirror \(mark.mirror) copies \(name) already. Add --exclude \(name)")
+    }
+    let own = audit.topicsInBoth
+    guard own.isEmpty || rejoins else {
+      throw TakeoverError(
+        .refused,
+        "these topics exist in both clusters: \(own.listed). Leave them out with --exclude, or add --rejoin, which "
+          + "saves the records that exist only here")
+    }
+    for name in own where source.marks[name]?.role == .following {
+      guard source.marks[name]?.source == here.topics[name]?.topicId else { continue }
+      throw TakeoverError(
+        .refused, "the source still copies \(name) from this cluster. Switch or promote its mirror first")
+    }
+  }
+
+  private mutating func take(_ audit: Audit) {
+    let (here, source) = (audit.here, audit.source)
+    definition.source = source.id
+    missingUsers = (source.users ?? []).subtracting(here.users ?? []).sorted()
+    coverage.topicsLeftOut = Coverage(audit).topicsLeftOut
+    coverage.unseen = Coverage.sentences(aboutHidden: source.hiddenTopics)
+    guard !here.definitions.contains(where: { $0.name == definition.name && $0.state.isCopying }) else { return }
+
+    // The cluster that was the copy last has the higher epochs, and its mirror remembers what both had in common.
+    let related = audit.topicsInBoth.filter(audit.areRelated)
+    let wasCopy = related.contains { here.marks[$0]?.epoch ?? .zero > source.marks[$0]?.epoch ?? .zero }
+    let (original, copy) = wasCopy ? (source, here) : (here, source)
+    let legacy = MirrorStatus.legacy(of: original.id, in: copy.statuses ?? [])
+    guard legacy != nil || !related.isEmpty else { return }
+    let areComparable = here.rights.all != nil && source.rights.all != nil
+    let entries = [here, source].map { areComparable ? $0.rights.all?.ordered ?? [] : [] }
+    let back = WayBack(local: entries[0], source: entries[1], legacy: legacy)
+    (wayBack, definition.rights, definition.users) = (back, back.rights, wasCopy ? legacy?.users ?? [] : back.users)
+
+    let ended = Set(source.definitions.filter { $0.source == here.id }.map(\.name))
+    returningTopics = audit.topics.filter { here.topics[$0] == nil && ended.contains(source.marks[$0]?.mirror ?? "") }
+  }
+}
+
+extension Audit {
+  /// The source's topics that exist here, but not as copies.
+  var topicsInBoth: [String] { topics.filter { here.topics[$0] != nil && here.marks[$0]?.role != .following } }
+}

@@ -1,0 +1,204 @@
+import Primitives
+import Security
+import Settings
+import Wire
+
+/// The phases before the promotion. Whatever can be found out without the fence is found out before it.
+extension Switchover {
+  mutating func plan(_ audit: Audit, at now: Int64) throws -> [ProcedureEffect] {
+    try checkTopics(audit)
+    phase = .catchingUp(old: nil)
+    patience.renew(at: now)
+    return [.change(.here, .state(.switching, of: definition.name)), .look(.source, [.groups])] + Self.progress
+  }
+
+  private static var progress: [ProcedureEffect] {
+    [.look(.source, [.starts, .ends]), .look(.here, [.marks, .starts, .statuses, .producers])]
+  }
+
+  /// Throws what waiting would not mend.
+  private func checkTopics(_ audit: Audit) throws {
+    let (here, source) = (audit.here, audit.source)
+    if let hidden = fenced.filter({ source.topics[$0] == nil }).min() {
+      throw TakeoverError(.denied, "the topic \(hidden) has vanished at the source")
+    }
+    if let name = audit.topics.first(where: { source.marks[$0]?.role == .following }) {
+      throw TakeoverError(
+        .refused,
+        "at the source, \(name) is itself a copy. Switch or promote its mirror \(source.marks[name]?.mirror ?? "") first"
+      )
+    }
+    if case let waiting = here.topics(.fenced, of: definition.name), !waiting.isEmpty {
+      throw TakeoverError(.refused, "the rejoin of these topics is not complete: \(waiting.listed)", next: rejoin)
+    }
+    let rows = audit.status?.partitions ?? []
+    if let trouble = audit.status?.troubles.first(where: { !$0.contains(MirrorReport.Trouble.deleted.explanation) }) {
+      let status: TakeoverError.Advice = (.here, ["mirror", "status", definition.name])
+      let kind: TakeoverError.Kind = rows.contains { $0.trouble == .denied } ? .denied : .refused
+      throw TakeoverError(kind, trouble, next: rows.contains(where: \.needsRejoin) ? rejoin : status)
+    }
+    let deleted = audit.orphans.filter(audit.topicsReportedDeleted.contains)
+    if let first = deleted.first, !options.keepsDeleted, !flaw("a switch brings deleted topics back") {
+      throw TakeoverError(
+        .refused,
+        "the source has deleted these topics, and a switch would bring them back: \(deleted.listed). Delete their "
+          + "copies, or add --keep-deleted", next: (.here, ["topics", "delete", first]))
+    }
+  }
+
+  /// Why the two clusters do not have the same topics yet.
+  private func obstacle(inTopicsOf audit: Audit) -> String? {
+    let deleted = audit.topicsReportedDeleted
+    if let name = audit.orphans.first(where: { !deleted.contains($0) }) {
+      return "the topic \(name) is copied, but the source does not show it to this command's login"
+    }
+    return audit.topics.first { !audit.areRelated($0) }.map {
+      "the topic \($0) has no copy here. Check that the mirror's login may see it, or leave it out with --exclude"
+    }
+  }
+
+  // MARK: before the fence
+
+  mutating func catchUp(_ audit: Audit, old: Set<ClusterFacts.OpenProducer>?, at now: Int64) throws -> [ProcedureEffect]
+  {
+    try checkTopics(audit)
+    if let reason = obstacle(inTopicsOf: audit) ?? obstacle(inProgressOf: audit.status) {
+      return [try patience.wait(reason, at: now)] + Self.progress
+    }
+    let stillOpen = audit.here.producers.filter { old?.contains($0) != false }
+    phase = .catchingUp(old: Set(stillOpen))
+    if let producer = stillOpen.first, !flaw("a switch fences behind an old transaction") {
+      let (reason, advice) = Self.describe(producer.id, in: producer.place, audit)
+      return [try patience.wait(reason, at: now, next: advice), .look(.source, [.transactions])] + Self.progress
+    }
+    phase = .comparing
+    return [.compare(audit.commonRanges(.newest, limits: audit.highWatermarks))]
+  }
+
+  private func obstacle(inProgressOf status: MirrorStatus?) -> String? {
+    guard let status, status.state == MirrorState.switching.rawValue else {
+      return "the brokers do not know the switch yet"
+    }
+    guard status.topicsCopiedAt ?? -1 >= patience.since, status.lag ?? .max < 1000,
+      status.partitions.count >= status.partitionCount
+    else { return "the mirror has not caught up; at least \(status.missingRecords) records to go" }
+    // While switching, the copy of offsets waits for transactions, which may never pause before the fence.
+    let isRecent = status.groupsCopiedAt ?? -1 >= patience.since - 5000
+    return isRecent && status.rightsCopiedAt ?? -1 >= patience.since ? nil : status.whyOffsetsOrRightsWait
+  }
+
+  private static func describe(_ producer: Int64, in place: TopicPartition, _ audit: Audit) -> (
+    String, TakeoverError.Advice
+  ) {
+    guard let id = audit.source.transactions.first(where: { $0.state.producerId == producer })?.state.transactionalId
+    else { return ("producer \(producer) has an open transaction in \(place)", (.source, ["transactions", "list"])) }
+    return (
+      "“\(id)” (producer \(producer)) has an open transaction in \(place)", (.source, ["transactions", "abort", id])
+    )
+  }
+
+  // MARK: the pause
+
+  mutating func beginDraining(at now: Int64) -> [ProcedureEffect] {
+    phase = .draining
+    patience.renew(at: now)
+    return [.look(.source, fence.aspects)]
+  }
+
+  /// A transaction that is stuck behind the fence must not hold up all writers for the whole timeout.
+  private var patienceWithTransactions: Patience {
+    var short = Patience(milliseconds: patience.milliseconds / 6)
+    short.renew(at: patience.since)
+    return short
+  }
+
+  mutating func drain(_ audit: Audit, at now: Int64) throws -> [ProcedureEffect] {
+    try checkTopics(audit)
+    phase = .draining
+    let looks: [ProcedureEffect] = [.look(.source, fence.aspects + [.ends]), .look(.here, [.marks, .statuses])]
+    fenced.formUnion(audit.topics)
+    if let change = missingFence(audit) {
+      return [try patience.wait("the source still takes writes", at: now), .change(.source, change)] + looks
+    }
+    guard let reason = obstacle(inLogsOf: audit) else {
+      phase = .auditing(since: now, ends: audit.source.ends, groups: [])
+      return lastLooks
+    }
+    guard let row = audit.status?.partitions.first(where: { $0.holdsTransaction(at: audit.source.ends) }) else {
+      return [try patience.wait(reason, at: now)] + looks
+    }
+    let (text, advice) = Self.describe(row.openTransactions[0], in: row.place, audit)
+    return [try patienceWithTransactions.wait(text, at: now, next: advice), .look(.source, [.transactions])] + looks
+  }
+
+  private func missingFence(_ audit: Audit) -> ClusterChange? {
+    fence.putting(on: audit.topics, of: audit.source, mirror: definition.name)
+  }
+
+  private func obstacle(inLogsOf audit: Audit) -> String? {
+    if let reason = obstacle(inTopicsOf: audit) { return reason }
+    let rows = Dictionary((audit.status?.partitions ?? []).map { ($0.place, $0) }) { $1 }
+    for (place, end) in audit.source.ends.sorted(by: { $0.key < $1.key }) {
+      guard let row = rows[place] else { return "\(place) has no leader here" }
+      guard row.isVerified else { return "\(place) has not reached its leader at the source" }
+      guard row.openTransactions.isEmpty else { return "\(place) has an open transaction" }
+      guard row.highWatermark == end || flaw("a switch does not wait for the last records") else {
+        return "\(place) ends at \(row.highWatermark) here, and at \(end) at the source"
+      }
+    }
+    return nil
+  }
+
+  private var lastLooks: [ProcedureEffect] {
+    [
+      .look(.source, [.groups, .rights] + fence.aspects + [.ends]),
+      .look(.here, [.statuses, .marks, .groups, .rights]),
+    ]
+  }
+
+  /// It trusts neither the brokers' report nor its own comparison alone.
+  mutating func compareOffsetsAndRights(
+    _ audit: Audit, since: Int64, ends: [TopicPartition: Int64], groups: [ClusterFacts.Group], at now: Int64
+  ) throws -> [ProcedureEffect] {
+    try checkTopics(audit)
+    guard let status = audit.status, audit.source.ends == ends, missingFence(audit) == nil,
+      obstacle(inLogsOf: audit) == nil
+    else { return try [patience.wait("the source is still changing", at: now)] + drain(audit, at: now) }
+    phase = .auditing(since: since, ends: ends, groups: audit.source.groups ?? [])
+    var reason: String?
+    if !flaw("a switch does not wait for the last offsets") {
+      if let group = audit.source.groups?.first(where: \.isUnstable), status.groupsCopiedAt ?? -1 < since {
+        let text = "an open transaction has offsets of the group \(group.id)"
+        return [try patienceWithTransactions.wait(text, at: now, next: (.source, ["transactions", "list"]))] + lastLooks
+      }
+      let others = audit.groupsWithOtherOffsets(after: groups)
+      if !others.isEmpty { reason = "these groups have other offsets here: \(others.listed)" }
+      if status.groupsCopiedAt ?? -1 < since { reason = status.whyOffsetsOrRightsWait }
+    }
+    if reason == nil, !flaw("a switch does not wait for the last rights") {
+      reason = audit.rights(onlyAt: .source).first.map { "this right is not copied yet: \($0.summary)" }
+      if status.rightsCopiedAt ?? -1 < since { reason = status.whyOffsetsOrRightsWait }
+    }
+    if let reason { return [try patience.wait(reason, at: now)] + lastLooks }
+    phase = .promoting(since: now)
+    return [.change(.here, .state(.switched, of: definition.name)), .look(.here, [.statuses])]
+  }
+}
+
+extension Audit {
+  /// The brokers ask the source for each topic by its name, so they can tell a deleted one from a hidden one.
+  fileprivate var topicsReportedDeleted: Set<String> {
+    Set((status?.partitions ?? []).filter { $0.trouble == .deleted }.map(\.topic))
+  }
+}
+
+extension MirrorReport.Partition {
+  /// Whether everything is copied, and a transaction is still open.
+  fileprivate func holdsTransaction(at ends: [TopicPartition: Int64]) -> Bool {
+    !openTransactions.isEmpty && highWatermark == ends[place]
+  }
+}
+
+extension MirrorStatus {
+  var whyOffsetsOrRightsWait: String { waits.first ?? troubles.first ?? "offsets and rights are being copied" }
+}

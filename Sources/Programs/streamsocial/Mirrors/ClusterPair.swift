@@ -1,0 +1,54 @@
+import ClusterHost
+import CommandLineTool
+import JSON
+import KafkaClient
+import Takeover
+
+/// A cluster and its source as a command reaches them. It runs procedures, and turns their advice into commands.
+struct ClusterPair {
+  struct Member {
+    var link: BrokerLink
+    /// A whole command for this cluster, from its words.
+    var command: (String) -> String
+  }
+
+  var here: Member
+  var source: Member
+  let patienceMilliseconds: Int64
+  var workstation = LocalWorkstation()
+
+  /// The source as the mirror, and this cluster as its source.
+  var reversed: ClusterPair { ClusterPair(here: source, source: here, patienceMilliseconds: patienceMilliseconds) }
+
+  func run<Machine: Procedure>(_ procedure: Machine) throws -> Machine {
+    let runner = ProcedureRunner(
+      here: here.link, source: source.link, on: workstation, patienceMilliseconds: patienceMilliseconds)
+    defer { workstation.clearProgress() }
+    do { return try runner.run(procedure) } catch let error as TakeoverError {
+      let advice = error.next.map { side, words in
+        ". Next: " + (side == .here ? here : source).command(words.map { Shell.word($0) }.joined(separator: " "))
+      }
+      throw ClusterError(error.kind == .timeout ? .timeout : .refused, "\(error)\(advice ?? "")")
+    }
+  }
+}
+
+extension Coverage {
+  var contents: String {
+    let count = MirrorSession.count
+    return "\(count(topics, "topic")), the offsets of \(count(groups, "group")), and \(count(rights, "right"))"
+  }
+
+  /// What it does not cover.
+  var lines: [String] {
+    MirrorSession.naming("The mirror leaves out these topics", topicsLeftOut)
+      + MirrorSession.naming("The mirror leaves out these groups", groupsLeftOut) + unseen.map { "Not covered: \($0)." }
+  }
+
+  var json: JSON {
+    [
+      "topics": topics.json, "groups": groups.json, "rights": rights.json, "topicsLeftOut": topicsLeftOut.json,
+      "groupsLeftOut": groupsLeftOut.json, "unseen": unseen.json,
+    ]
+  }
+}

@@ -1,0 +1,78 @@
+import CommandLineTool
+import JSON
+import KafkaClient
+import Primitives
+import Settings
+import Takeover
+import Wire
+
+/// `streamsocial mirror promote`.
+enum MirrorPromotion {
+  static let command: Command = Command(
+    "promote", summary: "Take writes at once, because the source is gone",
+    discussion: """
+      Records that were not copied yet stay at the source, and open transactions are aborted. If the source still runs,
+      use `mirror switch`, which loses nothing.
+      """,
+    positionals: [MirrorSession.mirror], options: MirrorSession.options,
+    examples: [Example("streamsocial mirror promote east", "says up to which moment all records are here")], run: run)
+
+  @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
+    let session = try MirrorSession(arguments)
+    let definition = try await session.definition()
+    let pair = try await session.pair(with: nil)
+    guard let outcome = try pair.run(Promotion(definition)).outcome else { throw session.unknown }
+    var lines = claim(outcome) + limits(outcome, definition)
+    if outcome.silentPartitions > 0 {
+      lines.append(
+        "No leader answers for \(MirrorSession.count(outcome.silentPartitions, "partition")), so transactions there "
+          + "are not named. Repeat the command when this shows all leaders: \(session.place.command("status"))")
+    }
+    let servers = try await session.admin.state(ofTopics: []).servers
+    let rejoin =
+      "mirror create \(MirrorSwitch.reverseName) --from \(servers) --rejoin\(definition.filterOptions) "
+      + "-b \(Shell.word(definition.servers))"
+    lines.append("Keep writers away from the source. When it is back: \(Shell.command(rejoin))")
+    session.show(outcome.status.json(troubles: outcome.troubles, absentTopics: outcome.absentTopics), or: lines)
+    return .success
+  }
+
+  private static func claim(_ outcome: Promotion.Outcome) -> [String] {
+    let status = outcome.status
+    let missing = Int(status.missingRecords)
+    let later =
+      missing > 0
+      ? "At least \(MirrorSession.count(missing, "later record")) missing." : "Later records may be missing."
+    let times = [status.groupsCopiedAt, status.rightsCopiedAt].map { $0.map(MirrorSession.time) ?? "an unknown time" }
+    return ["Promoted. \(status.completeness(despite: outcome.troubles)) \(later)"] + outcome.troubles.map { "- \($0)" }
+      + [
+        "That covers the records of \(MirrorSession.count(status.topicCount, "topic")) that the mirror's login could see. "
+          + "Groups' offsets were last copied at \(times[0]), and rights at \(times[1])."
+      ]
+  }
+
+  private static func limits(_ outcome: Promotion.Outcome, _ definition: MirrorDefinition) -> [String] {
+    var lines = definition.filterOptions.isEmpty ? [] : ["The mirror had these filters:\(definition.filterOptions)"]
+    lines += MirrorSession.naming("Rights name these topics, but they are not here", outcome.absentTopics)
+    lines += MirrorSession.naming(
+      "These groups have read here, so their offsets are not the source's", outcome.status.localGroups)
+    let partial = outcome.partialTransactions
+    if !partial.isEmpty { lines.append("Readers may see only a part of these producers' last transactions:") }
+    for transaction in partial.prefix(20) {
+      let parts = [(transaction.abortedIn, "aborted now"), (transaction.endedIn, "ended at the source")]
+        .filter { !$0.0.isEmpty }.map { "in \($0.0.listed) (\($0.1))" }
+      lines.append("- producer \(transaction.producer) \(parts.joined(separator: ", and "))")
+    }
+    if partial.count > 20 { lines.append("- and \(partial.count - 20) more; --output json has all") }
+    return lines + MirrorSession.notes(outcome.status.notes)
+  }
+}
+
+extension MirrorDefinition {
+  /// The options of `mirror create` that give these filters, each after a space.
+  var filterOptions: String {
+    [("topic", topics), ("exclude", excluded), ("group", groups)].flatMap { option, patterns in
+      patterns.map { " --\(option) \(Shell.word($0))" }
+    }.joined()
+  }
+}
