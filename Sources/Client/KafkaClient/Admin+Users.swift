@@ -1,5 +1,6 @@
 import Primitives
 import Security
+import Settings
 import Wire
 
 /// A user with a password that the cluster knows (SCRAM).
@@ -50,11 +51,29 @@ extension Admin {
     }
   }
 
-  /// Deletes a user's password, for all mechanisms.
+  /// The users in the files of the live brokers, once for each file. A broker that does not answer is left out, and so
+  /// are all if this client may not describe the cluster.
+  package func fileUsers(timeout: Duration) async throws(BrokerError) -> [FileUser] {
+    let request = DescribeUserScramCredentialsRequest.forFileUsers
+    var users = try await broker.send(request, timeout: timeout).fileUsers
+    for other in try await broker.clusterState(ofTopics: [], timeout: timeout).brokers
+    where other.address != broker.address {
+      users += (try? await broker.connect(to: other.address).send(request, timeout: .seconds(5)).fileUsers) ?? []
+    }
+    return users
+  }
+
+  /// Deletes a user's password, for all mechanisms. On our brokers, this also revokes the user's password in their files.
   public func deleteUser(_ user: String, timeout: Duration = .seconds(30)) async throws(BrokerError) {
     let known = try await users(timeout: timeout).first { $0.name == user }
-    guard let known else { throw .refused(code: .resourceNotFound, message: "there is no user \(user)") }
-    for mechanism in known.mechanisms {
+    if try await fileUsers(timeout: timeout).contains(where: { $0.name == user && !$0.isRevoked && !$0.isNode }) {
+      let request = IncrementalAlterConfigsRequest(type: 4, name: "", [UserSettings.revocation(of: user)])
+      let response = try await broker.send(request, timeout: timeout)
+      for result in response.responses { try BrokerError.check(result.errorCode, result.errorMessage) }
+    } else if known == nil {
+      throw .refused(code: .resourceNotFound, message: "there is no user \(user)")
+    }
+    for mechanism in known?.mechanisms ?? [] {
       var deletion = AlterUserScramCredentialsRequest.ScramCredentialDeletion()
       deletion.name = user
       deletion.mechanism = mechanism.rawValue

@@ -98,13 +98,16 @@ enum ClientConfiguration {
   }
 
   /// Creates the client. The configuration is freed in any case.
-  static func client(_ type: rd_kafka_type_t, _ configuration: OpaquePointer) throws(ClientError) -> OpaquePointer {
+  static func client(
+    _ type: rd_kafka_type_t, _ configuration: OpaquePointer, _ security: ClientSecurity
+  ) throws(ClientError) -> OpaquePointer {
     var text = [CChar](repeating: 0, count: 512)
     let client = LibraryEncryption.completing(configuration) { rd_kafka_new(type, configuration, &text, text.count) }
     guard let client else {
       rd_kafka_conf_destroy(configuration)
       throw ClientError(code: rd_kafka_last_error().rawValue, String(nullTerminated: text))
     }
+    LibraryLogins.add(client, security)
     return client
   }
 }

@@ -22,13 +22,21 @@ public final class ClientSecurity: Sendable {
   let context: TLSContext?
   /// Whether connections use TLS.
   public var isEncrypted: Bool { context != nil }
-  let login: Login?
+  var login: Login? { presentLogin.withLock { $0 } }
+  private let presentLogin = Mutex<Login?>(nil)
   /// Nil without SASL.
   package var credentials: (mechanism: String, user: String, password: String)? {
     login.map { ($0.mechanism.name, $0.user, $0.password) }
   }
   /// The same settings for librdkafka.
-  let settings: [ClientSetting]
+  var settings: [ClientSetting] {
+    guard let login else { return transportSettings }
+    return transportSettings + [
+      ClientSetting("sasl.mechanisms", login.mechanism.name), ClientSetting("sasl.username", login.user),
+      ClientSetting("sasl.password", login.password),
+    ]
+  }
+  private let transportSettings: [ClientSetting]
 
   struct Login: Sendable {
     var mechanism: SaslMechanism
@@ -48,8 +56,7 @@ public final class ClientSecurity: Sendable {
   public init() {
     bootstrapServers = nil
     context = nil
-    login = nil
-    settings = []
+    transportSettings = []
   }
 
   /// Reads a file of client properties. The error names the wrong property.
@@ -81,14 +88,22 @@ public final class ClientSecurity: Sendable {
     } else {
       context = nil
     }
-    login = name.hasPrefix("SASL") ? try Self.login(properties) : nil
-    if let login {
-      settings += [
-        ClientSetting("sasl.mechanisms", login.mechanism.name), ClientSetting("sasl.username", login.user),
-        ClientSetting("sasl.password", login.password),
-      ]
+    transportSettings = name == "PLAINTEXT" ? [] : settings
+    let login = name.hasPrefix("SASL") ? try Self.login(properties) : nil
+    presentLogin.withLock { $0 = login }
+  }
+
+  /// From now on, new connections use the user's newest password in this file, so that a service outlives a change.
+  package func followPassword(in file: String) {
+    guard login != nil else { return }
+    Task { [weak self] in
+      while (try? await Task.sleep(for: .milliseconds(500))) != nil, let self, let old = self.login {
+        guard let new = try? Self.login(ClientProperties(file: file)), new.user == old.user, new.password != old.password
+        else { continue }
+        self.presentLogin.withLock { $0?.password = new.password }
+        LibraryLogins.renew(self)
+      }
     }
-    self.settings = name == "PLAINTEXT" ? [] : settings
   }
 
   private static func login(_ properties: ClientProperties) throws(ClientError) -> Login {

@@ -65,10 +65,10 @@ final class ConsumerQueue: Sendable {
       configuration, answersRebalances ? RD_KAFKA_EVENT_REBALANCE | RD_KAFKA_EVENT_ERROR : RD_KAFKA_EVENT_ERROR)
     let watch = BrokerWatch(configuration)
     defer { withExtendedLifetime(watch) {} }
-    let client = try ClientConfiguration.client(RD_KAFKA_CONSUMER, configuration)
+    let client = try ClientConfiguration.client(RD_KAFKA_CONSUMER, configuration, security)
     rd_kafka_poll_set_consumer(client)
     guard let queue = rd_kafka_queue_get_consumer(client) else {
-      rd_kafka_destroy(client)
+      LibraryLogins.destroy(client)
       throw ClientError(code: -1, "a consumer without a queue")
     }
     self.watch = .passRetained(watch)
@@ -191,7 +191,7 @@ final class ConsumerQueue: Sendable {
     guard rd_kafka_consumer_closed(ended.client) != 0 else { return }
     // librdkafka can wait forever for its own threads, if a topic was deleted while the client read it.
     WorkerThread.run(waitingUntil: deadline) { [watch] in
-      rd_kafka_destroy(ended.client)
+      LibraryLogins.destroy(ended.client)
       watch.release()
     }
   }

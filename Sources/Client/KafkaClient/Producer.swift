@@ -96,13 +96,13 @@ public final class Producer: Sendable {
     defer { withExtendedLifetime(watch) {} }
     rd_kafka_conf_set_dr_msg_cb(configuration, noteDelivery)
     if onTrouble != nil { rd_kafka_conf_set_error_cb(configuration, noteTrouble) }
-    let client = try ClientConfiguration.client(RD_KAFKA_PRODUCER, configuration)
+    let client = try ClientConfiguration.client(RD_KAFKA_PRODUCER, configuration, security)
     var handles: [OpaquePointer] = []
     for name in topics {
       guard let topic = rd_kafka_topic_new(client, name, nil) else {
         let error = ClientError(rd_kafka_last_error(), doing: "topic \(name)")
         for topic in handles { rd_kafka_topic_destroy(topic) }
-        rd_kafka_destroy(client)
+        LibraryLogins.destroy(client)
         throw error
       }
       handles.append(topic)
@@ -238,7 +238,7 @@ public final class Producer: Sendable {
     watch.stop()
     for topic in handles.topics { rd_kafka_topic_destroy(topic) }
     for topic in furtherTopics.withLock({ $0 }).values { rd_kafka_topic_destroy(topic.handle) }
-    rd_kafka_destroy(handles.client)
+    LibraryLogins.destroy(handles.client)
   }
 
   private func dropRecords() {

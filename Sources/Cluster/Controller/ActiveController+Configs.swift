@@ -74,6 +74,7 @@ extension ActiveController {
         // Settings that the request does not name are removed, except the standings of nodes.
         var changes = before.filter { NodeSettings.node(named: $0.key) == nil }.mapValues { _ in String?.none }
         changes = changes.filter { $0.key != MirrorMark.setting.name && MirrorDefinition.field($0.key) == nil }
+        changes = changes.filter { UserSettings.setting($0.key) == nil }
         var named: Set<String> = []
         for config in resource.configs {
           guard named.insert(config.name).inserted else { throw Self.duplicateKeys }

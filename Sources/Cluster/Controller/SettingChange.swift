@@ -32,12 +32,13 @@ struct SettingChange {
   func check(_ name: String, _ value: String?) throws(Refusal) {
     guard let value else { return }
     // Kafka checks these two types in another place, with another code.
-    let code = resource.type == 4 || resource.type == 16 ? ErrorCode.invalidRequest : .invalidConfig
+    let code = resource.type == 4 || (resource.type == 16 && name != "match") ? ErrorCode.invalidRequest : .invalidConfig
     if let problem = table?.problem(name, value, kind: kind) { throw Refusal(code: code, message: problem) }
     if table?[name]?.change == .atStart {
       throw Refusal(code: code, message: "Cannot update these configs dynamically: [\(name)]")
     }
-    let isForAll = NodeSettings.setting(name) != nil || name.hasPrefix(Setting.streamsocialBalance.name)
+    let isForAll =
+      (NodeSettings.setting(name) ?? UserSettings.setting(name)) != nil || name.hasPrefix(Setting.streamsocialBalance.name)
     if isForAll, resource.type == 4, !resource.name.isEmpty {
       throw Refusal(code: code, message: "\(name) can only be set for all brokers.")
     }

@@ -68,6 +68,26 @@ public struct ClusterSecurity: Sendable {
     }
   }
 
+  /// Writes the new password of this process's user into its client file, if that file belongs to a local cluster.
+  /// Returns whether it does.
+  package static func keep(_ password: String) throws(ClusterError) -> Bool {
+    guard let file = CommandConfig.file, let login = ClientSecurity.ofThisProcess.credentials,
+      let slash = file.lastIndex(of: "/"), case let directory = String(file[..<slash]), file == clientFile(in: directory),
+      (try? ClusterDirectory(directory).description()) != nil, let text = LocalFiles.read(file)
+    else { return false }
+    let value =
+      "\(login.mechanism == "PLAIN" ? module : scramModule) required "
+      + "username=\(quoted(login.user)) password=\(quoted(password));"
+    try LocalFiles.write(PropertiesFile.text(text, setting: "sasl.jaas.config", to: value), to: file)
+    return true
+  }
+
+  /// A value for `sasl.jaas.config`. A dollar sign could begin a placeholder.
+  private static func quoted(_ text: String) -> String {
+    let escapes: [Unicode.Scalar: String] = ["\\": "\\\\", "\"": "\\\"", "$": "\\044"]
+    return "\"" + text.unicodeScalars.map { escapes[$0] ?? String($0) }.joined() + "\""
+  }
+
   private func clientProperties() -> String {
     var random = SystemRandomNumberGenerator()
     let password = UUID128.random(using: &random).description
@@ -87,10 +107,7 @@ public struct ClusterSecurity: Sendable {
   /// A broker's settings. All but the last work with Apache Kafka, too.
   func properties(of broker: Int32, _ options: ClusterOptions) throws(ClusterError) -> [BrokerProperty] {
     let file = Self.clientFile(in: directory)
-    guard let login = try Self.setting("sasl.jaas.config", in: file),
-      let start = login.firstRange(of: "password=\"")?.upperBound,
-      case let password = login[start...].prefix(while: { $0 != "\"" }), !password.isEmpty
-    else {
+    guard let password = (try? ClientSecurity(file: file))?.credentials?.password, !password.isEmpty else {
       throw ClusterError(
         .environment,
         "\(file) does not have the administrator's password. To get a new one, delete this file and add --secure")
@@ -110,7 +127,7 @@ public struct ClusterSecurity: Sendable {
       ("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"),
       (
         "listener.name.clients.plain.sasl.jaas.config",
-        "\(Self.module) required user_\(Self.administrator)=\"\(password)\";"
+        "\(Self.module) required user_\(Self.administrator)=\(Self.quoted(password));"
       ),
       // For users that `streamsocial users create` adds.
       ("listener.name.clients.scram-sha-256.sasl.jaas.config", "\(Self.scramModule) required;"),

@@ -1,6 +1,7 @@
 import CommandLineTool
 import KafkaClient
 import Libc
+import PosixFiles
 import Synchronization
 
 /// `--command-config FILE`: the client properties for this process and for the processes that it starts.
@@ -35,7 +36,7 @@ public enum CommandConfig {
   private static let choice = Mutex<Choice?>(nil)
 
   /// The file that this process's clients use. Nil if there is none.
-  static var file: String? { environmentVariable(variable) }
+  package static var file: String? { environmentVariable(variable) }
 
   /// `bootstrap.servers` in the file that the user named.
   public static var servers: String? { choice.withLock { $0?.servers } }
@@ -67,6 +68,7 @@ public enum CommandConfig {
     do throws(ClientError) { ClientSecurity.ofThisProcess = try ClientSecurity(file: file) } catch {
       throw ClusterError(.environment, "\(error)")
     }
+    if PosixFileSystem().isFile(file) { ClientSecurity.ofThisProcess.followPassword(in: file) }
     setenv(variable, try LocalFiles.absolute(file), 1)
   }
 }

@@ -55,6 +55,8 @@ extension LocalCluster {
       guard Set(brokers).isSuperset(of: brokerIDs), try await connection.activeController(timeout: .seconds(2)) != nil else { return [] }
       return brokers.filter(brokerIDs.contains)
     } catch {
+      // A password that was changed from elsewhere must not keep the cluster from starting.
+      if case .refused(code: .saslAuthenticationFailed, _) = error { return brokerIDs }
       return []
     }
   }

@@ -1,7 +1,9 @@
+import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
 import Primitives
+import Security
 
 /// `streamsocial users …`: who has a password.
 enum Users {
@@ -33,6 +35,9 @@ enum Users {
     let user = arguments.positionals[0]
     let password = arguments[fromInput] ? try await readPassword(arguments) : makePassword()
     let admin = try await SharedOptions.connect(arguments)
+    let own = ClientSecurity.ofThisProcess.credentials.flatMap { $0.user == user ? $0 : nil }
+    let inFiles = try await admin.fileUsers(timeout: SharedOptions.patience(arguments)).filter { $0.name == user }
+    if inFiles.contains(where: \.isNode), own?.password != password { throw belongsToNodes(user) }
     try await SharedOptions.changing("user “\(user)” was not created", by: admin, arguments, shownBy: "users list") {
       () throws(BrokerError) in
       try await admin.setPassword(password, of: user, timeout: SharedOptions.patience(arguments))
@@ -40,14 +45,32 @@ enum Users {
     Terminal.print(
       arguments[fromInput] ? "created \(user)" : "created \(user) with the password \(password)\nIt is not shown again."
     )
+    guard let own, own.password != password, let file = CommandConfig.file else { return .success }
+    if own.mechanism == "PLAIN", inFiles.isEmpty {
+      Terminal.printError(
+        "warning: these brokers still accept the old password with PLAIN. Change user_\(user) in sasl.jaas.config of "
+          + "their properties files, and restart them")
+    } else if try ClusterSecurity.keep(password) {
+      Terminal.print("The old password no longer logs in. \(file) has the new one.")
+    } else {
+      Terminal.print("The old password no longer logs in. Write the new one into \(file).")
+    }
     return .success
+  }
+
+  private static func belongsToNodes(_ user: String) -> ClusterError {
+    ClusterError(
+      .notPossible,
+      "nothing was changed: nodes log in as “\(user)”, so only their files decide about this password. "
+        + "Change sasl.jaas.config in each node's properties file: see docs/guides/security.md#nodes")
   }
 
   static let list: Command = Command(
     "list", summary: "List all users with passwords", options: SharedOptions.connection + [SharedOptions.output.spec],
     examples: [Example("streamsocial users list", "one line for each user")]
   ) { arguments in
-    let users = try await SharedOptions.connect(arguments).users(timeout: SharedOptions.patience(arguments))
+    let admin = try await SharedOptions.connect(arguments)
+    let users = try await admin.users(timeout: SharedOptions.patience(arguments))
     if arguments[SharedOptions.output] == "json" {
       let rows = users.map { user -> JSON in
         ["name": .string(user.name), "mechanisms": .array(user.mechanisms.map { .string($0.name) })]
@@ -57,8 +80,10 @@ enum Users {
     }
     var table = Table(["USER", "MECHANISMS"])
     for user in users { table.add([user.name, user.mechanisms.map(\.name).joined(separator: ", ")]) }
+    let valid = try await admin.fileUsers(timeout: SharedOptions.patience(arguments)).filter { !$0.isRevoked }
+    for name in Set(valid.map(\.name)).sorted() { table.add([name, "as in the brokers' files"]) }
     Terminal.print(
-      users.isEmpty
+      users.isEmpty && valid.isEmpty
         ? "There are no users. To create one: \(SharedOptions.place(arguments).command("users create ada"))"
         : table.rendered())
     return .success
@@ -70,6 +95,16 @@ enum Users {
     examples: [Example("streamsocial users delete ada", "ada cannot log in any more")]
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
+    for user in try await admin.fileUsers(timeout: SharedOptions.patience(arguments))
+    where arguments.positionals.contains(user.name) {
+      if user.isNode { throw belongsToNodes(user.name) }
+      guard user.name == ClientSecurity.ofThisProcess.credentials?.user else { continue }
+      throw ClusterError(
+        .notPossible,
+        "nothing was deleted: you are logged in as “\(user.name)”, and would lock yourself out. Log in as another "
+          + "administrator, or replace the password: "
+          + SharedOptions.place(arguments).command("users create \(Shell.word(user.name))"))
+    }
     for user in arguments.positionals {
       try await SharedOptions.changing("user “\(user)” was not deleted", by: admin, arguments, shownBy: "users list") {
         () throws(BrokerError) in

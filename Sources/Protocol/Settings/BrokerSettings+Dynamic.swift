@@ -4,7 +4,8 @@ extension BrokerSettings {
   public static let forRequests = SettingTable(
     table.all + [.cordonedLogDirs]
       + withoutEffect.flatMap { reason, rows in rows.map { Setting($0, $1, $2, .anyTime, withoutEffect: reason) } },
-    hasListeners: true, unlisted: { NodeSettings.setting($0) ?? MirrorDefinition.setting($0) })
+    hasListeners: true,
+    unlisted: { NodeSettings.setting($0) ?? UserSettings.setting($0) ?? MirrorDefinition.setting($0) })
 
   private static let unlimited = "9223372036854775807"
   private static let anyFraction = SettingRule.double(0...Double.greatestFiniteMagnitude)

@@ -66,6 +66,19 @@ import Wire
     #expect(try login("sasl.server.max.receive.size=1000").maxTokenBytes == 1000)
   }
 
+  @Test func aCreatedUserReplacesThePasswordInTheFileUnlessNodesUseIt() throws {
+    let login = try login(
+      """
+      sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
+      sasl.jaas.config=ScramLoginModule required username="node" password="file" user_node="file" user_ada="file";
+      """)
+    let new = ScramCredential(.sha256, password: "new", salt: [1], iterations: 4096)
+    let users = BrokerUsers(login: login, created: [.sha256: ["ada": new, "node": new]], nodes: nil)
+    #expect(["file", "new", "file", "new"].map { users.isPassword($0, of: "ada") } == [false, true, false, true])
+    #expect(users.scramCredential(.sha512, of: "ada") == nil)
+    #expect(users.isPassword("file", of: "node") && users.scramCredential(.sha256, of: "node") != new)
+  }
+
   /// An administrator who may create users cannot create one that counts as a node.
   @Test func passwordsOfNodesCountOnlyInTheFile() throws {
     let login = try login("sasl.jaas.config=ScramLoginModule required user_node-1=\"file\" user_ada=\"file\";")

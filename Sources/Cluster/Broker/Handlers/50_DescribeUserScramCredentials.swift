@@ -7,6 +7,7 @@ import Wire
 /// many iterations. Salts and keys are never sent.
 enum CredentialsHandler {
   static func describeScramCredentials(_ context: RequestContext, _ request: DescribeUserScramCredentialsRequest) {
+    if request.wantsFileUsers { return describeFileUsers(context) }
     // There may be hundreds of thousands of users, so another thread creates the response.
     context.reply(of: context.image.security.credentials) { credentials in
       var named = (request.users ?? []).map(\.name)
@@ -41,5 +42,15 @@ enum CredentialsHandler {
       }
       return response
     }
+  }
+
+  private static func describeFileUsers(_ context: RequestContext) {
+    var response = DescribeUserScramCredentialsResponse()
+    response.fileUsers = context.session.server.configuration.fileUsers.map { user in
+      var user = user
+      user.isRevoked = !user.isNode && context.image.revokesFilePassword(of: user.name)
+      return user
+    }
+    context.reply(response)
   }
 }

@@ -15,7 +15,8 @@ extension ClientSession {
         message: "The token is too large",
         reason: "a token of \(token.count) bytes, more than the maximum of \(login.maxTokenBytes)")
     }
-    let users = BrokerUsers(login: login, created: image.security.credentials, nodes: security.nodeNames)
+    let users = BrokerUsers(
+      login: login, created: image.security.credentials, nodes: security.nodeNames, isRevoked: image.revokesFilePassword)
     let outcome = sasl?.take(token, users, at: loop.now)
     if case .authenticated(let principal, _, _) = outcome { authenticated(as: principal) }
     return outcome ?? .failed(message: "", reason: "SASL is not used")

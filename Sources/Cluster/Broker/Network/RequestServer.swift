@@ -46,7 +46,7 @@ final class RequestServer {
   private(set) lazy var connections = ClientConnections(
     loop, configuration, self, isForClients: isForClients, descriptorsLeft: isForClients ? 4 : 8)
   private let loop: any Loop
-  private let configuration: BrokerConfiguration
+  let configuration: BrokerConfiguration
   private let isForClients: Bool
   /// By API key.
   private let handlers: [ServedApi.Handler?]

@@ -96,6 +96,9 @@ final class ListenerLogin {
   let passwords: [String: String]
   fileprivate let scram: [ScramMechanism: [String: ScramCredential]]
   fileprivate let decoyKey: [UInt8]
+  fileprivate let nodeLogins: [String]
+  /// For each user of PLAIN, a hash of the password that has matched a credential. Matching takes milliseconds.
+  private var matched: [String: (credential: ScramCredential, hash: [UInt8])] = [:]
   private var secrets: any RandomNumberGenerator
   var failures = FailedLogins()
 
@@ -134,15 +137,27 @@ final class ListenerLogin {
     }
     self.passwords = passwords
     self.scram = scram
+    nodeLogins = configuration.nodeLogins(on: listener)
     decoyKey = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &secrets) }
     self.secrets = secrets
   }
 
   fileprivate func exchange(_ mechanism: SaslMechanism) -> SaslServer { SaslServer(mechanism, using: &secrets) }
+
+  fileprivate func matches(
+    _ password: String, of user: String, _ credential: ScramCredential, _ mechanism: ScramMechanism
+  ) -> Bool {
+    let hash = HashFunction.sha256.hmac(Array(password.utf8), key: decoyKey)
+    if let known = matched[user], known.credential == credential { return areEqualSecrets(hash, known.hash) }
+    let given = ScramCredential(mechanism, password: password, salt: credential.salt, iterations: credential.iterations)
+    guard areEqualSecrets(given.storedKey, credential.storedKey) else { return false }
+    matched[user] = (credential, hash)
+    return true
+  }
 }
 
 /// The users that a broker accepts: those created in the cluster, and those in its configuration file, which a new
-/// cluster starts with.
+/// cluster starts with. A created user replaces the file's password for every mechanism.
 ///
 /// Nodes can log in only with credentials from the file. Otherwise anybody who may create users could create one that
 /// counts as a node.
@@ -150,14 +165,26 @@ struct BrokerUsers: SaslCredentials {
   let login: ListenerLogin
   let created: [ScramMechanism: [String: ScramCredential]]
   let nodes: NodeNames?
+  /// Whether the user's password in the file was revoked; see `FilePasswords`.
+  var isRevoked: (String) -> Bool = { _ in false }
 
-  func scramCredential(_ mechanism: ScramMechanism, of user: String) -> ScramCredential? {
-    let isNode = nodes?.node(of: Principal(user: user)) != nil
-    return (isNode ? nil : created[mechanism]?[user]) ?? login.scram[mechanism]?[user]
+  private func usesFile(_ user: String) -> Bool {
+    if nodes?.node(of: Principal(user: user)) != nil || login.nodeLogins.contains(user) { return true }
+    return !isRevoked(user) && created.values.allSatisfy { $0[user] == nil }
   }
 
+  func scramCredential(_ mechanism: ScramMechanism, of user: String) -> ScramCredential? {
+    if usesFile(user), let credential = login.scram[mechanism]?[user] { return credential }
+    return nodes?.node(of: Principal(user: user)) == nil ? created[mechanism]?[user] : nil
+  }
+
+  /// As in Kafka, PLAIN is only for the users that the file names.
   func isPassword(_ password: String, of user: String) -> Bool {
     guard let expected = login.passwords[user] else { return false }
+    guard usesFile(user) else {
+      let mechanism: ScramMechanism = created[.sha512]?[user] == nil ? .sha256 : .sha512
+      return created[mechanism]?[user].map { login.matches(password, of: user, $0, mechanism) } ?? false
+    }
     // Kafka's clients read a file in UTF-8 as ISO-8859-1. Kafka's broker does the same, so it accepts what they send.
     return [expected, String(latin1: expected.utf8)].contains { areEqualSecrets(Array(password.utf8), Array($0.utf8)) }
   }

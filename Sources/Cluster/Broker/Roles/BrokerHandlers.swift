@@ -28,6 +28,7 @@ struct BrokerHandlers {
   let verifier: TransactionVerifier
   let fetchSessions: FetchSessions
   let largeBatches: LargeBatchWork
+  private let filePasswords: FilePasswords
   private let leaders: LeaderAnswers
   private let leaderConnections: LeaderConnections
 
@@ -66,11 +67,13 @@ struct BrokerHandlers {
     groups = GroupsHandler(groupHost)
     consumerGroups = ConsumerGroupsHandler(view, groupHost)
     offsets = OffsetsHandler(view, groupHost, verifier)
+    filePasswords = FilePasswords(directory.configuration, view, controller)
     forwarding = ForwardingHandler(data, controller)
   }
 
   func metadataChanged() {
     leaderConnections.metadataChanged()
+    filePasswords.metadataChanged()
     mirrors.metadataChanged()
     verifier.calls.metadataChanged()
     transactions.host.markers.calls.metadataChanged()
