@@ -54,11 +54,13 @@ extension ActiveController {
     let (name, level) = (update.feature, update.maxVersionLevel)
     guard (1...3).contains(update.upgradeType) else { return "The controller does not support the given upgrade type." }
     guard level >= 0 else { return "A feature version cannot be less than 0." }
-    let levels = Feature.all.first { $0.name == name }?.levels ?? 0...0
+    guard let levels = Feature.all.first(where: { $0.name == name })?.levels else {
+      // Kafka's own features can be turned off, although we lack them.
+      let isKafkas = ["share.version", "streams.version"].contains(name) || image.features[name] != nil
+      return isKafkas && level == 0 ? nil : "The controller does not support this feature."
+    }
     guard levels.contains(level) else {
-      return levels == 0...0
-        ? "The controller does not support this feature."
-        : "The controller only supports versions \(levels.lowerBound)-\(levels.upperBound)"
+      return "The controller only supports versions \(levels.lowerBound)-\(levels.upperBound)"
     }
     if let broker = image.sortedBrokers.first(where: { !$0.supports(name, level: level) }) {
       return "Broker \(broker.id) does not support this version. Upgrade it first."

@@ -118,6 +118,17 @@ extension AlterPartitionReassignmentsRequest: ControllerRequest {
     var response = AlterPartitionReassignmentsResponse()
     response.errorCode = code
     response.errorMessage = message
+    // Java's client hides the error unless there is a row for each partition.
+    response.responses = topics.map { topic in
+      var row = AlterPartitionReassignmentsResponse.ReassignableTopicResponse()
+      row.name = topic.name
+      row.partitions = topic.partitions.map { partition in
+        var entry = AlterPartitionReassignmentsResponse.ReassignablePartitionResponse()
+        (entry.partitionIndex, entry.errorCode, entry.errorMessage) = (partition.partitionIndex, code, nil)
+        return entry
+      }
+      return row
+    }
     return response
   }
 }

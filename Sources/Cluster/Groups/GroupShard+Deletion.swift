@@ -43,6 +43,7 @@ extension GroupShard {
   ) {
     func refuse(_ code: ErrorCode) { effects.append(.reply(token, .offsetDelete(.refusal(code)))) }
     let id = request.groupId
+    guard !id.isEmpty else { return refuse(.invalidGroupId) }
     guard groups[id]?.isKnown == true, let group = groups[id] else { return refuse(.groupIdNotFound) }
     let isConsuming = group.protocolType == ClassicGroup.consumerProtocolType
     guard !group.hasMembers || isConsuming else {

@@ -40,7 +40,7 @@ extension MetadataRequest: AuthorizedRequest {
       (context.version < 4 || allowAutoTopicCreation) && context.setting(.autoCreateTopicsEnable)?.flag == true
     let denied = topics?.withdraw { wanted in
       // An unknown id reveals nothing.
-      guard let name = wanted.name ?? image.topic(wanted.topicId)?.name else { return true }
+      guard let name = wanted.wantedName ?? image.topic(wanted.topicId)?.name else { return true }
       guard access.allows(.describe, topic: name) else { return false }
       return !mayCreate || mayCreateAny || image.topicID(name) != nil || access.allows(.create, topic: name)
     }
@@ -52,7 +52,7 @@ extension MetadataRequest: AuthorizedRequest {
       response.topics += denied.map { wanted in
         var row = MetadataResponse.MetadataResponseTopic()
         row.errorCode = denial
-        row.name = wanted.name
+        row.name = wanted.wantedName
         row.topicId = wanted.topicId
         return row
       }

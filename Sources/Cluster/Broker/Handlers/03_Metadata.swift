@@ -19,13 +19,37 @@ final class MetadataHandler {
   }
 
   func metadata(_ context: RequestContext, _ request: MetadataRequest) {
-    leaderAnswers.tell(context) { [weak self] in self?.answer(context, request, mayCreate: true) }
+    leaderAnswers.tell(context) { [weak self] in self?.answerWhenSpread(context, request, mayCreate: true) }
+  }
+
+  /// Waits until all brokers know the named topics that this one has asked for. Otherwise a leader could reject the
+  /// client's first write.
+  private func answerWhenSpread(_ context: RequestContext, _ request: MetadataRequest, mayCreate: Bool) {
+    let fresh = (request.topics ?? []).compactMap(\.name).filter {
+      automaticTopics.isUnderWay($0) && cluster.topic(named: $0) != nil
+    }
+    wait(until: data.now + .seconds(3)) { [automaticTopics] in
+      !fresh.contains(where: automaticTopics.isUnderWay)
+    } then: { [unowned self] in
+      self.answer(context, request, mayCreate: mayCreate)
+    }
+  }
+
+  /// While a whole cluster starts or stops, no broker is live. Told so, librdkafka 2.14 can forget all brokers for good.
+  private func answerWhenLive(_ context: RequestContext, _ request: MetadataRequest, mayCreate: Bool) {
+    wait(until: data.now + .seconds(1)) { [cluster] in
+      cluster.anyLiveBroker != .none
+    } then: { [unowned self] in
+      guard self.cluster.anyLiveBroker != .none else { return context.session.drop() }
+      self.answer(context, request, mayCreate: mayCreate)
+    }
   }
 
   private func answer(_ context: RequestContext, _ request: MetadataRequest, mayCreate: Bool) {
+    guard cluster.anyLiveBroker != .none else { return answerWhenLive(context, request, mayCreate: mayCreate) }
     // In version 0, an empty list means all topics. Later, null means all, and an empty list means none.
     let all = request.topics == nil || (context.version == 0 && request.topics?.isEmpty == true)
-    let named = all ? [] : (request.topics ?? []).once { WantedTopic(name: $0.name, id: $0.topicId) }
+    let named = all ? [] : (request.topics ?? []).once { WantedTopic(name: $0.wantedName, id: $0.topicId) }
     let isHeld = leaderAnswers.holdIfLeaderIsLost(named.lazy.compactMap { self.topic(wanted: $0) }) { [weak self] in
       self?.answer(context, request, mayCreate: mayCreate)
     }
@@ -65,7 +89,7 @@ final class MetadataHandler {
     context.each(named) { [unowned self] wanted in
       if let topic = self.topic(wanted: wanted) {
         response.topics.append(self.topic(topic, operations(topic.name)))
-      } else if let name = wanted.name {
+      } else if let name = wanted.wantedName {
         let isValid = TopicName.isValid(name)
         if isValid, InternalTopics.mayBeMade(name, in: self.cluster.image) { missing.append(name) }
         var entry = self.failed(name, isValid ? .unknownTopicOrPartition : .invalidTopicException)
@@ -85,7 +109,11 @@ final class MetadataHandler {
       let next = Array(missing.prefix(room))
       // The response waits a moment for the new topics, so that the client need not ask again.
       self.automaticTopics.create(next, for: context.namedSender)
-      self.answerWhenThere(next, context, request, until: self.data.now + Self.autoCreateWait)
+      self.wait(until: self.data.now + Self.autoCreateWait) { [unowned self] in
+        next.allSatisfy(self.hasLeaders)
+      } then: { [unowned self] in
+        self.answerWhenSpread(context, request, mayCreate: false)
+      }
     }
   }
 
@@ -95,20 +123,19 @@ final class MetadataHandler {
   }
 
   private func topic(wanted: MetadataRequest.MetadataRequestTopic) -> TopicRegistration? {
-    if let name = wanted.name { cluster.image.topic(named: name) } else { cluster.image.topic(wanted.topicId) }
+    if let name = wanted.wantedName { cluster.image.topic(named: name) } else { cluster.image.topic(wanted.topicId) }
   }
 
   private static let autoCreateWait = TimeSpan.milliseconds(300)
 
-  private func answerWhenThere(
-    _ names: [String], _ context: RequestContext, _ request: MetadataRequest, until deadline: Instant
-  ) {
-    let isThere = names.allSatisfy { name in
-      cluster.image.topic(named: name)?.partitions.allSatisfy { cluster.liveLeader(of: $0) != nil } ?? false
-    }
-    guard !isThere, data.now < deadline else { return answer(context, request, mayCreate: false) }
-    data.deadlines.add(data.now + .milliseconds(2)) { [weak self] in
-      self?.answerWhenThere(names, context, request, until: deadline)
+  private func hasLeaders(_ name: String) -> Bool {
+    cluster.topic(named: name)?.partitions.allSatisfy { cluster.liveLeader(of: $0) != nil } ?? false
+  }
+
+  private func wait(until deadline: Instant, for condition: @escaping () -> Bool, then next: @escaping () -> Void) {
+    guard !condition(), data.now < deadline else { return next() }
+    data.deadlines.add(data.now + .milliseconds(5)) { [weak self] in
+      self?.wait(until: deadline, for: condition, then: next)
     }
   }
 
@@ -138,4 +165,9 @@ final class MetadataHandler {
     }
     return entry
   }
+}
+
+extension MetadataRequest.MetadataRequestTopic {
+  /// Nil if the topic is wanted by its id. Java's client then sends an empty name, and others send null.
+  var wantedName: String? { topicId == .zero ? name : nil }
 }

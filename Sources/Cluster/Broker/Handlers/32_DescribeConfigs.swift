@@ -124,6 +124,7 @@ final class ConfigsHandler {
   /// types, all types are listed.
   static func configResources(_ types: Set<Int8>, in image: MetadataImage) -> ListConfigResourcesResponse {
     var response = ListConfigResourcesResponse()
+    guard types.isSubset(of: [2, 4, 8, 16, 32]) else { return ListConfigResourcesResponse(.unsupportedVersion) }
     func add(_ type: Int8, _ name: String) {
       guard types.isEmpty || types.contains(type) else { return }
       var resource = ListConfigResourcesResponse.ConfigResource()

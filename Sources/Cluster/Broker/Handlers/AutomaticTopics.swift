@@ -22,6 +22,9 @@ final class AutomaticTopics {
   /// How many more topics the controller can be asked for now.
   var room: Int { ControllerConfiguration.mostRecordsPerBatch - underWay.count }
 
+  /// The controller answers when every live broker knows the topic.
+  func isUnderWay(_ name: String) -> Bool { underWay.contains(name) }
+
   /// Asks the controller to create topics that a client named. Clients ask again until they exist. `sender` is that
   /// client; nil for the cluster's own topics.
   func create(_ names: [String], for sender: Sender? = nil) {

@@ -41,9 +41,12 @@ final class ForwardingHandler {
       self?.answers.add {
         // Kafka's brokers send the same response when a forwarded request takes too long. The controller may carry out
         // the request later, or may have done so before it died.
-        let answer =
+        var answer =
           response
           ?? request.failed(.requestTimedOut, "No active controller answered within \(limit.milliseconds / 1000) s.")
+        if let created = answer as? CreateTopicsResponse, let settings = self?.data.cluster.settings {
+          answer = created.withDefaults(settings) as? Request.Response ?? answer
+        }
         let wait = (answer as? any ThrottledResponse)?.throttleTimeMs ?? 0
         context.reply(answer, waiting: .milliseconds(Int64(wait)))
       }

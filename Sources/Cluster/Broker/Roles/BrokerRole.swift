@@ -69,8 +69,8 @@ final class BrokerRole: @unchecked Sendable {
     openToClients()
   }
 
-  /// Lets clients in once the controller has registered this start of the broker and its metadata includes that, as
-  /// Apache Kafka does. Until then its metadata may predate the restart.
+  /// Lets clients in once the controller has registered this start of the broker and its metadata includes that. Until
+  /// then its metadata may predate the restart. Apache Kafka also waits until the broker is unfenced.
   private func openToClients() {
     guard !isOpen, !data.isClosed, data.cluster.knowsThisStart, partitions.metadata.areHandled,
       state == .recovering || state == .running
