@@ -47,3 +47,12 @@ def test_more_replicas_than_brokers(tmp_path):
         text = until(lambda: (found := status()).code == 0 and found.text, 20, "the node serves")
     assert "topics cannot be created automatically, because default.replication.factor is 3" in text
     assert "consumer groups cannot work, because offsets.topic.replication.factor is 2" in text
+
+
+def test_produce_names_too_few_replicas(start_cluster):
+    cluster = start_cluster()
+    cluster.create_topic("posts", partitions=1, configs=[("min.insync.replicas", "3")])
+    cluster.kill(3)
+    until(lambda: len(cluster.partitions("posts")[0]["isr"]) == 2, 30, "a replica is missing")
+    error = run(PROGRAM, "produce", "posts", "-b", cluster.bootstrap, "--timeout", 2, given="hello").error
+    assert "min.insync.replicas" in error and "advertised" not in error

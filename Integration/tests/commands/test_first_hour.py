@@ -237,12 +237,10 @@ def test_a_topic_is_backed_up_and_restored(cli, topic, tmp_path):
     shown = ("-e", "-f", "%p %o %d %k %v{hex} %h\\n")
     wanted = sorted(cli("consume", topic, *shown).text.splitlines())
     text = "\n".join(blocks("docs/guides/maintenance.md", "sh"))
-    (save,) = re.findall(r"^streamsocial (consume .*) > posts.jsonl$", text, re.M)
-    (make, load) = re.findall(r"^streamsocial (topics create posts-again .*|produce posts-again .*)$", text, re.M)
+    save, load = re.findall(r"^streamsocial (topics (?:save|restore) .*)$", text, re.M)
     file = tmp_path / "posts.jsonl"
     words = lambda line: [{"posts": topic, "posts-again": f"{topic}-again", "posts.jsonl": file}.get(word, word) for word in line.split()]
-    file.write_bytes(cli(*words(save)).out)
-    cli(*words(make))
+    cli(*words(save))
     cli(*words(load))
     assert sorted(cli("consume", f"{topic}-again", *shown).text.splitlines()) == wanted and len(wanted) == 51
 

@@ -69,6 +69,29 @@ extension Admin {
     for result in response.topics { try BrokerError.check(result.errorCode, result.errorMessage) }
   }
 
+  /// All settings that a topic with these of its own would have. Throws if it could not be created.
+  package func settings(
+    ofNewTopic name: String, replicationFactor: Int16, _ own: [String: String]
+  ) async throws(BrokerError) -> [String: String] {
+    var topic = CreateTopicsRequest.CreatableTopic()
+    (topic.name, topic.numPartitions, topic.replicationFactor) = (name, 1, replicationFactor)
+    topic.configs = own.map { name, value in
+      var config = CreateTopicsRequest.CreatableTopicConfig()
+      (config.name, config.value) = (name, value)
+      return config
+    }
+    var request = CreateTopicsRequest()
+    (request.topics, request.validateOnly) = ([topic], true)
+    var settings: [String: String] = [:]
+    for result in try await broker.send(request).topics {
+      try BrokerError.check(result.errorCode, result.errorMessage)
+      try BrokerError.check(result.topicConfigErrorCode, "the settings of \(name)")
+      for config in result.configs ?? [] { settings[config.name] = config.value }
+    }
+    guard settings.count > own.count else { throw .unsupported(api: "KIP-525; upgrade it first") }
+    return settings
+  }
+
   /// Waits until the broker knows a new topic, which takes a moment after the controller has created it.
   private func waitUntilKnown(_ name: String, by deadline: ContinuousClock.Instant) async {
     while ContinuousClock.now < deadline, !Task.isCancelled {

@@ -176,6 +176,8 @@ public final class BrokerConnection: Sendable {
         let lifetime = Duration.milliseconds(answer.sessionLifetimeMs)
         state.loginEnds = .now + lifetime * 0.8
       }
+    } catch BrokerError.timedOut(let address) {
+      throw .unreachable(address: address, reason: BrokerError.slowLogin)
     } catch let error as BrokerError {
       throw error
     } catch {

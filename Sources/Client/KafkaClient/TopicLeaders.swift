@@ -88,12 +88,16 @@ package struct TopicLeaders {
     of partition: Int32, _ work: (BrokerConnection, Duration) async throws(BrokerError) -> Value
   ) async throws(BrokerError) -> Value {
     let start = ContinuousClock.now
+    var earlier: BrokerError?
     while true {
       do throws(BrokerError) {
         let leader = try await connection(toLeaderOf: partition, within: left(since: start))
         return try await work(leader, left(since: start))
       } catch {
-        guard error.maySoonPass, patience.recovery > .zero, left(since: start) > .zero else { throw error }
+        guard error.maySoonPass, patience.recovery > .zero else { throw error }
+        // The last try fails because its time is cut short. The one before it has the reason.
+        guard left(since: start) > Self.pause else { throw earlier ?? error }
+        earlier = error
         await recover(within: left(since: start))
       }
     }
@@ -104,6 +108,7 @@ package struct TopicLeaders {
     _ work: (BrokerConnection, Duration) async throws(BrokerError) -> Value
   ) async throws(BrokerError) -> Value {
     let start = ContinuousClock.now
+    var earlier: BrokerError?
     while true {
       do throws(BrokerError) {
         let broker: BrokerConnection
@@ -115,7 +120,9 @@ package struct TopicLeaders {
         return try await work(broker, left(since: start))
       } catch {
         teller = nil
-        guard error.maySoonPass, patience.recovery > .zero, left(since: start) > .zero else { throw error }
+        guard error.maySoonPass, patience.recovery > .zero else { throw error }
+        guard left(since: start) > Self.pause else { throw earlier ?? error }
+        earlier = error
         try? await Task.sleep(for: Self.pause)
       }
     }
@@ -189,7 +196,12 @@ package struct TopicLeaders {
   private static func unreachable(
     _ leader: Int32, at address: ServerAddress, _ partition: Int32, _ error: BrokerError
   ) -> BrokerError {
-    if error == .cancelled { return error }
+    switch error {
+    case .cancelled, .unreachable(_, BrokerError.slowLogin): return error
+    case .refused(let code, let message):
+      return .refused(code: code, message: "broker \(leader) at \(address), which leads partition \(partition): \(message)")
+    default: break
+    }
     return .unreachable(
       address: "broker \(leader), which leads partition \(partition), \(BrokerError.advertised) \(address)",
       reason: error.brief)

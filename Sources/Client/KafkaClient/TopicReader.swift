@@ -16,12 +16,14 @@ package struct TopicReader {
   }
 
   /// Nil if all records are older.
-  package mutating func offset(of partition: Int32, at spec: OffsetSpec) async throws(BrokerError) -> Int64? {
+  package mutating func offset(
+    of partition: Int32, at spec: OffsetSpec, isolation: IsolationLevel = .readCommitted
+  ) async throws(BrokerError) -> Int64? {
     let name = topic.name
     let silence = leaders.patience.silence
     return try await leaders.withLeader(of: partition) { connection, left async throws(BrokerError) in
       let offsets = try await connection.offsets(
-        of: [(name, [partition])], at: spec, isolation: .readCommitted, timeout: min(left, silence))
+        of: [(name, [partition])], at: spec, isolation: isolation, timeout: min(left, silence))
       guard let found = offsets.first else {
         throw .malformed(address: "\(connection.address)", reason: "the answer lacks partition \(partition)")
       }

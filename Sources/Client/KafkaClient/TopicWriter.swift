@@ -23,6 +23,15 @@ package struct TopicWriter {
       self.headers = headers
       self.timestamp = timestamp
     }
+
+    /// No uncompressed batch with only this record is larger.
+    package var mostBytes: Int {
+      let (recordFields, headerFields) = (36, 10)
+      var bytes = RecordBatchHeader.size + recordFields
+      bytes += (key?.count ?? 0) + (value?.count ?? 0)
+      for header in headers { bytes += headerFields + header.name.utf8.count + (header.value?.count ?? 0) }
+      return bytes
+    }
   }
 
   /// The partition and offset of a record.
@@ -34,8 +43,8 @@ package struct TopicWriter {
     package var timestamp: Int64
   }
 
-  /// The largest size of a batch, below the broker's usual limit of one megabyte.
-  private static let largestBatch = 900_000
+  /// The largest size of a batch of several records, below the broker's usual limit of one megabyte.
+  package var batchBytes = 900_000
   /// The timeouts of the first and the last tries. After each, the batch is sent again. The first is just longer than a
   /// cluster needs to replace a silent leader.
   private static let firstTry = Duration.milliseconds(1500)
@@ -70,14 +79,14 @@ package struct TopicWriter {
       let partition = record.partition ?? partition(for: record.key)
       let timestamp = record.timestamp ?? WallClock.milliseconds
       var batch = batches.removeValue(forKey: partition) ?? newBatch(for: partition)
+      if !batch.places.isEmpty, batch.builder.uncompressedSize + record.mostBytes > batchBytes {
+        written += try await send(batch, to: partition)
+        batch = newBatch(for: partition)
+      }
       batch.places.append(Place(index: index, partition: partition, offset: 0, timestamp: timestamp))
       batch.builder.append(
         key: record.key, value: record.value, headers: record.headers.map { ($0.name, $0.value) }, timestamp: timestamp)
-      if batch.builder.uncompressedSize > Self.largestBatch {
-        written += try await send(batch, to: partition)
-      } else {
-        batches[partition] = batch
-      }
+      batches[partition] = batch
     }
     for (partition, batch) in batches.sorted(by: { $0.key < $1.key }) {
       written += try await send(batch, to: partition)

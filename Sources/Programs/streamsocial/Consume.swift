@@ -1,6 +1,7 @@
 import ClusterHost
 import CommandLineTool
 import KafkaClient
+import Libc
 import Primitives
 
 /// `streamsocial consume`: prints records as JSON lines or in any format.
@@ -32,7 +33,7 @@ enum Consume {
       Reads all partitions at the same time. Records are in order only within a partition. Records of open or aborted
       transactions are not shown. With --format json, each line is an object with topic, partition, offset, timestamp
       (ms), key, value and, if there are any, headers. Keys and values that are not UTF-8 are in key_base64 and
-      value_base64. Ctrl-C ends it.
+      value_base64. Ctrl-C ends it. For a backup, use `topics save`.
 
       \(RecordFormat.help)
       """,
@@ -59,8 +60,22 @@ enum Consume {
     if try range(arguments) == nil, !arguments[exitAtEnd] {
       announceWaiting(arguments, "new records of \(arguments.positionals[0])")
     }
-    try await reader.run { try printer.print($0) }
+    do {
+      try await reader.run { try printer.print($0) }
+      try await waitForTransactions(&reader, isCopy: printer.isJSON, arguments)
+      try await reader.run { try printer.print($0) }
+    } catch is Enough {}
     return .success
+  }
+
+  /// JSON is what `produce` reads back, so it must be complete. Other formats are for a look at what can be read now.
+  private static func waitForTransactions(_ reader: inout RangeReader, isCopy: Bool, _ arguments: Arguments) async throws {
+    let patience = arguments.has(SharedOptions.timeout) ? SharedOptions.patience(arguments) : .seconds(5)
+    do {
+      try await reader.waitForTransactions(isCopy ? patience : .zero)
+    } catch let error as ClusterError where !isCopy {
+      Terminal.printError("warning: \(error)")
+    }
   }
 
   /// The range in `--offset`. Nil if the option is missing.
@@ -123,6 +138,7 @@ enum Consume {
     private let format: RecordFormat?
     private var left: Int
     private var printed = 0
+    var isJSON: Bool { format == nil }
 
     init(_ arguments: Arguments) throws {
       let given = [arguments.has(Consume.format), arguments.has(keyDelimiter), arguments[values]].count { $0 }
@@ -157,7 +173,11 @@ enum Consume {
           out.append(0x0A)
         }
       }
-      guard Terminal.write(out, to: 1), left > 0 else { throw Enough() }
+      guard Terminal.write(out, to: 1) else {
+        if errno == EPIPE { throw Enough() }
+        throw ClusterError(.system, "cannot write the records: \(errorText())")
+      }
+      guard left > 0 else { throw Enough() }
     }
   }
 }

@@ -16,7 +16,7 @@ struct GroupLoop: Sendable {
   func run() async throws {
     let shared = Signals.terminationFlag()
     var loop = self
-    while let printer = try await WorkerThread.run({ [loop] () throws(ClientError) in try loop.read(until: shared) }) {
+    while let printer = try await WorkerThread.run({ [loop] () throws in try loop.read(until: shared) }) {
       Terminal.printError("streamsocial: \(topic) was deleted; waiting until it is created again")
       guard await waitForTopic(until: shared) else { return }
       loop.printer = printer
@@ -34,7 +34,7 @@ struct GroupLoop: Sendable {
   }
 
   /// Nil when the command is done. If the topic was deleted, returns the printer for the next topic of this name.
-  private func read(until stop: Flag) throws(ClientError) -> Consume.Printer? {
+  private func read(until stop: Flag) throws -> Consume.Printer? {
     let consumer = try Consumer(
       bootstrapServers: servers, topics: [topic], group: group, from: fromStart ? .earliest : .latest,
       settings: [ClientSetting("client.id", "streamsocial-consume")])
@@ -53,9 +53,10 @@ struct GroupLoop: Sendable {
       case .record(let record):
         ended.remove(record.partition)
         do {
-          defer { consumer.done(record) }
           try printer.print([Self.fields(record)])
-        } catch {
+          consumer.done(record)
+        } catch is Consume.Enough {
+          consumer.done(record)
           return nil
         }
       case .end(_, let partition):

@@ -25,6 +25,8 @@ enum Produce {
   static let outputFormat = Option.text(
     "output-format", short: "o", "FORMAT", default: "json",
     help: "How to print each record's partition and offset: json, or text with %t %p %o %d %k %v")
+  static let allowExpired = Option.flag(
+    "allow-expired", help: "Also write records from `consume` that are older than the topic's retention.ms")
   static let quiet = Option.flag("quiet", short: "q", help: "Do not print partitions and offsets")
 
   static let command: Command = Command(
@@ -49,7 +51,7 @@ enum Produce {
     ],
     options: [
       format.spec, keyDelimiter.spec, raw.spec, binary.spec, key.spec, header.spec, partition.spec, tombstone.spec,
-      codec.spec, outputFormat.spec, quiet.spec,
+      codec.spec, outputFormat.spec, allowExpired.spec, quiet.spec,
     ] + SharedOptions.connection,
     examples: [
       Example("echo hello | streamsocial produce posts", "one record"),
@@ -59,7 +61,7 @@ enum Produce {
       Example("echo 'ada:hello' | streamsocial produce posts -K :", "key and value, like kcat -K"),
       Example(
         "printf '0 ada 686921\\n' | streamsocial produce posts -f '%p %k %v{hex}\\n'", "a record for partition 0, with a value in hex"),
-      Example("streamsocial consume posts -e > saved; streamsocial produce posts saved", "saves all records, and writes them again"),
+      Example("streamsocial consume posts -e > saved; streamsocial produce posts saved", "writes all records again"),
     ]
   ) { arguments in
     let input = try Input(arguments)
@@ -186,6 +188,10 @@ enum Produce {
   private struct Sender {
     private var writer: TopicWriter
     private let arguments: Arguments
+    /// Nil until a record brings a timestamp of its own.
+    private var retention: Retention?
+    private var written = 0
+    private var hasWarned = false
 
     init(_ arguments: Arguments) async throws {
       self.arguments = arguments
@@ -208,13 +214,9 @@ enum Produce {
     /// Returns the records with partition and offset, partition by partition.
     mutating func send(_ records: [RecordFields]) async throws -> [RecordFields] {
       let records = records.map(filled)
-      let places = try await writer.write(
-        records.map { record in
-          TopicWriter.Record(
-            partition: record.partition, key: record.key, value: record.value,
-            headers: record.headers.map { (String(decoding: $0.name, as: UTF8.self), $0.value) },
-            timestamp: record.timestamp)
-        })
+      if !arguments[allowExpired] { try await checkAge(of: records) }
+      let places = try await writer.write(records.map { TopicWriter.Record($0) })
+      written += places.count
       return places.map { place in
         var record = records[place.index]
         record.topic = writer.topic.name
@@ -223,6 +225,31 @@ enum Produce {
         record.timestamp = place.timestamp
         return record
       }
+    }
+
+    /// Brokers acknowledge expired records, and delete them minutes later. Records with an offset come from `consume`,
+    /// so they are being restored or copied, and must not be lost.
+    private mutating func checkAge(of records: [RecordFields]) async throws {
+      let name = writer.topic.name
+      if retention == nil, records.contains(where: { $0.timestamp != nil }) {
+        // A writer need not have the right to see the settings.
+        let all = (try? await SharedOptions.connect(arguments).settings(ofTopic: name)) ?? []
+        let settings = Dictionary(all.map { ($0.name, $0.value) }) { $1 }
+        retention = Retention(settings["message.timestamp.type"] == "LogAppendTime" ? [:] : settings)
+      }
+      guard let retention, let limit = retention.milliseconds,
+        let expired = records.first(where: { retention.hasExpired($0.timestamp ?? .max) })
+      else { return }
+      let text =
+        "records are older than retention.ms=\(limit) of \(name), so the brokers can delete them at once. To keep them: "
+        + SharedOptions.place(arguments).command("topics alter \(Shell.word(name)) --config retention.ms=-1")
+      guard expired.offset < 0 else {
+        throw ClusterError(
+          .notPossible,
+          "stopped after \(TopicSave.records(written)): further \(text). To write them anyway, add --allow-expired")
+      }
+      if !hasWarned { Terminal.printError("warning: \(text)") }
+      hasWarned = true
     }
 
     private func filled(_ record: RecordFields) -> RecordFields {
@@ -236,5 +263,13 @@ enum Produce {
       if arguments.has(partition) { record.partition = Int32(clamping: arguments[partition]) }
       return record
     }
+  }
+}
+
+extension TopicWriter.Record {
+  init(_ record: RecordFields) {
+    self.init(
+      partition: record.partition, key: record.key, value: record.value,
+      headers: record.headers.map { (String(decoding: $0.name, as: UTF8.self), $0.value) }, timestamp: record.timestamp)
   }
 }

@@ -1,3 +1,4 @@
+import ClusterHost
 import CommandLineTool
 import KafkaClient
 import Primitives
@@ -10,6 +11,8 @@ struct RangeReader {
     var next: Int64
     /// Reading stops before this offset. Nil: it never stops.
     var end: Int64?
+    /// Where reading should stop, if an open transaction holds back the records from `end` on.
+    var heldEnd: Int64?
     var isDone: Bool { end.map { next >= $0 } ?? false }
   }
 
@@ -17,13 +20,29 @@ struct RangeReader {
   private var positions: [Position] = []
   /// How long to retry without any success.
   private let patience: Duration
+  private let cluster: ClusterPlace
+  /// Whether to go on when records are deleted before they were read.
+  private var skipsDeleted = true
 
+  var topic: TopicDescription { reader.topic }
+
+  /// Reads what the options of `consume` ask for.
   init(_ arguments: Arguments) async throws {
-    patience = SharedOptions.patience(arguments)
-    reader = try await SharedOptions.reader(arguments)
     let stopsAtEnd = arguments[Consume.exitAtEnd]
     let range = try Consume.range(arguments) ?? OffsetRange(from: stopsAtEnd ? .start : .end)
-    let chosen = try Consume.chosen(arguments)
+    try await self.init(arguments, range, of: try Consume.chosen(arguments), stopsAtEnd: stopsAtEnd)
+  }
+
+  /// Reads all records that exist now, or fails.
+  init(whole arguments: Arguments) async throws {
+    try await self.init(arguments, OffsetRange(from: .start), of: nil, stopsAtEnd: true)
+    skipsDeleted = false
+  }
+
+  private init(_ arguments: Arguments, _ range: OffsetRange, of chosen: [Int32]?, stopsAtEnd: Bool) async throws {
+    patience = SharedOptions.patience(arguments)
+    cluster = SharedOptions.place(arguments)
+    reader = try await SharedOptions.reader(arguments)
     if let unknown = chosen?.first(where: { id in !reader.topic.partitions.contains { $0.id == id } }) {
       throw BrokerError.refused(
         code: .unknownTopicOrPartition,
@@ -31,12 +50,44 @@ struct RangeReader {
     }
     for partition in reader.topic.partitions.map(\.id) where chosen?.contains(partition) ?? true {
       var position = Position(partition: partition, next: try await place(range.from, partition))
-      if let to = range.to { position.end = try await place(to, partition) }
-      if stopsAtEnd {
-        let last = try await offset(of: partition, at: .latest)
-        position.end = min(position.end ?? last, last)
+      if let to = range.to, to != .end { position.end = try await place(to, partition) }
+      if stopsAtEnd || range.to == .end {
+        let acknowledged = try await reader.offset(of: partition, at: .latest, isolation: .readUncommitted) ?? 0
+        let wanted = min(position.end ?? .max, acknowledged)
+        let stable = try await offset(of: partition, at: .latest)
+        position.end = min(wanted, stable)
+        if max(stable, position.next) < wanted { position.heldEnd = wanted }
       }
       positions.append(position)
+    }
+  }
+
+  /// Waits until no open transaction holds back wanted records, so that `run` reads them, too.
+  mutating func waitForTransactions(_ limit: Duration) async throws {
+    let deadline = ContinuousClock.now + limit
+    var progress = ProgressLine()
+    defer { progress.clear() }
+    for (index, position) in positions.enumerated() {
+      guard let wanted = position.heldEnd else { continue }
+      while case let stable = try await offset(of: position.partition, at: .latest), stable < wanted {
+        let reason = "an open transaction holds back offsets \(stable) to \(wanted - 1) of \(topic.name)-\(position.partition)"
+        guard .now < deadline else {
+          throw ClusterError(
+            .timeout,
+            "\(reason). Try again when it has ended. To find it: \(cluster.command("transactions list --open"))")
+        }
+        progress.show("waiting: \(reason)")
+        try await Task.sleep(for: .milliseconds(50))
+      }
+      positions[index].end = wanted
+    }
+  }
+
+  /// Lets `run` also read what was committed since the start.
+  mutating func extendToPresent() async throws {
+    for (index, position) in positions.enumerated() {
+      let end = try await offset(of: position.partition, at: .latest)
+      positions[index].end = end
     }
   }
 
@@ -59,39 +110,44 @@ struct RangeReader {
     return try await reader.offset(of: partition, at: .latest) ?? 0
   }
 
-  /// Passes records to `each` until all ends are reached or `each` throws `Enough`.
+  /// Passes records to `each` until all ends are reached.
   mutating func run(_ each: ([RecordFields]) throws -> Void) async throws {
     var silentSince = ContinuousClock.now
+    var earlier: BrokerError?
     func left() -> Duration { max(.zero, ContinuousClock.now.duration(to: silentSince + patience)) }
-    do {
-      while positions.contains(where: { !$0.isDone }) {
-        let wanted = positions.filter { !$0.isDone }.map { FetchPosition(partition: $0.partition, offset: $0.next) }
-        var trouble: BrokerError?
-        var positions = positions
-        let name = reader.topic.name
-        do {
-          try await reader.read(wanted, wait: .milliseconds(100), within: left()) { answers in
-            for answer in answers {
-              guard let index = positions.firstIndex(where: { $0.partition == answer.partition }) else { continue }
-              if let error = answer.error {
-                trouble = try Self.handle(error, answer, name, &positions[index])
-              } else {
-                try Self.take(answer, name, &positions[index], each)
-              }
+    while positions.contains(where: { !$0.isDone }) {
+      let wanted = positions.filter { !$0.isDone }.map { FetchPosition(partition: $0.partition, offset: $0.next) }
+      var trouble: BrokerError?
+      var positions = positions
+      let (name, skipsDeleted) = (topic.name, self.skipsDeleted)
+      do {
+        try await reader.read(wanted, wait: .milliseconds(100), within: left()) { answers in
+          for answer in answers {
+            guard let index = positions.firstIndex(where: { $0.partition == answer.partition }) else { continue }
+            if answer.error == .offsetOutOfRange, !skipsDeleted {
+              throw ClusterError(
+                .notPossible, "records of \(name)-\(answer.partition) were deleted before they were read. Try again")
+            } else if let error = answer.error {
+              trouble = try Self.handle(error, answer, name, &positions[index])
+            } else {
+              try Self.take(answer, name, &positions[index], each)
             }
           }
-        } catch let error as BrokerError {
-          trouble = error
         }
-        self.positions = positions
-        guard let trouble else {
-          silentSince = .now
-          continue
-        }
-        guard trouble.maySoonPass, left() > .zero else { throw trouble }
-        await reader.recover(within: left())
+      } catch let error as BrokerError {
+        trouble = error
       }
-    } catch is Consume.Enough {}
+      self.positions = positions
+      guard let trouble else {
+        (silentSince, earlier) = (.now, nil)
+        continue
+      }
+      guard trouble.maySoonPass else { throw trouble }
+      // The last try fails because its time is cut short. The one before it has the reason.
+      guard left() > .milliseconds(50) else { throw earlier ?? trouble }
+      earlier = trouble
+      await reader.recover(within: left())
+    }
   }
 
   /// Returns an error that may pass soon, and throws any other.

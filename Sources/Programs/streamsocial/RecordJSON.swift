@@ -51,7 +51,9 @@ enum RecordJSON {
         }
         if time >= 0 { record.timestamp = Int64(time) }
       // `consume` prints these, too. Here the command decides the topic, and the broker the offset.
-      case "topic", "offset": break
+      case "topic": break
+      case "offset": record.offset = Int64(value.integer ?? -1)
+      case "saved_topic": throw RecordInputError(reason: "this is a saved topic, which `topics restore` reads")
       default:
         let known = ["key", "value", "key_base64", "value_base64", "headers", "partition", "timestamp"]
         let hint =

@@ -132,6 +132,14 @@ enum SharedOptions {
         .notPossible,
         "\(sentence) The brokers need authorizer.class.name (see docs/guides/security.md). For a secure cluster on this machine: "
           + Shell.command("up --secure"))
+    case .refused(.notEnoughReplicas, _), .refused(.notEnoughReplicasAfterAppend, _):
+      return ClusterError(
+        .timeout,
+        "\(sentence) Fewer replicas are in sync than the topic's min.insync.replicas demands. To see which brokers are "
+          + "missing: \(place.command("status"))")
+    case .refused(.saslAuthenticationFailed, _):
+      return ClusterError(
+        .notPossible, "\(sentence) Check the user and the password in \(CommandConfig.file ?? "the client's properties")")
     case .refused where !error.maySoonPass: return error
     case .malformed, .unsupported, .cancelled: return error
     case .timedOut, .unreachable, .disconnected, .refused:
@@ -139,6 +147,8 @@ enum SharedOptions {
       var hint = ""
       if error.concernsAdvertisedAddress {
         hint = "If this broker runs, its advertised.listeners must name an address that this machine can reach. "
+      } else if case .refused = error {
+        // The broker has answered, so the connection is not at fault.
       } else if case .servers = place, !ClientSecurity.ofThisProcess.isEncrypted {
         hint = "If it requires TLS or a login: --command-config FILE. "
       }

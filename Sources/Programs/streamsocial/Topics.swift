@@ -4,16 +4,16 @@ import JSON
 import KafkaClient
 import Primitives
 
-/// `streamsocial topics …`: create, list, describe, alter, add-partitions, delete.
+/// `streamsocial topics …`: create, list, describe, alter, add-partitions, delete, save, restore.
 enum Topics {
   static let command: Command = Command(
-    "topics", aliases: ["topic"], summary: "Create, list, describe, alter and delete topics",
+    "topics", aliases: ["topic"], summary: "Create, list, describe, alter, delete, save and restore topics",
     examples: [
       Example("streamsocial topics list", "all topics of the cluster in ./.streamsocial, or else on 127.0.0.1:9092"),
       Example("streamsocial topics create posts --partitions 3", "creates a topic"),
       Example("streamsocial topics describe posts", "its leaders and in-sync replicas"),
     ],
-    subcommands: [create, list, describe, alter, addPartitions, delete])
+    subcommands: [create, list, describe, alter, addPartitions, delete, TopicSave.command, TopicRestore.command])
 
   static let partitions = Option.integer(
     "partitions", short: "p", in: 1...1_000_000, default: 1, showsDefault: false,
@@ -219,7 +219,7 @@ enum Topics {
     }
   }
 
-  private static func pair(_ text: String) -> (name: String, value: String)? {
+  static func pair(_ text: String) -> (name: String, value: String)? {
     guard let equals = text.firstIndex(of: "=") else { return nil }
     return (String(text[..<equals]), String(text[text.index(after: equals)...]))
   }

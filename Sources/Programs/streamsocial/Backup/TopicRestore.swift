@@ -1,0 +1,132 @@
+import ClusterHost
+import CommandLineTool
+import KafkaClient
+import PosixFiles
+
+/// `streamsocial topics restore`: creates a topic from a file of `topics save`.
+struct TopicRestore {
+  static let replicationFactor = Option.integer(
+    "replication-factor", short: "r", in: 1...100, default: 1, showsDefault: false,
+    help: "Replicas of each partition (default: as many as the saved topic had)")
+
+  static let command: Command = Command(
+    "restore", summary: "Create a topic from a file of `topics save`",
+    discussion: """
+      Checks the whole file first. The new topic gets the saved partitions and settings, and each record keeps its
+      partition, order, timestamp and headers. Offsets start from 0. If the saved retention would delete records at
+      once, the command fails, unless you choose the retention with --config.
+      """,
+    positionals: [Positional("NAME", help: "The new topic"), Positional("FILE", help: "The saved topic", kind: .path)],
+    options: [Topics.config.spec, replicationFactor.spec] + SharedOptions.connection + [SharedOptions.output.spec],
+    examples: [
+      Example("streamsocial topics restore posts-again posts.jsonl", "with the saved settings"),
+      Example("streamsocial topics restore old-posts posts.jsonl -c retention.ms=-1", "keeps the records for ever"),
+    ]
+  ) { arguments in
+    try await TopicRestore(arguments: arguments).run()
+    return .success
+  }
+
+  let arguments: Arguments
+  private var name: String { arguments.positionals[0] }
+  private var path: String { arguments.positionals[1] }
+  private var chosen: [String: String] {
+    Dictionary(arguments[Topics.config].compactMap(Topics.pair).map { ($0.name, $0.value) }) { $1 }
+  }
+
+  /// What the records of a file need.
+  private struct Survey {
+    var count = 0
+    var oldest = Int64.max
+    var largestBytes = 0
+    var bytesOfPartition: [Int32: Int] = [:]
+
+    mutating func add(_ record: TopicWriter.Record) {
+      count += 1
+      oldest = min(oldest, record.timestamp ?? .max)
+      largestBytes = max(largestBytes, record.mostBytes)
+      bytesOfPartition[record.partition ?? 0, default: 0] += record.mostBytes
+    }
+  }
+
+  private func run() async throws {
+    guard PosixFileSystem().isFile(path) else {
+      throw ClusterError(.notPossible, "there is no file \(path). A pipe does not work, because the file is read twice")
+    }
+    var (survey, progress) = (Survey(), ProgressLine())
+    defer { progress.clear() }
+    let saved = try await SavedTopic.read(path) { records in
+      for record in records { survey.add(TopicWriter.Record(record)) }
+      progress.show("checked \(TopicSave.records(survey.count))")
+    }
+    let (batchBytes, lastChanges) = try await create(saved, survey)
+    var count = 0
+    do {
+      var writer = try await SharedOptions.writer(arguments, codec: .none)
+      writer.batchBytes = min(writer.batchBytes, batchBytes)
+      _ = try await SavedTopic.read(path) { records in
+        count += try await writer.write(records.map { TopicWriter.Record($0) }).count
+        progress.show("restored \(Text.grouped(count)) of \(TopicSave.records(survey.count))")
+      }
+      try await SharedOptions.connect(arguments).alterTopic(name, settings: lastChanges)
+    } catch {
+      let delete = SharedOptions.place(arguments).command("topics delete \(Shell.word(name))")
+      throw ClusterError(
+        .notPossible,
+        "\(SharedOptions.explain(error, arguments))\n\(name) is incomplete. Delete it before you try again: \(delete)")
+    }
+    progress.clear()
+    TopicSave.report(
+      count, "Restored \(name) from \(path), with its settings and \(TopicSave.records(count)).", arguments)
+  }
+
+  /// Creates the topic with settings that neither reject, change nor delete a record. Returns the largest batch that
+  /// its final settings allow, and the changes that lead to them.
+  private func create(
+    _ saved: SavedTopic, _ survey: Survey
+  ) async throws -> (batchBytes: Int, lastChanges: [(name: String, value: String?)]) {
+    let admin = try await SharedOptions.connect(arguments)
+    let option = Self.replicationFactor
+    let factor = arguments.has(option) ? Int16(clamping: arguments[option]) : saved.replicationFactor
+    var own = saved.settings.merging(chosen) { $1 }
+    let offered = try await preview(own, factor, admin)
+    // How many replicas must be in sync depends on the size of the new cluster.
+    for (setting, value) in saved.defaults where own[setting] == nil && setting != "min.insync.replicas" {
+      if let here = offered[setting], here != value { own[setting] = value }
+    }
+    let settings = offered.merging(own) { $1 }
+    try checkRetention(Retention(settings), survey)
+    let batchBytes = settings["max.message.bytes"].flatMap { Int($0) } ?? 1_000_000
+    let open = [
+      "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1", "message.timestamp.type": "CreateTime",
+      "message.timestamp.before.max.ms": "\(Int64.max)", "message.timestamp.after.max.ms": "\(Int64.max)",
+      "max.message.bytes": "\(max(batchBytes, survey.largestBytes))",
+    ].filter { settings[$0.key] != nil }
+    let first = own.merging(open) { $1 }.map { (name: $0.key, value: $0.value) }
+    try await admin.createTopic(name, partitions: saved.partitions, replicationFactor: factor, settings: first)
+    return (batchBytes, open.keys.map { ($0, own[$0]) })
+  }
+
+  private func preview(_ own: [String: String], _ factor: Int16, _ admin: Admin) async throws -> [String: String] {
+    do {
+      return try await admin.settings(ofNewTopic: name, replicationFactor: factor, own)
+    } catch BrokerError.refused(code: .topicAlreadyExists, _) {
+      throw ClusterError(.notPossible, "the topic \(name) exists, and its records would mix. Choose another name")
+    } catch BrokerError.refused(code: .invalidReplicationFactor, _) {
+      throw ClusterError(.notPossible, "there are too few brokers for \(factor) replicas. Add --replication-factor N")
+    }
+  }
+
+  private func checkRetention(_ retention: Retention, _ survey: Survey) throws {
+    let exceeded = [
+      ("retention.ms", retention.hasExpired(survey.oldest) ? retention.milliseconds : nil),
+      ("retention.bytes", retention.bytes.flatMap { $0 < survey.bytesOfPartition.values.max() ?? 0 ? $0 : nil }),
+    ]
+    for case (let setting, let limit?) in exceeded where chosen[setting] == nil {
+      throw ClusterError(
+        .notPossible,
+        "nothing was restored: with the saved \(setting)=\(limit), the brokers could delete records of \(path) at once. "
+          + "To keep all, add --config \(setting)=-1. To let them go, add --config \(setting)=\(limit)")
+    }
+  }
+}
