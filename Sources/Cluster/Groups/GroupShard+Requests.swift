@@ -111,7 +111,7 @@ extension GroupRequest {
   }
 
   /// Early versions of Kafka allowed commits for the group with the empty id. Such offsets can still be committed, read
-  /// and deleted. ConsumerGroupHeartbeat has its own error for it.
+  /// and deleted with their group. ConsumerGroupHeartbeat has its own error for it.
   var allowsEmptyGroupID: Bool { !isOfClassicMember }
 
   var isOfClassicMember: Bool {
