@@ -63,6 +63,7 @@ public struct ConsumerProcess: Sendable {
       let generations = GenerationConsumers(self, database, counts, name: name, mark, training, say: say)
       return try await generations.run(until: isStopped)
     }
+    await DeferredRebuild(sink, in: directory).beginIfOrdered(on: bootstrapServers, say: say)
     let membership = Membership(
       group: sink.fileGroup, instanceID: PlatformIdentity.instanceID(of: sink, instance),
       clientID: platform.clientID(of: sink), counts: counts)
@@ -79,8 +80,16 @@ public struct ConsumerProcess: Sendable {
     until isStopped: @escaping @Sendable () -> Bool
   ) async throws(ConsumerError) -> End {
     if isStopped() { return .stopped }
+    var found: Set<SocialTopic> = []
+    for topic in sink.topics where await LogLoss.isCompacting(topic, on: bootstrapServers) {
+      say("\(LogLoss.compacting(topic)). Set cleanup.policy=delete, and keep the results: they may be the only copy")
+      found.insert(topic)
+    }
+    let compacted = found
     do throws(ConsumerError) {
-      try await WorkerThread.run { () throws(ConsumerError) in try work(as: membership, training, say: say, until: isStopped) }
+      try await WorkerThread.run { () throws(ConsumerError) in
+        try work(as: membership, compacted: compacted, training, say: say, until: isStopped)
+      }
       return .stopped
     } catch {
       // After a session timeout, librdkafka may send a heartbeat without its member id. Brokers answer that it is
@@ -93,12 +102,14 @@ public struct ConsumerProcess: Sendable {
 
   /// Blocks.
   private func work(
-    as membership: Membership, _ training: ModelTraining?, say: @escaping (String) -> Void, until isStopped: () -> Bool
+    as membership: Membership, compacted: Set<SocialTopic>, _ training: ModelTraining?, say: @escaping (String) -> Void,
+    until isStopped: () -> Bool
   ) throws(ConsumerError) {
-    var writer: PostgresWriter?
+    var writer: any ResultWriter = FileWriter(sink, counts: membership.counts, directory: directory)
     if let database, let generation = membership.generation {
       do { writer = try PostgresWriter(generation, in: database) } catch { throw .results(.database(error)) }
     }
+    writer.compactedTopics = compacted
     let member: GroupMember
     do throws(ClientError) {
       member = try GroupMember(

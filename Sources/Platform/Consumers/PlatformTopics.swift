@@ -32,18 +32,15 @@ public enum PlatformTopics {
       systemEvents: counts[.systemEvents] ?? 0)
   }
 
-  /// Whether `user-actions` still has its first records.
-  package static func haveTheirStart(on bootstrapServers: String) async throws(ConsumerError) -> Bool {
-    try await origin(counts(on: bootstrapServers, creating: false), on: bootstrapServers).1
-  }
-
-  /// The cluster's id, and whether `user-actions` still has its first records.
+  /// The cluster's id, and whether `user-actions` still has its first records and is not being compacted.
   static func origin(_ counts: PartitionCounts, on bootstrapServers: String) async throws(ConsumerError) -> (String, Bool) {
     let places = (0..<counts[.userActions]).map { TopicPartition(SocialTopic.userActions.nameInCluster, PartitionID($0)) }
     do throws(BrokerError) {
       let admin = try await Admin.connect(to: bootstrapServers)
       let starts = try await admin.offsets(of: places, at: .earliest, timeout: .seconds(2))
-      return (try await admin.broker.clusterState(ofTopics: []).clusterID ?? "", starts.values.allSatisfy { $0 == 0 })
+      let isCompacting = await LogLoss.isCompacting(.userActions, on: bootstrapServers)
+      let isWhole = starts.values.allSatisfy { $0 == 0 } && !isCompacting
+      return (try await admin.broker.clusterState(ofTopics: []).clusterID ?? "", isWhole)
     } catch {
       throw .unreachable(error)
     }
@@ -67,8 +64,11 @@ public enum PlatformTopics {
       // Copies must keep their times, and throttles name the old topic's partitions.
       settings = try await admin.settings(ofTopic: topic.nameInCluster)
         .filter { $0.name == "retention.ms" || $0.isOwn && !$0.name.contains("timestamp") && !$0.name.contains("throttled") }
+        .filter { $0.name != "cleanup.policy" }
         .map { ($0.name, $0.value) } + [("message.timestamp.type", "CreateTime")]
     }
+    // The brokers' default may be compaction.
+    settings.append(("cleanup.policy", "delete"))
     do throws(BrokerError) {
       try await admin.createTopic(
         prefix + topic.name, partitions: partitions, replicationFactor: Int16(clamping: replicas), settings: settings)

@@ -16,7 +16,7 @@ public enum ResultOptions {
     "topic-prefix", "TEXT",
     help: "What stands before the names of the topics, such as v2. (default: $\(TopicPrefix.variable))")
   public static let partialLog = Option.flag(
-    "partial-log", help: "Make new results even if user-actions no longer has its first records")
+    "partial-log", help: "Make new results even if the log was cut or compacted, so that they lack old events")
 
   public static let options = [database.spec, prefix.spec]
 

@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import Consumers
 import Sinks
+import Social
 
 /// Commands that repair a consumer's results: `rebuild`, `skip`.
 enum ConsumerRepair {
@@ -13,8 +14,8 @@ enum ConsumerRepair {
     "rebuild", summary: "Rebuild a consumer's results from the log",
     discussion: """
       The consumer begins within some seconds, or at its next start. Queries use the old results until the new ones
-      have reached the current end of the log. Results of events that the log no longer has are lost. With a database,
-      this needs --partial-log.
+      have reached the current end of the log. The command first reads the log. If it was cut or compacted, the results
+      are the only copy of some events, and the command refuses. --partial-log gives these results up for good.
       """,
     positionals: [consumer],
     options: [ResultOptions.partialLog.spec, SharedOptions.bootstrapServers.spec] + SharedOptions.platform,
@@ -22,12 +23,21 @@ enum ConsumerRepair {
   ) { arguments in
     let sink = try sink(arguments)
     let place = try SharedOptions.results(arguments)
+    do {
+      try await requireWholeLog(sink.topics, arguments)
+    } catch let unchecked as UncheckedLog {
+      guard case .files(let directory) = place, DeferredRebuild(sink, in: directory).order() else { throw unchecked }
+      Terminal.print("The log cannot be read now: \(unchecked.reason)")
+      Terminal.print("At its next start, \(sink.rawValue) checks the log, and reads it again only if no results would be lost.")
+      return .success
+    }
     var count = 0
     switch place {
-    case .files(let directory): count = try PartitionFile.rebuild(sink, in: directory).count
+    case .files(let directory):
+      DeferredRebuild(sink, in: directory).cancel()
+      count = try PartitionFile.rebuild(sink, in: directory).count
     case .database(let store):
       guard let newest = try store.generations(of: sink).last else { break }
-      if !arguments[ResultOptions.partialLog] { try await requireWholeLog(arguments) }
       try store.rebuild(after: newest)
       count = sink.topics.reduce(0) { $0 + Int(newest.counts[$1]) }
     }
@@ -37,16 +47,27 @@ enum ConsumerRepair {
     return .success
   }
 
-  private static func requireWholeLog(_ arguments: Arguments) async throws {
-    let isWhole: Bool
+  private struct UncheckedLog: Error, CustomStringConvertible {
+    var reason: String
+    var description: String { "cannot check that the log still has all its records: \(reason). Name the brokers with -b" }
+  }
+
+  /// Throws if results that are made from these topics would lack events, unless the arguments accept that.
+  static func requireWholeLog(_ topics: [SocialTopic], _ arguments: Arguments) async throws {
+    if arguments[ResultOptions.partialLog] { return }
+    var line = ProgressLine()
+    defer { line.clear() }
+    let losses: [LogLoss]
     do {
-      isWhole = try await PlatformTopics.haveTheirStart(on: PlatformWatch.servers(arguments))
+      losses = try await LogLoss.all(in: topics, on: PlatformWatch.servers(arguments)) { line.show("checking \($0)") }
     } catch {
-      throw ClusterError(
-        .notPossible,
-        "cannot check that the log still has its first records: \(error). Name the brokers with -b, or add --partial-log")
+      throw UncheckedLog(reason: "\(error)")
     }
-    guard isWhole else { throw SinkError.logStartIsGone }
+    guard let loss = losses.first else { return }
+    throw ClusterError(
+      .notPossible,
+      "\(loss). The present results may be the only copy of these events, so nothing was changed. "
+        + "To make results without them, and lose old posts, blocks and deletions for good: --partial-log")
   }
 
   static let skip: Command = Command(

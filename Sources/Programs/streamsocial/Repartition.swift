@@ -43,9 +43,7 @@ enum Repartition {
         path: arguments.path)
     }
     let old = try await PlatformTopics.counts(on: servers, creating: false)
-    if !arguments[ResultOptions.partialLog], try await !PlatformTopics.haveTheirStart(on: servers) {
-      throw SinkError.logStartIsGone
-    }
+    try await ConsumerRepair.requireWholeLog([.userActions], arguments)
     let wanted = PartitionCounts(
       userActions: Int32(arguments[partitions]), contentInteractions: old[.contentInteractions],
       systemEvents: old[.systemEvents])

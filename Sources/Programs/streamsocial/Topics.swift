@@ -1,8 +1,10 @@
 import ClusterHost
 import CommandLineTool
+import Consumers
 import JSON
 import KafkaClient
 import Primitives
+import Social
 
 /// `streamsocial topics …`: create, list, describe, alter, add-partitions, delete, save, restore.
 enum Topics {
@@ -47,6 +49,7 @@ enum Topics {
     ]
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
+    for name in arguments.positionals { try await refuseCompaction(of: name, admin, arguments) }
     for name in arguments.positionals {
       do {
         try await SharedOptions.changing("topic “\(name)” was not created", by: admin, arguments) {
@@ -143,6 +146,7 @@ enum Topics {
     let admin = try await SharedOptions.connect(arguments)
     let topic = arguments.positionals[0]
     let patience = SharedOptions.patience(arguments)
+    try await refuseCompaction(of: topic, admin, arguments)
     try await changing(topic, "altered", admin, arguments) { () throws(BrokerError) in
       if !settings.isEmpty { try await admin.alterTopic(topic, settings: settings, timeout: patience) }
       if arguments.has(total) {
@@ -190,6 +194,20 @@ enum Topics {
       Terminal.print("deleted \(topic.name)")
     }
     return .success
+  }
+
+  /// A topic is a platform's if the platform's other topics exist with the same prefix.
+  private static func refuseCompaction(of name: String, _ admin: Admin, _ arguments: Arguments) async throws {
+    guard arguments[config].compactMap(pair).contains(where: { LogLoss.compacts(name: $0.name, value: $0.value) }),
+      let own = SocialTopic.allCases.first(where: { name.hasSuffix($0.name) })
+    else { return }
+    let prefix = String(name.dropLast(own.name.count))
+    let existing = try await admin.topics(timeout: SharedOptions.patience(arguments)).map(\.name)
+    guard SocialTopic.allCases.allSatisfy({ $0 == own || existing.contains(prefix + $0.name) }) else { return }
+    throw ClusterError(
+      .notPossible,
+      "\(name) is a topic of the social platform. Compaction would keep only the last event of each user or post, and "
+        + "destroy all others. Nothing was changed. To remove a post or an account, send the event delete or account_deleted")
   }
 
   /// Finds all named topics before the first one is changed. So a typo in one name changes nothing.

@@ -4,6 +4,7 @@ import Consumers
 import JSON
 import Lab
 import Sinks
+import Social
 import Synchronization
 
 /// `streamsocial verify`: checks the consumers' results against the log.
@@ -35,11 +36,25 @@ enum Verify {
         try await check.run(counts) { done, all in line.withLock { $0.show("\(done) of \(all) partitions compared") } })
     } catch { outcome = .failure(error) }
     line.withLock { $0.clear() }
-    let findings = try outcome.get()
+    var findings = try outcome.get()
+    // A difference may be the log's fault. The results are then the better copy.
+    let suspects = SocialTopic.allCases.filter { topic in
+      findings.contains { $0.difference != nil && $0.sink.topics.contains(topic) }
+    }
+    let losses = try await LogLoss.all(in: suspects, on: servers)
+    for index in findings.indices where losses.contains(.compacted(findings[index].partition)) {
+      findings[index].logIsCompacted = true
+    }
     let isRight = findings.allSatisfy { $0.difference == nil }
     let rebuild = ClusterPlace.directory(arguments[SharedOptions.dataDirectory]).command("rebuild CONSUMER")
       + ResultOptions.words(arguments)
-    Terminal.print(arguments[SharedOptions.output] == "json" ? json(findings).text() : text(findings, isRight, rebuild))
+    var advice = losses.first.map { "Keep them and back them up, because they may be the only copy of some events: \($0)." }
+    for case .compacting(let topic) in losses {
+      let alter = "topics alter \(topic.nameInCluster) -c cleanup.policy=delete"
+      advice?.append("\nTo stop the compaction: \(SharedOptions.place(arguments).command(alter))")
+    }
+    let next = advice ?? "To rebuild them: \(rebuild)"
+    Terminal.print(arguments[SharedOptions.output] == "json" ? json(findings).text() : text(findings, isRight, next))
     return isRight ? .success : .invariantViolated
   }
 
@@ -52,7 +67,7 @@ enum Verify {
     }
   }
 
-  private static func text(_ findings: [ResultsCheck.Finding], _ isRight: Bool, _ rebuild: String) -> String {
+  private static func text(_ findings: [ResultsCheck.Finding], _ isRight: Bool, _ advice: String) -> String {
     var table = Table(["CONSUMER", "PARTITION", ">OFFSET", ">BEHIND", "RESULTS"])
     for finding in findings {
       table.add([
@@ -60,11 +75,15 @@ enum Verify {
         Text.grouped(Int(finding.missing)), words(finding),
       ])
     }
-    return "\(table.rendered())\n\n\(isRight ? "No result differs from the log." : "Results differ from the log.")"
-      + (isRight ? "" : " To rebuild them: \(rebuild)")
+    let unchecked = findings.count { !$0.isChecked }
+    let agreement =
+      unchecked == 0
+      ? "No result differs from the log." : "\(unchecked) of \(findings.count) results could not be compared. No other differs from the log."
+    return "\(table.rendered())\n\n" + (isRight ? agreement : "Results differ from the log. \(advice)")
   }
 
   private static func words(_ finding: ResultsCheck.Finding) -> String {
+    if finding.logIsCompacted { return "unknown: compaction has removed records from the log" }
     if let difference = finding.difference { return "differ: \(difference)" }
     if finding.logStartIsGone { return "unknown: the log no longer has its first records" }
     if finding.isOutdated { return "unknown: from an older version, until they are rebuilt" }

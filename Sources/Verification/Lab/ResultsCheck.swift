@@ -21,10 +21,12 @@ public struct ResultsCheck: Sendable {
     public var difference: String?
     /// The log no longer has its first records, so the results cannot be checked.
     public var logStartIsGone = false
+    /// Compaction has removed records, so the results cannot be checked.
+    public var logIsCompacted = false
     /// The results are from an older version of the consumer, which is rebuilding them. So they cannot be checked.
     public var isOutdated = false
     /// Whether the results were compared with the log.
-    public var isChecked: Bool { !logStartIsGone && !isOutdated }
+    public var isChecked: Bool { !logStartIsGone && !logIsCompacted && !isOutdated }
   }
 
   let bootstrapServers: String

@@ -51,6 +51,28 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
     }
   }
 
+  @Test func idsOfAllReleasesAreReadBack() {
+    let id = StreamID(time: 1_750_000_000_000, authors: .max)
+    var (plain, marked) = ([UInt8](), [UInt8]())
+    id.write(StreamPosition(next: [1, 2, 3, 4]), partitions, to: &plain)
+    id.write(mark: "m12.345.mA", to: &marked)
+    for (bytes, position) in [(plain, "1.2-3-4"), (marked, "m12.345.mA")] {
+      #expect(StreamID.split(String(decoding: bytes, as: UTF8.self), partitions) == (id, position))
+      #expect(StreamID.split(position, partitions) == (StreamID(), position))
+      #expect(bytes.count <= position.count + StreamID.longestAddition)
+    }
+  }
+
+  @Test func aRecordThatIsNewerThanItsPositionIsFromAnotherLog() {
+    var (ring, record) = (ring(), entry(0, 10))
+    record.arrival = 5000
+    ring.append(record, now: 4000)
+    let position = StreamPosition(next: [11, 10, 10, 10])
+    #expect(ring.hasOtherRecords(before: position, givenAt: 3000))
+    #expect(!ring.hasOtherRecords(before: position, givenAt: ring.time))
+    #expect(!ring.hasOtherRecords(before: StreamPosition(next: [10, 10, 10, 10]), givenAt: 3000))
+  }
+
   @Test func eachEventComesOnceWithItsPosition() throws {
     var ring = ring()
     let listener = Listener(StreamFilter(), partitions, at: try #require(ring.position))

@@ -41,6 +41,14 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   #expect(try found(folder) == 3)
 }
 
+@Test func resultsStayIfCompactionHasRemovedTheirLastRecord() throws {
+  let folder = TemporaryFolder()
+  #expect(try claim(folder, log: 0..<0).apply([post(0), post(1)]) == .applied)
+  let file = try PartitionFile.claim(.searchIndex, of: partition, counts: one, log: 0..<4, in: folder.path, isCompacted: true)
+  #expect(try (0..<3).map { _ in try file.apply([post(3)]) } == [.readAgain, .readAgain, .applied])
+  #expect(try found(folder) == 3)
+}
+
 @Test func anotherNumberOfPartitionsIsRefused() throws {
   let folder = TemporaryFolder()
   _ = try claim(folder, log: 0..<0)

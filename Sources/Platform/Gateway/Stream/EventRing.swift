@@ -4,6 +4,8 @@ struct EventRing {
   /// The memory of an entry without its lines.
   private static let entryBytes = MemoryLayout<StreamEntry>.stride
   private static let chunkCount = 256
+  /// A timestamp that is further ahead of the gateway's clock says nothing about its record. Milliseconds.
+  static let clockTolerance: Int64 = 60_000
 
   private let capacity: Int
   /// One array would stop the loop for dozens of milliseconds whenever it grows or moves its entries.
@@ -15,6 +17,10 @@ struct EventRing {
   private(set) var next: [Int64?]
   /// For each partition, the offset from which on the ring has all records.
   private var start: [Int64]
+  /// No record that was read is newer than this, in Unix milliseconds.
+  private(set) var time: Int64 = 0
+  /// The ring has all records that were read and are newer than this.
+  private(set) var wholeAfter: Int64 = 0
   /// What the entries delete.
   private(set) var deletions = Deletions()
 
@@ -47,12 +53,15 @@ struct EventRing {
     return known.count == next.count ? StreamPosition(next: known) : nil
   }
 
-  mutating func began(_ partition: Int, at offset: Int64) {
+  mutating func began(_ partition: Int, at offset: Int64, now: Int64 = 0) {
+    time = max(time, now)
+    wholeAfter = time
     if next[partition] == nil { start[partition] = offset }
     next[partition] = offset
   }
 
-  mutating func append(_ entry: StreamEntry) {
+  mutating func append(_ entry: StreamEntry, now: Int64 = 0) {
+    time = max(time, now, entry.arrival <= now + Self.clockTolerance ? entry.arrival : 0)
     next[entry.partition] = entry.next
     deletions.add(entry)
     if end % Self.chunkCount == 0 {
@@ -69,6 +78,7 @@ struct EventRing {
     let index = first % Self.chunkCount
     bytes -= chunks[0][index].bytes + Self.entryBytes
     start[chunks[0][index].partition] = chunks[0][index].next
+    wholeAfter = max(wholeAfter, min(time, chunks[0][index].arrival))
     deletions.remove(chunks[0][index])
     chunks[0][index] = StreamEntry(partition: 0, next: 0)
     first += 1
@@ -83,6 +93,11 @@ struct EventRing {
     if zip(position.next, next).allSatisfy({ $0 >= $1 ?? 0 }) { return end }
     for number in first..<end where isNew(number, to: position) { return number }
     return end
+  }
+
+  /// Whether a record just before the position was written after a client had got this position.
+  func hasOtherRecords(before position: StreamPosition, givenAt given: Int64) -> Bool {
+    chunks.joined().contains { $0.arrival > given && $0.arrival <= time && $0.next == position.next[$0.partition] }
   }
 
   /// Whether the entry is new for a stream at this position.

@@ -7,6 +7,7 @@ final class Listener {
   private let partitions: PartitionNumbers
   /// The next offset of every partition.
   private(set) var position: StreamPosition
+  var id = StreamID()
   /// The number of the next entry in the ring. Nil while missing records are read from the log.
   private(set) var number: Int?
   /// The rest of an event that did not fit, or records from the log.
@@ -39,6 +40,7 @@ final class Listener {
 
   /// Continues in the ring. False if the ring lacks records that this stream needs.
   func enter(_ ring: EventRing) -> Bool {
+    id.time = max(id.time, ring.time)
     number = ring.number(after: position)
     return number != nil
   }
@@ -46,6 +48,7 @@ final class Listener {
   /// Skips entries that do not match this stream. Returns true if there is something to send, or if the ring has lost
   /// the next entry.
   func hasNews(_ ring: inout EventRing) -> Bool {
+    id.time = max(id.time, ring.time)
     if waitingBytes > 0 { return true }
     guard var number else { return false }
     while number < ring.end, !isStalled {
@@ -103,7 +106,7 @@ final class Listener {
     guard !isStalled else { return false }
     if naming != .done(nil) {
       waiting.append(contentsOf: "id: ".utf8)
-      if case .done(let id?)? = naming { waiting.append(contentsOf: id.utf8) } else { position.write(partitions, to: &waiting) }
+      if case .done(let mark?)? = naming { id.write(mark: mark, to: &waiting) } else { id.write(position, partitions, to: &waiting) }
       waiting.append(0x0a)
     }
     waiting.append(contentsOf: lines)

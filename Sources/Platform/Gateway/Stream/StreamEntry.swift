@@ -19,6 +19,8 @@ struct StreamEntry: Sendable {
   var user = UserID.nobody
   /// The user whom it concerns: a post's author, or the target.
   var other = UserID.nobody
+  /// The record's timestamp.
+  var arrival: Int64 = 0
   /// See `Event.stamp`.
   var stamp: Int64 = 0
   /// The keys of the mentions in its text, or of the handle in a profile.
@@ -53,6 +55,7 @@ struct StreamEntry: Sendable {
     let value = record.value ?? []
     self.record = (value, name, partitions)
     stamp = record.timestamp
+    arrival = record.timestamp
     if Self.mayDeleteOrShare(value) { decode() }
   }
 

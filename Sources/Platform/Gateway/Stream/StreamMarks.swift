@@ -53,7 +53,9 @@ final class StreamMarks: @unchecked Sendable {
   func id(of position: StreamPosition) -> Naming {
     let now = EventLoop.wallClockMilliseconds
     for (mark, time) in own.prefix(8) where now - time < Self.lifetimeMilliseconds {
-      if let id = mark.id(of: position) { return .done(id) }
+      if let id = mark.id(of: position), id.utf8.count + StreamID.longestAddition <= StreamMark.longestID {
+        return .done(id)
+      }
     }
     guard writing == nil else { return isRefused ? .done(nil) : .pending }
     var random = SystemRandomNumberGenerator()
@@ -84,7 +86,7 @@ final class StreamMarks: @unchecked Sendable {
   func read(_ id: String, then done: @escaping (Reading) -> Void) {
     guard let offset = StreamMark.offset(in: id) else { return done(.invalid) }
     if let mark = others[offset] ?? own.first(where: { $0.mark.offset == offset })?.mark {
-      return done(mark.position(of: id).map(Reading.position) ?? .invalid)
+      return done(mark.position(of: id).map(Reading.position) ?? .expired)
     }
     guard reading[offset] != nil || reading.count < Self.keptCount else { return done(.unreachable) }
     reading[offset, default: []].append((id, done))

@@ -28,6 +28,13 @@ final class Streams: @unchecked Sendable {
   /// The number of events that were sent to closed streams.
   private var sentBefore = 0
 
+  private struct Start {
+    var position: StreamPosition
+    /// Nil unless the client continues an earlier stream.
+    var id: StreamID?
+    var hasGap = false
+  }
+
   private struct Replay {
     var log: LogReplay
     var isReading = false
@@ -63,13 +70,16 @@ final class Streams: @unchecked Sendable {
     do throws(Refusal) {
       let filter = try StreamFilter(request, caller)
       guard let end = ring.position else { throw .notReady("some partitions of the log have not been read yet") }
-      guard let text = request.lastEventID, !text.isEmpty else { return prepare(filter, end, responder) }
-      if let position = StreamPosition(text, partitions) { return check(filter, position, responder) }
-      if StreamPosition.isAny(text) { return prepare(filter, end, hasGap: true, responder) }
-      marks.read(text) { [self] reading in
+      guard let last = request.lastEventID, !last.isEmpty else { return prepare(filter, Start(position: end), responder) }
+      var (id, text) = StreamID.split(last, partitions)
+      id.time = min(id.time, EventLoop.wallClockMilliseconds + EventRing.clockTolerance)
+      let present = Start(position: end, id: id, hasGap: true)
+      if let position = StreamPosition(text, partitions) { return check(filter, position, id, responder) }
+      if StreamPosition.isAny(text) { return prepare(filter, present, responder) }
+      marks.read(text) { [self, id] reading in
         switch reading {
-        case .position(let position): check(filter, position, responder)
-        case .expired: prepare(filter, end, hasGap: true, responder)
+        case .position(let position): check(filter, position, id, responder)
+        case .expired: prepare(filter, present, responder)
         case .invalid: responder.respond(Refusal.invalid("Last-Event-ID", "must be the id of an event of this stream").response)
         case .unreachable: responder.respond(Refusal.notReady("the stream's position cannot be read now").response)
         }
@@ -79,25 +89,23 @@ final class Streams: @unchecked Sendable {
 
   /// A position that is ahead of the ring is from a faster gateway. One that is ahead of the log is from a region whose
   /// last records are not here.
-  private func check(_ filter: StreamFilter, _ position: StreamPosition, _ responder: HTTPResponder) {
-    let ahead = position.next.indices.filter { position.next[$0] > ring.next[$0] ?? .max }
-    guard !ahead.isEmpty else { return prepare(filter, position, responder) }
-    let places = ahead.map { partitions.names[$0] }.map { TopicPartition($0.topic.nameInCluster, PartitionID($0.partition)) }
+  private func check(_ filter: StreamFilter, _ position: StreamPosition, _ id: StreamID, _ responder: HTTPResponder) {
+    let isAhead = zip(position.next, ring.next).contains { $0 > $1 ?? .max }
+    guard isAhead || id.time > 0 && id.time < ring.wholeAfter else {
+      let hasGap = id.time > 0 && ring.hasOtherRecords(before: position, givenAt: id.time)
+      return prepare(filter, Start(position: position, id: id, hasGap: hasGap), responder)
+    }
     Task.detached { [self] in
-      let ends = try? await Admin.connect(to: bootstrapServers).offsets(of: places, at: .latest, timeout: .seconds(2))
-      loop.submit { [self] in
-        var possible = position
-        for (number, place) in zip(ahead, places) { possible.next[number] = min(position.next[number], ends?[place] ?? .max) }
-        prepare(filter, possible, hasGap: possible.next != position.next, responder)
-      }
+      let found = await PositionCheck(bootstrapServers: bootstrapServers, partitions: partitions).check(position, time: id.time)
+      loop.submit { [self] in prepare(filter, Start(position: found.position, id: id, hasGap: found.hasGap), responder) }
     }
   }
 
-  private func prepare(_ filter: StreamFilter, _ position: StreamPosition, hasGap: Bool = false, _ responder: HTTPResponder) {
-    guard filter.viewer != nil else { return begin(filter, position, hasGap: hasGap, isInformed: true, responder) }
+  private func prepare(_ filter: StreamFilter, _ start: Start, _ responder: HTTPResponder) {
+    guard filter.viewer != nil else { return begin(filter, start, isInformed: true, responder) }
     addRelations(to: filter) { [self] filter, areWhole in
       guard let filter else { return responder.respond(Refusal.notReady("the user's blocks cannot be read now").response) }
-      begin(filter, position, hasGap: hasGap, isInformed: areWhole, responder)
+      begin(filter, start, isInformed: areWhole, responder)
     }
   }
 
@@ -140,14 +148,16 @@ final class Streams: @unchecked Sendable {
   }
 
   private func begin(
-    _ filter: StreamFilter, _ position: StreamPosition, hasGap: Bool, isInformed: Bool, _ responder: HTTPResponder
+    _ filter: StreamFilter, _ start: Start, isInformed: Bool, _ responder: HTTPResponder
   ) {
     guard let stream = responder.pulledStream(retryMilliseconds: 1000) else { return }
-    let listener = Listener(filter, partitions, at: position)
+    let listener = Listener(filter, partitions, at: start.position)
+    listener.id = start.id ?? StreamID()
+    listener.id.time = max(listener.id.time, ring.time)
     if partitions.count > StreamMarks.plainCount { listener.shortID = { [marks] in marks.id(of: $0) } }
     let id = ObjectIdentifier(listener)
     listener.settle = { [unowned self] in $0.settle(with: reader, on: loop) { [weak self] in self?.resume(id) } }
-    if hasGap { listener.sayGap() }
+    if start.hasGap { listener.sayGap() }
     if !isInformed { uninformed.insert(id) }
     open[id] = (listener, stream)
     stream.next = { [unowned self, unowned listener] space in write(listener, to: space) }
@@ -167,13 +177,14 @@ final class Streams: @unchecked Sendable {
   // MARK: - Events
 
   func take(_ events: [LogTail.Event]) {
+    let now = EventLoop.wallClockMilliseconds
     for event in events {
       switch event {
       case .began(let partition, let offset, _):
-        ring.began(partition, at: offset)
+        ring.began(partition, at: offset, now: now)
         for (listener, _) in open.values { listener.moveBack(partition, to: offset) }
       case .found: break
-      case .read(let entry): ring.append(entry)
+      case .read(let entry): ring.append(entry, now: now)
       }
     }
     for (listener, stream) in open.values where stream.isResting && listener.hasNews(&ring) { stream.wake() }
@@ -246,6 +257,7 @@ final class Streams: @unchecked Sendable {
       stream.close()
       return forget(id)
     }
+    listener.id.time = max(listener.id.time, ring.time, EventLoop.wallClockMilliseconds)
     for entry in entries { _ = listener.take(ring.deletions.visible(entry)) }
     if listener.enter(ring) {
       end(id, replay.log)

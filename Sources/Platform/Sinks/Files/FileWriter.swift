@@ -19,6 +19,7 @@ public final class FileWriter: ResultWriter {
   private let counts: PartitionCounts
   private let directory: String
   private var files: [PartitionName: PartitionFile] = [:]
+  public var compactedTopics: Set<SocialTopic> = []
   /// Called between any two steps, so that tests can simulate a crash there.
   package var onStep: (() -> Void)?
 
@@ -32,7 +33,9 @@ public final class FileWriter: ResultWriter {
     var failures: [PartitionName: SinkError] = [:]
     for (partition, log) in logs.sorted(by: { $0.key < $1.key }) {
       do throws(SinkError) {
-        files[partition] = try PartitionFile.claim(sink, of: partition, counts: counts, log: log, in: directory)
+        files[partition] = try PartitionFile.claim(
+          sink, of: partition, counts: counts, log: log, in: directory,
+          isCompacted: compactedTopics.contains(partition.topic))
         files[partition]?.onStep = onStep
       } catch { failures[partition] = error }
     }

@@ -105,10 +105,10 @@ struct Generation {
 
   /// Whether the file matches this log and can be continued. A migrated one, or an older one with the present tables, is
   /// continued only if a rebuild would lose results.
-  func fits(_ sink: Sink, _ log: Range<Int64>) throws(DatabaseError) -> Bool {
+  func fits(_ sink: Sink, _ log: Range<Int64>, isCompacted: Bool) throws(DatabaseError) -> Bool {
     let version = try connection.integer("PRAGMA user_version") ?? 0
     let isUsable = (Sink.firstVersionOfTables...sink.version).contains(abs(version))
-    return (version == sink.version || isUsable && log.lowerBound > 0) && cursor.next <= log.upperBound
+    return (version == sink.version || isUsable && (log.lowerBound > 0 || isCompacted)) && cursor.next <= log.upperBound
   }
 
   /// Starts the next generation. Nil if another process has claimed this one. The transaction prevents others from

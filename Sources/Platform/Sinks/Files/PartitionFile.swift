@@ -50,7 +50,7 @@ public final class PartitionFile {
   /// log's start. Readers use the old ones until the new ones have caught up.
   public static func claim(
     _ sink: Sink, of partition: PartitionName, counts: PartitionCounts, log: Range<Int64>, in directory: String,
-    rebuild: Bool = false
+    rebuild: Bool = false, isCompacted: Bool = false
   ) throws(SinkError) -> PartitionFile {
     let folder = SinkDirectory(directory, sink)
     folder.create()
@@ -58,12 +58,13 @@ public final class PartitionFile {
     do throws(DatabaseError) {
       while true {
         guard var generation = try Generation.claimSound(sink, partition, counts, log, folder) else { continue }
-        let isFitting = try generation.fits(sink, log) || flaw("results are not compared with their log")
+        let isFitting = try generation.fits(sink, log, isCompacted: isCompacted) || flaw("results are not compared with their log")
         if rebuild || !isFitting {
           guard let next = try generation.next(sink, partition, counts, log, folder) else { continue }
           generation = next
         }
         let file = try PartitionFile(sink, partition, folder, counts, log, generation)
+        file.continuity.isCompacted = isCompacted
         let was = generation.cursor.partitions
         if was == Int64(counts[partition.topic]) { return file }
         partitionsBefore = was

@@ -50,6 +50,7 @@ public final class PostgresWriter: ResultWriter {
   private var wasLockedOut = false
   /// The number of records that were written, and that at which the statements are planned again.
   private var (written, plannedUntil) = (0, 0)
+  public var compactedTopics: Set<SocialTopic> = []
   /// Can change a transaction before it is sent, so that tests can break it at any step.
   package var onSend: ((inout [PostgresQuery]) -> Void)?
 
@@ -124,7 +125,8 @@ public final class PostgresWriter: ResultWriter {
       check.skipped = skipped[row.integer(0)] ?? []
       claims[partition] = Claim(
         owner: owner, next: next, tail: row.optionalInteger(2), clock: LogClock(milliseconds: row.integer(3)),
-        asides: row.integer(4), check: check, continuity: Continuity(tail: row.optionalInteger(2)),
+        asides: row.integer(4), check: check,
+        continuity: Continuity(tail: row.optionalInteger(2), isCompacted: compactedTopics.contains(partition.topic)),
         careful: row.integer(5) >= Self.suspiciousTries ? Continuity.carefulCount : 0)
     }
     return failures

@@ -16,9 +16,14 @@ struct Continuity {
   private var isProven: Bool
   /// Offsets that were missing in the last read.
   private var hole: Range<Int64>?
+  /// Whether compaction may have removed the last record of the results.
+  var isCompacted: Bool
 
   /// `tail` is the fingerprint of the last record in the results.
-  init(tail: Int64?) { isProven = tail == nil || flaw("results are not compared with their log") }
+  init(tail: Int64?, isCompacted: Bool = false) {
+    self.isCompacted = isCompacted
+    isProven = tail == nil || flaw("results are not compared with their log")
+  }
 
   /// The offset to read next. After a claim, this is one record before the first new one. This extra record proves that
   /// the results were made from this log.
@@ -28,9 +33,10 @@ struct Continuity {
   mutating func take(_ records: [LogRecord], next: Int64, tail: Int64?) -> Decision {
     let position = position(next: next)
     var rest = records.drop { $0.offset < position }
-    if !isProven, let first = rest.popFirst() {
+    if !isProven, let first = rest.first {
       if first.offset != position, !isMissingAgain(position..<first.offset) { return .write([], then: .readAgain) }
-      guard first.offset == position, first.fingerprint == tail else { return .otherLog }
+      guard first.offset == position ? first.fingerprint == tail : isCompacted else { return .otherLog }
+      if first.offset == position { rest.removeFirst() }
       isProven = true
     }
     var expected = next

@@ -1,4 +1,5 @@
 import Database
+import Social
 
 public enum WriteOutcome: Sendable, Equatable {
   case applied
@@ -11,6 +12,9 @@ public enum WriteOutcome: Sendable, Equatable {
 /// Writes one sink's results for the partitions that it has claimed. Results and offsets change in one transaction, so
 /// every record counts once. Use it from one thread only.
 public protocol ResultWriter: AnyObject {
+  /// In these topics, a missing record is no sign of another log, and no reason to rebuild the results.
+  var compactedTopics: Set<SocialTopic> { get set }
+
   /// Claims partitions, each with the present offsets of its log. Their previous owners can no longer write. Returns
   /// those that could not be claimed.
   func claim(_ logs: [PartitionName: Range<Int64>]) -> [PartitionName: SinkError]

@@ -23,8 +23,8 @@ public enum SinkError: Error, Equatable, CustomStringConvertible {
       "\(topic) had \(was) partitions when the results were made and has \(now) now, so users and posts have moved to "
         + "other partitions. `streamsocial repartition` copies the events to new topics with the number that you want."
     case .logStartIsGone:
-      "user-actions no longer has its first records, so new results would lack old posts and follows. To accept this: "
-        + "--partial-log"
+      "user-actions no longer has its first records or is compacted, so new results would lack old posts and follows. "
+        + "To accept this: --partial-log"
     case .otherCluster(let was, let now):
       "the database has the results of the Kafka cluster \(was), but the brokers belong to \(now). Use its brokers, or "
         + "another database"

@@ -1,0 +1,86 @@
+import KafkaClient
+import Primitives
+import Records
+import Sinks
+import Social
+
+/// Why a partition's log cannot give the results again. They may then be the only copy of old events.
+package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
+  case cut(PartitionName)
+  case compacted(PartitionName)
+  /// Nothing is missing yet, but the brokers may remove records at any moment.
+  case compacting(SocialTopic)
+
+  package var topic: SocialTopic {
+    switch self {
+    case .cut(let partition), .compacted(let partition): partition.topic
+    case .compacting(let topic): topic
+    }
+  }
+
+  package var description: String {
+    switch self {
+    case .cut(let partition): "\(TopicPrefix.ofThisProcess)\(partition) no longer has its first records"
+    case .compacted(let partition): "compaction has removed records from \(TopicPrefix.ofThisProcess)\(partition)"
+    case .compacting(let topic): "\(topic.nameInCluster) has cleanup.policy=compact, which removes events"
+    }
+  }
+
+  /// Reads the topics to their ends, because a topic that was once compacted may have another policy now.
+  package static func all(
+    in topics: [SocialTopic], on servers: String, reading report: (PartitionName) -> Void = { _ in }
+  ) async throws -> [LogLoss] {
+    var losses: [LogLoss] = []
+    for topic in topics {
+      var reader = try await TopicReader(topic.nameInCluster, servers: servers)
+      for number in reader.topic.partitions.map(\.id).sorted() {
+        let partition = PartitionName(topic, number)
+        report(partition)
+        if let loss = try await loss(in: partition, &reader) { losses.append(loss) }
+      }
+      if await isCompacting(topic, on: servers) { losses.append(.compacting(topic)) }
+    }
+    return losses
+  }
+
+  /// False also if the brokers do not tell, because a platform needs no right to read settings.
+  package static func isCompacting(_ topic: SocialTopic, on servers: String) async -> Bool {
+    let settings = try? await Admin.connect(to: servers).settings(ofTopic: topic.nameInCluster, timeout: .seconds(5))
+    return settings?.contains { compacts(name: $0.name, value: $0.value) } ?? false
+  }
+
+  /// Whether a topic's setting turns compaction on.
+  package static func compacts(name: String, value: String) -> Bool {
+    name == "cleanup.policy" && value.lowercased().contains("compact")
+  }
+
+  /// Transactions' markers and aborted records are batches, too. So only compaction leaves an offset without a record.
+  private static func loss(in partition: PartitionName, _ reader: inout TopicReader) async throws -> LogLoss? {
+    let start = try await reader.offset(of: partition.partition, at: .earliest) ?? 0
+    let end = try await reader.offset(of: partition.partition, at: .latest) ?? 0
+    if start > 0, partition.topic == .userActions || start >= end { return .cut(partition) }
+    // The results of the other topics expire, so their older records are not needed.
+    let oldestNeeded = WallClock.milliseconds - partition.topic.retentionMilliseconds
+    var next = start
+    while next < end {
+      let headers = try headers(in: await reader.read(partition.partition, from: next, maxBytes: 4 << 20).batches)
+      guard let first = headers.first else { return .compacted(partition) }
+      if next == start, start > 0, first.baseTimestamp > oldestNeeded { return .cut(partition) }
+      for header in headers {
+        let hasNext = header.baseOffset.rawValue <= next && next < header.nextOffset.rawValue
+        guard hasNext, header.recordCount > header.lastOffsetDelta else { return .compacted(partition) }
+        next = header.nextOffset.rawValue
+      }
+    }
+    return nil
+  }
+
+  private static func headers(in bytes: [UInt8]) throws -> [RecordBatchHeader] {
+    try bytes.withUnsafeBytes { bytes in
+      var batches = RecordBatchSequence(bytes)
+      var headers: [RecordBatchHeader] = []
+      while let (header, _) = try batches.next() { headers.append(header) }
+      return headers
+    }
+  }
+}
