@@ -143,15 +143,23 @@ let platform: [Target] = part(
   "Sources/Platform",
   [
     library("Social", ["Primitives", "JSON"]),
+    library("Visibility", ["Social", "Primitives"]),
+    library("SQLiteResults", ["Sinks", "Database", "Social", "Language", "Primitives", "Libc"]),
+    library("PostgresResults", ["Sinks", "Database", "Postgres", "Social", "Language", "Primitives"]),
+    library("Results", ["SQLiteResults", "PostgresResults", "Sinks", "Database", "Social"]),
+    library("Feeds", ["Primitives", "Sinks", "Visibility", "Social", "Language", "Database", "JSON"], settings: testable),
     library("Language", ["ICU"]),
-    library("Sinks", ["Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
+    library("Sinks", ["Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
     library("Importer", ["Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library(
       "Consumers",
-      ["Sinks", "Database", "Postgres", "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives"]),
+      ["SQLiteResults", "PostgresResults", "Results", "Sinks", "Database", "Postgres", "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives"]),
     library(
       "Gateway",
       [
+        "PostgresResults",
+        "Results",
+        "Feeds", "Visibility",
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
         "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb", "Language", "Records", "Postgres",
       ],
@@ -198,6 +206,9 @@ let verification: [Target] = part(
     library(
       "Lab",
       [
+        "PostgresResults",
+        "SQLiteResults",
+        "Results",
         "Primitives", "Social", "Checker", "CheckerInput", "KafkaClient", "ClusterHost", "CommandLineTool", "Consumers",
         "Sinks", "Database", "JSON", "Settings", "Wire",
       ], settings: testable),
@@ -210,7 +221,7 @@ let verification: [Target] = part(
       ]),
     library(
       "ConsumerSimulator",
-      ["Simulator", "Sinks", "Database", "Postgres", "Social", "Checker", "CheckerInput", "Primitives"]),
+      ["Results", "PostgresResults", "SQLiteResults", "Feeds", "Visibility", "Simulator", "Sinks", "Database", "Postgres", "Social", "Checker", "CheckerInput", "Primitives"]),
   ])
 
 /// The operating system and C libraries, each behind a thin Swift face.
@@ -242,6 +253,8 @@ let programs: [Target] = part(
       name: "streamsocial",
       dependencies: [
         "CRelease",
+        "PostgresResults",
+        "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
         "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover",
@@ -250,6 +263,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial-platform",
       dependencies: [
+        "PostgresResults",
         "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
         "Primitives", "Social", "CRelease",
       ],
@@ -261,7 +275,7 @@ let programs: [Target] = part(
 
 let benchmarks: [Target] = [
   .executableTarget(
-    name: "platform-benchmark", dependencies: ["Sinks", "Social", "Primitives"], path: "Benchmarks/platform",
+    name: "platform-benchmark", dependencies: ["SQLiteResults", "Results", "Feeds", "Sinks", "Social", "Primitives"], path: "Benchmarks/platform",
     swiftSettings: strict)
 ]
 
@@ -377,11 +391,11 @@ let testParts: [[Target]] = [
       tests("SocialTests", ["Social", "JSON", "Primitives"]),
       tests("LanguageTests", ["Language"]),
       tests("ImporterTests", ["Importer", "Social"]),
-      tests("SinksTests", ["Sinks", "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
-      tests("ConsumersTests", ["Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
+      tests("SinksTests", ["PostgresResults", "Results", "SQLiteResults", "Feeds", "Visibility", "Sinks", "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
+      tests("ConsumersTests", ["SQLiteResults", "Results", "Feeds", "Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
       tests(
         "GatewayTests",
-        ["Gateway", "HTTPServer", "KafkaClient", "Sinks", "Social", "BrokerMetrics", "ProcessResources", "Primitives"]),
+        ["Feeds", "Visibility", "Gateway", "HTTPServer", "KafkaClient", "Sinks", "Social", "BrokerMetrics", "ProcessResources", "Primitives"]),
     ]),
   part(
     "Tests/Operations",

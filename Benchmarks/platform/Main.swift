@@ -1,4 +1,7 @@
+import Feeds
 import Foundation
+import Results
+import SQLiteResults
 import Sinks
 import Social
 
@@ -93,10 +96,10 @@ struct PlatformBenchmark {
     try reader.buildModel()
     print("recommendation model: \(text(processorSeconds() - begin)) s")
     let texts = ["rain", "the coff", "#music", "from:1", "散歩", ""]
-    try measure("search") { _ = try reader.search(texts[$0 % texts.count], limit: 50) }
-    try measure("timeline") { _ = try reader.timeline(of: UserID(number: Int64($0 + 1)), limit: 50) }
-    try measure("notifications") { _ = try reader.notifications(of: UserID(number: Int64($0 + 1)), limit: 50) }
-    try measure("recommendations") { _ = try reader.recommendations(for: UserID(number: Int64($0 + 1))) }
+    try measure("search") { _ = try reader.feeds.search(texts[$0 % texts.count], limit: 50) }
+    try measure("timeline") { _ = try reader.feeds.timeline(of: UserID(number: Int64($0 + 1)), limit: 50) }
+    try measure("notifications") { _ = try reader.feeds.notifications(of: UserID(number: Int64($0 + 1)), limit: 50) }
+    try measure("recommendations") { _ = try reader.feeds.recommendations(for: UserID(number: Int64($0 + 1))) }
     try measure("trends", times: 10) { _ = try reader.trends(minutes: $0 % 2 == 0 ? 5 : 60, now: now) }
   }
 

@@ -1,5 +1,6 @@
 """A small society that does everything in the event catalogue, and all questions that the API answers about it."""
 
+import json
 import random
 import time
 import urllib.parse
@@ -60,7 +61,9 @@ def live(gateway: GatewayClient, count: int, seed: int) -> list[str]:
 
     for _ in range(count // 20):
         events = [event() for _ in range(20)]
-        for sent, answer in zip(events, gateway.post(*events, events[0])[:-1], strict=True):
+        answers = gateway.ask("POST", "/v1/events", json.dumps([*events, events[0]]))[2]
+        for sent, answer in zip(events, answers[:-1], strict=True):
+            assert "at" in answer or answer["error"]["code"] in ("blocked", "post_deleted", "handle_taken"), answer
             if "post_id" in answer:
                 posts.append((sent["user_id"], answer["post_id"]))
     return [post for _, post in posts]

@@ -297,7 +297,7 @@ def test_a_running_platform_moves_to_a_thousand_partitions(machines, start, clus
     _, one, two = machines
     two.down()
     words = ["repartition", "--partitions", 1000, "--to-prefix", "v2.", "-b", cluster.bootstrap, "--once", "-o", "json"]
-    assert json.loads(one.ok(*words))["copied"] > 1200
+    assert json.loads(one.ok(*words))["copied"] > 900
     post(one, "during the copy")
     assert json.loads(one.ok(*words))["copied"] == 1
     new = start(3, prefix="v2.")

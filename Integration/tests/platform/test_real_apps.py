@@ -209,6 +209,42 @@ def test_reactions_to_a_share_of_the_same_batch_reach_the_post(app):
     assert (found["likes"], found["comments"], found["shares"]) == (1, 1, 2)
 
 
+def test_each_event_of_a_request_counts_for_the_next(app):
+    post = app.send("post", 81, text="my garden")
+    like, block = {"type": "like", "user_id": 82, "post_id": post}, {"type": "block", "user_id": 81, "target_id": 82}
+    delete = {"type": "delete", "user_id": 81, "post_id": post}
+    answers = app.post(like, block, like, {**block, "type": "unblock"}, like, delete, like, status=207)
+    refused = {place: answer["error"]["code"] for place, answer in enumerate(answers) if "error" in answer}
+    assert refused == {2: "blocked", 6: "post_deleted"}
+
+
+def test_a_block_stops_reactions_from_its_acknowledgement_to_its_end(app):
+    post = app.send("post", 83, text="my garden")
+    app.send("block", 83, target_id=84)
+    backdated = {"id": new_id(time.time() - 3600), "type": "comment", "user_id": 84, "post_id": post, "text": "ugly"}
+    assert app.post(backdated, status=403)["error"]["code"] == "blocked"
+    app.send("unblock", 83, target_id=84)
+    app.send("comment", 84, post_id=post, text="sorry")
+    assert [one["text"] for one in app.read("posts", post)["comments"]] == ["sorry"]
+
+
+def test_a_handle_has_one_owner(app):
+    app.note(app.post(*({"type": "profile", "user_id": user, "handle": "helpdesk"} for user in (85, 86))))
+    assert [app.read("users", user)["user"]["handle"] for user in (85, 86)] == ["helpdesk", None]
+    late = app.post({"type": "profile", "user_id": 87, "handle": "HelpDesk"}, status=409)
+    assert late["error"]["code"] == "handle_taken"
+
+
+@pytest.mark.parametrize(
+    "field, hiding, harmless",
+    [("private", True, False), ("audience", "friends", "public"), ("isDraft", 1, None), ("published", False, True)],
+)
+def test_other_words_for_private_are_refused(app, field, hiding, harmless):
+    event = {"type": "post", "user_id": 88, "text": "hello"}
+    assert app.post({**event, field: hiding}, status=400)["error"]["field"] == field
+    app.post({**event, field: harmless})
+
+
 def test_a_deleted_account_cannot_write(app):
     for _ in range(2):
         app.send("account_deleted", "leaver")

@@ -1,4 +1,7 @@
 import KafkaClient
+import PostgresResults
+import Results
+import SQLiteResults
 import Sinks
 import Social
 

@@ -1,4 +1,5 @@
 import Libc
+import SQLiteResults
 import Sinks
 
 /// A rebuild of result files that was ordered while the log could not be checked. The consumer checks it at its start.

@@ -1,6 +1,7 @@
 import Database
 import KafkaClient
 import Postgres
+import PostgresResults
 import Sinks
 import Social
 import Synchronization

@@ -1,4 +1,5 @@
 import KafkaClient
+import Results
 import Sinks
 import Synchronization
 

@@ -1,6 +1,8 @@
 import CommandLineTool
 import Database
 import Libc
+import PostgresResults
+import Results
 import Sinks
 
 /// The options that say which platform a command means, besides its brokers and its directory.

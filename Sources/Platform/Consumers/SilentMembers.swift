@@ -1,4 +1,5 @@
 import KafkaClient
+import PostgresResults
 import Sinks
 import Synchronization
 

@@ -1,6 +1,7 @@
 import KafkaClient
 import Postgres
 import Primitives
+import SQLiteResults
 import Sinks
 import Social
 

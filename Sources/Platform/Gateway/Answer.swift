@@ -1,4 +1,5 @@
 import Database
+import Feeds
 import JSON
 import Sinks
 import Social
@@ -12,7 +13,7 @@ struct Answer: Equatable, Sendable {
 
 extension Question {
   /// `now`: Unix milliseconds.
-  func answer(from reader: SocialReader, limit: Int, now: Int64) throws(DatabaseError) -> Answer {
+  func answer(from reader: FeedReader, limit: Int, now: Int64) throws(DatabaseError) -> Answer {
     var out = AnswerWriter(reader, viewer: owner)
     switch self {
     case .search(let text, let before, let viewer):
@@ -40,16 +41,16 @@ extension Question {
     case .notifications(let user, let before):
       try out.notices(reader.notifications(of: user, limit: limit, before: before))
     case .recommendations(let user): try out.recommendations(reader.recommendations(for: user, limit: limit))
-    case .trends(let minutes): try out.trends(reader.trends(minutes: minutes, now: now, limit: limit))
-    case .counts(let minutes): try out.counts(reader.counts(minutes: minutes, now: now))
+    case .trends(let minutes): try out.trends(reader.results.trends(minutes: minutes, now: now, limit: limit))
+    case .counts(let minutes): try out.counts(reader.results.counts(minutes: minutes, now: now))
     }
     return Answer(members: out.json.bytes)
   }
 
-  private static func missing(_ reference: PostReference, _ reader: SocialReader) throws(DatabaseError) -> Refusal {
+  private static func missing(_ reference: PostReference, _ reader: FeedReader) throws(DatabaseError) -> Refusal {
     // Programs expect 400 for a text that is no post's id. Most apps' ids are numbers or UUIDs.
     guard case .app(let text, _) = reference, !text.allSatisfy(\.isNumber), text.utf8.count != 36,
-      try reader.originals([reference]).isEmpty
+      try reader.results.originals([reference]).isEmpty
     else {
       return Refusal(404, "not_found", "there is no such post, or it was deleted")
     }

@@ -1,8 +1,10 @@
 import Database
+import Feeds
 import JSON
 import Language
 import Sinks
 import Social
+import Visibility
 
 /// Writes the members of an answer. An answer that names users also gets their `profiles`.
 struct AnswerWriter {
@@ -10,25 +12,25 @@ struct AnswerWriter {
   private static let maximumProfiles = 1000
 
   var json = JSONWriter(reserving: 16 << 10)
-  private let reader: SocialReader
+  private let reader: FeedReader
   private let viewer: UserID?
   /// The users whom the mentions of the answer mean.
   private var mentioned: [Mention: UserID] = [:]
 
-  init(_ reader: SocialReader, viewer: UserID?) {
+  init(_ reader: FeedReader, viewer: UserID?) {
     self.reader = reader
     self.viewer = viewer
   }
 
   // MARK: - Posts
 
-  mutating func page(_ page: Page<ShownPost, some CustomStringConvertible>) throws(DatabaseError) {
+  mutating func page(_ page: Page<VisiblePost, some CustomStringConvertible>) throws(DatabaseError) {
     let entities = try introduce(page.items)
     posts("posts", zip(page.items, entities))
     json.member("next", page.next?.description)
   }
 
-  mutating func thread(_ first: ShownPost, _ comments: TimelinePage) throws(DatabaseError) {
+  mutating func thread(_ first: VisiblePost, _ comments: TimelinePage) throws(DatabaseError) {
     let entities = try introduce([first] + comments.items)
     json.name("post")
     post(first, entities[0])
@@ -37,31 +39,31 @@ struct AnswerWriter {
   }
 
   /// Writes the profiles of these posts. Returns the entities of each.
-  private mutating func introduce(_ posts: [ShownPost]) throws(DatabaseError) -> [[Entity]] {
+  private mutating func introduce(_ posts: [VisiblePost]) throws(DatabaseError) -> [[Entity]] {
     let entities = posts.map { Entity.all(in: $0.text) }
     let users = posts.flatMap { [$0.post.author, $0.sharedBy, $0.about?.author].compactMap(\.self) }
     let mentions = zip(posts, entities).flatMap { post, all in
-      all.filter { $0.kind == .mention }.map { Mention($0, in: post) }
+      all.filter { $0.kind == .mention }.map { Mention($0, in: post.post) }
     }
     try profiles(of: users, mentions: mentions)
     return entities
   }
 
-  private mutating func posts(_ name: StaticString, _ posts: some Sequence<(ShownPost, [Entity])>) {
+  private mutating func posts(_ name: StaticString, _ posts: some Sequence<(VisiblePost, [Entity])>) {
     json.name(name)
     json.open("[")
     for (one, entities) in posts { post(one, entities) }
     json.close("]")
   }
 
-  private mutating func post(_ post: ShownPost, _ entities: [Entity]) {
+  private mutating func post(_ post: VisiblePost, _ entities: [Entity]) {
     json.open("{")
     json.member("post_id", post.post.description)
     json.member("user_id", post.post.author)
     json.member("time", post.post.id.milliseconds)
     json.member("text", post.text)
     json.name("entities")
-    json.list(entities) { [mentioned] in Self.write($1, mentioned[Mention($1, in: post)], to: &$0) }
+    json.list(entities) { [mentioned] in Self.write($1, mentioned[Mention($1, in: post.post)], to: &$0) }
     json.member("likes", post.likes)
     json.member("comments", post.comments)
     json.member("shares", post.shares)

@@ -1,10 +1,12 @@
 import Database
 import EventLoop
+import Feeds
 import HTTPServer
 import JSON
 import KafkaClient
 import Postgres
 import Primitives
+import Results
 import Sinks
 import Social
 
@@ -59,6 +61,7 @@ final class Answers {
   private var cache: [Key: Found] = [:]
   /// The last progress that a database has told, and when it was asked.
   private var lastProgress: [Sink: (progress: [PartitionName: SocialReader.Progress], time: Int64)] = [:]
+  private let cleared = ClearedChecks()
   private var lastComplaint = ""
   /// Requests that have no answer yet.
   private(set) var open = 0
@@ -140,13 +143,15 @@ final class Answers {
   private func ask(_ reader: SocialReader, _ waiting: Waiting) {
     let (sink, key, time) = (waiting.sink, waiting.key, MonotonicClock.nanoseconds)
     let recent = recentProgress(for: waiting, at: time)
+    let checks = cleared.access(at: time, repeatsChecks: waiting.place != nil)
     loop.offload {
       Result { () throws(DatabaseError) in
         // Read the progress first, so that the results are at least as new.
         let progress = if let recent { recent } else { try reader.progress(of: sink) }
         let now = EventLoop.wallClockMilliseconds
+        let feeds = FeedReader(reader, cleared: checks)
         return Found(
-          answer: try key.question.answer(from: reader, limit: key.limit, now: now), progress: progress, time: time)
+          answer: try key.question.answer(from: feeds, limit: key.limit, now: now), progress: progress, time: time)
       }
     } then: { [self] result in
       // The shared reader stays the last choice.

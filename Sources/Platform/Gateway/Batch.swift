@@ -89,6 +89,14 @@ struct Batch {
     }
   }
 
+  /// Asks about each accepted event, in their order.
+  mutating func refuse(_ refusal: (Event) -> Refusal?) {
+    for number in entries.indices {
+      guard case .success(let accepted) = entries[number].result, let found = refusal(accepted.event) else { continue }
+      entries[number].result = .failure(found)
+    }
+  }
+
   private static let noSuchPost = Refusal.invalid(
     "post_id", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post")
 

@@ -27,6 +27,9 @@ struct EventCheck {
     guard caller.mayAct(as: event.user) else {
       return .failure(.forbidden("user_id", to: caller))
     }
+    if let field = PrivacyMark.field(in: bytes, of: event.type) {
+      return .failure(.invalid(field, "says that this is not public, but everybody can read all posts and profiles"))
+    }
     if event.isImported, caller != .anyone {
       return .failure(Refusal(403, "forbidden", "only a server's token may import events", field: "imported"))
     }

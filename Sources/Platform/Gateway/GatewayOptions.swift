@@ -1,4 +1,5 @@
 import HTTPServer
+import Results
 import Sinks
 
 /// Options of the gateway.

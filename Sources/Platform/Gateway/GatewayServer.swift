@@ -1,6 +1,7 @@
 import EventLoop
 import HTTPServer
 import KafkaClient
+import Results
 import Sinks
 import Social
 

@@ -1,5 +1,6 @@
 import BrokerMetrics
 import EventLoop
+import Feeds
 import HTTPServer
 import JSON
 import KafkaClient
@@ -47,8 +48,7 @@ final class GatewayService: @unchecked Sendable {
     probe.eachSecond = { [unowned self] in
       replaceProducer()
       facts.load()
-      streams?.resume()
-      streams?.completeRelations()
+      streams?.tick()
     }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
     for route in Self.routes {
@@ -89,8 +89,7 @@ final class GatewayService: @unchecked Sendable {
         case .read(let entry):
           let name = streams.partitions.names[entry.partition]
           answers.freshness.saw(name, entry.next - 1, at: now)
-          if entry.type == .accountDeleted { facts.noteDeletion(of: entry.user, partition: name.partition, offset: entry.next - 1) }
-          if let share = entry.post, let post = entry.shared { facts.noteShare(share, of: post) }
+          if let event = entry.event { facts.note(event, arrival: entry.arrival, partition: name.partition, offset: entry.next - 1) }
         }
       }
       streams.take(events)

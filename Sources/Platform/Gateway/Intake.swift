@@ -5,6 +5,7 @@ import KafkaClient
 import Machine
 import Primitives
 import Social
+import Visibility
 
 /// Accepts events by HTTP, writes them to the log, and answers when all in-sync replicas have them. It runs on the
 /// loop's thread.
@@ -42,8 +43,8 @@ final class Intake {
   private let limits: Limits
   private let facts: KnownFacts
   private var ids: AscendingIDs
-  /// The users whose `account_deleted` is being written, by the number of its record.
-  private var leaving: [Int: UserID] = [:]
+  /// The events under way that decide about later ones, by the numbers of their records.
+  private var deciding: [Int: (event: Event, arrival: Int64)] = [:]
 
   /// Open requests. A record's number consists of its request's index here and its own index in the request.
   private var requests: [Request?] = []
@@ -129,13 +130,17 @@ final class Intake {
 
   /// Looks up the posts that the events name, if that is needed, and accepts them.
   private func resolve(_ batch: Batch, from caller: Caller, began: Instant, _ responder: HTTPResponder) {
-    guard !batch.references.isEmpty else { return accept(batch, began: began, responder) }
+    guard !batch.references.isEmpty else { return admit(batch, began: began, responder) }
     facts.findOriginals(Set(batch.references.values)) { [self] originals, areWhole in
       var batch = batch
       if !areWhole { batch.putOffReferences(besides: originals, shares: facts.shares) }
       batch.resolve(originals, check(caller, at: batch.timestamp))
-      accept(batch, began: began, responder)
+      admit(batch, began: began, responder)
     }
+  }
+
+  private func admit(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
+    facts.applyRules(to: batch) { [self] in accept($0, began: began, responder) }
   }
 
   private func check(_ caller: Caller, at now: Int64) -> EventCheck {
@@ -219,8 +224,8 @@ final class Intake {
     }
     if let refusal {
       fail(place, slot: slot, refusal)
-    } else if event.event.type == .accountDeleted {
-      leaving[number] = event.event.user
+    } else if WriteFacts.learns(from: event.event) {
+      deciding[number] = (event.event, accepted.timestamp)
     }
   }
 
@@ -258,9 +263,9 @@ final class Intake {
       let slot = report.number >> Self.placeBits
       guard requests.indices.contains(slot), let submission = requests[slot]?.submission else { continue }
       let place = report.number & (1 << Self.placeBits - 1)
-      let leaver = leaving.isEmpty ? nil : leaving.removeValue(forKey: report.number)
+      let decisive = deciding.isEmpty ? nil : deciding.removeValue(forKey: report.number)
       if report.error == 0 {
-        if let leaver { facts.noteDeletion(of: leaver, partition: report.partition, offset: report.offset) }
+        if let (event, arrival) = decisive { facts.note(event, arrival: arrival, partition: report.partition, offset: report.offset) }
         kept += 1
         submission.ended(place, .kept(partition: report.partition, offset: report.offset))
       } else {

@@ -1,6 +1,8 @@
 import EventLoop
+import Results
 import Sinks
 import Social
+import Visibility
 
 /// What the gateway must know before it writes an event. It comes from the timeline's results, and from recent events,
 /// which these may not have yet. It runs on the loop's thread.
@@ -9,6 +11,7 @@ final class KnownFacts: @unchecked Sendable {
     var progress: [PartitionName: SocialReader.Progress]
     var gone: Set<UserID>
     var shares: ShareFilter
+    var barriers: WriteGuard.Barriers
   }
 
   private static let recentCount = 20_000
@@ -23,10 +26,13 @@ final class KnownFacts: @unchecked Sendable {
   private var shared: [PostID: PostID] = [:]
   private var sharedBefore: [PostID: PostID] = [:]
 
+  private var writeGuard = WriteGuard()
   private var starts: [PartitionName: Int64] = [:]
   /// How far the results were at the last load.
   private var loaded: [PartitionName: SocialReader.Progress]?
   private var isLoading = false
+  /// Whether the last load has all records that the gateway did not read itself.
+  private var hasLoadedAll = false
 
   init(_ loop: EventLoop, _ results: ResultPlace) {
     self.loop = loop
@@ -37,7 +43,8 @@ final class KnownFacts: @unchecked Sendable {
   /// Reads the results at the start, and again when they have reached the records that the gateway reads itself. Call it
   /// regularly, because they may be unreadable or behind.
   func load() {
-    guard !isLoading, loaded.map({ Self.reach($0, starts) }) != true else { return }
+    hasLoadedAll = loaded.map { Self.reach($0, starts) } ?? false
+    guard !isLoading, !hasLoadedAll else { return }
     isLoading = true
     loop.offload { [reader, starts, isFirst = loaded == nil] () -> Stored? in
       guard let progress = try? reader.progress(of: .timeline), isFirst || Self.reach(progress, starts) else {
@@ -46,13 +53,15 @@ final class KnownFacts: @unchecked Sendable {
       // This takes long, and writes must not wait for it.
       let own = SocialReader(reader.place)
       return try? Stored(
-        progress: progress, gone: own.allGone(), shares: own.reduceShares(into: ShareFilter()) { $0.insert($1) })
+        progress: progress, gone: own.allGone(), shares: own.reduceShares(into: ShareFilter()) { $0.insert($1) },
+        barriers: own.reduceBarriers(into: WriteGuard.Barriers()) { $0.add($1, $2) })
     } then: { [self] stored in
       isLoading = false
       guard let stored else { return }
       loaded = stored.progress
       gone.add(stored: stored.gone)
       shares.formUnion(stored.shares)
+      writeGuard.add(stored: stored.barriers)
     }
   }
 
@@ -65,12 +74,31 @@ final class KnownFacts: @unchecked Sendable {
   /// The gateway reads a partition from this offset on.
   func began(_ name: PartitionName, at offset: Int64) {
     guard name.topic == .userActions else { return }
-    starts[name] = offset
+    if starts.updateValue(offset, forKey: name) != nil { writeGuard.forgetRecent() }
+    hasLoadedAll = false
     gone.began(name.partition, at: offset)
   }
 
-  func noteDeletion(of user: UserID, partition: Int32, offset: Int64) {
-    gone.add(user, partition: partition, offset: offset)
+  /// For an event that is in the log. It may come twice.
+  func note(_ event: Event, arrival: Int64, partition: Int32, offset: Int64) {
+    if event.type == .accountDeleted { gone.add(event.user, partition: partition, offset: offset) }
+    if case .share(let post) = event.action { noteShare(event.postID, of: post) }
+    writeGuard.note(event, arrival: arrival)
+  }
+
+  /// Refuses the events that the rules are known to forbid. Any others of this kind count for nobody.
+  func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {
+    let suspects = writeGuard.suspects(in: batch)
+    guard !suspects.isEmpty else { return done(batch) }
+    loop.offload { [reader, missed = hasLoadedAll ? [:] : starts] () -> WriteFacts? in
+      // Results that lack records from before the gateway's start may have a block that has ended.
+      guard missed.isEmpty || Self.reach((try? reader.progress(of: .timeline)) ?? [:], missed) else { return nil }
+      return try? reader.facts(forWriting: suspects)
+    } then: { [self] stored in
+      var batch = batch
+      writeGuard.refuse(suspects, in: &batch, given: stored ?? WriteFacts())
+      done(batch)
+    }
   }
 
   /// Asks the results whether these users are really gone. `done` learns whether one of them is not.

@@ -1,6 +1,7 @@
 import HTTPServer
 import JSON
 import Social
+import Visibility
 
 /// The error for a rejected event or request: `{"error": {"code", "message", …}}`.
 struct Refusal: Error, Equatable {
@@ -34,6 +35,14 @@ struct Refusal: Error, Equatable {
       self.init(400, "invalid", problem, field: field.isEmpty ? nil : field)
     case .unknownType(let name):
       self.init(400, "invalid", "\(name) is not in the event catalogue", field: "type")
+    }
+  }
+
+  init(_ objection: WriteFacts.Objection) {
+    switch objection {
+    case .blocked: self.init(403, "blocked", "there is a block between this user and the post's author", field: "post_id")
+    case .postDeleted: self.init(403, "post_deleted", "this post was deleted", field: "post_id")
+    case .handleTaken: self.init(409, "handle_taken", "another user has this handle; choose another one", field: "handle")
     }
   }
 

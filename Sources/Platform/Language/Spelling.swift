@@ -27,6 +27,9 @@ public enum Spelling {
     return plain.composed
   }
 
+  /// The text without case, width and invisible characters. Handles with the same form are one handle.
+  public static func caseless(_ text: String) -> String { text.caseFolded }
+
   /// The form in which a tag is shown.
   static func shown(_ text: String) -> String {
     text.utf8.contains { $0 >= 0x80 } ? text.replacing("İ", with: "i").lowercased().composed : text.lowercased()

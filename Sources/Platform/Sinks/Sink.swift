@@ -11,24 +11,35 @@ public enum Sink: String, CaseIterable, Sendable {
   /// The topics that it reads.
   public var topics: [SocialTopic] { self == .analytics ? SocialTopic.allCases : [.userActions] }
 
-  /// For SQLite.
-  var schema: String {
+  /// Its tables besides the common ones, and what each store adds to their definitions.
+  private var layout: (tables: [ResultTable], sqlite: String, postgres: String) {
     switch self {
-    case .timeline: TimelineTables.schema
-    case .notifications: NotificationTables.schema
-    case .searchIndex: SearchFile.schema
-    case .analytics: AnalyticsTables.schema
-    case .recommendations: TasteTables.schema
+    case .timeline: (TimelineTables.all, TimelineTables.sqliteIndexes, TimelineTables.postgresIndexes)
+    case .notifications: (NotificationTables.all, NotificationTables.sqliteIndexes, NotificationTables.postgresIndexes)
+    case .searchIndex: ([ResultTable.documents], "", "")
+    case .analytics: (AnalyticsTables.all, AnalyticsTables.sqliteIndexes, AnalyticsTables.postgresIndexes)
+    case .recommendations: (TasteTables.all, "", "")
     }
   }
 
+  package var allTables: [ResultTable] { ResultTable.common + layout.tables }
+  /// Without the search index, which each store defines itself.
+  package var sqliteTables: String { allTables.map(\.sqliteSchema).joined() + layout.sqlite }
+  package var postgresTables: String { allTables.map(\.postgresSchema).joined() + layout.postgres }
+
+  /// The tables whose rows go with their user's account.
+  package var accountTables: [ResultTable] {
+    let all = allTables.filter { $0.owner == .account }
+    return flaw("a deleted account stays in one table") ? Array(all.dropLast()) : all
+  }
+
   /// Increase this when a schema or the meaning of a table changes, and extend `Migration`.
-  var version: Int64 { 5 }
+  package var version: Int64 { 5 }
   /// Since this version, only the meanings have changed.
-  static let firstVersionOfTables: Int64 = 4
+  package static let firstVersionOfTables: Int64 = 4
 
   /// The two search indexes have no statement in common, so the store brings its own.
-  func tables(_ prepare: Prepare, search: () throws(DatabaseError) -> any SearchTables) throws(DatabaseError)
+  package func tables(_ prepare: Prepare, search: () throws(DatabaseError) -> any SearchTables) throws(DatabaseError)
     -> any SinkTables
   {
     switch self {
@@ -41,37 +52,35 @@ public enum Sink: String, CaseIterable, Sendable {
   }
 
   /// The tables whose rows are deleted after some time. `now`: Unix milliseconds.
-  func expiries(now: Int64) -> [(table: String, column: String, oldest: Int64)] {
+  package func expiries(now: Int64) -> [(table: String, column: String, oldest: Int64)] {
     self == .analytics ? AnalyticsTables.expiries(now: now) : []
   }
 
   /// Whether this event can change the sink's tables.
   func uses(_ event: Event) -> Bool {
-    switch event.action {
-    case .deleteAccount: true
-    case .delete: self != .recommendations
-    case .post, .edit: self != .recommendations && self != .analytics || reacts(to: event)
-    case .comment: self != .analytics || reacts(to: event)
-    case .share, .like, .follow: self == .timeline || self == .recommendations || reacts(to: event)
-    case .unlike, .unfollow, .unshare: self == .timeline || self == .notifications || reacts(to: event)
-    case .mute, .unmute, .block, .unblock, .profile: self == .timeline || self == .analytics && !event.isImported
-    case .view, .click, .save, .react, .system: self == .analytics
+    let results = event.type.traits.results
+    // An app's past causes no notifications or trends.
+    return switch self {
+    case .timeline: results.contains(.timeline)
+    case .notifications: results.contains(.inbox) || results.contains(.news) && !event.isImported
+    case .searchIndex: results.contains(.search)
+    case .analytics: results.contains(.trends) || !event.isImported
+    case .recommendations: results.contains(.tastes)
     }
   }
-
-  /// An app's past causes no notifications or trends.
-  private func reacts(to event: Event) -> Bool { (self == .notifications || self == .analytics) && !event.isImported }
 }
 
 /// An event on its way into a sink's tables.
-struct Change {
-  var event: Event
+package struct Change {
+  package var event: Event
   var offset: Int64
   /// The record's timestamp: Unix milliseconds.
-  var arrival: Int64
-  /// For a post or comment, the stamp of an edit that arrived before it. `event` then has the edit's content.
+  package var arrival: Int64
+  /// The stamp of a newer edit that arrived before it. `event` then has the edit's content.
   var edited: Int64?
 
+
+  package init(event: Event, offset: Int64, arrival: Int64) { (self.event, self.offset, self.arrival) = (event, offset, arrival) }
   var stamp: Int64 { event.stamp(arrival: arrival) }
 }
 
@@ -83,7 +92,7 @@ struct Change {
 ///
 /// An event can come again, because the ids of imported ones are not remembered. It must change nothing then. An event
 /// that ends a like, share, follow, mute or block must remove only rows whose stamp is not newer than its own.
-protocol SinkTables {
+package protocol SinkTables {
   /// Gets only events that no newer one has overruled (`Precedence`).
   func apply(_ change: Change) throws(DatabaseError)
   /// Gets every event once, also an overruled one.
@@ -96,22 +105,31 @@ protocol SinkTables {
 }
 
 /// A change of rows in the SQL of both stores.
-struct WriteSQL {
+package struct WriteSQL: Sendable {
   /// Changes one row. Triggers update the counts.
-  var sqlite: String
+  package var sqlite: String
   /// The names and types of the parameters, in their order. Each must be set before each run.
-  var columns: String
+  package var columns: String
   /// Changes many rows and their counts. It follows `WITH given AS (…)`, a table with these columns and a row for each run.
-  var postgres: String
+  package var postgres: String
+
+  /// The end of a statement that subtracts the table `lost` from the counts `n`, and deletes those that become 0.
+  static func subtract(from table: String, key columns: String...) -> String {
+    let key = columns.map { "c.\($0) = l.\($0)" }.joined(separator: " AND ")
+    return """
+      , emptied AS (DELETE FROM \(table) c USING lost l WHERE \(key) AND c.n = l.n)
+      UPDATE \(table) c SET n = c.n - l.n FROM lost l WHERE \(key) AND c.n > l.n
+      """
+  }
 }
 
 /// Compiles a statement. Within one event, statements must run in the order in which they were compiled.
-typealias Prepare = (WriteSQL) throws(DatabaseError) -> any RowWrite
+package typealias Prepare = (WriteSQL) throws(DatabaseError) -> any RowWrite
 
 extension SinkTables {
-  func count(_ change: Change) {}
-  func flush() {}
-  func discard() {}
+  package func count(_ change: Change) {}
+  package func flush() {}
+  package func discard() {}
 }
 
 /// A record that the consumer has read.
@@ -128,7 +146,7 @@ public struct LogRecord: Sendable, Equatable {
   }
 
   /// Distinguishes this record from another one at the same offset (FNV-1a).
-  var fingerprint: Int64 {
+  package var fingerprint: Int64 {
     var hash = ContentHash()
     hash.add(UInt64(bitPattern: timestamp))
     hash.add(value)

@@ -83,6 +83,15 @@ public struct Event: Sendable, Equatable {
     }
   }
 
+  /// The post or account that it deletes.
+  public var removal: Bond.Target? {
+    switch action {
+    case .delete(let post): .post(post)
+    case .deleteAccount: .user(user)
+    default: nil
+    }
+  }
+
   /// Decides which of two actions of a user is the newer; if it is equal, the order of the log decides. It is the
   /// event's own time, unless the client's clock was ahead. `arrival` is the record's timestamp.
   public func stamp(arrival: Int64) -> Int64 { min(id.milliseconds, arrival) }

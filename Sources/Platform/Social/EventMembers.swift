@@ -30,7 +30,7 @@ struct EventMembers {
     self.scanner = scanner
   }
 
-  private static func field(_ key: Range<Int>, isEscaped: Bool, _ scanner: JSONScanner) -> EventField? {
+  static func field(_ key: Range<Int>, isEscaped: Bool, _ scanner: JSONScanner) -> EventField? {
     if isEscaped { return EventField(rawValue: scanner.text(key, isEscaped: true)) }
     guard key.count < fields.count else { return nil }
     let name = UnsafeBufferPointer(rebasing: scanner.bytes[key])

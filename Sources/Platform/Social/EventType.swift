@@ -12,15 +12,7 @@ public enum EventType: String, CaseIterable, Sendable {
   case cacheRefreshed = "cache_refreshed"
   case jobFailed = "job_failed"
 
-  public var topic: SocialTopic {
-    switch self {
-    case .post, .comment, .share, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .accountDeleted, .edit,
-      .unshare, .block, .unblock, .profile:
-      .userActions
-    case .view, .click, .save, .react: .contentInteractions
-    case .sessionStarted, .notificationSent, .cacheRefreshed, .jobFailed: .systemEvents
-    }
-  }
+  public var topic: SocialTopic { traits.topic }
 }
 
 /// The fields that the catalogue knows.

@@ -10,7 +10,7 @@ public enum ProfileField: String, CaseIterable, Sendable {
     }
   }
 
-  var field: EventField {
+  public var field: EventField {
     switch self {
     case .name: .name
     case .handle: .handle

@@ -3,6 +3,7 @@ import CommandLineTool
 import Consumers
 import Gateway
 import Libc
+import PostgresResults
 import ProcessResources
 import Sinks
 

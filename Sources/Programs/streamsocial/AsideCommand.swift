@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import JSON
 import Primitives
+import Results
 import Sinks
 
 /// `streamsocial aside`: the records that consumers have set aside.

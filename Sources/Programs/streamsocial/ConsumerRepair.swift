@@ -31,16 +31,8 @@ enum ConsumerRepair {
       Terminal.print("At its next start, \(sink.rawValue) checks the log, and reads it again only if no results would be lost.")
       return .success
     }
-    var count = 0
-    switch place {
-    case .files(let directory):
-      DeferredRebuild(sink, in: directory).cancel()
-      count = try PartitionFile.rebuild(sink, in: directory).count
-    case .database(let store):
-      guard let newest = try store.generations(of: sink).last else { break }
-      try store.rebuild(after: newest)
-      count = sink.topics.reduce(0) { $0 + Int(newest.counts[$1]) }
-    }
+    if case .files(let directory) = place { DeferredRebuild(sink, in: directory).cancel() }
+    let count = try place.rebuild(sink)
     guard count > 0 else { throw ClusterError(.notPossible, "\(sink.rawValue) has no results in \(place) yet") }
     Terminal.print("\(sink.rawValue) reads \(count) partitions again from their start.")
     if place.database != nil { Terminal.print("To see its progress: " + Shell.command("results") + ResultOptions.words(arguments)) }
@@ -88,11 +80,7 @@ enum ConsumerRepair {
           + "such as user-actions-1; got “\(name)”", path: arguments.path)
     }
     let place = try SharedOptions.results(arguments)
-    let offset =
-      switch place {
-      case .files(let directory): try PartitionFile.skip(sink, partition, in: directory) as Int64?
-      case .database(let store): try store.skip(sink, partition)
-      }
+    let offset = try place.skip(sink, partition)
     guard let offset else { throw ClusterError(.notPossible, "\(sink.rawValue) has no results for \(partition) in \(place)") }
     Terminal.print("\(sink.rawValue) will skip offset \(offset) of \(partition).")
     return .success

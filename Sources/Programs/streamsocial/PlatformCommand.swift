@@ -7,6 +7,8 @@ import KafkaClient
 import Libc
 import Monitor
 import Postgres
+import PostgresResults
+import Results
 import Sinks
 import Social
 

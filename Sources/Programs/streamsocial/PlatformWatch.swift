@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import KafkaClient
 import Monitor
+import Results
 import Sinks
 
 /// Tells the monitor where the social platform is: in a directory on this machine, or behind the URLs of `--gateway`.

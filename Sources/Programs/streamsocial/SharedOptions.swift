@@ -3,6 +3,7 @@ import CommandLineTool
 import Consumers
 import KafkaClient
 import Records
+import Results
 import Sinks
 
 /// Options that several sub-commands share.

@@ -3,6 +3,7 @@ import CommandLineTool
 import Consumers
 import JSON
 import Lab
+import Results
 import Sinks
 import Social
 import Synchronization

@@ -44,7 +44,7 @@ extension Expected {
         let columns = row.split(separator: "|")
         return (oldest.isLast ? columns.last : columns.first).flatMap { Int64($0) }.map { $0 > oldest.time } ?? true
       }
-      let missing = expected.subtracting(rows).filter(isKept)
+      let missing = expected.subtracting(rows).filter { isKept($0) && !isNewer($0, in: table) }
       let foreign = rows.subtracting(expected).filter(isKept)
       if !missing.isEmpty || !foreign.isEmpty {
         return "\(table): missing \(missing.count) \(missing.sorted().prefix(2)), "
@@ -52,6 +52,11 @@ extension Expected {
       }
     }
     return nil
+  }
+
+  /// Whether results that an earlier release has written lack such a row. `ExpectedAnswers` notices if ours do.
+  private static func isNewer(_ row: String, in table: String) -> Bool {
+    table == "barrier" || table == "ended" && row.split(separator: "|").dropLast(2).last == "7"
   }
 
   private static func columns(_ row: String, _ numbers: ClosedRange<Int>) -> String {

@@ -131,7 +131,7 @@ public struct Expected {
       default: [:]
       }
     let ended = ["timeline", "notifications"].contains(sink) ? history.endedRows : []
-    return own.merging(["amend": history.amendedRows, "ended": ended, "gone": Set(gone.map { "\($0)" })]) { $1 }
+    return own.merging(["amend": history.amendedRows, "ended": ended.union(history.attachedRows), "gone": Set(gone.map { "\($0)" })]) { $1 }
   }
 
   /// Events of users who have not deleted their accounts.

@@ -15,7 +15,9 @@ struct Outcomes {
     var deletion: Int64?
 
     var isDeleted: Bool { deletion != nil }
-    var attachments: String? { edits.compactMap(\.attachments).last }
+    /// The newest edit with attachments.
+    var attaching: CheckedEvent?
+    var attachments: String? { attaching?.attachments }
   }
 
   private static let kinds = ["like": 1, "follow": 2, "mute": 3, "share": 5, "block": 6]
@@ -35,6 +37,9 @@ struct Outcomes {
       var amendment = amendments[event.about] ?? Amendment(user: event.user)
       if event.type == "delete" { amendment.deletion = amendment.deletion ?? event.offset }
       if !amendment.isDeleted, amendment.edits.last?.stamp ?? .min <= event.stamp { amendment.edits.append(event) }
+      if !amendment.isDeleted, event.attachments != nil, amendment.attaching?.stamp ?? .min <= event.stamp {
+        amendment.attaching = event
+      }
       amendments[event.about] = amendment
     }
   }
@@ -65,6 +70,11 @@ struct Outcomes {
   }
 
   var endedRows: Set<String> { Set(ends.map { "\($0.key.user)|\($0.key.kind)|\($0.key.target)|\($0.value.0)" }) }
+
+  /// The rows of `ended` with the stamps of the newest attachments.
+  var attachedRows: [String] {
+    amendments.values.compactMap(\.attaching).map { "\($0.user)|7|\($0.about)|\($0.stamp)" }
+  }
 
   var amendedRows: Set<String> {
     Set(

@@ -3,6 +3,10 @@ import Sinks
 
 package typealias ConsumerFlaw = SimulatedFlaw<ConsumerWorld>
 
+private func answerFlaw(_ name: String) -> ConsumerFlaw {
+  ConsumerFlaw(name, noticedBy: ["C6", "C7"]) { $0.checksAnswers = true }
+}
+
 extension ConsumerSimulation: FlawedSimulation {
   package static let flaws = [
     ConsumerFlaw("an offset is committed before its results", noticedBy: ["C3"]) { $0.sink = .searchIndex },
@@ -15,6 +19,22 @@ extension ConsumerSimulation: FlawedSimulation {
     ConsumerFlaw("events are counted when they arrive", noticedBy: ["C3"]) { $0.sink = .analytics },
     ConsumerFlaw("a late event undoes a newer one", noticedBy: ["C3"]) { $0.sink = .timeline },
     ConsumerFlaw("a deletion that comes first is forgotten", noticedBy: ["C3"]) { $0.sink = .searchIndex },
+    answerFlaw("a block holds in one direction"),
+    answerFlaw("a deleted post takes comments"),
+    answerFlaw("a reaction across a block counts"),
+    answerFlaw("the end of a block frees its reactions"),
+    answerFlaw("a block suspends no follow"),
+    answerFlaw("a later claim takes a handle"),
+    answerFlaw("a mute hides nothing"),
+    answerFlaw("comments on hidden posts are shown"),
+    answerFlaw("blocking back reveals a profile"),
+    answerFlaw("users get raw records"),
+    answerFlaw("streams show private actions"),
+    answerFlaw("a stream sends what is in doubt"),
+    answerFlaw("a follow brings the edits of comments"),
+    answerFlaw("only followers learn what becomes of a text"),
+    answerFlaw("a resumed stream forgets its texts"),
+    answerFlaw("a late edit loses its attachments"),
   ]
 }
 

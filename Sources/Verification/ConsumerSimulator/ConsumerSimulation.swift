@@ -10,6 +10,11 @@ import Sinks
 /// - C3: every table equals the one that the checker computes from the log.
 /// - C4: only records that were made invalid on purpose are invalid. This is a promise of the clients.
 /// - C5: after a claim, the former owner writes nothing.
+///
+/// Every sixth seed runs an `AnswerHistory` instead:
+///
+/// - C6: every page equals the checker's. With lagging consumers, none shows what an applied block or deletion hides.
+/// - C7: a stream sends exactly what its user may see, with the present content, or else a gap.
 package struct ConsumerSimulation: SeededSimulation {
   package let seed: UInt64
   package var world: ConsumerWorld
@@ -18,9 +23,11 @@ package struct ConsumerSimulation: SeededSimulation {
   package init(seed: UInt64) {
     self.seed = seed
     world = ConsumerWorld(sink: Sink.allCases[Int(seed % UInt64(Sink.allCases.count))])
+    world.checksAnswers = seed % 6 == 5
   }
 
   package func run() -> SimulationOutcome<ConsumerCounters> {
+    if world.checksAnswers { return checkAnswers() }
     let store: any SimulatedStore
     do { store = world.usesDatabase ? try SimulatedDatabase(world.sink) : SimulatedFiles(world.sink, seed: seed) } catch {
       return SimulationOutcome(seed: seed, traceHash: 0, violation: "C1: \(error)", counters: ConsumerCounters(), story: [])
@@ -30,6 +37,20 @@ package struct ConsumerSimulation: SeededSimulation {
     return SimulationOutcome(
       seed: seed, traceHash: consumers.trace.value, violation: violation, counters: consumers.counters,
       story: consumers.story)
+  }
+
+  private func checkAnswers() -> SimulationOutcome<ConsumerCounters> {
+    var history: AnswerHistory?
+    var violation: String?
+    do {
+      history = try AnswerHistory(seed: seed, usesDatabase: world.usesDatabase)
+      try history?.run()
+    } catch { violation = (error as? Broken)?.promise ?? "C1: \(error)" }
+    let story = history?.story ?? []
+    var trace = ContentHash()
+    for line in story { trace.add(line.utf8) }
+    return SimulationOutcome(
+      seed: seed, traceHash: trace.value, violation: violation, counters: ConsumerCounters(), story: narrates ? story : [])
   }
 }
 

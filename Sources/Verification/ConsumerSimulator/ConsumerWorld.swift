@@ -6,10 +6,13 @@ package struct ConsumerWorld: Sendable {
   /// Mistakes outside of the store.
   package enum Mistake: Sendable { case none, startAtKafkasOffset, retriesByRoundRobin }
 
-  package var sink: Sink
+  /// Choosing one chooses a history of its tables.
+  package var sink: Sink { didSet { checksAnswers = false } }
   package var mistake = Mistake.none
   /// Whether the results are in PostgreSQL, and not in files.
   package var usesDatabase = false
+  /// Whether the history checks pages and streams, and not one sink's tables.
+  package var checksAnswers = false
 }
 
 /// Counts events, to check that all kinds happen in a series of runs.

@@ -1,3 +1,4 @@
+import PostgresResults
 import Primitives
 import Sinks
 import Social
@@ -19,6 +20,11 @@ protocol SimulatedStore: AnyObject {
   func violation(_ partitions: [PartitionName], _ log: MemoryLog) throws -> String?
 }
 
+/// A promise of the simulation does not hold.
+struct Broken: Error {
+  var promise: String
+}
+
 /// Two processes of one group use a real store and a log in memory. A seed selects who reads when, rebalances, pauses,
 /// crashes between any two steps, lost commits, and records that the client loses. In the end every table must match
 /// the log.
@@ -29,10 +35,6 @@ final class SimulatedConsumers {
     var positions: [PartitionName: Int64] = [:]
     /// Records that were read and are not written yet.
     var held: [PartitionName: [LogRecord]] = [:]
-  }
-
-  private struct Broken: Error {
-    var promise: String
   }
 
   private let world: ConsumerWorld

@@ -1,5 +1,6 @@
 import Database
 import Postgres
+import PostgresResults
 import Sinks
 
 /// Schemas in a real PostgreSQL. A connection can end after any statement of a transaction, and the tables can return

@@ -1,5 +1,6 @@
 import Database
 import Primitives
+import SQLiteResults
 import Sinks
 
 #if canImport(FoundationEssentials)
@@ -22,11 +23,15 @@ final class SimulatedFiles: SimulatedStore {
   init(_ sink: Sink, seed: UInt64) {
     self.sink = sink
     random = RandomSource(seed: seed).stream("files")
-    // Use memory if possible, because this does not test the disk.
+    root = Self.newFolder()
+    directory = "\(root)/0"
+  }
+
+  /// It is in memory if possible, because this does not test the disk.
+  static func newFolder() -> String {
     let manager = FileManager.default
     let base = manager.fileExists(atPath: "/dev/shm") ? "/dev/shm" : manager.temporaryDirectory.path
-    root = "\(base)/streamsocial-sinks-\(UUID().uuidString)"
-    directory = "\(root)/0"
+    return "\(base)/streamsocial-sinks-\(UUID().uuidString)"
   }
 
   deinit { try? FileManager.default.removeItem(atPath: root) }

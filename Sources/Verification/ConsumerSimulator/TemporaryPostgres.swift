@@ -1,4 +1,5 @@
 import Libc
+import PostgresResults
 import Sinks
 import Synchronization
 

@@ -1,5 +1,7 @@
 import Checker
 import CheckerInput
+import PostgresResults
+import SQLiteResults
 import Sinks
 import Social
 

@@ -1,4 +1,5 @@
 import KafkaClient
+import Results
 import Sinks
 
 /// Measures how long the consumers' results stand still, by looking at their offsets ten times a second.

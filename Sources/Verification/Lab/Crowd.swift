@@ -91,8 +91,8 @@ public struct Crowd: Sendable {
   /// Counts the results of a request's events. False if they should be sent again.
   package static func add(_ status: Int, _ json: JSON?, of events: Int, to total: inout Count) -> Bool {
     let all = (json?.array ?? json.map { [$0] } ?? []).compactMap { $0["error"] }
-    // The simulated people do not remember that they have deleted their accounts.
-    let errors = all.filter { $0["code"] != "account_deleted" }
+    // The simulated people do not remember blocks and deletions, and do not ask which handles are free.
+    let errors = all.filter { !["account_deleted", "blocked", "post_deleted", "handle_taken"].contains($0["code"]?.string ?? "") }
     let events = events - (all.count - errors.count)
     total.trouble = errors.last.map { $0["message"]?.string ?? $0["code"]?.string ?? "no reason" }
     if status == 429 || status >= 500 || errors.contains(where: { passing.contains($0["code"]?.string ?? "") }) {

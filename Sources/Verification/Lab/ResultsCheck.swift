@@ -1,6 +1,9 @@
 import Checker
 import Database
 import KafkaClient
+import PostgresResults
+import Results
+import SQLiteResults
 import Sinks
 import Social
 

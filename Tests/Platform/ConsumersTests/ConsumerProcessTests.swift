@@ -1,7 +1,9 @@
 import CRDKafka
 import Consumers
+import Feeds
 import Foundation
 import KafkaClient
+import Results
 import Sinks
 import Social
 import Synchronization
@@ -62,11 +64,11 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
     try write(users.map { ($0, .post(text: "post \($0)")) }, to: brokers.bootstrapServers)
     let isTimeUp = patience(seconds: 60)
     let isDone = { @Sendable () -> Bool in
-      let found = (try? SocialReader(directory: folder).search("", limit: 200).items.count) ?? 0
+      let found = (try? SocialReader(directory: folder).feeds.search("", limit: 200).items.count) ?? 0
       return found >= users.upperBound || isTimeUp()
     }
     try await process.run(say: { print($0) }, until: isDone)
-    let texts = try SocialReader(directory: folder).search("", limit: 200).items.map(\.text)
+    let texts = try SocialReader(directory: folder).feeds.search("", limit: 200).items.map(\.text)
     #expect(texts.sorted() == (1...users.upperBound).map { "post \($0)" }.sorted())
   }
 }
@@ -90,7 +92,7 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
     })
   // The timeline's files would show whom user 40 follows, but they do not exist. So followed users are also
   // recommended, but lower in the list.
-  let found = try SocialReader(directory: folder).recommendations(for: 40)
+  let found = try SocialReader(directory: folder).feeds.recommendations(for: 40)
   #expect(found.first?.user == 4, "\(said.withLock { $0 })")
 }
 

@@ -1,6 +1,9 @@
 import Consumers
+import Feeds
 import Foundation
 import KafkaClient
+import Results
+import SQLiteResults
 import Sinks
 import Social
 import Testing
@@ -29,7 +32,7 @@ private final class Bench {
 
   /// The texts that search finds, oldest first.
   func found() throws -> [String] {
-    try SocialReader(directory: folder).search("", limit: 200).items.map(\.text).reversed()
+    try SocialReader(directory: folder).feeds.search("", limit: 200).items.map(\.text).reversed()
   }
 }
 

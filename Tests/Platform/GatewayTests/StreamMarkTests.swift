@@ -3,6 +3,7 @@ import Sinks
 import Social
 import Testing
 
+@testable import Feeds
 @testable import Gateway
 
 @Suite struct StreamMarkTests {

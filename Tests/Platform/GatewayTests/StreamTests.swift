@@ -1,17 +1,25 @@
-import KafkaClient
 import Sinks
 import Social
 import Testing
+import Visibility
 
+@testable import Feeds
 @testable import Gateway
 
 private let partitions = PartitionNumbers(PartitionCounts(userActions: 2, contentInteractions: 1, systemEvents: 1))
 
-private func entry(_ partition: Int, _ offset: Int64, user: UserID = 1, _ type: EventType = .post, other: UserID = 0)
+private func entry(_ partition: Int, _ offset: Int64, user: UserID = 1, _ type: EventType = .post, other: UserID = 99, name: String = "x", at stamp: Int64 = 0)
   -> StreamEntry
 {
+  let id = EventID(milliseconds: stamp, random: (UInt64(partition), UInt64(offset)))
+  let json = """
+    {"id":"\(id)","type":"\(type.rawValue)","user_id":\(user),"target_id":\(other),"post_id":"\(other)-\(id)",
+     "text":"x","millis":1,"reaction":"x","handle":"\(name)"}
+    """
   var entry = StreamEntry(partition: partition, next: offset + 1)
-  (entry.type, entry.user, entry.other) = (type, user, other)
+  (entry.event, entry.arrival) = (try? Event(json: Array(json.utf8)), stamp)
+  #expect(entry.event != nil)
+  if entry.event?.writing != nil { entry.mentions = [(name, name)] }
   entry.lines = Array("data: \(partition)@\(offset)\n\n".utf8)
   return entry
 }
@@ -128,7 +136,7 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
         value = Array(text.replacing("\"delete\"", with: "\"\\u0064elete\"").utf8)
       }
       let name = PartitionName(.userActions, partition)
-      let record = ConsumedRecord(topic: name.topic.name, partition: partition, offset: offset, value: value)
+      let record = LogRecord(offset: offset, timestamp: 0, value: value)
       return StreamEntry(record, name, Int(partition), of: 2)
     }
     let post = PostID(author: 2, id: EventID(milliseconds: 10, random: (0, 10)))
@@ -159,9 +167,9 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
 
   @Test func homeHasFollowedUsersAndWhatConcernsTheUser() {
     var filter = StreamFilter()
-    (filter.home, filter.viewer) = (7, 7)
-    filter.relations.bonds[Bond(7, .follow, .user(8))] = .init(stamp: 0, holds: true)
-    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 0) -> Bool {
+    (filter.subscriber.isHome, filter.subscriber.viewer) = (true, Viewer(7))
+    _ = filter.takes(entry(0, 0, user: 7, .follow, other: 8))
+    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 99) -> Bool {
       filter.takes(entry(0, 1, user: user, type, other: other))
     }
     #expect(takes(8, .post) && takes(8, .share, 9) && takes(9, .like, 7) && takes(9, .follow, 7) && takes(7, .like, 9))
@@ -173,8 +181,8 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
 
   @Test func tokensDoNotShowWhatOthersReadAndSave() {
     var filter = StreamFilter()
-    (filter.caller, filter.viewer) = (.user(7), 7)
-    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 0) -> Bool {
+    (filter.subscriber.isServer, filter.subscriber.viewer) = (false, Viewer(7))
+    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 99) -> Bool {
       filter.takes(entry(0, 1, user: user, type, other: other))
     }
     #expect(takes(9, .post) && takes(7, .view, 9))
@@ -188,12 +196,10 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
 
   @Test(arguments: [true, false]) func blocksHoldInBothDirections(isHome: Bool) {
     var filter = StreamFilter()
-    (filter.home, filter.viewer) = (isHome ? 7 : nil, 7)
-    filter.relations.mentionKeys = ["ada"]
-    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 0, at stamp: Int64 = 0) -> Bool {
-      var entry = entry(0, 1, user: user, type, other: other)
-      (entry.stamp, entry.mentions) = (stamp, ["ada"])
-      return filter.takes(entry)
+    (filter.subscriber.isHome, filter.subscriber.viewer) = (isHome, Viewer(7))
+    filter.names.mentionKeys = ["ada"]
+    func takes(_ user: UserID, _ type: EventType, _ other: UserID = 99, at stamp: Int64 = 0) -> Bool {
+      filter.takes(entry(0, 1, user: user, type, other: other, name: "ada", at: stamp))
     }
     #expect(takes(7, .follow, 2) && takes(8, .post) && takes(9, .like, 7) && takes(2, .share, 8))
     #expect(takes(7, .block, 8, at: 5) && !takes(9, .block, 7, at: 5))
@@ -205,12 +211,10 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
 
   @Test func mentionsOfAFormerHandleEnd() {
     var filter = StreamFilter()
-    (filter.home, filter.viewer) = (7, 7)
-    (filter.relations.mentionKeys, filter.relations.mentionTexts) = (["7", "ada"], ["ada"])
+    (filter.subscriber.isHome, filter.subscriber.viewer) = (true, Viewer(7))
+    (filter.names.mentionKeys, filter.names.mentionTexts) = (["7", "ada"], ["ada"])
     func takes(_ user: UserID, _ type: EventType, _ name: String) -> Bool {
-      var entry = entry(0, 1, user: user, type, other: 0)
-      (entry.mentions, entry.mentionTexts) = ([name], [name])
-      return filter.takes(entry)
+      filter.takes(entry(0, 1, user: user, type, name: name))
     }
     #expect(takes(8, .post, "ada") && takes(7, .profile, "grace"))
     #expect(!takes(8, .post, "ada") && takes(8, .post, "grace") && takes(8, .post, "7"))
@@ -221,8 +225,8 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
     let name = PartitionName(.userActions, 1)
     let value = Array(
       "{\"id\":\"0199a3a2-7c3e-7abc-8def-0123456789ab\",\r\n\"type\":\"post\",\n\"user_id\":7,\"text\":\"a\\nb\"}".utf8)
-    let record = ConsumedRecord(topic: name.topic.name, partition: 1, offset: 5, value: value)
-    func decoded(_ record: ConsumedRecord) -> StreamEntry {
+    let record = LogRecord(offset: 5, timestamp: 0, value: value)
+    func decoded(_ record: LogRecord) -> StreamEntry {
       var entry = StreamEntry(record, name, 1, of: 2)
       entry.decode()
       return entry
@@ -230,7 +234,7 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
     let lines = String(decoding: decoded(record).lines, as: UTF8.self)
     #expect(lines.hasPrefix(#"data: {"at":"user-actions-1@5","event":{"id""#) && lines.hasSuffix("\"a\\nb\"}}\n\n"))
     #expect(lines.dropLast(2).allSatisfy { !$0.isNewline })
-    let rubbish = ConsumedRecord(topic: name.topic.name, partition: 1, offset: 6, value: [0x0a])
+    let rubbish = LogRecord(offset: 6, timestamp: 0, value: [0x0a])
     #expect(decoded(rubbish).lines.isEmpty && decoded(rubbish).next == 7)
   }
 }

@@ -1,6 +1,9 @@
 import Database
+import Feeds
 import Foundation
 import Primitives
+import Results
+import SQLiteResults
 import Sinks
 import Social
 import Testing
@@ -82,7 +85,7 @@ import Testing
       try? FileManager.default.removeItem(atPath: folder.path + "/recommendations/model.db" + suffix)
     }
     try bytes.write(to: URL(fileURLWithPath: folder.path + "/recommendations/model.db"))
-    #expect(try reader.recommendations(for: 101).isEmpty)
+    #expect(try reader.feeds.recommendations(for: 101).isEmpty)
     #expect(try reader.buildModel()?.authors == 3)
   }
 }

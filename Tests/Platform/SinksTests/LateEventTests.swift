@@ -1,3 +1,4 @@
+import Feeds
 import Sinks
 import Social
 import Testing
@@ -26,9 +27,9 @@ import Testing
   #expect(try world.post(post).map { [$0.likes, $0.shares] } == [1, 1])
   #expect(try world.inbox(2).map(\.names) == [[5], [5], [5]])
   for (kind, target) in [(Bond.Kind.follow, 2), (.mute, 3), (.block, 4)] as [(Bond.Kind, UserID)] {
-    #expect(try world.reader.targets(of: 1, kind) == [] && world.reader.targets(of: 5, kind) == [target])
+    #expect(try world.reader.feeds.targets(of: 1, kind) == [] && world.reader.feeds.targets(of: 5, kind) == [target])
   }
-  #expect(try world.reader.profile(of: 1)?.person.parts == [.name: "New", .bio: "Bio"])
+  #expect(try world.reader.feeds.profile(of: 1)?.person.parts == [.name: "New", .bio: "Bio"])
   #expect(try world.differences() == [])
 }
 
@@ -39,7 +40,7 @@ import Testing
   try world.send(Event(id: EventID(milliseconds: world.now, random: (1, 1)), user: 1, .unfollow(2)))
   try world.send(Event(id: EventID(milliseconds: world.now + 90_000, random: (1, 1)), user: 1, .follow(3)))
   try world.add(1, .unfollow(3))
-  #expect(try world.reader.followed(by: 1) == [])
+  #expect(try world.reader.feeds.followed(by: 1) == [])
 }
 
 @Test(arguments: Store.allCases) func aRetryCountsOnceAfterDays(_ store: Store) throws {
@@ -88,9 +89,9 @@ import Testing
   try world.add(3, .delete(past[2].postID))
   world.wait(hours: 1000)
   for event in past { try world.send(event) }
-  let post = try world.reader.thread(.app("17"), limit: 5)?.post
+  let post = try world.reader.feeds.thread(.app("17"), limit: 5)?.post
   #expect(post?.likes == 1 && post?.comments == 1 && post?.appID == "17")
-  #expect(try world.search("#news").count == 5 && world.reader.followed(by: 2) == [])
+  #expect(try world.search("#news").count == 5 && world.reader.feeds.followed(by: 2) == [])
   #expect(try world.differences() == [])
 }
 
@@ -106,13 +107,12 @@ import Testing
   let all = newer + [comment] + older
   for event in all { try world.send(event) }
   #expect(try all.filter(world.isOverruled) == older)
-  let reviews = try newer.map { try world.reader.review($0, at: 99, lateStamp: nil) }
-  #expect(reviews.map(\.answered) == [nil, 2, nil, 2])
-  #expect(reviews.map(\.isFinal) == [false, true, false, true])
+  let reviews = try world.reader.review(newer.map { ($0, $0.id.milliseconds, false) })
+  #expect(reviews.map { $0.facts.subject?.about } == [nil, post, nil, post])
 }
 
 extension World {
   fileprivate func isOverruled(_ event: Event) throws -> Bool {
-    try reader.review(event, at: 0, lateStamp: event.id.milliseconds).isOverruled
+    try reader.review([(event, event.id.milliseconds, true)])[0].facts.isOverruled
   }
 }

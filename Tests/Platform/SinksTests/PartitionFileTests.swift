@@ -1,6 +1,9 @@
 import ConsumerSimulator
 import Database
+import Feeds
 import Foundation
+import Results
+import SQLiteResults
 import Sinks
 import Social
 import Testing
@@ -27,7 +30,7 @@ private func claim(_ folder: TemporaryFolder, log: Range<Int64>, rebuild: Bool =
 }
 
 private func found(_ folder: TemporaryFolder) throws -> Int {
-  try SocialReader(directory: folder.path).search("", limit: 200).items.count
+  try SocialReader(directory: folder.path).feeds.search("", limit: 200).items.count
 }
 
 @Test func aFormerOwnerCannotWrite() throws {
@@ -65,16 +68,16 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   let records = (0..<5).map { post($0) }
   #expect(try claim(folder, log: 0..<5).apply(records) == .applied)
   let reader = SocialReader(directory: folder.path)
-  #expect(try reader.search("rain", limit: 9).items.count == 5)
+  #expect(try reader.feeds.search("rain", limit: 9).items.count == 5)
   let rebuilt = try claim(folder, log: 0..<5, rebuild: true)
   #expect(rebuilt.position == 0)
   #expect(try rebuilt.apply(Array(records[..<4])) == .applied)
-  #expect(try reader.search("rain", limit: 9).items.count == 5)
+  #expect(try reader.feeds.search("rain", limit: 9).items.count == 5)
   // After a restart, the rebuild continues and does not start again.
   let restarted = try claim(folder, log: 0..<5)
   #expect(restarted.next == 4)
   #expect(try restarted.apply([records[3], post(4, "sun")]) == .applied)
-  #expect(try reader.search("sun", limit: 9).items.count == 1)
+  #expect(try reader.feeds.search("sun", limit: 9).items.count == 1)
   #expect(
     try FileManager.default.contentsOfDirectory(atPath: folder.path + "/search-index").sorted().first
       == "user-actions-0.2.db")
@@ -324,12 +327,12 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   let folder = TemporaryFolder()
   #expect(try claim(folder, log: 0..<1).apply([post(0, "old")]) == .applied)
   let reader = SocialReader(directory: folder.path)
-  #expect(try reader.search("old", limit: 9).items.count == 1)
+  #expect(try reader.feeds.search("old", limit: 9).items.count == 1)
   for suffix in ["", "-wal", "-shm"] {
     try? FileManager.default.removeItem(atPath: "\(folder.path)/search-index/user-actions-0.1.db\(suffix)")
   }
   #expect(try claim(folder, log: 0..<1).apply([post(0, "new")]) == .applied)
-  #expect(try reader.search("new", limit: 9).items.count == 1)
+  #expect(try reader.feeds.search("new", limit: 9).items.count == 1)
 }
 
 /// Damaged files are rebuilt, because the log still has all data.

@@ -1,3 +1,4 @@
+import Feeds
 import Sinks
 import Social
 import Testing
@@ -17,14 +18,15 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   }
   func traces(of other: UserID, for viewer: UserID) throws -> Int {
     let reader = world.reader
-    let thread = try reader.thread(.id(posts[2]), as: viewer, limit: 50)?.comments.items ?? []
-    let shown = try reader.timeline(of: viewer, limit: 50).items + reader.search("by", as: viewer, limit: 50).items
-    let more = try [other, eve].flatMap { try reader.posts(of: $0, as: viewer, limit: 50).items }
+    let thread = try reader.feeds.thread(.id(posts[2]), as: viewer, limit: 50)?.comments.items ?? []
+    let shown =
+      try reader.feeds.timeline(of: viewer, limit: 50).items + reader.feeds.search("by", as: viewer, limit: 50).items
+    let more = try [other, eve].flatMap { try reader.feeds.posts(of: $0, as: viewer, limit: 50).items }
     var people = try (thread + shown + more + posts.compactMap { try world.post($0, as: viewer) })
       .flatMap { [$0.post.author, $0.sharedBy ?? .nobody] }
-    people += try world.inbox(viewer).flatMap(\.names) + reader.followed(by: viewer)
-    people += try [viewer, eve].flatMap { try reader.followers(of: $0, as: viewer, limit: 50).items }
-    people += try reader.recommendations(for: viewer).map(\.user)
+    people += try world.inbox(viewer).flatMap(\.names) + reader.feeds.followed(by: viewer)
+    people += try [viewer, eve].flatMap { try reader.feeds.followers(of: $0, as: viewer, limit: 50).items }
+    people += try reader.feeds.recommendations(for: viewer).map(\.user)
     return people.count { $0 == other }
   }
   let before = try traces(of: bob, for: ada)
@@ -32,9 +34,9 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(try before > 10 && traces(of: bob, for: ada) == 0)
   #expect(try world.inbox(ada).allSatisfy { $0.people == 1 } && world.inbox(ada).count == 3)
   #expect(try (traces(of: ada, for: bob) == 0) == (kind == .block))
-  #expect(try (world.reader.profile(of: ada, as: bob) == nil) == (kind == .block))
-  #expect(try world.reader.profile(of: bob, as: ada)?.bonds == [.follow, kind])
-  #expect(try world.reader.profile(of: ada)?.followers == (kind == .block ? 1 : 2))
+  #expect(try (world.reader.feeds.profile(of: ada, as: bob) == nil) == (kind == .block))
+  #expect(try world.reader.feeds.profile(of: bob, as: ada)?.bonds == [.follow, kind])
+  #expect(try world.reader.feeds.profile(of: ada)?.followers == (kind == .block ? 1 : 2))
   #expect(try traces(of: bob, for: eve) > 0)
   try world.add(ada, kind == .block ? .unblock(bob) : .unmute(bob))
   #expect(try traces(of: bob, for: ada) == before && world.differences() == [])
@@ -50,11 +52,11 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   }
   for fan in users(2...6) { try world.add(fan, .follow(1)) }
   try world.add(3, .deleteAccount)
-  let profile = try #require(try world.reader.profile(of: 1))
+  let profile = try #require(try world.reader.feeds.profile(of: 1))
   #expect(profile.person.parts == [.name: "Ada L.", .handle: "ada"])
   #expect([profile.posts, profile.followers, profile.following] == [1, 4, 1])
-  #expect(try pages { try world.reader.followers(of: 1, limit: 2, before: $0) } == [[6, 5], [4, 2]])
-  #expect(try world.reader.profile(of: 3) == nil)
+  #expect(try pages { try world.reader.feeds.followers(of: 1, limit: 2, before: $0) } == [[6, 5], [4, 2]])
+  #expect(try world.reader.feeds.profile(of: 3) == nil)
   #expect(try Array(world.reader.living([1, 3]).keys) == [1])
 }
 
@@ -71,7 +73,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   try world.add(4, .edit(post, text: "Hello @ada and @grace"))
   #expect(try world.inbox(1) == first && world.inbox(user("grace")).map(\.names) == [[4]])
   let meant = [Mention("ADA"): 1, Mention("grace"): user("grace")]
-  #expect(try world.reader.people([], mentions: Set(meant.keys)).mentioned == meant)
+  #expect(try world.reader.feeds.people([], mentions: Set(meant.keys)).mentioned == meant)
   try world.add(4, .edit(post, text: "Hello @grace"))
   try world.add(4, .comment(try world.add(1, .post(text: "mine")), text: "Nice, @ada"))
   #expect(try world.inbox(1).map(\.kind) == [.comment])
@@ -86,7 +88,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(try world.inbox(user("alice")).map(\.post) == [posts[2], posts[0]])
   #expect(try world.inbox(user("Alice")).map(\.post) == [posts[2], posts[1]])
   #expect(try world.inbox(user("bob")).map(\.post) == [posts[3]] && world.inbox(user("Bob")).isEmpty)
-  let relations = try ["alice", "Alice", "bob"].map { try world.reader.relations(of: user($0)) }
+  let relations = try ["alice", "Alice", "bob"].map { try world.reader.names(of: user($0)) }
   #expect(relations.map(\.mentionTexts) == [["alice", "ALICE"], ["Alice"], ["bob", "Bob", "BOB"]])
   #expect(relations.map(\.mentionKeys) == [[], [], ["bob"]])
 }
@@ -97,8 +99,8 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   try world.add(2, .profile([.handle: "René"]))
   let posts = try ["@RENE", "@rene\u{301}", "@renè"].map { try world.add(3, .post(text: $0)) }
   #expect(try world.inbox(1).map(\.post) == [posts[2], posts[0]] && world.inbox(2).map(\.post) == [posts[1]])
-  #expect(try world.reader.user(withHandle: "rené") == 2 && world.reader.relations(of: 2).mentionTexts.contains("René"))
-  #expect(try [1, 2].map { try world.reader.relations(of: $0).mentionKeys.contains("rene") } == [true, false])
+  #expect(try world.reader.user(withHandle: "rené") == 2 && world.reader.names(of: 2).mentionTexts.contains("René"))
+  #expect(try [1, 2].map { try world.reader.names(of: $0).mentionKeys.contains("rene") } == [true, false])
 }
 
 /// The mention is hidden, and has the same position as the notice of its comment.
@@ -107,7 +109,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   let posts = try (0..<12).map { try world.add(1, .post(text: "\($0)")) }
   for post in posts { try world.add(2, .comment(post, text: "@1 nice")) }
   for limit in 1...3 {
-    let notices = try pages { try world.reader.notifications(of: 1, limit: limit, before: $0) }
+    let notices = try pages { try world.reader.feeds.notifications(of: 1, limit: limit, before: $0) }
     #expect(notices.joined().map(\.post) == posts.reversed())
   }
 }
@@ -122,8 +124,8 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   let new = try ["@ada", "@lovelace"].map { try world.add(3, .post(text: $0)) }
   #expect(try world.inbox(1).map(\.post) == [new[1], old] && world.inbox(2).map(\.post) == [new[0]])
   let meant: [Mention: UserID] = [Mention("ada", at: old.id.milliseconds): 1, Mention("ada"): 2]
-  #expect(try world.reader.people([], mentions: Set(meant.keys)).mentioned == meant)
-  #expect(try world.reader.relations(of: 1).mentionKeys == ["1", "lovelace"])
+  #expect(try world.reader.feeds.people([], mentions: Set(meant.keys)).mentioned == meant)
+  #expect(try world.reader.names(of: 1).mentionKeys == ["1", "lovelace"])
   try world.add(1, .deleteAccount)
   try world.add(4, .profile([.handle: "lovelace"]))
   #expect(try world.inbox(4) == [] && world.differences() == [])
@@ -152,7 +154,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(try [2, 3, 4].map { try world.inbox($0).map(\.post) } == [[], [post], []])
   try world.add(1, .delete(post))
   #expect(
-    try world.reader.thread(.app("17"), limit: 1)?.post == nil
+    try world.reader.feeds.thread(.app("17"), limit: 1)?.post == nil
       && world.reader.originals([.app("17")]) == [.app("17"): post])
   #expect(try world.differences() == [])
 }
@@ -179,7 +181,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
     event.attachments = Array(#"[ {"w": 1.50} ]"#.utf8)
     try world.add(person, .edit(try world.send(event), text: "a typo #right"))
   }
-  let post = try #require(try world.reader.timeline(of: 5, limit: 1).items.first)
+  let post = try #require(try world.reader.feeds.timeline(of: 5, limit: 1).items.first)
   #expect(post.text == "a typo #right" && post.edited == world.now && post.attachments == #"[ {"w": 1.50} ]"#)
   #expect(try world.search("tpyo") == [] && world.search("typo").count == 5)
   #expect(try world.reader.trends(minutes: 5, now: world.now).map(\.tag) == ["right"])
@@ -230,9 +232,11 @@ func pagesAreFullAndHaveNothingTwice(_ limit: Int, _ store: Store) throws {
     #expect(try Array(all.joined()) == read(200, nil).items && all.joined().count == count)
     #expect(all.dropLast().allSatisfy { $0.count == limit } && all.last?.isEmpty == false)
   }
-  try check(count: 6) { try world.reader.timeline(of: 1, limit: $0, before: $1) }
-  try check(count: 12) { try world.reader.search("word", as: 1, limit: $0, before: $1) }
-  try check(count: 16) { try world.reader.notifications(of: 1, limit: $0, before: $1) }
-  try check(count: 6) { try #require(try world.reader.thread(.id(mine[0]), as: 1, limit: $0, before: $1)).comments }
+  try check(count: 6) { try world.reader.feeds.timeline(of: 1, limit: $0, before: $1) }
+  try check(count: 12) { try world.reader.feeds.search("word", as: 1, limit: $0, before: $1) }
+  try check(count: 16) { try world.reader.feeds.notifications(of: 1, limit: $0, before: $1) }
+  try check(count: 6) {
+    try #require(try world.reader.feeds.thread(.id(mine[0]), as: 1, limit: $0, before: $1)).comments
+  }
   #expect(try world.inbox(1).filter { $0.kind == .share }.map(\.people) == [2, 7, 2])
 }

@@ -1,6 +1,8 @@
 import ConsumerSimulator
 import Database
+import Feeds
 import Postgres
+import PostgresResults
 import Sinks
 import Social
 import Testing
@@ -69,7 +71,7 @@ import Testing
     FROM (SELECT * FROM \(schema).doc LIMIT 1) AS one, generate_series(1, 1100) AS n
     """)
   for text in ["rar", "東京", "rare from:1"] {
-    let found = try pages { try world.reader.search(text, limit: 5, before: $0) }
+    let found = try pages { try world.reader.feeds.search(text, limit: 5, before: $0) }
     #expect(found.joined().map(\.post) == events.reversed().map(\.postID), "\(text)")
   }
   #expect(try world.search("京東") == [])
@@ -85,7 +87,7 @@ import Testing
   (event.isImported, event.appID) = (true, "\0" + (0..<2000).map(String.init).joined())
   try world.send(event)
   #expect(try world.search("w8999 東京").count == 1 && world.search("#\(name)").count == 1)
-  #expect(try world.reader.thread(.app(event.appID ?? ""), limit: 1)?.post.post == event.postID)
+  #expect(try world.reader.feeds.thread(.app(event.appID ?? ""), limit: 1)?.post.post == event.postID)
   #expect(try world.differences() == [])
 }
 

@@ -1,3 +1,4 @@
+import Feeds
 import Foundation
 import Sinks
 import Social
@@ -18,14 +19,14 @@ import Testing
   for fan: UserID in [5, 6, 7] { try world.add(fan, .like(old)) }
   try world.add(6, .unlike(old))
   let comment = try world.add(8, .comment(old, text: "yes"))
-  let posts = try world.reader.timeline(of: 1, limit: 50).items
+  let posts = try world.reader.feeds.timeline(of: 1, limit: 50).items
   #expect(posts.map(\.post) == [stranger, mine, old])
   #expect(posts.first?.sharedBy == 3 && posts.first?.shares == 2)
   #expect(posts.last?.likes == 2 && posts.last?.comments == 1)
-  #expect(try world.reader.thread(.id(old), limit: 5)?.comments.items.map(\.post) == [comment])
+  #expect(try world.reader.feeds.thread(.id(old), limit: 5)?.comments.items.map(\.post) == [comment])
   try world.add(9, .deleteAccount)
-  #expect(try world.reader.timeline(of: 1, limit: 50).items.map(\.post) == [mine, old])
-  #expect(try world.reader.search("stranger", limit: 5).items.isEmpty)
+  #expect(try world.reader.feeds.timeline(of: 1, limit: 50).items.map(\.post) == [mine, old])
+  #expect(try world.reader.feeds.search("stranger", limit: 5).items.isEmpty)
 }
 
 /// Posts that have not arrived yet are not deleted.
@@ -45,10 +46,10 @@ import Testing
   let world = try World(store)
   for friend: UserID in [2, 3, 4, 5] { try world.add(1, .follow(friend)) }
   try world.add(1, .mute(4))
-  #expect(try world.reader.notifications(of: 3, limit: 5).items.count == 1)
+  #expect(try world.reader.feeds.notifications(of: 3, limit: 5).items.count == 1)
   try world.add(3, .deleteAccount)
-  #expect(try Set(world.reader.followed(by: 1)) == [2, 5])
-  #expect(try world.reader.notifications(of: 3, limit: 5).items.isEmpty)
+  #expect(try Set(world.reader.feeds.followed(by: 1)) == [2, 5])
+  #expect(try world.reader.feeds.notifications(of: 3, limit: 5).items.isEmpty)
 }
 
 @Test(arguments: Store.allCases) func usersSeeTheirOwnLikesAndShares(_ store: Store) throws {
@@ -73,7 +74,7 @@ import Testing
   var shown: [PostID] = []
   var before: EventID?
   repeat {
-    let page = try world.reader.timeline(of: 1, limit: 7, before: before)
+    let page = try world.reader.feeds.timeline(of: 1, limit: 7, before: before)
     shown += page.items.map(\.post)
     before = page.next
   } while before != nil
@@ -85,7 +86,7 @@ import Testing
   let rain = try world.add(7, .post(text: "Rain in the city #Weather"))
   let sun = try world.add(8, .post(text: "\"sun\" AND rain* NOT 7 #weather"))
   let umlaut = try world.add(8, .post(text: "Größe OR nothing"))
-  func found(_ text: String) throws -> [PostID] { try world.reader.search(text, limit: 10).items.map(\.post) }
+  func found(_ text: String) throws -> [PostID] { try world.reader.feeds.search(text, limit: 10).items.map(\.post) }
   #expect(try found("") == [umlaut, sun, rain])
   #expect(try found("rai") == [sun, rain])
   #expect(try found("rai city") == [])
@@ -112,7 +113,7 @@ import Testing
   var shown: [PostID] = []
   var before: SearchPosition?
   repeat {
-    let page = try world.reader.search("rain", limit: 4, before: before)
+    let page = try world.reader.feeds.search("rain", limit: 4, before: before)
     shown += page.items.map(\.post)
     // Clients send the position as text.
     before = try page.next.map { try #require(SearchPosition($0.description)) }
@@ -132,7 +133,7 @@ import Testing
   try world.add(4, .follow(1))
   try world.add(5, .like(gone))
   try world.add(1, .delete(gone))
-  let notices = try world.reader.notifications(of: 1, limit: 10).items
+  let notices = try world.reader.feeds.notifications(of: 1, limit: 10).items
   #expect(notices.map(\.kind) == [.follow, .comment, .like])
   #expect(notices.map(\.people) == [1, 1, 4])
   #expect(notices.map(\.names) == [[4], [2], [6, 5, 4]])
@@ -152,8 +153,8 @@ import Testing
   try world.add(2, .follow(3))
   try world.add(3, .deleteAccount)
   try FileManager.default.removeItem(atPath: world.folder.path + "/timeline")
-  #expect(try world.reader.notifications(of: 1, limit: 10).items.map(\.post) == [post])
-  #expect(try world.reader.notifications(of: 3, limit: 10).items.isEmpty)
+  #expect(try world.reader.feeds.notifications(of: 1, limit: 10).items.map(\.post) == [post])
+  #expect(try world.reader.feeds.notifications(of: 3, limit: 10).items.isEmpty)
 }
 
 @Test(arguments: Store.allCases) func trendsAreTagsAboveTheirUsualRate(_ store: Store) throws {
@@ -182,7 +183,7 @@ import Testing
   }
   for author in users(1...3) { try world.add(300, .follow(author)) }
   try world.reader.buildModel()
-  let found = try world.reader.recommendations(for: 300, limit: 2)
+  let found = try world.reader.feeds.recommendations(for: 300, limit: 2)
   #expect(Set(found.map(\.user)) == [4, 5])
   for recommendation in found {
     guard case .because(let author) = recommendation.reason else {
@@ -193,12 +194,12 @@ import Testing
   }
   // This user has too few favourite authors, so recommendations come from followed users.
   try world.add(301, .follow(100))
-  let friends = try world.reader.recommendations(for: 301, limit: 3)
+  let friends = try world.reader.feeds.recommendations(for: 301, limit: 3)
   #expect(friends.count == 3 && friends.allSatisfy { $0.reason == .followedBy(100) })
   try world.add(5, .deleteAccount)
-  #expect(try world.reader.recommendations(for: 300).map(\.user).contains(5) == false)
+  #expect(try world.reader.feeds.recommendations(for: 300).map(\.user).contains(5) == false)
   try world.add(1, .deleteAccount)
-  #expect(try world.reader.recommendations(for: 300).contains { $0.reason == .because(1) } == false)
+  #expect(try world.reader.feeds.recommendations(for: 300).contains { $0.reason == .because(1) } == false)
 }
 
 /// Computes B from its definition, with another inversion method, on a small matrix.

@@ -1,4 +1,6 @@
 import Database
+import Feeds
+import SQLiteResults
 import Sinks
 import Social
 import Testing
@@ -43,7 +45,7 @@ func aSearchFindsNoOtherWord(_ texts: (String, String, String), _ store: Store) 
   let world = try World(store)
   let post = try world.add(1, .post(text: "Where shall we eat?"))
   let comment = try world.add(2, .comment(post, text: "In the park #picnic"))
-  #expect(try world.reader.search("#picnic", limit: 5).items.map(\.about) == [post])
+  #expect(try world.reader.feeds.search("#picnic", limit: 5).items.map(\.about) == [post])
   #expect(try world.search("from:2") == [] && world.search("From:2 park").count == 1 && world.search("").count == 1)
   try world.add(2, .delete(comment))
   #expect(try world.search("#picnic") == [])

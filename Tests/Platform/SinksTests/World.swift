@@ -1,7 +1,12 @@
 import ConsumerSimulator
+import Feeds
+import PostgresResults
+import Results
+import SQLiteResults
 import Sinks
 import Social
 import Testing
+import Visibility
 
 enum Store: CaseIterable { case files, database }
 
@@ -71,14 +76,14 @@ final class World {
   }
 
   func search(_ text: String, as viewer: UserID? = nil) throws -> [String] {
-    try reader.search(text, as: viewer, limit: 200).items.map(\.text)
+    try reader.feeds.search(text, as: viewer, limit: 200).items.map(\.text)
   }
 
-  func timeline(_ user: UserID) throws -> [String] { try reader.timeline(of: user, limit: 200).items.map(\.text) }
-  func inbox(_ user: UserID) throws -> [Notice] { try reader.notifications(of: user, limit: 200).items }
+  func timeline(_ user: UserID) throws -> [String] { try reader.feeds.timeline(of: user, limit: 200).items.map(\.text) }
+  func inbox(_ user: UserID) throws -> [Notice] { try reader.feeds.notifications(of: user, limit: 200).items }
 
-  func post(_ id: PostID, as viewer: UserID? = nil) throws -> ShownPost? {
-    try reader.thread(.id(id), as: viewer, limit: 1)?.post
+  func post(_ id: PostID, as viewer: UserID? = nil) throws -> VisiblePost? {
+    try reader.feeds.thread(.id(id), as: viewer, limit: 1)?.post
   }
 
   /// Where the checker disagrees with the tables.

@@ -3,6 +3,7 @@ import Testing
 
 /// Pure cores: value types that make decisions from events.
 private let cores: Set<String> = [
+  "Visibility",
   "Consensus", "Controller", "Replication", "Groups", "Transactions", "Social", "Checker", "BrokerMetrics",
   "Mirroring",
 ]
@@ -60,7 +61,8 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
   let table = try table()
   for name in cores {
     let module = try #require(table.module(name), "\(name) is not in Package.swift")
-    #expect(cores.isDisjoint(with: module.dependencies), "\(name) depends on another core")
+    // `Social` is also the vocabulary of the platform's rules.
+    #expect(cores.subtracting(name == "Visibility" ? ["Social"] : []).isDisjoint(with: module.dependencies), "\(name) depends on another core")
   }
 }
 
@@ -234,7 +236,7 @@ private func unseeded(_ file: SourceText) -> [Int] {
         }
       })
   }
-  for (modules, simulator) in [(reached + ["Takeover"], "Simulator"), (["Sinks"], "ConsumerSimulator")] {
+  for (modules, simulator) in [(reached + ["Takeover"], "Simulator"), (["Sinks", "Visibility"], "ConsumerSimulator")] {
     let planted = try modules.reduce(into: Set<String>()) { all, module in
       all.formUnion(try names(after: "flaw(", in: module))
     }

@@ -1,5 +1,6 @@
 import JSON
 import Postgres
+import PostgresResults
 import Sinks
 
 /// What a gateway knows about the database and the processes that use it. Dashboards ask any gateway for this, so they

@@ -3,6 +3,7 @@ import JSON
 import KafkaClient
 import Machine
 import Primitives
+import Results
 import Sinks
 import Social
 

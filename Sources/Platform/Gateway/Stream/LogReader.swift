@@ -1,3 +1,4 @@
+import Feeds
 import KafkaClient
 import Sinks
 import Social
@@ -77,7 +78,7 @@ final class LogReader {
 
   /// Calls `take` with the next records and their partitions, until it returns false or no record arrives for a moment.
   /// Blocks.
-  func read(_ take: (ConsumedRecord, PartitionName, Int) -> Bool) {
+  func read(_ take: (LogRecord, PartitionName, Int) -> Bool) {
     var patience: Int32 = 100
     while let event = client.next(timeoutMilliseconds: patience) {
       patience = 0
@@ -85,7 +86,7 @@ final class LogReader {
       case .record(let place, let record):
         positions[place] = record.offset + 1
         let (name, number) = find(place)
-        if !take(record, name, number) { return }
+        if !take(LogRecord(offset: record.offset, timestamp: record.timestamp, value: record.value ?? []), name, number) { return }
       case .failed(let failure):
         guard failure.kind == .offsetOutOfRange, let place = failure.place, !waiting.contains(place) else { break }
         waiting.append(place)

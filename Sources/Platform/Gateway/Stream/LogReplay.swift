@@ -1,4 +1,5 @@
 import Database
+import Feeds
 import KafkaClient
 import Sinks
 import Social
@@ -27,18 +28,7 @@ final class LogReplay: @unchecked Sendable {
   /// Calls `done` with the next records, or with none if nothing arrived for a moment. Nil if the results cannot be
   /// read, because then nobody knows what was deleted.
   func read(_ done: @escaping @Sendable ([StreamEntry]?) -> Void) {
-    WorkerThread.start { [self] in done(try? withoutDeleted(next())) }
-  }
-
-  /// The log still has deleted posts, but the results do not.
-  private func withoutDeleted(_ entries: [StreamEntry]) throws(DatabaseError) -> [StreamEntry] {
-    var posts: [PostID: Int64] = [:]
-    for entry in entries where entry.type != .delete {
-      if let post = entry.post { posts[post] = entry.next - 1 }
-    }
-    let deletions = Deletions(
-      posts: try results.deleted(posts), users: try results.gone(Array(Set(entries.map(\.user)))))
-    return entries.map(deletions.visible)
+    WorkerThread.start { [self] in done(try? results.replayed(next())) }
   }
 
   /// Closes the client. Do not call it during a read.
@@ -50,10 +40,8 @@ final class LogReplay: @unchecked Sendable {
     var entries = log.begin().compactMap(\.gap)
     var bytes = 0
     log.read { record, name, number in
-      var entry = StreamEntry(record, name, number, of: log.partitions.counts[.userActions])
-      entry.decode()
-      entries.append(entry)
-      bytes += record.value?.count ?? 0
+      entries.append(StreamEntry(record, name, number, of: log.partitions.counts[.userActions]))
+      bytes += record.value.count
       return entries.count < Self.pieceRecords && bytes < Self.pieceBytes
     }
     return entries

@@ -1,3 +1,4 @@
+import Feeds
 import KafkaClient
 import Primitives
 import Sinks

@@ -1,3 +1,4 @@
+import Feeds
 import Primitives
 
 /// A stream's position that is stored as a record in the log. With many partitions, the id of an event names a mark

@@ -1,4 +1,5 @@
 import EventLoop
+import Feeds
 import JSON
 import KafkaClient
 import Primitives
@@ -16,13 +17,6 @@ final class StreamMarks: @unchecked Sendable {
     case expired
     case invalid
     case unreachable
-  }
-
-  enum Naming: Equatable {
-    /// Nil if the position cannot get an id.
-    case done(String?)
-    /// The position needs a new mark. Ask again when `take` has returned true.
-    case pending
   }
 
   /// With more partitions than this, the offsets themselves might not fit into an id.
@@ -50,7 +44,8 @@ final class StreamMarks: @unchecked Sendable {
     (self.loop, self.producer, self.bootstrapServers, self.partitions) = (loop, producer, bootstrapServers, partitions)
   }
 
-  func id(of position: StreamPosition) -> Naming {
+  /// After `pending`, ask again when `take` has returned true.
+  func id(of position: StreamPosition) -> Listener.Naming {
     let now = EventLoop.wallClockMilliseconds
     for (mark, time) in own.prefix(8) where now - time < Self.lifetimeMilliseconds {
       if let id = mark.id(of: position), id.utf8.count + StreamID.longestAddition <= StreamMark.longestID {

@@ -1,7 +1,9 @@
 import EventLoop
+import Feeds
 import HTTPServer
 import KafkaClient
 import Primitives
+import Results
 import Sinks
 import Social
 
@@ -15,6 +17,7 @@ final class Streams: @unchecked Sendable {
   private let reader: SocialReader
   private let bootstrapServers: String
   private let marks: StreamMarks
+  private let queue: ReviewQueue
   let partitions: PartitionNumbers
 
   private(set) var ring: EventRing
@@ -22,8 +25,8 @@ final class Streams: @unchecked Sendable {
   private var replays: [ObjectIdentifier: Replay] = [:]
   /// Streams that wait for their turn to read from the log.
   private var waiting: [ObjectIdentifier] = []
-  /// Streams that began while the results were behind the ring, so that they may lack follows and blocks.
-  private var uninformed: Set<ObjectIdentifier> = []
+  /// Streams that began while the results were behind the ring, with the seconds that they have waited for them.
+  private var uninformed: [ObjectIdentifier: Int] = [:]
   private var isInforming = false
   /// The number of events that were sent to closed streams.
   private var sentBefore = 0
@@ -43,6 +46,7 @@ final class Streams: @unchecked Sendable {
   }
 
   private static let maximumReplays = 4
+  private static let longestSilenceSeconds = 8
   /// The largest size of records from the log that wait for a stream.
   private static let replayBytes = 256 << 10
 
@@ -53,6 +57,10 @@ final class Streams: @unchecked Sendable {
     self.partitions = partitions
     ring = EventRing(partitions: partitions.count)
     marks = StreamMarks(loop, producer, bootstrapServers: bootstrapServers, partitions)
+    queue = ReviewQueue(loop, reader.place, partitions.counts)
+    queue.doubts = { [weak self] in self?.doubts() ?? [] }
+    queue.ring = { [weak self] in self?.ring }
+    queue.answered = { [weak self] in self?.resume() }
   }
 
   /// Whether every partition has been read, so that streams can have a position.
@@ -102,7 +110,7 @@ final class Streams: @unchecked Sendable {
   }
 
   private func prepare(_ filter: StreamFilter, _ start: Start, _ responder: HTTPResponder) {
-    guard filter.viewer != nil else { return begin(filter, start, isInformed: true, responder) }
+    guard filter.subscriber.viewer.user != nil else { return begin(filter, start, isInformed: true, responder) }
     addRelations(to: filter) { [self] filter, areWhole in
       guard let filter else { return responder.respond(Refusal.notReady("the user's blocks cannot be read now").response) }
       begin(filter, start, isInformed: areWhole, responder)
@@ -112,36 +120,44 @@ final class Streams: @unchecked Sendable {
   /// Reads the viewer's follows, mutes and blocks from the results, and the newer ones from the ring. The filter is nil if
   /// the results cannot be read. `areWhole` is false if they do not reach the ring.
   private func addRelations(to filter: StreamFilter, then done: @escaping (StreamFilter?, _ areWhole: Bool) -> Void) {
-    loop.offload { [reader, viewer = filter.viewer ?? .nobody] in
-      try? (reader.progress(of: .timeline), reader.relations(of: viewer))
+    loop.offload { [reader, viewer = filter.subscriber.viewer.user ?? .nobody] in
+      try? StreamFilter.Stored(viewer, in: reader)
     } then: { [self] found in
-      guard let (progress, relations) = found else { return done(nil, false) }
+      guard let found else { return done(nil, false) }
       var filter = filter
-      filter.relations = relations
-      let known = position(of: progress)
-      let first = ring.number(after: known)
-      for number in (first ?? ring.first)..<ring.end where ring.isNew(number, to: known) { filter.learn(from: ring[number]) }
-      done(filter, first != nil)
+      let areWhole = filter.inform(found, &ring, partitions)
+      done(filter, areWhole)
     }
   }
 
-  private func position(of progress: [PartitionName: SocialReader.Progress]) -> StreamPosition {
-    StreamPosition(next: partitions.names.map { progress[$0]?.next ?? ($0.topic == .userActions ? 0 : .max) })
+  /// Call it every second.
+  func tick() {
+    resume()
+    queue.reviews.forget()
+    for (id, seconds) in uninformed {
+      uninformed[id] = seconds + 1
+      // The events still come later, but the client should not rely on a silent stream meanwhile.
+      if seconds == Self.longestSilenceSeconds, open[id]?.listener.sayGap() == true { open[id]?.stream.wake() }
+    }
+    completeRelations()
   }
 
-  /// Call it every second.
-  func completeRelations() {
+  private func doubts() -> [StreamEntry] { open.values.flatMap { $0.listener.doubts(&ring) } }
+
+  private func completeRelations() {
     guard !uninformed.isEmpty, !isInforming else { return }
     isInforming = true
     loop.offload { [reader] in
       try? reader.progress(of: .timeline)
     } then: { [self] progress in
       isInforming = false
-      guard let progress, ring.number(after: position(of: progress)) != nil else { return }
-      for (id, (listener, _)) in open where uninformed.remove(id) != nil {
+      guard let progress, ring.continues(StreamPosition(progress, partitions)) else { return }
+      for (id, (listener, _)) in open where uninformed.removeValue(forKey: id) != nil {
         addRelations(to: listener.filter) { [self] filter, areWhole in
-          if let filter { listener.filter = filter }
-          if !areWhole, open[id] != nil { uninformed.insert(id) }
+          guard open[id] != nil else { return }
+          guard let filter, areWhole else { return uninformed[id] = 0 }
+          (listener.filter, listener.isInformed) = (filter, true)
+          resume(id)
         }
       }
     }
@@ -151,14 +167,15 @@ final class Streams: @unchecked Sendable {
     _ filter: StreamFilter, _ start: Start, isInformed: Bool, _ responder: HTTPResponder
   ) {
     guard let stream = responder.pulledStream(retryMilliseconds: 1000) else { return }
-    let listener = Listener(filter, partitions, at: start.position)
-    listener.id = start.id ?? StreamID()
-    listener.id.time = max(listener.id.time, ring.time)
+    let listener = Listener(filter, partitions, at: start.position, after: start.id)
+    listener.time = max(listener.time, ring.time)
+    listener.isInformed = isInformed
     if partitions.count > StreamMarks.plainCount { listener.shortID = { [marks] in marks.id(of: $0) } }
     let id = ObjectIdentifier(listener)
-    listener.settle = { [unowned self] in $0.settle(with: reader, on: loop) { [weak self] in self?.resume(id) } }
+    listener.reviews = queue.reviews
+    listener.onDoubt = { [queue] in queue.wake() }
     if start.hasGap { listener.sayGap() }
-    if !isInformed { uninformed.insert(id) }
+    if !isInformed { uninformed[id] = 0 }
     open[id] = (listener, stream)
     stream.next = { [unowned self, unowned listener] space in write(listener, to: space) }
     stream.rested = { [unowned listener] in listener.sayPosition() }
@@ -169,7 +186,7 @@ final class Streams: @unchecked Sendable {
   private func forget(_ id: ObjectIdentifier) {
     sentBefore += open.removeValue(forKey: id)?.listener.events ?? 0
     waiting.removeAll { $0 == id }
-    uninformed.remove(id)
+    uninformed[id] = nil
     // A replay that is reading now is closed after the read.
     if let replay = replays[id], !replay.isReading { end(id, replay.log) }
   }
@@ -180,10 +197,10 @@ final class Streams: @unchecked Sendable {
     let now = EventLoop.wallClockMilliseconds
     for event in events {
       switch event {
-      case .began(let partition, let offset, _):
-        ring.began(partition, at: offset, now: now)
+      case .began(let partition, let offset, let unread):
+        ring.began(partition, at: offset, unread: unread, now: now)
         for (listener, _) in open.values { listener.moveBack(partition, to: offset) }
-      case .found: break
+      case .found(let partition, let offset): ring.found(partition, at: offset)
       case .read(let entry): ring.append(entry, now: now)
       }
     }
@@ -192,7 +209,7 @@ final class Streams: @unchecked Sendable {
 
   func take(_ reports: [DeliveryReport]) { if marks.take(reports) { resume() } }
 
-  /// Continues the streams that wait for a mark.
+  /// Continues the streams that wait for a mark or a review.
   func resume() { for (id, (listener, _)) in open where listener.isStalled { resume(id) } }
 
   private func resume(_ id: ObjectIdentifier) {
@@ -257,8 +274,8 @@ final class Streams: @unchecked Sendable {
       stream.close()
       return forget(id)
     }
-    listener.id.time = max(listener.id.time, ring.time, EventLoop.wallClockMilliseconds)
-    for entry in entries { _ = listener.take(ring.deletions.visible(entry)) }
+    listener.time = max(listener.time, ring.time, EventLoop.wallClockMilliseconds)
+    for entry in entries { _ = listener.take(entry) }
     if listener.enter(ring) {
       end(id, replay.log)
     } else if !waiting.isEmpty,

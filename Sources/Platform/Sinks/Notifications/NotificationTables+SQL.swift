@@ -2,17 +2,25 @@ extension NotificationTables {
   /// `about` is a post, or the recipient for `follow`. `people` counts users, not events. Reactions to a deleted post
   /// are in other partitions, and stay there. `mention` has the key of a name, because only readers can find its owner, who
   /// may be in another partition; `id` is the event that brought the name into the post.
-  static let schema = """
-    CREATE TABLE told(
-      user, kind INTEGER, about, id BLOB, recipient NOT NULL, slot INTEGER NOT NULL, stamp INTEGER NOT NULL,
-      PRIMARY KEY (user, kind, about, id)
-    ) WITHOUT ROWID;
+  static let all: [ResultTable] = [
+    ResultTable(
+      "told",
+      [
+        "user": .user, "kind": .kind, "about": subject, "id": .id, "recipient": .user, "slot": .number,
+        "stamp": .number,
+      ],
+      key: "user, kind, about, id", postgresRemoval: remove("TRUE")),
+    ResultTable(
+      "notice",
+      ["recipient": .user, "slot": .number, "kind": .kind, "about": subject, "people": .number, "newest": .id],
+      key: "recipient, slot, kind, about", owner: .everybody, fillFactor: 70),
+    ResultTable("mention", ["user": .user, "post": .id, "key": .key, "id": .id], key: "user, post, key"),
+  ]
+  private static let subject = ResultTable.Content.target(userKinds: [Kind.follow.rawValue])
+
+  /// With the triggers, which only count.
+  static let sqliteIndexes = """
     CREATE INDEX told_about ON told(about, kind, id);
-    CREATE TABLE notice(
-      recipient, slot INTEGER, kind INTEGER, about, people INTEGER NOT NULL, newest BLOB NOT NULL,
-      PRIMARY KEY (recipient, slot, kind, about)
-    ) WITHOUT ROWID;
-    CREATE TABLE mention(user, post BLOB, key TEXT, id BLOB NOT NULL, PRIMARY KEY (user, post, key)) WITHOUT ROWID;
     CREATE INDEX mention_key ON mention(key, id);
     CREATE TRIGGER told_insert AFTER INSERT ON told BEGIN
       INSERT INTO notice VALUES (new.recipient, new.slot, new.kind, new.about, 1, new.id)
@@ -36,20 +44,10 @@ extension NotificationTables {
 
   /// The condition of `told_about` keeps it from queries without an `id`. They would read all reactions to a post to find
   /// those of one user.
-  static let postgresSchema = """
-    CREATE TABLE told(
-      user bytea, kind smallint, about bytea, id uuid, recipient bytea NOT NULL, slot bigint NOT NULL,
-      stamp bigint NOT NULL, PRIMARY KEY (user, kind, about, id));
+  static let postgresIndexes = """
     CREATE INDEX told_about ON told(about, kind, id) WHERE id IS NOT NULL;
-    CREATE TABLE notice(
-      recipient bytea, slot bigint, kind smallint, about bytea, people bigint NOT NULL, newest uuid NOT NULL,
-      PRIMARY KEY (recipient, slot, kind, about)) WITH (fillfactor = 70);
-    CREATE TABLE mention(user bytea, post uuid, key text COLLATE "C", id uuid NOT NULL, PRIMARY KEY (user, post, key));
     CREATE INDEX mention_key ON mention(key, id);
     """
-
-  /// Delete the rows of the users in `given`.
-  static let postgresRemovals = [remove("TRUE"), "DELETE FROM mention m USING given g WHERE m.user = g.user"]
 
   /// The rows of `told` that the user in the row `r` has in its group, as they were before the statement.
   fileprivate static let sameGroup =
@@ -92,8 +90,9 @@ extension WriteSQL {
     postgres: NotificationTables.remove("t.kind = g.kind AND t.about = g.about AND t.stamp <= g.stamp"))
 
   static let deleteTold = WriteSQL(
-    sqlite: "DELETE FROM told WHERE user = ? AND kind IN (2, 3) AND id = ?", columns: "user bytea, id uuid",
-    postgres: NotificationTables.remove("t.kind BETWEEN 2 AND 3 AND t.id = g.id"))
+    sqlite: "DELETE FROM told WHERE user = ? AND kind IN (\(told: .comment), \(told: .share)) AND id = ?",
+    columns: "user bytea, id uuid",
+    postgres: NotificationTables.remove("t.kind BETWEEN \(told: .comment) AND \(told: .share) AND t.id = g.id"))
 
   /// `kept` has the keys that stay, each between line breaks.
   static let unmention = WriteSQL(

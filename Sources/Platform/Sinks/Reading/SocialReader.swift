@@ -38,20 +38,9 @@ public final class SocialReader: Sendable {
     }
   }
 
-  public let place: ResultPlace
-  let store: any ResultStore
+  package let store: any ResultStore
 
-  /// Only one thread at a time reads a sink's files through the same reader.
-  public init(_ place: ResultPlace) {
-    self.place = place
-    switch place {
-    case .files(let directory): store = FileStore(directory)
-    case .database(let database): store = database
-    }
-  }
-
-  /// `directory` must be the same as for `PartitionFile.claim`.
-  public convenience init(directory: String) { self.init(.files(directory)) }
+  package init(store: any ResultStore) { self.store = store }
 
   /// `partitions`: nil for all.
   public func progress(
@@ -78,7 +67,7 @@ public final class SocialReader: Sendable {
 
 extension SocialReader.Aside {
   /// The row has the offset, the reason and the value.
-  init(_ partition: PartitionName, _ row: any Row) {
+  package init(_ partition: PartitionName, _ row: any ResultRow) {
     self.init(partition: partition, offset: row.integer(0), reason: row.text(1))
     value = row.text(2)
   }

@@ -32,7 +32,7 @@ public struct ItemModel: Sendable, Equatable {
     self.init(count: count, weights: weights)
   }
 
-  func row(_ item: Int) -> ArraySlice<Float> { weights[item * count..<(item + 1) * count] }
+  package func row(_ item: Int) -> ArraySlice<Float> { weights[item * count..<(item + 1) * count] }
 
   /// The weight of a choice after `newer` newer ones: a half after three, a tenth after 27.
   public static func weight(after newer: Int) -> Float { 3 / (3 + Float(max(0, newer))) }

@@ -46,6 +46,15 @@ enum RecommendationModel {
 }
 
 extension SocialReader {
+  /// The authors that a user cares about, the newest first.
+  package func tastes(of user: UserID) throws(DatabaseError) -> [UserID] {
+    try store.read(.recommendations) { rows throws(DatabaseError) in
+      try rows.own("SELECT author FROM taste WHERE user = ?1 ORDER BY id DESC, author LIMIT 100", user) { $0.user(0) }
+    }
+  }
+
+  package func model(wanted: [UserID]) throws(DatabaseError) -> StoredModel { try store.model(wanted: wanted) }
+
   /// The data that a model was trained on.
   public struct ModelReport: Sendable, Equatable {
     public var authors: Int

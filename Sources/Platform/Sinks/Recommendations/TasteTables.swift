@@ -3,12 +3,7 @@ import Social
 
 /// The authors that each user cares about, with the last like, comment, share or follow. The model is trained on it.
 struct TasteTables: SinkTables {
-  static let schema = """
-    CREATE TABLE taste(user, author, id BLOB NOT NULL, PRIMARY KEY (user, author)) WITHOUT ROWID;
-    """
-
-  static let postgresSchema = "CREATE TABLE taste(user bytea, author bytea, id uuid NOT NULL, PRIMARY KEY (user, author));"
-  static let postgresRemovals = ["DELETE FROM taste t USING given g WHERE t.user = g.user"]
+  static let all = [ResultTable("taste", ["user": .user, "author": .user, "id": .id], key: "user, author")]
 
   private let insert: any RowWrite
 

@@ -7,53 +7,74 @@ import Social
 /// Queries are written once, in the SQL that SQLite and PostgreSQL have in common. Each reads one table, and is given
 /// all its keys at once, because a round trip to PostgreSQL costs more than a look-up. SQLite has a file for each
 /// partition, so the caller must merge the rows: add counts, sort lists and cut them.
-protocol SinkRows {
+package protocol SinkRows {
   /// Runs the query with each list of parameters, in their order. `row` also gets the number of the list.
   ///
   /// - Parameter isOwn: the first parameter is a user, and all rows are in this user's partition.
-  func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any Row) -> Void)
+  func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any ResultRow) -> Void)
     throws(DatabaseError)
-  /// The same, but the rows may come only during the next `lookUp`, so that both need one round trip. Returns whether
-  /// they have come already.
-  @discardableResult
-  func lookUpWithNext(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: @escaping (Int, any Row) -> Void)
-    throws(DatabaseError) -> Bool
+  /// Runs several in one round trip.
+  func run(_ lookUps: [LookUp]) throws(DatabaseError)
+
+  /// Whether a round trip costs more than some needless look-ups.
+  var isRemote: Bool { get }
   /// Reads any number of rows in little memory.
-  func scan(_ sql: String, _ row: (any Row) -> Void) throws(DatabaseError)
+  func scan(_ sql: String, _ row: (any ResultRow) -> Void) throws(DatabaseError)
   /// How far the partitions of these users are. Users of partitions without results are missing.
   func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress]
   /// The first matches in the search index below a position, the newest first.
   func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit]
 }
 
+/// The arguments of `SinkRows.lookUp`.
+package struct LookUp {
+  package let sql: String
+  package let keys: [[any QueryValue]]
+  package let isOwn: Bool
+  package let row: (Int, any ResultRow) -> Void
+
+  init(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, row: @escaping (Int, any ResultRow) -> Void) {
+    self.sql = sql
+    self.keys = keys
+    self.isOwn = isOwn
+    self.row = row
+  }
+}
+
 extension SinkRows {
   /// Reads rows of the user in the first parameter.
-  func own<Value>(_ sql: String, _ key: any QueryValue..., read: (any Row) -> Value?) throws(DatabaseError) -> [Value] {
+  func own<Value>(_ sql: String, _ key: any QueryValue..., read: (any ResultRow) -> Value?) throws(DatabaseError)
+    -> [Value]
+  {
     try own(sql, each: [key], { $0 }, read: { read($1) })
   }
 
   /// Reads rows of all partitions.
-  func all<Value>(_ sql: String, _ key: any QueryValue..., read: (any Row) -> Value?) throws(DatabaseError) -> [Value] {
+  package func all<Value>(_ sql: String, _ key: any QueryValue..., read: (any ResultRow) -> Value?)
+    throws(DatabaseError)
+    -> [Value]
+  {
     try all(sql, each: [key], { $0 }, read: { read($1) })
   }
 
   @inline(__always) func own<Key, Value>(
     _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue],
-    read: (Key, any Row) -> Value?
+    read: (Key, any ResultRow) -> Value?
   ) throws(DatabaseError) -> [Value] {
     try values(sql, Array(keys), isOwn: true, parameters, read)
   }
 
-  @inline(__always) func all<Key, Value>(
+  @inline(__always) package func all<Key, Value>(
     _ sql: String, each keys: some Sequence<Key>, _ parameters: (Key) -> [any QueryValue],
-    read: (Key, any Row) -> Value?
+    read: (Key, any ResultRow) -> Value?
   ) throws(DatabaseError) -> [Value] {
     try values(sql, Array(keys), isOwn: false, parameters, read)
   }
 
   /// The store is not known at compile time, so only inlining gives these functions concrete types.
   @inline(__always) private func values<Key, Value>(
-    _ sql: String, _ keys: [Key], isOwn: Bool, _ parameters: (Key) -> [any QueryValue], _ read: (Key, any Row) -> Value?
+    _ sql: String, _ keys: [Key], isOwn: Bool, _ parameters: (Key) -> [any QueryValue],
+    _ read: (Key, any ResultRow) -> Value?
   ) throws(DatabaseError) -> [Value] {
     var values: [Value] = []
     try lookUp(sql, keys.map(parameters), isOwn: isOwn) { if let value = read(keys[$0], $1) { values.append(value) } }
@@ -69,54 +90,54 @@ extension SinkRows {
 }
 
 /// A parameter of a query.
-protocol QueryValue {
+package protocol QueryValue {
   var postgresType: PostgresType { get }
   /// Nil unless it is a user. A cast would take longer than many look-ups.
   var asUser: UserID? { get }
-  func bind(to parameters: any Parameters, at number: Int32)
+  func bind(to parameters: any SQLParameters, at number: Int32)
 }
 
 extension QueryValue {
-  var postgresType: PostgresType { .bytea }
-  var asUser: UserID? { nil }
+  package var postgresType: PostgresType { .bytea }
+  package var asUser: UserID? { nil }
 }
 
 extension Int64: QueryValue {
-  var postgresType: PostgresType { .bigint }
-  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+  package var postgresType: PostgresType { .bigint }
+  package func bind(to parameters: any SQLParameters, at number: Int32) { parameters.bind(number, self) }
 }
 
 extension Int: QueryValue {
-  var postgresType: PostgresType { .bigint }
-  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, Int64(self)) }
+  package var postgresType: PostgresType { .bigint }
+  package func bind(to parameters: any SQLParameters, at number: Int32) { parameters.bind(number, Int64(self)) }
 }
 
 extension String: QueryValue {
-  var postgresType: PostgresType { .text }
-  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+  package var postgresType: PostgresType { .text }
+  package func bind(to parameters: any SQLParameters, at number: Int32) { parameters.bind(number, self) }
 }
 
 extension EventID: QueryValue {
-  var postgresType: PostgresType { .uuid }
-  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+  package var postgresType: PostgresType { .uuid }
+  package func bind(to parameters: any SQLParameters, at number: Int32) { parameters.bind(number, self) }
 }
 
 extension UserID: QueryValue {
-  var asUser: UserID? { self }
-  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+  package var asUser: UserID? { self }
+  package func bind(to parameters: any SQLParameters, at number: Int32) { parameters.bind(number, self) }
 }
 
 extension PostID: QueryValue {
-  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+  package func bind(to parameters: any SQLParameters, at number: Int32) { parameters.bind(number, self) }
 }
 
 extension Bond.Target: QueryValue {
-  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, self) }
+  package func bind(to parameters: any SQLParameters, at number: Int32) { parameters.bind(number, self) }
 }
 
 /// A text that may have zero bytes, which PostgreSQL's type `text` cannot hold.
 struct RawText: QueryValue {
   var text: String
 
-  func bind(to parameters: any Parameters, at number: Int32) { parameters.bind(number, text) }
+  func bind(to parameters: any SQLParameters, at number: Int32) { parameters.bind(number, text) }
 }

@@ -3,16 +3,17 @@ import Language
 import Social
 
 /// A post or comment for the search index.
-struct SearchDocument {
-  var post: PostID
-  var text: String
+package struct SearchDocument {
+  package var post: PostID
+  package var text: String
 
-  var time: Int64 { min(post.id.milliseconds, SearchPosition.latestTime) }
+  package init(post: PostID, text: String) { (self.post, self.text) = (post, text) }
+  package var time: Int64 { min(post.id.milliseconds, SearchPosition.latestTime) }
   /// Its words, its tags and its author, with spaces between them.
-  var terms: String { Terms.ofPost(text) + " " + Self.term(ofAuthor: post.author) }
+  package var terms: String { Terms.ofPost(text) + " " + Self.term(ofAuthor: post.author) }
 
   /// The term that finds a user's posts. Names are case-sensitive and may have any character, unlike terms.
-  static func term(ofAuthor user: UserID) -> String {
+  package static func term(ofAuthor user: UserID) -> String {
     if user.isNumber { return "@\(user)" }
     let digits = user.name.utf8.flatMap { [UInt8(ascii: "a") + $0 >> 4, UInt8(ascii: "a") + $0 & 15] }
     return "@" + String(decoding: digits, as: UTF8.self)
@@ -20,7 +21,7 @@ struct SearchDocument {
 }
 
 /// An index of all posts and comments that were not deleted, by words, tags and author.
-protocol SearchTables: SinkTables {
+package protocol SearchTables: SinkTables {
   /// Does nothing if the index has the post. `about` is the post that it comments on.
   func add(_ document: SearchDocument, about: PostID?, offset: Int64) throws(DatabaseError)
   /// Does nothing if the index does not have the post.
@@ -29,7 +30,7 @@ protocol SearchTables: SinkTables {
 }
 
 extension SearchTables {
-  func apply(_ change: Change) throws(DatabaseError) {
+  package func apply(_ change: Change) throws(DatabaseError) {
     switch change.event.action {
     case .post(let text), .comment(_, let text):
       try add(SearchDocument(post: change.event.postID, text: text), about: change.event.about, offset: change.offset)

@@ -3,12 +3,12 @@ import Social
 
 /// Converts the text of a search field into terms, so users cannot write the syntax of an index. `from:7` finds an
 /// author and `#rain` a tag. The last word can be the beginning of a word.
-struct SearchExpression {
+package struct SearchExpression {
   /// Terms that follow each other, with spaces between them.
-  struct Phrase {
-    var terms: String
+  package struct Phrase {
+    package var terms: String
     /// Whether the last term may be the beginning of a longer one.
-    var isOpen = false
+    package var isOpen = false
   }
 
   private static let maximumWords = 16

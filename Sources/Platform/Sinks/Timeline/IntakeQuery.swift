@@ -1,5 +1,7 @@
 import Database
+import Language
 import Social
+import Visibility
 
 /// What a gateway asks before it writes an event.
 extension SocialReader {
@@ -9,10 +11,66 @@ extension SocialReader {
   {
     try view { view throws(DatabaseError) in
       var summary = initial
-      try view.rows.scan("SELECT user, id FROM post INDEXED BY post_share WHERE kind = 3") { row in
+      try view.rows.scan("SELECT user, id FROM post INDEXED BY post_share WHERE kind = \(post: .share)") { row in
         if let share = row.entry(0) { add(&summary, share) }
       }
       return summary
     }
+  }
+
+  /// Adds every deleted post or account and every blocked user to a summary, each with the user who did it.
+  public func reduceBarriers<Summary: Sendable>(
+    into initial: Summary, _ add: (inout Summary, UserID, Bond.Target) -> Void
+  )
+    throws(DatabaseError) -> Summary
+  {
+    try view { view throws(DatabaseError) in
+      var summary = initial
+      try view.rows.scan("SELECT user, id FROM amend WHERE text IS NULL") { row in
+        if let post = row.entry(0) { add(&summary, post.author, .post(post)) }
+      }
+      try view.rows.scan("SELECT user FROM gone") { add(&summary, $0.user(0), .user($0.user(0))) }
+      try view.rows.scan("SELECT user, target FROM bond INDEXED BY bond_blocker WHERE kind = \(bond: .block)") { row in
+        add(&summary, row.user(0), .user(row.user(1)))
+      }
+      return summary
+    }
+  }
+
+  public func facts(forWriting events: [Event]) throws(DatabaseError) -> WriteFacts {
+    try view { view throws(DatabaseError) in try view.facts(forWriting: events) }
+  }
+}
+
+extension TimelineView {
+  fileprivate func facts(forWriting events: [Event]) throws(DatabaseError) -> WriteFacts {
+    var facts = WriteFacts()
+    var open = events.filter { $0.writing != nil }.compactMap(\.about)
+    for _ in 0..<WriteFacts.deepestThread where !open.isEmpty {
+      let posts = try stored(open).values
+      for post in posts { facts.parents[post.post] = post.about }
+      open = posts.compactMap(\.about)
+    }
+    let reactions = events.flatMap { event in
+      facts.posts(above: event).map { Reaction(event.user, to: .post($0), at: 0) }
+    }
+    facts.relations = try relations(for: reactions, deletionsOf: reactions.compactMap(\.post))
+    let retries = try rows.own(
+      """
+      SELECT 1 FROM post WHERE user = ?1 AND id = ?2
+      UNION ALL SELECT 1 FROM bond WHERE user = ?1 AND kind = \(bond: .like) AND target = ?3 AND id = ?2
+      """, each: events.filter { $0.about != nil }, { [$0.user, $0.id, ($0.about ?? $0.postID) as PostID] },
+      read: { event, _ in event.id })
+    facts.stored = Set(retries)
+
+    let handles = events.compactMap { WriteFacts.handle(in: $0) }.filter { !$0.isEmpty }
+    let ids: [[UserID]] = handles.map { handle in [handle, Spelling.caseless(handle)].compactMap { UserID($0) } }
+    let known = try active(among: Set(ids.joined()))
+    let rivals = try claims(toHandles: handles)
+    for (place, handle) in handles.enumerated() {
+      facts.owners[handle] = HandleClaim.winner(of: rivals[place])
+      facts.namesakes[handle] = ids[place].first { known.contains($0) }
+    }
+    return facts
   }
 }

@@ -11,22 +11,13 @@ public struct Mention: Hashable, Sendable {
   public init(_ text: String, at time: Int64 = .max) { (self.text, self.time) = (text, time) }
 
   /// An edit does not change whom it means.
-  public init(_ entity: Entity, in post: ShownPost) {
-    self.init(entity.text, at: post.post.id.milliseconds)
+  public init(_ entity: Entity, in post: PostID) {
+    self.init(entity.text, at: post.id.milliseconds)
   }
 }
 
-/// What a stream must know about its user.
-public struct Relations: Sendable, Equatable {
-  public struct State: Sendable, Equatable {
-    public var stamp: Int64
-    public var holds: Bool
-
-    public init(stamp: Int64, holds: Bool) { (self.stamp, self.holds) = (stamp, holds) }
-  }
-
-  /// The user's follows, mutes and blocks, also ended ones, and others' blocks of the user.
-  public var bonds: [Bond: State] = [:]
+/// The names that mean a user now.
+public struct MentionNames: Sendable, Equatable {
   /// The keys of the names that mean this user in every spelling.
   public var mentionKeys: Set<String> = []
   /// The usual spellings of the user's id that mean this user. Another spelling may be another user's id.
@@ -41,8 +32,8 @@ extension SocialReader {
     try view { view throws(DatabaseError) in try view.owners(of: [handle])[handle] }
   }
 
-  public func relations(of user: UserID) throws(DatabaseError) -> Relations {
-    try view { view throws(DatabaseError) in try view.relations(of: user) }
+  public func names(of user: UserID) throws(DatabaseError) -> MentionNames {
+    try view { view throws(DatabaseError) in try view.names(of: user) }
   }
 }
 
@@ -76,7 +67,7 @@ extension TimelineView {
 
   /// A mention means the owner of this handle, or else the user with this id, unless the account was deleted. An active user
   /// with this id keeps the mentions from before the handle was taken.
-  func users(mentionedAs mentions: Set<Mention>) throws(DatabaseError) -> [Mention: UserID] {
+  package func users(mentionedAs mentions: Set<Mention>) throws(DatabaseError) -> [Mention: UserID] {
     let claims = try claims(to: mentions)
     var meant: [Mention: UserID] = [:]
     var doubtful: [(mention: Mention, ids: [UserID])] = []
@@ -87,14 +78,8 @@ extension TimelineView {
         doubtful.append((mention, ids))
       }
     }
-    let candidates = Array(Set(doubtful.flatMap(\.ids)))
-    var known: Set<UserID> = []
-    try rows.lookUpWithNext(
-      """
-      SELECT 1 FROM profile WHERE user = ?1 UNION ALL SELECT 1 FROM post WHERE user = ?1
-      UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
-      """, candidates.map { [$0] }, isOwn: true
-    ) { number, _ in known.insert(candidates[number]) }
+    let candidates = Set(doubtful.flatMap(\.ids))
+    let known = try active(among: candidates)
     let gone = try rows.gone(among: Set(meant.values).union(candidates))
     for (mention, ids) in doubtful { meant[mention] = ids.first(where: known.contains) ?? meant[mention] }
     return meant.filter { !gone.contains($0.value) }
@@ -102,9 +87,9 @@ extension TimelineView {
 
   /// The keys of the mentions that may mean a user, each with the time before which they must be. Several ids can have
   /// one key.
-  func mentionKeys(of user: UserID) throws(DatabaseError) -> [String: Int64] {
+  package func mentionKeys(of user: UserID) throws(DatabaseError) -> [String: Int64] {
     var keys: [(String, Int64)] = []
-    try rows.lookUpWithNext(
+    try rows.lookUp(
       "SELECT key, until FROM former WHERE user = ?1 ORDER BY until DESC LIMIT ?2", [[user, Self.mostFormerHandles]],
       isOwn: true
     ) { keys.append(($1.text(0), $1.integer(1))) }
@@ -118,28 +103,18 @@ extension TimelineView {
     return Dictionary(keys, uniquingKeysWith: max)
   }
 
-  fileprivate func relations(of user: UserID) throws(DatabaseError) -> Relations {
-    func states(_ sql: String, isOwn: Bool, holds: Bool, to relations: inout Relations) throws(DatabaseError) {
-      try rows.lookUp("SELECT user, kind, target, stamp FROM " + sql, [[user]], isOwn: isOwn) { _, row in
-        guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
-        relations.bonds[Bond(row.user(0), kind, .user(row.user(2)))] = .init(stamp: row.integer(3), holds: holds)
-      }
-    }
-    var relations = Relations()
-    relations.mentionKeys = Set(
+  fileprivate func names(of user: UserID) throws(DatabaseError) -> MentionNames {
+    var names = MentionNames()
+    names.mentionKeys = Set(
       try owners(of: Array(mentionKeys(of: user).keys), bySpelling: false).filter { $0.value == user }.keys)
     let id = user.description
     let spellings = [id, id.uppercased(), id.prefix(1).uppercased() + id.dropFirst()].map { Mention($0) }
     let meant = Dictionary(try users(mentionedAs: Set(spellings)).map { ($0.text, $1) }) { $1 }
     let handle = try owners(of: person(user).parts[.handle].map { [$0, $0.lowercased()] } ?? [])
-    relations.mentionTexts = Set(meant.merging(handle) { $1 }.filter { $0.value == user }.keys)
+    names.mentionTexts = Set(meant.merging(handle) { $1 }.filter { $0.value == user }.keys)
     if id == id.lowercased(), meant.values.allSatisfy({ $0 == user }) {
-      relations.mentionKeys.insert(Entity.key(of: id))
+      names.mentionKeys.insert(Entity.key(of: id))
     }
-    // A bond that holds comes after its last end.
-    try states("ended WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: false, to: &relations)
-    try states("bond WHERE user = ?1 AND kind IN (2, 3, 6)", isOwn: true, holds: true, to: &relations)
-    try states("bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1", isOwn: false, holds: true, to: &relations)
-    return relations
+    return names
   }
 }

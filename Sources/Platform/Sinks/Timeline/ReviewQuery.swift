@@ -1,50 +1,97 @@
 import Database
 import Social
+import Visibility
 
-/// What a stream must know about an event, and only the results can tell.
-public struct Review: Sendable, Equatable {
-  /// A newer action of its user holds instead.
-  public var isOverruled = false
-  /// If it edits or shares a comment: the author of the post that the comment is about.
-  public var answered: UserID?
-  /// False while results that are more recent could say something else.
-  public var isFinal = false
-
-  public init() {}
+/// What the results know about an event of a stream.
+package struct Review: Sendable {
+  package var facts = EventFacts()
+  /// How far they were, at least, in the partitions of the event's users.
+  package var progress: [UserID: SocialReader.Progress] = [:]
 }
 
 extension SocialReader {
-  /// Reviews the event at an offset of its user's partition. Only a late event has a `lateStamp`, and can be overruled.
-  public func review(_ event: Event, at offset: Int64, lateStamp: Int64?) throws(DatabaseError) -> Review {
-    try view { view throws(DatabaseError) in
-      var review = Review()
-      review.isFinal = try view.rows.progress(around: [event.user])[event.user]?.next ?? 0 > offset
-      if let lateStamp { review.isOverruled = try view.newestStamp(for: event) > lateStamp }
-      if event.type == .edit || event.type == .share, let id = event.about, let post = try view.originals([id])[id] {
-        review.answered = post.about?.author
-        if lateStamp == nil { review.isFinal = true }
-      }
-      return review
-    }
+  /// Only a late event can be overruled.
+  package func review(_ events: [(event: Event, stamp: Int64, isLate: Bool)]) throws(DatabaseError) -> [Review] {
+    try view { view throws(DatabaseError) in try view.review(events) }
   }
 }
 
 extension TimelineView {
+  fileprivate func review(_ events: [(event: Event, stamp: Int64, isLate: Bool)]) throws(DatabaseError) -> [Review] {
+    let all = events.map { $0.event }
+    let progress = try rows.progress(around: Set(all.map(\.user) + all.compactMap(\.other)))
+    let posts = try originals(all.filter { $0.type == .edit || $0.type == .share }.compactMap(\.about))
+    let newest = try revisions(of: Set(all.compactMap { Revision.subject(of: $0) }))
+    var reviews: [Review] = []
+    var reactions: [Reaction] = []
+    for (event, stamp, isLate) in events {
+      var facts = EventFacts()
+      switch event.action {
+      case .post(let text), .comment(_, let text):
+        facts.subject = PostFacts(event.postID, text: text, about: event.about, stamp: stamp)
+      case .edit(let post, _) where posts[post]?.share == nil: facts.subject = posts[post]
+      case .share(let post):
+        facts.subject = posts[post]
+        facts.subject?.share = Reaction(event.user, to: .post(posts[post]?.post ?? post), at: stamp)
+      default: break
+      }
+      if isLate { facts.isOverruled = try newestStamp(for: event) > stamp }
+      if let subject = Revision.subject(of: event), let revision = newest[subject] { facts.revision = revision }
+      reactions += facts.subject?.reactions ?? []
+      if let reaction = Reaction(event, at: stamp) { reactions.append(reaction) }
+      reviews.append(Review(facts: facts, progress: progress))
+    }
+    let named: [PostID] = reactions.compactMap(\.post) + all.compactMap { $0.writing?.post }
+    let around = try relations(for: reactions, deletionsOf: named)
+    for place in reviews.indices { reviews[place].facts.relations = around }
+    return reviews
+  }
+
+  private func revisions(of subjects: Set<Bond.Target>) throws(DatabaseError) -> [Bond.Target: Revision] {
+    var (posts, users) = ([PostID](), [UserID]())
+    for case .post(let post) in subjects { posts.append(post) }
+    for case .user(let user) in subjects { users.append(user) }
+    var found: [Bond.Target: Revision] = [:]
+    let edits = LookUp(
+      """
+      SELECT stamp, text, attachments,
+        (SELECT e.stamp FROM ended e WHERE e.user = ?1 AND e.kind = \(bond: .attachments) AND e.target = ?3)
+      FROM amend WHERE user = ?1 AND id = ?2 AND text IS NOT NULL
+      """, posts.map { [$0.author, $0.id, $0] }, isOwn: true
+    ) { place, row in
+      var revision = Revision()
+      revision.set(.text, text: row.text(1), stamp: row.integer(0))
+      if let json = row.optionalText(2) {
+        revision.set(.attachments, json: Array(json.utf8), stamp: row.optionalInteger(3) ?? row.integer(0))
+      }
+      found[.post(posts[place])] = revision
+    }
+    let profiles = LookUp("SELECT part, value, stamp FROM profile WHERE user = ?1", users.map { [$0] }, isOwn: true) {
+      place, row in
+      guard let part = ProfileField(rawValue: row.text(0)) else { return }
+      found[.user(users[place]), default: Revision()].set(part.field, text: row.text(1), stamp: row.integer(2))
+    }
+    try rows.run([edits, profiles])
+    return found
+  }
+
   /// The stamp of the user's newest action on the same thing. As in `Precedence`, a deletion is newer than all others.
-  fileprivate func newestStamp(for event: Event) throws(DatabaseError) -> Int64 {
+  private func newestStamp(for event: Event) throws(DatabaseError) -> Int64 {
     var stamps: [Int64] = []
-    if let (bond, _) = Bond.of(event) {
+    if let bond = Bond.of(event)?.bond ?? Precedence.attachments(of: event) {
       stamps += try rows.own(
         """
         SELECT stamp FROM bond WHERE user = ?1 AND kind = ?2 AND target = ?3
         UNION ALL SELECT stamp FROM ended WHERE user = ?1 AND kind = ?2 AND target = ?3
-        UNION ALL SELECT stamp FROM post INDEXED BY post_share WHERE ?2 = 5 AND user = ?1 AND kind = 3 AND about = ?3
+        UNION ALL SELECT stamp FROM post INDEXED BY post_share
+          WHERE ?2 = \(bond: .share) AND user = ?1 AND kind = \(post: .share) AND about = ?3
         """, bond.user, bond.kind.rawValue, bond.target
       ) { $0.integer(0) }
     }
+    let isTextEdit = event.type == .edit && event.attachments == nil
     if event.type != .delete, let post = Precedence.post(of: event) {
       stamps += try rows.own("SELECT stamp, text FROM amend WHERE user = ?1 AND id = ?2", post.author, post.id) {
-        $0.optionalText(1) == nil ? .max : event.type == .edit ? $0.integer(0) : nil
+        $0.optionalText(1) == nil ? .max : isTextEdit ? $0.integer(0) : nil
       }
     }
     if case .profile(let parts) = event.action {

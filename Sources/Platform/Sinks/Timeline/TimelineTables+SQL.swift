@@ -1,102 +1,114 @@
+import Social
+
+/// From the kind of a comment or share to the kind of its count.
+private let tallyStep = TimelineTables.TallyKind.comments.rawValue - TimelineTables.PostKind.comment.rawValue
+
 extension TimelineTables {
   /// `about` is a post, and `target` a post or a user. A share is a row of `post`, because it has an id and a place in
   /// timelines; `tally` counts the people who shared. `profile` has a row for each part. For a handle, `key` is its
   /// folded form, and `since` says when the user took it. `former` has the handles that users have given up, and `erased`
   /// the ids of imported posts that were deleted. Both outlast their accounts, so old mentions and ids pass to nobody
-  /// else. The triggers only count.
-  static let schema = """
-    CREATE TABLE post(
-      user, id BLOB, kind INTEGER NOT NULL, about BLOB, text TEXT NOT NULL, stamp INTEGER NOT NULL, edited INTEGER,
-      attachments TEXT, app_id TEXT, PRIMARY KEY (user, id)
-    ) WITHOUT ROWID;
-    CREATE INDEX post_shown ON post(user, id, kind) WHERE kind <> 2;
-    CREATE INDEX post_comment ON post(about, id) WHERE kind = 2;
-    CREATE INDEX post_share ON post(about, user, id) WHERE kind = 3;
+  /// else.
+  static let all: [ResultTable] = [
+    ResultTable(
+      "post",
+      [
+        "user": .user, "id": .id, "kind": .kind, "about": .post, "text": .text, "stamp": .number, "edited": .number,
+        "attachments": .text, "app_id": .rawText,
+      ],
+      optional: ["about", "edited", "attachments", "app_id"], key: "user, id", postgresRemoval: removePosts("TRUE")),
+    ResultTable(
+      "bond", ["user": .user, "kind": .kind, "target": ResultTable.bondTarget, "id": .id, "stamp": .number],
+      key: "user, kind, target", postgresRemoval: removeBonds("TRUE")),
+    ResultTable(
+      "profile", ["user": .user, "part": .text, "value": .text, "stamp": .number, "key": .key, "since": .number],
+      optional: ["key", "since"], key: "user, part"),
+    ResultTable(
+      "former", ["user": .user, "key": .key, "until": .number, "since": .number, "value": .text],
+      key: "user, until, key", owner: .userForGood),
+    ResultTable(
+      "erased", ["user": .user, "id": .id, "kind": .kind, "app_id": .rawText], key: "user, id", owner: .userForGood),
+    ResultTable(
+      "tally", ["target": .target(userKinds: [TallyKind.followers.rawValue]), "kind": .kind, "n": .number],
+      key: "target, kind", owner: .everybody, fillFactor: 70),
+    barriers,
+  ]
+
+  /// The times in which reactions did not count: blocks that have ended or were repeated, and deletions, whose `until`
+  /// is 0. Results of earlier releases get this table empty. These releases can go on using them.
+  package static let barriers = ResultTable(
+    "barrier",
+    [
+      "user": .user, "kind": .kind,
+      "target": .target(userKinds: [BarrierKind.account.rawValue, BarrierKind.block.rawValue]), "since": .number,
+      "until": .number,
+    ],
+    key: "user, kind, target, since, until", owner: .userForGood)
+  package static let barrierIndex = "CREATE INDEX barrier_blocker ON barrier(target) WHERE kind = \(barrier: .block);"
+
+  /// With the triggers, which only count.
+  static let sqliteIndexes = """
+    CREATE INDEX post_shown ON post(user, id, kind) WHERE kind <> \(post: .comment);
+    CREATE INDEX post_comment ON post(about, id) WHERE kind = \(post: .comment);
+    CREATE INDEX post_share ON post(about, user, id) WHERE kind = \(post: .share);
     CREATE INDEX post_app ON post(app_id, kind) WHERE app_id NOT NULL;
-    CREATE TABLE bond(
-      user, kind INTEGER, target, id BLOB NOT NULL, stamp INTEGER NOT NULL, PRIMARY KEY (user, kind, target)
-    ) WITHOUT ROWID;
-    CREATE INDEX bond_follower ON bond(target, id) WHERE kind = 2;
-    CREATE INDEX bond_blocker ON bond(target) WHERE kind = 6;
-    CREATE TABLE profile(
-      user, part TEXT, value TEXT NOT NULL, stamp INTEGER NOT NULL, key TEXT, since INTEGER, PRIMARY KEY (user, part)
-    ) WITHOUT ROWID;
+    CREATE INDEX bond_follower ON bond(target, id) WHERE kind = \(bond: .follow);
+    CREATE INDEX bond_blocker ON bond(target) WHERE kind = \(bond: .block);
     CREATE INDEX profile_handle ON profile(key, since) WHERE key NOT NULL;
-    CREATE TABLE former(
-      user, key TEXT, until INTEGER, since INTEGER NOT NULL, value TEXT NOT NULL, PRIMARY KEY (user, until, key)
-    ) WITHOUT ROWID;
     CREATE INDEX former_handle ON former(key, since);
-    CREATE TABLE erased(user, id BLOB, kind INTEGER NOT NULL, app_id TEXT NOT NULL, PRIMARY KEY (user, id)) WITHOUT ROWID;
     CREATE INDEX erased_app ON erased(app_id);
-    CREATE TABLE tally(target, kind INTEGER, n INTEGER NOT NULL, PRIMARY KEY (target, kind)) WITHOUT ROWID;
-    CREATE TRIGGER post_insert AFTER INSERT ON post WHEN new.kind = 2 OR new.kind = 3 AND NOT EXISTS (
-      SELECT 1 FROM post INDEXED BY post_share WHERE kind = 3 AND about = new.about AND user = new.user AND id <> new.id)
+    \(barrierIndex)
+    CREATE TRIGGER post_insert AFTER INSERT ON post WHEN new.kind = \(post: .comment) OR new.kind = \(post: .share) AND NOT EXISTS (
+      SELECT 1 FROM post INDEXED BY post_share WHERE kind = \(post: .share) AND about = new.about AND user = new.user AND id <> new.id)
     BEGIN
-      INSERT INTO tally VALUES (new.about, new.kind + 2, 1) ON CONFLICT DO UPDATE SET n = n + 1;
+      INSERT INTO tally VALUES (new.about, new.kind + \(tallyStep), 1) ON CONFLICT DO UPDATE SET n = n + 1;
     END;
-    CREATE TRIGGER post_delete AFTER DELETE ON post WHEN old.kind = 2 OR old.kind = 3 AND NOT EXISTS (
-      SELECT 1 FROM post INDEXED BY post_share WHERE kind = 3 AND about = old.about AND user = old.user)
+    CREATE TRIGGER post_delete AFTER DELETE ON post WHEN old.kind = \(post: .comment) OR old.kind = \(post: .share) AND NOT EXISTS (
+      SELECT 1 FROM post INDEXED BY post_share WHERE kind = \(post: .share) AND about = old.about AND user = old.user)
     BEGIN
-      UPDATE tally SET n = n - 1 WHERE target = old.about AND kind = old.kind + 2;
-      DELETE FROM tally WHERE target = old.about AND kind = old.kind + 2 AND n = 0;
+      UPDATE tally SET n = n - 1 WHERE target = old.about AND kind = old.kind + \(tallyStep);
+      DELETE FROM tally WHERE target = old.about AND kind = old.kind + \(tallyStep) AND n = 0;
     END;
-    CREATE TRIGGER bond_insert AFTER INSERT ON bond WHEN new.kind < 3 BEGIN
+    CREATE TRIGGER bond_insert AFTER INSERT ON bond WHEN new.kind IN (\(bond: .like), \(bond: .follow)) BEGIN
       INSERT INTO tally VALUES (new.target, new.kind, 1) ON CONFLICT DO UPDATE SET n = n + 1;
     END;
-    CREATE TRIGGER bond_delete AFTER DELETE ON bond WHEN old.kind < 3 BEGIN
+    CREATE TRIGGER bond_delete AFTER DELETE ON bond WHEN old.kind IN (\(bond: .like), \(bond: .follow)) BEGIN
       UPDATE tally SET n = n - 1 WHERE target = old.target AND kind = old.kind;
       DELETE FROM tally WHERE target = old.target AND kind = old.kind AND n = 0;
     END;
     """
 
-  static let postgresSchema = """
-    CREATE TABLE post(
-      user bytea, id uuid, kind smallint NOT NULL, about bytea, text text NOT NULL, stamp bigint NOT NULL, edited bigint,
-      attachments text, app_id bytea, PRIMARY KEY (user, id));
-    CREATE INDEX post_shown ON post(user, id) INCLUDE (kind) WHERE kind <> 2;
-    CREATE INDEX post_comment ON post(about, id) WHERE kind = 2;
-    CREATE INDEX post_share ON post(about, user, id) WHERE kind = 3;
+  static let postgresIndexes = """
+    CREATE INDEX post_shown ON post(user, id) INCLUDE (kind) WHERE kind <> \(post: .comment);
+    CREATE INDEX post_comment ON post(about, id) WHERE kind = \(post: .comment);
+    CREATE INDEX post_share ON post(about, user, id) WHERE kind = \(post: .share);
     CREATE INDEX post_app ON post USING hash (app_id) WHERE app_id IS NOT NULL;
-    CREATE TABLE bond(
-      user bytea, kind smallint, target bytea, id uuid NOT NULL, stamp bigint NOT NULL, PRIMARY KEY (user, kind, target));
-    CREATE INDEX bond_follower ON bond(target, id) WHERE kind = 2;
-    CREATE INDEX bond_blocker ON bond(target) WHERE kind = 6;
-    CREATE TABLE profile(
-      user bytea, part text, value text NOT NULL, stamp bigint NOT NULL, key text COLLATE "C", since bigint,
-      PRIMARY KEY (user, part));
+    CREATE INDEX bond_follower ON bond(target, id) WHERE kind = \(bond: .follow);
+    CREATE INDEX bond_blocker ON bond(target) WHERE kind = \(bond: .block);
     CREATE INDEX profile_handle ON profile(key, since) WHERE key IS NOT NULL;
-    CREATE TABLE former(
-      user bytea, key text COLLATE "C", until bigint, since bigint NOT NULL, value text NOT NULL,
-      PRIMARY KEY (user, until, key));
     CREATE INDEX former_handle ON former(key, since);
-    CREATE TABLE erased(user bytea, id uuid, kind smallint NOT NULL, app_id bytea NOT NULL, PRIMARY KEY (user, id));
     CREATE INDEX erased_app ON erased USING hash (app_id);
-    CREATE TABLE tally(target bytea, kind smallint, n bigint NOT NULL, PRIMARY KEY (target, kind)) WITH (fillfactor = 70);
+    \(barrierIndex)
     """
-
-  /// Delete the rows of the users in `given`.
-  static let postgresRemovals = [
-    removePosts("TRUE"), removeBonds("TRUE"), "DELETE FROM profile t USING given g WHERE t.user = g.user",
-  ]
 
   /// All parts of a statement see the tables as they were before it. So a user's last share is gone if all were removed.
   fileprivate static func removePosts(_ condition: String) -> String {
     """
     , removed AS (DELETE FROM post p USING given g WHERE p.user = g.user AND \(condition) RETURNING p.user, p.kind, p.about),
-    people AS (SELECT user, kind, about, count(*) AS n FROM removed WHERE kind > 1 GROUP BY 1, 2, 3),
+    people AS (SELECT user, kind, about, count(*) AS n FROM removed WHERE kind <> \(post: .post) GROUP BY 1, 2, 3),
     lost AS (
-      SELECT about AS target, kind + 2 AS kind, sum(CASE WHEN kind = 2 THEN n ELSE (n = (
-        SELECT count(*) FROM post p WHERE p.kind = 3 AND p.about = e.about AND p.user = e.user))::int END)::bigint AS n
+      SELECT about AS target, kind + \(tallyStep) AS kind, sum(CASE WHEN kind = \(post: .comment) THEN n ELSE (n = (
+        SELECT count(*) FROM post p WHERE p.kind = \(post: .share) AND p.about = e.about AND p.user = e.user))::int END)::bigint AS n
       FROM people e GROUP BY 1, 2)
-    \(PostgresSQL.subtract(from: "tally", key: "target", "kind"))
+    \(WriteSQL.subtract(from: "tally", key: "target", "kind"))
     """
   }
 
   fileprivate static func removeBonds(_ condition: String) -> String {
     """
     , removed AS (DELETE FROM bond b USING given g WHERE b.user = g.user AND \(condition) RETURNING b.target, b.kind),
-    lost AS (SELECT target, kind, count(*) AS n FROM removed WHERE kind < 3 GROUP BY 1, 2)
-    \(PostgresSQL.subtract(from: "tally", key: "target", "kind"))
+    lost AS (SELECT target, kind, count(*) AS n FROM removed WHERE kind IN (\(bond: .like), \(bond: .follow)) GROUP BY 1, 2)
+    \(WriteSQL.subtract(from: "tally", key: "target", "kind"))
     """
   }
 }
@@ -108,21 +120,21 @@ extension WriteSQL {
       + "app_id bytea",
     postgres: """
       , added AS (INSERT INTO post SELECT * FROM given ON CONFLICT DO NOTHING RETURNING user, kind, about)
-      INSERT INTO tally AS t SELECT about, kind + 2, count(*) FROM added a
-      WHERE kind = 2 OR kind = 3 AND NOT EXISTS (
-        SELECT FROM post p WHERE p.kind = 3 AND p.about = a.about AND p.user = a.user OFFSET 0)
+      INSERT INTO tally AS t SELECT about, kind + \(tallyStep), count(*) FROM added a
+      WHERE kind = \(post: .comment) OR kind = \(post: .share) AND NOT EXISTS (
+        SELECT FROM post p WHERE p.kind = \(post: .share) AND p.about = a.about AND p.user = a.user OFFSET 0)
       GROUP BY 1, 2 ON CONFLICT (target, kind) DO UPDATE SET n = t.n + excluded.n
       """)
 
   static let editPost = WriteSQL(
     sqlite: """
       UPDATE post SET text = ?3, edited = ?4, attachments = coalesce(?5, attachments)
-      WHERE user = ?1 AND id = ?2 AND kind <> 3
+      WHERE user = ?1 AND id = ?2 AND kind <> \(post: .share)
       """,
     columns: "user bytea, id uuid, text text, edited bigint, attachments text",
     postgres: """
       UPDATE post p SET text = g.text, edited = g.edited, attachments = coalesce(g.attachments, p.attachments)
-      FROM given g WHERE p.user = g.user AND p.id = g.id AND p.kind <> 3
+      FROM given g WHERE p.user = g.user AND p.id = g.id AND p.kind <> \(post: .share)
       """)
 
   static let keepAppID = WriteSQL(
@@ -142,9 +154,37 @@ extension WriteSQL {
     postgres: TimelineTables.removePosts("p.id = g.id"))
 
   static let deleteShares = WriteSQL(
-    sqlite: "DELETE FROM post INDEXED BY post_share WHERE user = ?1 AND kind = 3 AND about = ?3 AND stamp <= ?4",
+    sqlite:
+      "DELETE FROM post INDEXED BY post_share WHERE user = ?1 AND kind = \(post: .share) AND about = ?3 AND stamp <= ?4",
     columns: "user bytea, kind bigint, target bytea, stamp bigint",
-    postgres: TimelineTables.removePosts("p.kind = 3 AND p.about = g.target AND p.stamp <= g.stamp"))
+    postgres: TimelineTables.removePosts("p.kind = \(post: .share) AND p.about = g.target AND p.stamp <= g.stamp"))
+
+  static let keepDeletion = WriteSQL(
+    sqlite: "INSERT OR IGNORE INTO barrier VALUES (?, ?, ?, ?, 0)",
+    columns: "user bytea, kind bigint, target bytea, since bigint",
+    postgres: "INSERT INTO barrier SELECT *, 0 FROM given ON CONFLICT DO NOTHING")
+
+  static let keepBlock = WriteSQL(
+    sqlite: """
+      INSERT OR IGNORE INTO barrier SELECT user, \(barrier: .block), target, stamp, ?5 FROM bond
+      WHERE user = ?1 AND kind = ?2 AND target = ?3 AND stamp <= ?4
+      """,
+    columns: "user bytea, kind bigint, target bytea, stamp bigint, until bigint",
+    postgres: """
+      INSERT INTO barrier SELECT b.user, \(barrier: .block), b.target, b.stamp, g.until FROM given g, bond b
+      WHERE b.user = g.user AND b.kind = g.kind AND b.target = g.target AND b.stamp <= g.stamp ON CONFLICT DO NOTHING
+      """)
+
+  static let keepAllBlocks = WriteSQL(
+    sqlite: """
+      INSERT OR IGNORE INTO barrier SELECT user, \(barrier: .block), target, stamp, ?2 FROM bond
+      WHERE user = ?1 AND kind = \(bond: .block)
+      """,
+    columns: "user bytea, until bigint",
+    postgres: """
+      INSERT INTO barrier SELECT b.user, \(barrier: .block), b.target, b.stamp, g.until FROM given g, bond b
+      WHERE b.user = g.user AND b.kind = \(bond: .block) ON CONFLICT DO NOTHING
+      """)
 
   static let insertBond = WriteSQL(
     sqlite: "INSERT INTO bond VALUES (?, ?, ?, ?4, ?5) ON CONFLICT DO UPDATE SET id = ?4, stamp = ?5 WHERE stamp <= ?5",
@@ -154,7 +194,7 @@ extension WriteSQL {
         INSERT INTO bond AS b SELECT * FROM given ON CONFLICT (user, kind, target)
         DO UPDATE SET id = excluded.id, stamp = excluded.stamp WHERE b.stamp <= excluded.stamp)
       INSERT INTO tally AS t SELECT target, kind, count(*) FROM given g
-      WHERE kind < 3 AND NOT EXISTS (
+      WHERE kind IN (\(bond: .like), \(bond: .follow)) AND NOT EXISTS (
         SELECT FROM bond b WHERE b.user = g.user AND b.kind = g.kind AND b.target = g.target OFFSET 0)
       GROUP BY 1, 2 ON CONFLICT (target, kind) DO UPDATE SET n = t.n + excluded.n
       """)

@@ -4,8 +4,8 @@ import Social
 
 /// Posts, bonds and profiles. Timelines are built from these tables when they are read. A new post is not copied to
 /// followers, so popular authors cost no more than others.
-struct TimelineTables: SinkTables {
-  enum PostKind: Int64 {
+package struct TimelineTables: SinkTables {
+  package enum PostKind: Int64 {
     case post = 1
     case comment, share
   }
@@ -17,14 +17,23 @@ struct TimelineTables: SinkTables {
     case shares
   }
 
+  /// What kept reactions from counting: the deletion of a post or an account, or a block.
+  enum BarrierKind: Int64 {
+    case post = 1
+    case account, block
+  }
+
   private let insertPost: any RowWrite
   private let editPost: any RowWrite
   private let keepAppID: any RowWrite
   private let deletePost: any RowWrite
   private let deleteShares: any RowWrite
+  private let keepBlock: any RowWrite
   private let insertBond: any RowWrite
   private let deleteBond: any RowWrite
   private let keepAllAppIDs: any RowWrite
+  private let keepAllBlocks: any RowWrite
+  private let keepDeletion: any RowWrite
   private let keepHandle: any RowWrite
   private let describe: any RowWrite
 
@@ -34,14 +43,17 @@ struct TimelineTables: SinkTables {
     keepAppID = try prepare(.keepAppID)
     deletePost = try prepare(.deletePost)
     deleteShares = try prepare(.deleteShares)
+    keepBlock = try prepare(.keepBlock)
     insertBond = try prepare(.insertBond)
     deleteBond = try prepare(.deleteBond)
     keepAllAppIDs = try prepare(.keepAllAppIDs)
+    keepAllBlocks = try prepare(.keepAllBlocks)
+    keepDeletion = try prepare(.keepDeletion)
     keepHandle = try prepare(.keepHandle)
     describe = try prepare(.describe)
   }
 
-  func apply(_ change: Change) throws(DatabaseError) {
+  package func apply(_ change: Change) throws(DatabaseError) {
     switch change.event.action {
     case .post(let text): try write(change, .post, text)
     case .comment(_, let text): try write(change, .comment, text)
@@ -49,7 +61,7 @@ struct TimelineTables: SinkTables {
     case .edit(let post, let text):
       editPost.bind(keyOf: post)
       editPost.bind(3, text)
-      editPost.bind(4, change.stamp)
+      editPost.bind(4, change.edited ?? change.stamp)
       editPost.bind(5, json: change.event.attachments)
       try editPost.run()
     case .delete(let post):
@@ -57,14 +69,27 @@ struct TimelineTables: SinkTables {
         write.bind(keyOf: post)
         try write.run()
       }
+      try noteDeletion(change, .post, .post(post))
     case .profile(let parts):
       for (part, value) in parts { try describe(change, part, value) }
     case .deleteAccount:
       keepAllAppIDs.bind(1, change.event.user)
       try keepAllAppIDs.run()
+      keepAllBlocks.bind(1, change.event.user)
+      keepAllBlocks.bind(2, change.arrival)
+      try keepAllBlocks.run()
+      try noteDeletion(change, .account, .user(change.event.user))
       try giveUpHandle(change, for: "", notAfter: .max)
     default:
       guard let (bond, begins) = Bond.of(change.event) else { return }
+      if bond.kind == .block {
+        keepBlock.bind(bond)
+        keepBlock.bind(4, change.stamp)
+        // Both ends of a period are outside of it, and a repeated block must leave no hole.
+        let until: Int64 = change.stamp + (begins ? 1 : 0)
+        keepBlock.bind(5, until)
+        try keepBlock.run()
+      }
       if begins { try begin(bond, change) } else { try end(bond, change) }
     }
   }
@@ -79,6 +104,15 @@ struct TimelineTables: SinkTables {
     insertPost.bind(8, json: change.event.attachments)
     insertPost.bind(9, optional: change.event.appID)
     try insertPost.run()
+  }
+
+  /// Not with the event's own time, because others saw the post until the deletion arrived.
+  private func noteDeletion(_ change: Change, _ kind: BarrierKind, _ target: Bond.Target) throws(DatabaseError) {
+    keepDeletion.bind(1, change.event.user)
+    keepDeletion.bind(2, kind.rawValue)
+    keepDeletion.bind(3, target)
+    keepDeletion.bind(4, change.arrival)
+    try keepDeletion.run()
   }
 
   private func begin(_ bond: Bond, _ change: Change) throws(DatabaseError) {

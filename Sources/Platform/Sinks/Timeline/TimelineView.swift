@@ -1,81 +1,44 @@
 import Database
 import Social
+import Visibility
 
-/// The timeline's tables, as one user may see them. Every answer passes through it, so blocks, mutes, edits and
-/// deletions hold everywhere.
-struct TimelineView {
+/// A post as a client names it.
+public enum PostReference: Hashable, Sendable {
+  case id(PostID)
+  /// The id that it has in the app from which it was imported. If several have it, that of `author` comes first.
+  case app(String, author: UserID? = nil)
+
+  public init(_ text: String) { self = PostID(text).map(Self.id) ?? .app(text) }
+}
+
+/// Typed look-ups in the timeline's tables. They return facts, and hide nothing.
+package struct TimelineView {
   let rows: any SinkRows
-  /// Nil for a reader who is nobody in particular.
-  let viewer: UserID?
-  /// Users whom the viewer has muted or blocked, and those who have blocked the viewer.
-  private(set) var hidden: Set<UserID> = []
 
   /// The longest chain of shares of shares that leads to a post.
   private static let longestChain = 32
 
-  init(_ rows: any SinkRows, viewer: UserID? = nil) throws(DatabaseError) {
-    self.rows = rows
-    self.viewer = viewer
-    if let viewer { hidden = try blocked(around: viewer, orMuted: true) }
-  }
-
-  // MARK: - Users
-
-  /// The users that a user follows, has muted or has blocked, in the order of their ids.
-  func targets(of user: UserID, _ kind: Bond.Kind, limit: Int = .max) throws(DatabaseError) -> [UserID] {
-    try targets(ofEach: [user], kind, limit: limit).map(\.target)
-  }
-
-  func targets(ofEach users: [UserID], _ kind: Bond.Kind, limit: Int) throws(DatabaseError)
-    -> [(user: UserID, target: UserID)]
-  {
-    try rows.own(Self.targets, each: users, { [$0, kind.rawValue, limit] }, read: { ($0, $1.user(0)) })
-  }
-
-  static let targets = "SELECT target FROM bond WHERE user = ?1 AND kind = ?2 ORDER BY target LIMIT ?3"
-
-  /// Those whom a user has blocked, and those who have blocked the user.
-  func blocked(around user: UserID, orMuted: Bool = false) throws(DatabaseError) -> Set<UserID> {
-    Set(try rows.all(Self.blocked(orMuted: orMuted), user) { $0.user(0) })
-  }
-
-  /// The query for them.
-  static func blocked(orMuted: Bool) -> String {
-    """
-    SELECT user FROM bond INDEXED BY bond_blocker WHERE kind = 6 AND target = ?1
-    UNION ALL SELECT target FROM bond WHERE user = ?1 AND kind IN (\(orMuted ? "3, 6" : "6"))
-    """
-  }
-
-  /// Those of the bonds that hold.
-  func held(_ bonds: [Bond]) throws(DatabaseError) -> Set<Bond> {
-    let found = try rows.own(
-      """
-      SELECT 1 FROM bond WHERE ?2 <> 5 AND user = ?1 AND kind = ?2 AND target = ?3
-      UNION ALL SELECT 1 FROM post INDEXED BY post_share WHERE ?2 = 5 AND user = ?1 AND kind = 3 AND about = ?3 LIMIT 1
-      """, each: bonds, { [$0.user, $0.kind.rawValue, $0.target] }, read: { bond, _ in bond })
-    return Set(found)
-  }
-
-  // MARK: - Posts
-
-  /// Posts, comments and shares, without counts. Those that were deleted or have not arrived yet are missing.
-  func stored(_ ids: some Sequence<PostID>) throws(DatabaseError) -> [PostID: ShownPost] {
-    let found = try rows.own(
-      "SELECT kind, about, text, edited, attachments, app_id FROM post WHERE user = ?1 AND id = ?2", each: Set(ids),
-      { [$0.author, $0.id] },
-      read: { id, row in
-        ShownPost(
-          post: id, text: row.text(2), about: row.postID(1), edited: row.optionalInteger(3),
-          attachments: row.optionalText(4), appID: row.optionalText(5),
-          isShare: row.integer(0) == TimelineTables.PostKind.share.rawValue)
-      })
-    return Dictionary(found.map { ($0.post, $0) }) { $1 }
+  /// Posts, comments and shares. Those that were deleted or have not arrived yet are missing.
+  package func stored(_ ids: [PostID]) throws(DatabaseError) -> [PostID: PostFacts] {
+    let keys = Array(Set(ids))
+    var found = [PostID: PostFacts](minimumCapacity: keys.count)
+    try rows.lookUp(
+      "SELECT kind, about, text, edited, attachments, app_id, stamp FROM post WHERE user = ?1 AND id = ?2",
+      keys.map { [$0.author, $0.id] }, isOwn: true
+    ) { number, row in
+      var post = PostFacts(keys[number], text: row.text(2), about: row.postID(1), stamp: row.integer(6))
+      post.edited = row.optionalInteger(3)
+      post.attachments = row.optionalText(4)
+      post.appID = row.optionalText(5)
+      post.isShare = row.integer(0) == TimelineTables.PostKind.share.rawValue
+      found[post.post] = post
+    }
+    return found
   }
 
   /// The same, and for the author of each missing post, an offset that the timeline had reached without it.
-  func storedWithProgress(_ ids: [PostID]) throws(DatabaseError) -> (
-    posts: [PostID: ShownPost], progress: [UserID: SocialReader.Progress]
+  package func storedWithProgress(_ ids: [PostID]) throws(DatabaseError) -> (
+    posts: [PostID: PostFacts], progress: [UserID: SocialReader.Progress]
   ) {
     let posts = try stored(ids)
     let missing = ids.filter { posts[$0] == nil }
@@ -86,64 +49,54 @@ struct TimelineView {
   }
 
   /// Like `stored`, but for a share it is the shared post.
-  func originals(_ ids: some Sequence<PostID>) throws(DatabaseError) -> [PostID: ShownPost] {
+  package func originals(_ ids: [PostID]) throws(DatabaseError) -> [PostID: PostFacts] {
     var found = try stored(ids)
     for _ in 0..<Self.longestChain {
       let shares = found.filter(\.value.isShare)
       if shares.isEmpty { return found }
       let shared = try stored(shares.values.compactMap(\.about))
       for (id, share) in shares {
-        found[id] = share.about.flatMap { shared[$0] }
-        found[id]?.sharedBy = id.author
+        var next = share.about.flatMap { shared[$0] }
+        if let post = next?.post {
+          next?.share = Reaction(id.author, to: .post(post), at: share.share?.stamp ?? share.stamp)
+        }
+        found[id] = next
       }
     }
     return found.filter { !$0.value.isShare }
   }
 
-  /// A comment is hidden together with the post that it is about, unless it is the viewer's own.
-  func hides(_ post: ShownPost) -> Bool {
-    if hidden.isEmpty { return false }
-    let answered = post.post.author == viewer ? nil : post.about?.author
-    return [post.post.author, post.sharedBy, answered].contains { $0.map(hidden.contains) ?? false }
-  }
-
-  /// The posts without counts. Nil for those that are missing or hidden.
-  func visible(_ ids: [PostID]) throws(DatabaseError) -> [ShownPost?] {
-    let posts = try originals(ids)
-    return ids.map { id in posts[id].flatMap { hides($0) ? nil : $0 } }
-  }
-
-  /// Adds the counts and the viewer's marks.
-  func counted(_ posts: [ShownPost]) throws(DatabaseError) -> [ShownPost] {
-    var posts = posts
-    let keys = posts.map { [$0.post as any QueryValue] }
-    let areCounted = try rows.lookUpWithNext("SELECT kind, n FROM tally WHERE target = ?1", keys, isOwn: false) {
-      switch TimelineTables.TallyKind(rawValue: $1.integer(0)) {
-      case .likes: posts[$0].likes += $1.integer(1)
-      case .comments: posts[$0].comments += $1.integer(1)
-      case .shares: posts[$0].shares += $1.integer(1)
-      case .followers, nil: break
-      }
+  /// At least the newest `count` posts and shares of these people.
+  package func entries(of people: [UserID], before: EventID, count: Int) throws(DatabaseError) -> [PostID] {
+    func read(_ starts: [PostID], from floor: EventID, count: Int) throws(DatabaseError) -> [PostID] {
+      try rows.own(
+        """
+        SELECT id FROM post INDEXED BY post_shown WHERE user = ?1 AND id < ?2 AND id >= ?3 AND kind <> \(post: .comment)
+        ORDER BY id DESC LIMIT ?4
+        """, each: starts, { [$0.author, $0.id, floor, count] },
+        read: { start, row in row.eventID(0).map { PostID(author: start.author, id: $0) } })
     }
-    let (like, share) = ({ Bond(viewer ?? .nobody, .like, .post($0)) }, { Bond(viewer ?? .nobody, .share, .post($0)) })
-    let own = viewer == nil ? [] : posts
-    let marks = try held(
-      own.filter { !areCounted || $0.likes > 0 }.map { like($0.post) }
-        + own.filter { !areCounted || $0.shares > 0 }.map { share($0.post) })
-    guard viewer != nil else { return posts }
-    for place in posts.indices {
-      let id = posts[place].post
-      posts[place].marks = ShownPost.Marks(isLiked: marks.contains(like(id)), isShared: marks.contains(share(id)))
-    }
-    return posts
+    // Most people have nothing on a page, so only a few entries of each are read at first. These show how far back
+    // the page can reach, and who may have more on it.
+    let (few, beginning) = (count / max(1, people.count) + 1, EventID(atLeast: 0))
+    let first = try read(people.map { PostID(author: $0, id: before) }, from: beginning, count: few).sorted(by: >)
+    let newest = first.prefix(count)
+    let floor = newest.count == count ? first[count - 1].id : beginning
+    let unfinished = Dictionary(grouping: newest, by: \.author).values.filter { $0.count == few }.compactMap(\.last)
+    return try newest + read(unfinished, from: floor, count: count)
   }
 
-  func counted<Position>(_ page: Page<ShownPost, Position>) throws(DatabaseError) -> Page<ShownPost, Position> {
-    Page(items: try counted(page.items), next: page.next)
+  /// At least the newest `count` comments on a post.
+  package func comments(on post: PostID, before: EventID, count: Int) throws(DatabaseError) -> [PostID] {
+    try rows.all(
+      "SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment) ORDER BY id DESC LIMIT ?3",
+      post,
+      before, count
+    ) { $0.entry(0) }
   }
 
   /// What references stand for. An app's id means the imported post with this id, even a deleted one, or else the comment.
-  func find(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
+  package func find(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
     var found: [PostReference: PostID] = [:]
     var texts: [(text: String, author: UserID?)] = []
     for reference in references {
@@ -165,9 +118,27 @@ struct TimelineView {
 
 extension SocialReader {
   /// Other sinks may be read around this call, but not inside it. So locks are always taken in the same order.
-  func view<Result: Sendable>(
-    as viewer: UserID? = nil, _ body: (TimelineView) throws(DatabaseError) -> Result
-  ) throws(DatabaseError) -> Result {
-    try store.read(.timeline) { rows throws(DatabaseError) in try body(TimelineView(rows, viewer: viewer)) }
+  package func view<Result: Sendable>(_ body: (TimelineView) throws(DatabaseError) -> Result) throws(DatabaseError)
+    -> Result
+  {
+    try store.read(.timeline) { rows throws(DatabaseError) in try body(TimelineView(rows: rows)) }
+  }
+
+  /// The posts that these references stand for; for a share it is the shared post. Unknown ids of the app are missing.
+  public func originals(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
+    try view { view throws(DatabaseError) in
+      let ids = try view.find(references)
+      let originals = try view.originals(Array(ids.values))
+      return ids.mapValues { originals[$0]?.post ?? $0 }
+    }
+  }
+
+  /// Which of these posts, comments and shares were deleted. Each is given with its offset in the log, because those
+  /// that have not arrived yet are missing, too.
+  public func deleted(_ posts: [PostID: Int64]) throws(DatabaseError) -> Set<PostID> {
+    try view { view throws(DatabaseError) in
+      let (stored, progress) = try view.storedWithProgress(Array(posts.keys))
+      return Set(posts.filter { stored[$0.key] == nil && $0.value < progress[$0.key.author]?.next ?? 0 }.keys)
+    }
   }
 }

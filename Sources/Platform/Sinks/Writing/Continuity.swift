@@ -1,8 +1,8 @@
 import Primitives
 
 /// Decides which of the records that were read from a partition continue its results.
-struct Continuity {
-  enum Decision {
+package struct Continuity {
+  package enum Decision {
     /// These records come next. The outcome is for the reader, after they were written.
     case write(ArraySlice<LogRecord>, then: WriteOutcome)
     /// The results were made from another log.
@@ -10,27 +10,27 @@ struct Continuity {
   }
 
   /// How many records to write one at a time if one may crash the process. Then the offset shows which one.
-  static let carefulCount = 1000
+  package static let carefulCount = 1000
 
   /// Whether the last record of the results was compared with the log.
   private var isProven: Bool
   /// Offsets that were missing in the last read.
   private var hole: Range<Int64>?
   /// Whether compaction may have removed the last record of the results.
-  var isCompacted: Bool
+  package var isCompacted: Bool
 
   /// `tail` is the fingerprint of the last record in the results.
-  init(tail: Int64?, isCompacted: Bool = false) {
+  package init(tail: Int64?, isCompacted: Bool = false) {
     self.isCompacted = isCompacted
     isProven = tail == nil || flaw("results are not compared with their log")
   }
 
   /// The offset to read next. After a claim, this is one record before the first new one. This extra record proves that
   /// the results were made from this log.
-  func position(next: Int64) -> Int64 { isProven ? next : next - 1 }
+  package func position(next: Int64) -> Int64 { isProven ? next : next - 1 }
 
   /// Leaves out records that are already in the results.
-  mutating func take(_ records: [LogRecord], next: Int64, tail: Int64?) -> Decision {
+  package mutating func take(_ records: [LogRecord], next: Int64, tail: Int64?) -> Decision {
     let position = position(next: next)
     var rest = records.drop { $0.offset < position }
     if !isProven, let first = rest.first {

@@ -2,8 +2,8 @@ import Database
 import Social
 
 /// Decides what a record of one partition is for one sink.
-struct RecordCheck {
-  enum Finding {
+package struct RecordCheck {
+  package enum Finding {
     case event(Change)
     /// It is no valid event of this partition, for this reason.
     case aside(String)
@@ -14,15 +14,18 @@ struct RecordCheck {
   }
 
   /// How much the clocks of those who write records may differ.
-  static let clockTolerance: Int64 = 10 * 60_000
+  package static let clockTolerance: Int64 = 10 * 60_000
 
-  let sink: Sink
-  let partition: PartitionName
-  let counts: PartitionCounts
+  package let sink: Sink
+  package let partition: PartitionName
+  package let counts: PartitionCounts
   /// The offsets that an operator has told the sink to skip.
-  var skipped: Set<Int64> = []
+  package var skipped: Set<Int64> = []
 
-  func check(_ record: LogRecord) -> Finding {
+  package init(sink: Sink, partition: PartitionName, counts: PartitionCounts) {
+    (self.sink, self.partition, self.counts) = (sink, partition, counts)
+  }
+  package func check(_ record: LogRecord) -> Finding {
     if !skipped.isEmpty, skipped.contains(record.offset) { return .aside("skipped by an operator") }
     let event: Event
     do throws(EventError) {
@@ -44,7 +47,7 @@ struct RecordCheck {
 }
 
 /// The tables that all sinks have, for the partition whose records are being applied.
-protocol CommonTables: AnyObject {
+package protocol CommonTables: AnyObject {
   func isGone(_ user: UserID) -> Bool
   /// Stores the event's id. False if it was already there, because then the event is a second copy.
   func isFirst(_ change: Change) throws(DatabaseError) -> Bool
@@ -61,17 +64,17 @@ protocol CommonTables: AnyObject {
 }
 
 /// How much the common tables keep.
-enum CommonLimits {
+package enum CommonLimits {
   /// How long the ids of applied events are kept, by the log's clock: as long as a copy can arrive.
-  static let memory = Event.longestDelay + 2 * RecordCheck.clockTolerance
+  package static let memory = Event.longestDelay + 2 * RecordCheck.clockTolerance
   /// For each partition: the number of records in `aside`, the size of each, and the number of unknown types.
-  static let asideCount: Int64 = 10_000
-  static let asideBytes = 4096
-  static let unknownCount: Int64 = 1000
+  package static let asideCount: Int64 = 10_000
+  package static let asideBytes = 4096
+  package static let unknownCount: Int64 = 1000
 }
 
 extension CommonTables {
-  func apply(_ finding: RecordCheck.Finding, of record: LogRecord, to sink: Sink, _ tables: any SinkTables)
+  package func apply(_ finding: RecordCheck.Finding, of record: LogRecord, to sink: Sink, _ tables: any SinkTables)
     throws(DatabaseError)
   {
     switch finding {

@@ -1,0 +1,52 @@
+import Social
+import Synchronization
+import Visibility
+
+/// Remembers for up to two seconds which checks about third parties found nothing. Gateways refuse nearly all reactions
+/// across blocks and second claims to handles, and looking for the rest on every page would cost as much as the page.
+/// The viewer's own blocks and mutes, and the deletion of what is shown, never depend on it.
+public final class ClearedChecks: Sendable {
+  enum Check: Hashable, Sendable {
+    case reaction(Reaction)
+    /// All of so many reactions to a post count.
+    case tally(PostID, Int64)
+    case handle(UserID, String)
+  }
+
+  /// For one answer.
+  public struct Access: Sendable {
+    fileprivate let checks: ClearedChecks
+    fileprivate let repeatsChecks: Bool
+
+    /// The items that need their check.
+    func open<Item>(_ items: [Item], _ check: (Item) -> Check) -> [Item] {
+      if repeatsChecks || items.isEmpty { return items }
+      let wanted = items.map(check)
+      let areCleared: [Bool] = checks.state.withLock { state in wanted.map { state.cleared.contains($0) } }
+      return items.indices.filter { !areCleared[$0] }.map { items[$0] }
+    }
+
+    func note(_ check: Check, isClear: Bool) {
+      checks.state.withLock { state in
+        if isClear { _ = state.cleared.insert(check) } else { _ = state.cleared.remove(check) }
+      }
+    }
+  }
+
+  fileprivate struct State: Sendable {
+    var cleared: Set<Check> = []
+    var until = Int64.min
+  }
+
+  fileprivate let state = Mutex(State())
+
+  public init() {}
+
+  /// `nanoseconds` is a monotonic clock. An answer that must include a certain event `repeatsChecks`.
+  public func access(at nanoseconds: Int64, repeatsChecks: Bool) -> Access {
+    state.withLock { state in
+      if nanoseconds >= state.until { state = State(until: nanoseconds + 2_000_000_000) }
+    }
+    return Access(checks: self, repeatsChecks: repeatsChecks)
+  }
+}

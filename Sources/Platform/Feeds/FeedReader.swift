@@ -1,0 +1,35 @@
+import Database
+import Sinks
+import Social
+import Visibility
+
+/// Makes the pages of one answer. Each takes the same steps: it lists candidates, loads their facts, asks the rules, and
+/// cuts the page. Calls block.
+public final class FeedReader {
+  public let results: SocialReader
+  let cleared: ClearedChecks.Access?
+  /// The viewer of the last page, for the profiles that go with it.
+  var lastViewer: Viewer?
+
+  /// Without `cleared`, every check is made.
+  public init(_ results: SocialReader, cleared: ClearedChecks.Access? = nil) {
+    self.results = results
+    self.cleared = cleared
+  }
+
+  /// `follows`: how many of the user's follows to load in the same round trip.
+  func read<Result: Sendable>(as user: UserID?, follows: Int = 0, _ body: (Feed) throws(DatabaseError) -> Result)
+    throws(DatabaseError) -> Result
+  {
+    try results.view { view throws(DatabaseError) in
+      let found = try view.viewer(user, follows: follows)
+      lastViewer = found.viewer
+      return try body(Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared))
+    }
+  }
+}
+
+extension SocialReader {
+  /// For one answer with all checks.
+  public var feeds: FeedReader { FeedReader(self) }
+}

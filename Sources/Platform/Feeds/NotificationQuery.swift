@@ -1,0 +1,147 @@
+import Database
+import Language
+import Sinks
+import Social
+import Visibility
+
+extension FeedReader {
+  /// The notifications of a user, without hidden people and missing posts. `limit` is at most 200.
+  public func notifications(of user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError)
+    -> Page<Notice, EventID>
+  {
+    try results.inbox { rows throws(DatabaseError) in
+      if try rows.isGone(user) { return Page() }
+      return try read(as: user) { feed throws(DatabaseError) in
+        try Inbox(user: user, rows: rows, feed: feed).page(limit: limit, before: before ?? .afterAll)
+      }
+    }
+  }
+}
+
+private struct Inbox {
+  let user: UserID
+  let rows: InboxView
+  let feed: Feed
+
+  private var view: TimelineView { feed.view }
+  private var viewer: Viewer { feed.viewer }
+
+  private struct Entry: Comparable {
+    var notice: Notice
+
+    static func < (a: Entry, b: Entry) -> Bool { a.notice.newest < b.notice.newest }
+  }
+
+  private typealias Group = InboxView.Group
+  private typealias Sum = InboxView.Sum
+
+  func page(limit: Int, before: EventID) throws(DatabaseError) -> Page<Notice, EventID> {
+    let ends = try view.mentionKeys(of: user).mapValues { $0 == .max ? .afterAll : EventID(atLeast: $0) }
+    let keys = ends.keys.sorted()
+    let list = Merge<Entry>(lists: 1 + keys.count, count: limit + 5) { list, last, count throws(DatabaseError) in
+      let before = last?.notice.newest ?? before
+      if list == 0 { return try reactions(before: before, count: count) }
+      return try rows.mentions(keys[list - 1], before: min(before, ends[keys[list - 1]] ?? before), count: count).map(Entry.init)
+    }
+    var mentioning: Set<PostID?> = []
+    return try .filled(to: limit, from: list, position: \.notice.newest) { entries throws(DatabaseError) in
+      // A post may have the user's handle and id.
+      try visible(entries.map(\.notice), keys: keys).map { notice in
+        notice.flatMap { $0.kind != .mention || mentioning.insert($0.post).inserted ? $0 : nil }
+      }
+    }
+  }
+
+  private func visible(_ notices: [Notice], keys: [String]) throws(DatabaseError) -> [Notice?] {
+    let ids = notices.compactMap(\.post)
+    let (posts, timeline) = try view.storedWithProgress(ids)
+    let missing = ids.filter { posts[$0] == nil }
+    let own = try rows.progress(around: Set(missing.map(\.author)))
+    let deleted = try rows.deleted(among: missing)
+    let shown = try feed.show(notices.filter { $0.kind == .mention }.compactMap(\.post).map { posts[$0] })
+    let mentioning = try naming(shown.compactMap { $0 }, keys: keys)
+    return notices.map { notice -> Notice? in
+      guard let id = notice.post else { return notice }
+      if notice.kind == .mention {
+        // The time in an id may be ahead of the event's stamp.
+        let written: Int64? = notice.newest == id.id ? posts[id]?.stamp : posts[id]?.edited
+        let mention = Reaction(id.author, to: .user(user), at: min(notice.newest.milliseconds, written ?? .max))
+        guard id.author != user, viewer.heeds(mention) else { return nil }
+      }
+      if let post = posts[id] {
+        // The author of a post already hears of each comment.
+        return notice.kind == .mention && (post.about?.author == user || !mentioning.contains(id)) ? nil : notice
+      }
+      // It was deleted, it never existed, or the timeline's consumer is late.
+      if deleted.contains(id) { return nil }
+      guard let own = own[id.author], let timeline = timeline[id.author] else { return notice }
+      return timeline.next >= own.next || timeline.time > notice.newest.milliseconds + 1000 ? nil : notice
+    }
+  }
+
+  /// Those of the posts that mention the user. The table has only keys, which `Alice` and `alice` share, so the text decides.
+  private func naming(_ posts: [VisiblePost], keys: [String]) throws(DatabaseError) -> Set<PostID> {
+    let mentions = posts.map { post in
+      Entity.allMentions(in: post.text).filter { keys.contains($0.key) }.map { Mention($0, in: post.post) }
+    }
+    let meant = try view.users(mentionedAs: Set(mentions.joined()))
+    return Set(zip(posts, mentions).filter { $1.contains { meant[$0] == user } }.map { $0.0.post })
+  }
+
+  // MARK: - Reactions
+
+  /// At least the next `count` notices about reactions.
+  private func reactions(before: EventID, count: Int) throws(DatabaseError) -> [Entry] {
+    var found: [Entry] = []
+    var end = InboxView.slot(before) + 1
+    while found.count < count, let first = try rows.slot(of: user, groups: count, before: end) {
+      // Without its hidden people, a group can only be older.
+      var rest = try rows.groups(of: user, in: first..<end).filter { $0.value.newest < before || !viewer.estranged.isEmpty }
+        .sorted { $0.value.newest > $1.value.newest }[...]
+      while let next = rest.first, found.count < count || found[count - 1].notice.newest < next.value.newest {
+        found += try notices(Array(rest.prefix(count))).filter { $0.newest < before }.map(Entry.init)
+        found.sort(by: >)
+        rest = rest.dropFirst(count)
+      }
+      end = first
+    }
+    return found
+  }
+
+  /// Without the groups whose people are all hidden.
+  private func notices(_ groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> [Notice] {
+    var notices: [Notice] = []
+    var (open, depth) = (groups, 4)
+    // Someone may have reacted many times, or be hidden. So read deeper until three people are found.
+    while !open.isEmpty {
+      let lists = try rows.newest(in: open.map(\.key), count: depth)
+      var large: [(group: Group, notice: Notice)] = []
+      var deeper: [(key: Group, value: Sum)] = []
+      for (entry, all) in zip(open, lists) {
+        let (group, sum) = entry
+        let list = all.sorted { $0.id > $1.id }.prefix(depth)
+        var met: Set<UserID> = []
+        let people = list.filter { viewer.heeds($0.reaction) && met.insert($0.reaction.user).inserted }
+        for told in list where viewer.hides(told.reaction.user) { met.insert(told.reaction.user) }
+        let isWhole = list.count < depth || met.count == Int(sum.people)
+        let isLarge = people.count >= 3 && Int(sum.people) > 2 * viewer.estranged.count
+        guard isWhole || isLarge else {
+          deeper.append(entry)
+          continue
+        }
+        guard let last = people.first else { continue }
+        let notice = Notice(
+          kind: group.kind, post: group.post, people: isWhole ? Int64(people.count) : sum.people,
+          names: people.prefix(3).map { $0.reaction.user }, newest: last.id)
+        if isWhole { notices.append(notice) } else { large.append((group, notice)) }
+      }
+      // A small group was read whole. In a large one, each hidden person is looked up.
+      let doubtful = try rows.reactions(in: large.map(\.group), by: viewer.estranged)
+      for place in large.indices { large[place].notice.people -= Int64(doubtful[place].people(withNoneThat: viewer.heeds)) }
+      notices += large.map(\.notice)
+      open = deeper
+      depth *= 8
+    }
+    return notices
+  }
+}

@@ -1,0 +1,43 @@
+import Database
+import Sinks
+import Social
+import Visibility
+
+public typealias SearchPage = Page<VisiblePost, SearchPosition>
+
+extension FeedReader {
+  /// Posts and comments with all words of a text. Without words it finds all posts, and no comments. `limit` is at
+  /// most 200.
+  public func search(_ text: String, as viewer: UserID? = nil, limit: Int, before: SearchPosition? = nil)
+    throws(DatabaseError) -> SearchPage
+  {
+    let page = try results.matches(of: text) { matches throws(DatabaseError) -> SearchPage in
+      try read(as: viewer) { feed throws(DatabaseError) in try feed.page(of: matches, limit: limit, before: before) }
+    }
+    return page ?? SearchPage()
+  }
+}
+
+extension Feed {
+  fileprivate func page(of matches: SearchView, limit: Int, before: SearchPosition?) throws(DatabaseError) -> SearchPage
+  {
+    let list = Merge<SearchHit>(count: limit + 5) { _, last, count throws(DatabaseError) in
+      try matches.hits(before: last?.position ?? before, count: count)
+    }
+    let page = try SearchPage.filled(to: limit, from: list, position: \.position) { hits throws(DatabaseError) in
+      try show(facts(of: hits))
+    }
+    return try counted(page)
+  }
+
+  /// If the timeline has passed a post and does not have it, the post was deleted. If it has not reached the post yet,
+  /// the index has the text.
+  private func facts(of hits: [SearchHit]) throws(DatabaseError) -> [PostFacts?] {
+    let (posts, progress) = try view.storedWithProgress(hits.map(\.post.post))
+    return hits.map { hit -> PostFacts? in
+      if let post = posts[hit.post.post] { return post }
+      let reached = progress[hit.post.post.author]?.next ?? 0
+      return hit.position.offset < reached ? nil : hit.post
+    }
+  }
+}

@@ -1,0 +1,64 @@
+import Social
+import Visibility
+
+/// The deletions, edits and blocks among the entries of a ring. The results may not have them yet.
+final class RecentChanges {
+  /// What some entries have done to a post or a profile.
+  private struct Fate {
+    var revision = Revision()
+    var deletedAt: Int64?
+    var entries = 0
+  }
+
+  private var fates: [Bond.Target: Fate] = [:]
+  private var blocks: [Bond: ArraySlice<Relations.State>] = [:]
+
+  private static func changed(by event: Event) -> Bond.Target? {
+    event.type == .edit || event.type == .profile ? Revision.subject(of: event) : event.removal
+  }
+
+  func add(_ entry: StreamEntry) {
+    guard let event = entry.event else { return }
+    if let (bond, begins) = Bond.of(event), bond.kind == .block {
+      blocks[bond, default: []].append(Relations.State(stamp: entry.stamp, holds: begins))
+    }
+    guard let target = Self.changed(by: event) else { return }
+    var fate = fates[target] ?? Fate()
+    fate.entries += 1
+    fate.revision.add(event, stamp: entry.stamp)
+    if event.removal != nil { fate.deletedAt = fate.deletedAt ?? entry.arrival }
+    fates[target] = fate
+  }
+
+  /// Entries must leave in the order in which they came.
+  func remove(_ entry: StreamEntry) {
+    guard let event = entry.event else { return }
+    if let bond = Bond.of(event)?.bond, let rest = blocks[bond]?.dropFirst() {
+      blocks[bond] = rest.isEmpty ? nil : rest
+    }
+    guard let target = Self.changed(by: event) else { return }
+    fates[target]?.entries -= 1
+    if fates[target]?.entries == 0 { fates[target] = nil }
+  }
+
+  /// Whether the entry's post or account was deleted. Clients get only the deletion.
+  func haveDeleted(_ entry: StreamEntry) -> Bool {
+    guard !fates.isEmpty, let event = entry.event, event.type != .accountDeleted else { return false }
+    return fates[.user(event.user)]?.deletedAt != nil || entry.post.flatMap { fates[.post($0)]?.deletedAt } != nil
+  }
+
+  /// Adds them to what the results know about an event.
+  func update(_ facts: inout EventFacts, for event: Event) {
+    if let subject = Revision.subject(of: event), let fate = fates[subject] {
+      facts.revision.merge(later: fate.revision)
+    }
+    for case let reaction? in [Reaction(event, at: 0), facts.subject?.reaction] {
+      for bond in reaction.blocks {
+        for state in blocks[bond] ?? [] { facts.relations.learn(bond, state) }
+      }
+      guard let post = reaction.post, let time = fates[.post(post)]?.deletedAt ?? fates[.user(post.author)]?.deletedAt
+      else { continue }
+      facts.relations.addDeletion(of: .post(post), at: time)
+    }
+  }
+}

@@ -1,0 +1,82 @@
+import Database
+import Sinks
+import Social
+import Visibility
+
+/// What the results have said about entries. All streams share it.
+package final class Reviews {
+  package struct Key: Hashable, Sendable {
+    fileprivate var partition: Int
+    fileprivate var next: Int64
+    fileprivate var isReplayed: Bool
+
+    package init(_ entry: StreamEntry) {
+      (partition, next, isReplayed) = (entry.partition, entry.next, entry.isReplayed)
+    }
+  }
+
+  private let counts: PartitionCounts
+  private var known: [Key: EventFacts] = [:]
+
+  package init(_ counts: PartitionCounts) { self.counts = counts }
+
+  subscript(entry: StreamEntry) -> EventFacts? { known[Key(entry)] }
+
+  /// Call it every second, because the results move on.
+  package func forget() { known = [:] }
+
+  /// Keeps the answer if it is complete, or if streams wait no longer. `review` is nil if the results cannot be read.
+  @discardableResult
+  package func take(_ review: Review?, of entry: StreamEntry, _ ring: EventRing, isLastTry: Bool) -> Bool {
+    var facts = review?.facts ?? EventFacts()
+    if let review, let event = entry.event {
+      facts.isComplete = isComplete(review, event, entry, ring, isLastTry: isLastTry)
+    }
+    guard facts.isComplete || isLastTry else { return false }
+    known[Key(entry)] = facts
+    return true
+  }
+
+  private func isComplete(_ review: Review, _ event: Event, _ entry: StreamEntry, _ ring: EventRing, isLastTry: Bool)
+    -> Bool
+  {
+    let reached = review.progress[event.user]?.next ?? 0
+    if entry.isLate, reached < entry.next { return false }
+    // An edit may be between the results and the ring.
+    if entry.isReplayed, reached < ring.needed[entry.partition] { return false }
+    guard event.type == .edit || event.type == .share, let post = event.about, review.facts.subject == nil,
+      review.facts.relations.deletion(of: post) == nil
+    else { return true }
+    if event.type == .edit { return reached >= entry.next }
+    // The shared post is in another partition, which the gateway may read later.
+    guard isLastTry, let other = review.progress[post.author] else { return false }
+    let end = ring.next[Int(post.author.partition(of: counts[.userActions]))] ?? .max
+    return other.next >= end || other.time > entry.arrival
+  }
+}
+
+extension SocialReader {
+  /// For entries that have events. Blocks.
+  package func review(entries: [StreamEntry]) throws(DatabaseError) -> [Review] {
+    try review(
+      entries.compactMap { entry in entry.event.map { (event: $0, stamp: entry.stamp, isLate: entry.isLate) } })
+  }
+
+  /// Prepares entries that were read from the log, which still has deleted posts and accounts. Blocks.
+  package func replayed(_ records: [StreamEntry]) throws(DatabaseError) -> [StreamEntry] {
+    var entries = records
+    var posts: [PostID: Int64] = [:]
+    for place in entries.indices {
+      entries[place].decode()
+      entries[place].isReplayed = true
+      if let post = entries[place].post { posts[post] = entries[place].next - 1 }
+    }
+    let lost = try deleted(posts)
+    let users = try gone(Array(Set(entries.compactMap { $0.event?.user })))
+    return entries.map { entry in
+      guard let event = entry.event, event.type != .accountDeleted else { return entry }
+      let isDeleted = users.contains(event.user) || entry.post.map(lost.contains) == true
+      return isDeleted ? StreamEntry(partition: entry.partition, next: entry.next) : entry
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import Database
+import Language
+import Sinks
+import Social
+import Visibility
+
+/// Selects the events of a stream: by the client's parameters, and then by the rules.
+package struct StreamFilter: Equatable {
+  /// What the results know about a viewer.
+  package struct Stored: Sendable {
+    let progress: [PartitionName: SocialReader.Progress]
+    let viewer: Viewer
+    let names: MentionNames
+
+    /// Blocks.
+    package init(_ user: UserID, in results: SocialReader) throws(DatabaseError) {
+      progress = try results.progress(of: .timeline)
+      viewer = try results.view { view throws(DatabaseError) in try view.listeningViewer(user) }
+      names = try results.names(of: user)
+    }
+  }
+
+  package var user: UserID?
+  package var type: EventType?
+  package var subscriber = Subscriber()
+  var names = MentionNames()
+
+  package init() {}
+
+  /// Takes the viewer's follows, mutes and blocks from the results, and the newer ones from the ring. False if the results
+  /// do not reach the ring, so that a block may be missing.
+  package mutating func inform(_ stored: Stored, _ ring: inout EventRing, _ partitions: PartitionNumbers) -> Bool {
+    let known = StreamPosition(stored.progress, partitions)
+    guard ring.continues(known) else { return false }
+    (subscriber.viewer, names) = (stored.viewer, stored.names)
+    for number in (ring.number(after: known) ?? ring.first)..<ring.end where ring.isNew(number, to: known) { learn(from: ring[number]) }
+    return true
+  }
+
+  /// Whether to send an entry, as far as it shows this by itself. Call it once for every entry, in order.
+  mutating func takes(_ entry: StreamEntry) -> Bool {
+    // Only a gap has lines and no event.
+    guard let event = entry.event else { return !entry.lines.isEmpty }
+    learn(from: entry)
+    guard !entry.lines.isEmpty, type ?? event.type == event.type, user ?? event.user == event.user else { return false }
+    return subscriber.wants(event, at: entry.stamp, isMentioned: isMentioned(in: entry))
+  }
+
+  /// Whether the results must be asked about an entry that `takes` has let pass.
+  func needsReview(_ entry: StreamEntry) -> Bool {
+    guard let event = entry.event, !entry.lines.isEmpty else { return false }
+    guard subscriber.viewer.user != nil, !entry.isLate else { return entry.isLate }
+    if event.type == .edit || Reaction(event, at: 0)?.post != nil { return true }
+    return entry.isReplayed && !subscriber.isServer && Revision.subject(of: event) != nil
+  }
+
+  func isMentioned(in entry: StreamEntry) -> Bool {
+    entry.mentions.contains { names.mentionKeys.contains($0.key) || names.mentionTexts.contains($0.text) }
+  }
+
+  private mutating func learn(from entry: StreamEntry) {
+    guard let viewer = subscriber.viewer.user, let event = entry.event else { return }
+    subscriber.viewer.learn(event, arrival: entry.arrival)
+    guard event.user == viewer, let handle = WriteFacts.handle(in: event).map(Entity.key) else { return }
+    let kept = [handle, Entity.key(of: viewer.description)]
+    names.mentionKeys = names.mentionKeys.intersection(kept).union([handle])
+    names.mentionTexts = names.mentionTexts.filter { kept.contains(Entity.key(of: $0)) }
+  }
+}

@@ -1,0 +1,83 @@
+import Database
+import Sinks
+import Social
+import Visibility
+
+public typealias TimelinePage = Page<VisiblePost, EventID>
+
+extension FeedReader {
+  /// The posts and shares of a user and of followed users. `limit` is at most 200.
+  public func timeline(of user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError) -> TimelinePage {
+    try read(as: user, follows: Feed.maximumFollowed) { feed throws(DatabaseError) in
+      try feed.page(of: [user] + feed.followed(by: user), limit: limit, before: before)
+    }
+  }
+
+  /// The posts and shares of one user.
+  public func posts(of user: UserID, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
+    throws(DatabaseError) -> TimelinePage
+  {
+    try read(as: viewer) { feed throws(DatabaseError) in
+      try feed.page(of: feed.viewer.hides(user) ? [] : [user], limit: limit, before: before)
+    }
+  }
+
+  /// A post with a page of its comments. Nil if it is missing or hidden.
+  public func thread(_ reference: PostReference, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
+    throws(DatabaseError) -> (post: VisiblePost, comments: TimelinePage)?
+  {
+    try read(as: viewer) { feed throws(DatabaseError) in
+      guard let id = try feed.view.find([reference])[reference], let post = try feed.visible([id])[0] else { return nil }
+      let comments = try feed.comments(on: post.post, limit: limit, before: before)
+      let all = try feed.counted([post] + comments.items)
+      return (all[0], Page(items: Array(all.dropFirst()), next: comments.next))
+    }
+  }
+}
+
+extension Feed {
+  /// The largest number of followed users to consider. This limits the cost of a request.
+  static let maximumFollowed = 5000
+
+  /// `user` is the viewer, who was read with `maximumFollowed` follows.
+  func followed(by user: UserID) throws(DatabaseError) -> [UserID] {
+    var all = follows
+    if all.count == Self.maximumFollowed, !viewer.estranged.isEmpty {
+      all = try view.bonds(of: [user], .follow, limit: Self.maximumFollowed + viewer.estranged.count)
+    }
+    return all.filter { viewer.heeds($0) }.prefix(Self.maximumFollowed).map(\.recipient)
+  }
+
+  /// Posts and shares of these people. Each post stands once on all pages, at its newest position.
+  fileprivate func page(of people: [UserID], limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
+    let list = Merge<PostID>(count: limit + limit / 2 + 5) { _, last, count throws(DatabaseError) in
+      try view.entries(of: people, before: last?.id ?? before ?? .afterAll, count: count)
+    }
+    var seen: Set<PostID> = []
+    let page = try TimelinePage.filled(to: limit, from: list, position: \.id) { entries throws(DatabaseError) in
+      let posts = try visible(entries).map { post in post.flatMap { seen.insert($0.post).inserted ? $0 : nil } }
+      guard let before else { return posts }
+      let earlier = try shown(posts.compactMap(\.self), by: Set(people), from: before)
+      return posts.map { post in post.flatMap { earlier.contains($0.post) ? nil : $0 } }
+    }
+    return try counted(page)
+  }
+
+  /// The posts that one of these people has written or shared at or after an id, so that an earlier page had them.
+  private func shown(_ posts: [VisiblePost], by people: Set<UserID>, from start: EventID) throws(DatabaseError)
+    -> Set<PostID>
+  {
+    let written = posts.filter { $0.post.id >= start && $0.about == nil && people.contains($0.post.author) }
+    let shares = try view.shares(of: posts.map(\.post), by: people, from: start)
+    let around = try relations(for: shares, existing: Set(posts.map(\.post)))
+    return Set(written.map(\.post)).union(shares.filter { around.counts($0) }.compactMap(\.post))
+  }
+
+  /// Without counts.
+  fileprivate func comments(on post: PostID, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
+    let list = Merge<PostID>(count: limit + 5) { _, last, count throws(DatabaseError) in
+      try view.comments(on: post, before: last?.id ?? before ?? .afterAll, count: count)
+    }
+    return try .filled(to: limit, from: list, position: \.id, visible)
+  }
+}

@@ -1,0 +1,81 @@
+import Social
+import Visibility
+
+/// Collects the facts by which the gateway refuses events. It knows the recent ones, which the results may lack, and
+/// tells for which few events the results must be asked.
+struct WriteGuard: Sendable {
+  /// All blocks and deletions.
+  struct Barriers: Sendable {
+    fileprivate enum Key: Hashable {
+      case deleted(Bond.Target)
+      case blocked(UserID)
+      case between(UserID, UserID)
+    }
+
+    fileprivate var keys = BloomFilter<Key>(bitCount: 1 << 24)
+
+    /// A user has deleted a post or the own account, or has blocked another user.
+    mutating func add(_ user: UserID, _ target: Bond.Target) {
+      guard case .user(let other) = target, other != user else { return keys.insert(.deleted(target)) }
+      keys.insert(.blocked(other))
+      keys.insert(.between(min(user, other), max(user, other)))
+    }
+
+    fileprivate mutating func add(_ event: Event) {
+      if let target = event.removal { add(event.user, target) }
+      if case .block(let other) = event.action { add(event.user, .user(other)) }
+    }
+
+    fileprivate func mayStop(_ event: Event) -> Bool {
+      if event.type == .edit || event.type == .comment && keys.mayContain(.blocked(event.user)) { return true }
+      guard let post = Reaction(event, at: 0)?.post else { return false }
+      return keys.mayContain(.deleted(.post(post))) || keys.mayContain(.deleted(.user(post.author)))
+        || keys.mayContain(.between(min(event.user, post.author), max(event.user, post.author)))
+    }
+  }
+
+  private static let recentCount = 20_000
+
+  private var barriers = Barriers()
+  private var recent = WriteFacts()
+  private var before = WriteFacts()
+
+  mutating func add(stored: Barriers) { barriers.keys.formUnion(stored.keys) }
+
+  /// For an event that is in the log.
+  mutating func note(_ event: Event, arrival: Int64) {
+    guard WriteFacts.learns(from: event) else { return }
+    if recent.count >= Self.recentCount { (before, recent) = (recent, WriteFacts()) }
+    recent.learn(event, arrival: arrival)
+    barriers.add(event)
+  }
+
+  /// For when the log has lost its end.
+  mutating func forgetRecent() { (before, recent) = (WriteFacts(), WriteFacts()) }
+
+  /// The events of a request that the rules may refuse.
+  mutating func suspects(in batch: Batch) -> [Event] {
+    var suspects: [Event] = []
+    for entry in batch.entries {
+      guard case .success(let accepted) = entry.result, case let event = accepted.event else { continue }
+      barriers.add(event)
+      if !event.isImported, WriteFacts.handle(in: event) != nil || barriers.mayStop(event) { suspects.append(event) }
+    }
+    return suspects
+  }
+
+  /// Each event of the request counts for those after it.
+  func refuse(_ suspects: [Event], in batch: inout Batch, given stored: WriteFacts) {
+    var facts = stored
+    for event in suspects {
+      facts.adopt(before, for: event)
+      facts.adopt(recent, for: event)
+    }
+    let (ids, now) = (Set(suspects.map(\.id)), batch.timestamp)
+    batch.refuse { event in
+      if ids.contains(event.id), let objection = facts.objection(to: event) { return Refusal(objection) }
+      facts.learn(event, arrival: now)
+      return nil
+    }
+  }
+}

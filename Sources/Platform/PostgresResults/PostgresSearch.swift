@@ -1,0 +1,141 @@
+import Database
+import Postgres
+import Sinks
+import Social
+
+/// The search index in PostgreSQL.
+///
+/// GIN cannot return the newest first, so the index is cut into slices of posts that arrived together, and each entry of
+/// `words` begins with its slice. A search reads the slices with the newest posts until its page is full. GIN only
+/// proposes posts; `terms` decides, because PostgreSQL forgets the positions of words in long texts.
+struct PostgresSearch: SearchTables {
+  static let schema = """
+    CREATE TABLE doc(
+      user bytea, id uuid, time bigint NOT NULL, offset bigint NOT NULL, partition int NOT NULL, about bytea,
+      text text NOT NULL, terms text COLLATE "C" NOT NULL, slice int NOT NULL, words tsvector NOT NULL,
+      PRIMARY KEY (user, id));
+    CREATE INDEX doc_time ON doc(time, offset, partition);
+    CREATE INDEX doc_words ON doc USING gin (words) WITH (fastupdate = off);
+    CREATE TABLE slice(number int PRIMARY KEY, docs bigint NOT NULL, oldest bigint NOT NULL, newest bigint NOT NULL);
+    """
+
+  /// The number of posts in a slice.
+  private static let sliceCount = 20_000
+  /// Frequent words are found sooner by reading so many posts than by the index.
+  private static let recentCount: Int64 = 1000
+
+  private let partitions: Int32
+  private let insert: any RowWrite
+  private let update: any RowWrite
+  private let delete: any RowWrite
+
+  init(_ rounds: Rounds, partitions: Int32) {
+    self.partitions = partitions
+    let words = "array_to_tsvector(string_to_array(replace(g.words, '%', slice || ':'), ' '))"
+    insert = rounds.prepare(
+      columns:
+        "user bytea, id uuid, text text, terms text, words text, time bigint, offset bigint, partition bigint, about bytea",
+      """
+      , open AS (
+        SELECT coalesce((SELECT number + (docs >= \(Self.sliceCount))::int FROM slice ORDER BY number DESC LIMIT 1), 0) AS slice),
+      added AS (
+        INSERT INTO doc SELECT user, id, time, offset, partition, about, text, terms, slice, \(words) FROM given g, open
+        ON CONFLICT DO NOTHING RETURNING slice, time)
+      INSERT INTO slice AS s SELECT slice, count(*), min(time), max(time) FROM added GROUP BY 1 ON CONFLICT (number) DO UPDATE
+        SET docs = s.docs + excluded.docs, oldest = least(s.oldest, excluded.oldest), newest = greatest(s.newest, excluded.newest)
+      """)
+    update = rounds.prepare(
+      columns: "user bytea, id uuid, text text, terms text, words text",
+      "UPDATE doc d SET text = g.text, terms = g.terms, words = \(words) FROM given g WHERE d.user = g.user AND d.id = g.id"
+    )
+    delete = rounds.prepare(
+      columns: "user bytea, id uuid", "DELETE FROM doc d USING given g WHERE d.user = g.user AND d.id = g.id")
+  }
+
+  func add(_ document: SearchDocument, about: PostID?, offset: Int64) {
+    bind(document, to: insert)
+    insert.bind(6, document.time)
+    insert.bind(7, offset)
+    insert.bind(8, Int64(document.post.author.partition(of: partitions)))
+    insert.bind(9, optional: about)
+  }
+
+  func replace(_ document: SearchDocument) { bind(document, to: update) }
+  func remove(_ post: PostID) { delete.bind(keyOf: post) }
+
+  private func bind(_ document: SearchDocument, to write: any RowWrite) {
+    let terms = document.terms
+    write.bind(keyOf: document.post)
+    write.bind(3, document.text)
+    write.bind(4, terms)
+    Array(Self.words(terms.utf8.split(separator: 32)).joined(separator: [32])).withUnsafeBytes { write.bind(5, $0) }
+  }
+
+  /// The entries of the index for these terms, with `%` in the place of the slice. In scripts without spaces, single
+  /// letters are in nearly every post, so pairs of them are added.
+  private static func words(_ terms: [Substring.UTF8View]) -> [[UInt8]] {
+    func isLetter(_ term: Substring.UTF8View) -> Bool { term.first ?? 0 >= 0xe0 && term.count <= 9 }
+    let slice = [UInt8(ascii: "%")]
+    let pairs = zip(terms, terms.dropFirst()).filter { isLetter($0) && isLetter($1) }
+    return terms.map { slice + $0 } + pairs.map { slice + $0 + "+".utf8 + $1 }
+  }
+
+  // MARK: - Reading
+
+  static func hits(
+    _ search: Search, before: SearchPosition, count: Int, in schema: String, _ connection: PostgresConnection
+  ) throws(DatabaseError) -> [SearchHit] {
+    let patterns = search.phrases.map {
+      Array("% ".utf8) + $0.terms.utf8.flatMap { $0 == 95 ? [92, 95] : [$0] } + ($0.isOpen ? "%" : " %").utf8
+    }
+    let common =
+      [before.time, before.offset, before.partition, search.findsComments ? 1 : 0, Int64(count)].map(\.parameter)
+      + [PostgresArray(of: .text, patterns).bytes]
+    func read(_ sql: String, _ more: [UInt8]..., usesWords: Bool = false) throws(DatabaseError) -> [SearchHit] {
+      let allow = usesWords ? [PostgresQuery("SELECT set_config('enable_bitmapscan', 'on', true)")] : []
+      let query = PostgresQuery(PostgresSQL.dialect(sql, schema: schema), common + more)
+      return try connection.run(allow + [query])[allow.count].all { SearchHit($0, partition: $0.integer(6)) }
+    }
+    let columns = "time, offset, user, id, about, text, partition"
+    let position = "offset, partition) < ($1::bigint, $2::bigint, $3::bigint)"
+    let order = "DESC, offset DESC, partition DESC"
+    let matches = "($4::bigint = 1 OR about IS NULL) AND ' ' || terms || ' ' LIKE ALL ($6::text[])"
+    var hits = try read(
+      """
+      SELECT \(columns) FROM (SELECT * FROM doc WHERE (time, \(position) ORDER BY time \(order) LIMIT $7::bigint) AS recent
+      WHERE \(matches) ORDER BY time \(order) LIMIT $5::bigint
+      """, (search.phrases.isEmpty ? Int64.max : recentCount).parameter)
+    if hits.count == count || search.phrases.isEmpty { return hits }
+
+    hits = []
+    var slices = try connection.run(
+      "SELECT number, newest FROM \(schema).slice WHERE oldest <= $1::bigint ORDER BY newest DESC",
+      before.time.parameter
+    ).all { (number: $0.integer(0), newest: $0.integer(1)) }[...]
+    var step = 2
+    while let next = slices.first, hits.count < count || hits[count - 1].position.time <= next.newest {
+      // `+ 0` keeps the planner from the index of times.
+      hits += try read(
+        """
+        SELECT found.* FROM unnest($7::bigint[]) AS wanted, LATERAL (
+          SELECT \(columns) FROM doc WHERE words @@ replace($8::text, '%', wanted || ':')::tsquery
+            AND (time + 0, \(position) AND \(matches) ORDER BY time + 0 \(order) LIMIT $5::bigint) AS found
+        """, PostgresArray(slices.prefix(step).map(\.number)).bytes, query(search), usesWords: true)
+      hits.sort(by: >)
+      slices = slices.dropFirst(step)
+      step = min(2 * step, 64)
+    }
+    return hits
+  }
+
+  /// The search in GIN's syntax. Terms have no quotes or backslashes.
+  private static func query(_ search: Search) -> [UInt8] {
+    func quoted(_ word: [UInt8]) -> [UInt8] { [39] + word + [39] }
+    let parts = search.phrases.flatMap { phrase -> [[UInt8]] in
+      let terms = phrase.terms.utf8.split(separator: 32)
+      guard phrase.isOpen else { return words(terms).map(quoted) }
+      return words(terms.dropLast()).map(quoted) + words(terms.suffix(1)).map { quoted($0) + ":*".utf8 }
+    }
+    return Array(parts.joined(separator: "&".utf8))
+  }
+}

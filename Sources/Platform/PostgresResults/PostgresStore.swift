@@ -1,0 +1,226 @@
+import Database
+import Postgres
+import Sinks
+import Social
+import Synchronization
+
+/// A platform's results in PostgreSQL. Any number of processes on any machines can use them at once.
+///
+/// One schema has what the platform has once, and each generation of a sink has a schema of its own, which all
+/// partitions share. Calls block. They fail at once while no server answers.
+public final class PostgresStore: Sendable, CustomStringConvertible {
+  /// A copy of a generation's cursors. Only those that have changed since are read again.
+  private struct Cursors {
+    var schema = ""
+    var epoch = 0
+    var turn: Int64 = 0
+    /// The number of events for which queries were planned.
+    var plannedFor: Int64 = 0
+    var progress: [PartitionName: SocialReader.Progress] = [:]
+  }
+
+  public let pool: PostgresPool
+  /// The prefix of the platform's topics. Each has its own schemas.
+  let prefix: String
+  private let known = Mutex<(generations: [PostgresGeneration], epoch: Int, until: ContinuousClock.Instant)?>(nil)
+  private let cursors = Mutex<[Sink: Cursors]>([:])
+
+  /// Connects in the background.
+  public init(address: String, prefix: String = TopicPrefix.ofThisProcess) throws(DatabaseError) {
+    pool = PostgresPool(try PostgresAddress(address), name: "streamsocial", settings: PostgresSQL.settings)
+    self.prefix = prefix
+  }
+
+  public var description: String { "the database \(pool.address)" }
+
+  /// A schema's name for SQL.
+  func schema(_ name: String) -> String { "\"streamsocial_\(prefix)\(name.replacing("-", with: "_"))\"" }
+  var catalog: String { schema("platform") }
+
+  /// The generation that readers use: the newest ready one, if possible with the tables of this release.
+  func current(_ sink: Sink) throws(DatabaseError) -> PostgresGeneration? {
+    let epoch = pool.epoch
+    var all = known.withLock { $0.flatMap { $0.epoch == epoch && $0.until > .now ? $0.generations : nil } }
+    if all == nil {
+      let found = try generations()
+      for generation in found where generation.isReady { try addBarriers(to: generation) }
+      // An old generation is kept for longer than this.
+      let isWhole = Set(found.filter(\.isReady).map(\.sink)).count == Sink.allCases.count
+      known.withLock { $0 = (found, epoch, .now + .milliseconds(isWhole ? 500 : 0)) }
+      all = found
+    }
+    let ready = (all ?? []).filter { $0.sink == sink && $0.isReady }
+    return ready.last { $0.version == sink.version } ?? ready.last
+  }
+}
+
+extension PostgresStore: ResultStore {
+  private final class Tables: SinkRows {
+    private let store: PostgresStore
+    private let generation: PostgresGeneration
+
+    init(store: PostgresStore, generation: PostgresGeneration) { (self.store, self.generation) = (store, generation) }
+
+    func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any ResultRow) -> Void)
+      throws(DatabaseError)
+    {
+      guard !keys.isEmpty else { return }
+      let query = PostgresQuery.lookUp(sql, in: generation.schema, keys)
+      let answers = try store.pool.with { server throws(DatabaseError) in try server.run([query]) }
+      answers[0].eachRow { row($0.keyNumber, $0) }
+    }
+
+    var isRemote: Bool { true }
+
+    func run(_ lookUps: [LookUp]) throws(DatabaseError) {
+      let needed = lookUps.filter { !$0.keys.isEmpty }
+      guard !needed.isEmpty else { return }
+      let queries = needed.map { PostgresQuery.lookUp($0.sql, in: generation.schema, $0.keys) }
+      let answers = try store.pool.with { server throws(DatabaseError) in try server.run(queries) }
+      for (rows, question) in zip(answers, needed) { rows.eachRow { question.row($0.keyNumber, $0) } }
+    }
+
+    func scan(_ sql: String, _ row: (any ResultRow) -> Void) throws(DatabaseError) {
+      try store.readAtLength { server throws(DatabaseError) in
+        try server.scan(PostgresSQL.dialect(sql, schema: generation.schema)) { row($0) }
+      }
+    }
+
+    func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress] {
+      guard !users.isEmpty else { return [:] }
+      let (all, count) = (try store.progress(of: generation), generation.counts[.userActions])
+      var progress: [UserID: SocialReader.Progress] = [:]
+      for user in users { progress[user] = all[PartitionName(.userActions, user.partition(of: count))] }
+      return progress
+    }
+
+    func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
+      try store.pool.with { server throws(DatabaseError) in
+        try PostgresSearch.hits(search, before: before ?? .first, count: count, in: generation.schema, server)
+      }
+    }
+  }
+
+  private struct NoRows: SinkRows {
+    var isRemote: Bool { false }
+
+    func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any ResultRow) -> Void) {}
+    func run(_ lookUps: [LookUp]) {}
+    func scan(_ sql: String, _ row: (any ResultRow) -> Void) {}
+    func progress(around users: Set<UserID>) -> [UserID: SocialReader.Progress] { [:] }
+    func hits(_ search: Search, before: SearchPosition?, count: Int) -> [SearchHit] { [] }
+  }
+
+  package func read<Result: Sendable>(_ sink: Sink, _ body: (any SinkRows) throws(DatabaseError) -> Result)
+    throws(DatabaseError) -> Result
+  {
+    if let generation = try current(sink) { return try body(Tables(store: self, generation: generation)) }
+    // Without other results, answers are only incomplete. Without the timeline's, blocks would not hold.
+    guard sink != .timeline else { throw DatabaseError(state: "55000", "the timeline's results are being built") }
+    return try body(NoRows())
+  }
+
+  /// Gives `body` one state of the database, on a connection without the limits of short queries.
+  func readAtLength(_ body: (PostgresConnection) throws(DatabaseError) -> Void) throws(DatabaseError) {
+    let server = try pool.connect()
+    server.patienceMilliseconds = .max
+    try server.execute(
+      "SET statement_timeout = 0; SET idle_in_transaction_session_timeout = '10min'; RESET enable_seqscan")
+    try server.transaction("ISOLATION LEVEL REPEATABLE READ READ ONLY") { () throws(DatabaseError) in try body(server) }
+  }
+
+  /// It has all partitions, because this costs no more than some.
+  package func progress(of sink: Sink, only partitions: Set<PartitionName>?) throws(DatabaseError)
+    -> [PartitionName: SocialReader.Progress]
+  {
+    guard let generation = try current(sink) else { return [:] }
+    return try progress(of: generation)
+  }
+
+  private func progress(of generation: PostgresGeneration) throws(DatabaseError) -> [PartitionName: SocialReader
+    .Progress]
+  {
+    let (sink, schema, epoch) = (generation.sink, generation.schema, pool.epoch)
+    var copy = cursors.withLock { $0[sink] } ?? Cursors()
+    if copy.schema != schema || copy.epoch != epoch { copy = Cursors(schema: schema, epoch: epoch) }
+    let changed = try pool.with { server throws(DatabaseError) in
+      try server.run(
+        """
+        SELECT partition, next, time, asides, turn FROM \(schema).cursor
+        WHERE (SELECT n FROM \(schema).turn) > $1::bigint AND turn > $1::bigint
+        """, copy.turn.parameter)
+    }
+    guard changed.count > 0 else { return copy.progress }
+    changed.eachRow { row in
+      let name = generation.counts.partition(numbered: row.integer(0))
+      copy.progress[name] = SocialReader.Progress(
+        next: row.integer(1), time: row.integer(2), asides: row.integer(3),
+        partitions: Int64(generation.counts[name.topic]))
+      copy.turn = max(copy.turn, row.integer(4))
+    }
+    // A plan that was made for nearly empty tables is bad for full ones.
+    if case let events = copy.progress.values.reduce(0, { $0 &+ $1.next }), events / 2 > copy.plannedFor {
+      copy.plannedFor = max(500, events)
+      pool.discardPlans()
+    }
+    cursors.withLock { [copy] in $0[sink] = copy }
+    return copy.progress
+  }
+
+  package func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) throws(DatabaseError)
+    -> [SocialReader.Aside]
+  {
+    guard let generation = try current(sink) else { return [] }
+    let numbers = PartitionNumbers(generation.counts)
+    return try Tables(store: self, generation: generation).all(
+      "SELECT offset, reason, value FROM aside WHERE partition = ?1 ORDER BY offset DESC LIMIT ?2",
+      each: partitions?.sorted() ?? numbers.names, { [numbers.number(of: $0), limit] },
+      read: { SocialReader.Aside($0, $1) })
+  }
+
+  package func errors(of sink: Sink) -> SinkErrors {
+    let own = ((try? members()) ?? []).filter { $0.part == sink.rawValue }
+    return SinkErrors(count: own.reduce(0) { $0 + $1.errors.count }, present: own.compactMap(\.errors.present).first)
+  }
+
+  package func model(wanted: [UserID]) throws(DatabaseError) -> StoredModel {
+    let authors = ParameterArrays([.bytea])
+    for author in wanted { authors.bind(1, author) }
+    var model = StoredModel()
+    try pool.with { server throws(DatabaseError) in
+      try server.run(
+        "SELECT author, CASE WHEN author = ANY ($1::bytea[]) THEN weights END FROM \(catalog).model ORDER BY place",
+        authors.arrays[0].bytes)
+    }.eachRow { row in
+      model.authors.append(row.user(0))
+      if !row.isNull(1) { model.weights[row.user(0)] = Array(row.bytes(1)) }
+    }
+    return model
+  }
+
+  package func replaceModel(_ model: ItemModel, _ authors: [UserID]) throws(DatabaseError) {
+    let rows = ParameterArrays([.bytea, .bytea])
+    for (place, author) in authors.enumerated() {
+      rows.bind(1, author)
+      model.row(place).withUnsafeBytes { rows.bind(2, $0) }
+    }
+    let insert = "INSERT INTO \(catalog).model SELECT * FROM unnest($1::bytea[], $2::bytea[]) WITH ORDINALITY"
+    try pool.with(primary: true) { server throws(DatabaseError) in
+      _ = try server.run([
+        PostgresQuery("DELETE FROM \(catalog).model"), PostgresQuery(insert, rows.arrays.map(\.bytes)),
+      ])
+    }
+  }
+}
+
+extension PartitionCounts {
+  /// The opposite of `PartitionNumbers.number(of:)`.
+  func partition(numbered number: Int64) -> PartitionName {
+    var rest = Int32(clamping: number)
+    for topic in SocialTopic.allCases {
+      if rest < self[topic] { return PartitionName(topic, rest) }
+      rest -= self[topic]
+    }
+    return PartitionName(.systemEvents, rest)
+  }
+}

@@ -1,0 +1,132 @@
+import Database
+import Sinks
+import Social
+import Synchronization
+
+/// Reads results from SQLite files.
+package final class FileStore: ResultStore {
+  private final class Locked: Sendable {
+    let files: Mutex<ResultFiles>
+    init(_ directory: String, _ sink: Sink) { files = Mutex(ResultFiles(directory, sink)) }
+  }
+
+  private let directory: String
+  private let sinks: [Sink: Locked]
+
+  package var description: String { directory }
+
+  package init(_ directory: String) {
+    self.directory = directory
+    sinks = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, Locked(directory, $0)) })
+  }
+
+  private func files<Result: Sendable>(
+    _ sink: Sink, only partitions: Set<PartitionName>?, _ body: ([ResultFile]) throws(DatabaseError) -> Result
+  ) throws(DatabaseError) -> Result {
+    guard let locked = sinks[sink] else { return try body([]) }
+    return try locked.files.withLock { files throws(DatabaseError) in try files.read(only: partitions, body) }
+  }
+
+  package func read<Result: Sendable>(_ sink: Sink, _ body: (any SinkRows) throws(DatabaseError) -> Result)
+    throws(DatabaseError) -> Result
+  {
+    try files(sink, only: nil) { files throws(DatabaseError) in try body(FileRows(files: files)) }
+  }
+
+  package func progress(of sink: Sink, only partitions: Set<PartitionName>?) throws(DatabaseError)
+    -> [PartitionName: SocialReader.Progress]
+  {
+    try files(sink, only: partitions) { files throws(DatabaseError) in
+      var progress: [PartitionName: SocialReader.Progress] = [:]
+      for file in files { progress[file.partition] = try file.progress() }
+      return progress
+    }
+  }
+
+  package func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) throws(DatabaseError)
+    -> [SocialReader.Aside]
+  {
+    try files(sink, only: partitions) { files throws(DatabaseError) in
+      var asides: [SocialReader.Aside] = []
+      for file in files {
+        let rows = try file.statement("SELECT offset, reason, value FROM aside ORDER BY offset DESC LIMIT ?")
+        rows.bind(1, Int64(limit))
+        asides += try rows.all { SocialReader.Aside(file.partition, $0) }
+      }
+      return asides
+    }
+  }
+
+  package func errors(of sink: Sink) -> SinkErrors { SinkErrors(of: sink, in: directory) }
+
+  package func rebuild(_ sink: Sink) throws(DatabaseError) -> Int {
+    try PartitionFile.rebuild(sink, in: directory).count
+  }
+
+  package func skip(_ sink: Sink, _ partition: PartitionName) throws(DatabaseError) -> Int64? {
+    try PartitionFile.skip(sink, partition, in: directory)
+  }
+
+  // MARK: - The model for recommendations
+
+  private var modelPath: String { "\(directory)/\(Sink.recommendations.rawValue)/model.db" }
+
+  package func model(wanted: [UserID]) throws(DatabaseError) -> StoredModel {
+    do throws(DatabaseError) {
+      let connection = try Connection(path: modelPath, .read)
+      try connection.execute("BEGIN")
+      // The first training has created the file, but not stored its model yet.
+      if try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'author'") == 0 {
+        return StoredModel()
+      }
+      var model = StoredModel(
+        authors: try connection.prepare("SELECT user FROM author ORDER BY place").all { $0.user(0) })
+      let row = try connection.prepare("SELECT weights FROM author WHERE user = ?")
+      for author in wanted {
+        row.bind(1, author)
+        model.weights[author] = try row.all { Array($0.bytes(0)) }.first
+      }
+      return model
+    } catch {
+      // The next training replaces a damaged model.
+      guard error.isMissing || error.isCorrupt else { throw error }
+      return StoredModel()
+    }
+  }
+
+  /// A damaged file is deleted first, because it has nothing else.
+  package func replaceModel(_ model: ItemModel, _ authors: [UserID]) throws(DatabaseError) {
+    do throws(DatabaseError) { try write(model, authors) } catch {
+      guard error.isCorrupt else { throw error }
+      SinkDirectory.removeDatabase(modelPath)
+      try write(model, authors)
+    }
+  }
+
+  private func write(_ model: ItemModel, _ authors: [UserID]) throws(DatabaseError) {
+    let connection = try Connection(path: modelPath, .write)
+    // The file is never synced, because it may have 16 MB, and other processes' writes may have to wait for a sync. If
+    // a power loss damages it, the first training after the start replaces it.
+    try connection.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL")
+    try connection.transaction { () throws(DatabaseError) in
+      // The table of the first release has room only for users with numbers.
+      let isOld =
+        try connection.integer("SELECT count(*) FROM pragma_table_info('author') WHERE pk AND type <> ''") == 1
+      // With this index, reading all authors does not visit a page for each.
+      try connection.execute(
+        """
+        \(isOld ? "DROP TABLE author;" : "")
+        CREATE TABLE IF NOT EXISTS author(user PRIMARY KEY, place INTEGER NOT NULL, weights BLOB NOT NULL);
+        CREATE INDEX IF NOT EXISTS author_place ON author(place, user);
+        DELETE FROM author
+        """)
+      let insert = try connection.prepare("INSERT INTO author VALUES (?, ?, ?)")
+      for (place, author) in authors.enumerated() {
+        insert.bind(1, author)
+        insert.bind(2, Int64(place))
+        model.row(place).withUnsafeBytes { insert.bind(3, $0) }
+        try insert.run()
+      }
+    }
+  }
+}

@@ -1,0 +1,135 @@
+import Database
+import Sinks
+import Social
+
+/// One database file of a partition. A new generation begins with a new version of the sink, if the log does not match,
+/// or if an operator rebuilds the results. Readers use the old generation until the new one has caught up.
+struct Generation {
+  var number: Int
+  var connection: Connection
+  var cursor: Cursor
+  /// The last owner wrote nothing. Perhaps a record crashes the process.
+  var isSuspicious = false
+
+  /// `partitions`: the topic's number of partitions. One process may write them all, so they share 96 MiB of memory, and
+  /// each gets at most 32 MiB.
+  private static func open(_ path: String, partitions: Int32) throws(DatabaseError) -> Connection {
+    let connection = try Connection(path: path, .write)
+    let kilobytes = min(32_768, max(1024, 98_304 / max(1, partitions)))
+    // A new file is not synced before it has tables. SQLite would sync it several times, and other processes' writes
+    // may have to wait for each sync. If a power loss damages the file, it is made again.
+    // Most events change a few bytes in pages far apart, so small pages halve what the disk must write.
+    try connection.execute(
+      """
+      PRAGMA page_size = 2048; PRAGMA synchronous = OFF; PRAGMA cache_size = -\(kilobytes);
+      PRAGMA wal_autocheckpoint = 8000; PRAGMA journal_size_limit = 67108864; PRAGMA temp_store = MEMORY
+      """)
+    try connection.useLog()
+    if try connection.integer("SELECT count(*) FROM sqlite_schema") != 0 { try beginSyncs(of: connection) }
+    return connection
+  }
+
+  /// From now on, a power loss may undo the last commits, but results and offset together. They are read from the log
+  /// again.
+  private static func beginSyncs(of connection: Connection) throws(DatabaseError) {
+    try connection.execute("PRAGMA synchronous = NORMAL")
+  }
+
+  /// Like `claim`, but deletes a damaged file, because the log still has all its data.
+  static func claimSound(
+    _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: Range<Int64>, _ folder: SinkDirectory
+  ) throws(DatabaseError) -> Generation? {
+    do throws(DatabaseError) {
+      return try claim(sink, partition, counts, log, folder)
+    } catch {
+      guard error.isCorrupt, let damaged = try folder.generations(of: partition).first else { throw error }
+      folder.remove(partition, generation: damaged)
+      // If the file cannot be deleted, stop here. Otherwise this would loop forever.
+      if try folder.generations(of: partition).first == damaged { throw error }
+      return nil
+    }
+  }
+
+  /// Opens the newest generation, or creates the first one. After this, no other process can write to it. Nil if
+  /// another process started a newer one at the same time; then try again.
+  private static func claim(
+    _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: Range<Int64>, _ folder: SinkDirectory
+  )
+    throws(DatabaseError) -> Generation?
+  {
+    let numbers = try folder.generations(of: partition)
+    let number = numbers.first ?? 1
+    let connection = try open(folder.file(partition, generation: number), partitions: counts[partition.topic])
+    try Migration.run(on: connection, sink, partition, folder)
+    try Migration.addBarriers(connection)
+    let cursor = try connection.transaction { () throws(DatabaseError) in
+      try take(connection, sink, counts[partition.topic], log)
+    }
+    try beginSyncs(of: connection)
+    guard try folder.generations(of: partition).first == number else { return nil }
+    let isSuspicious = cursor.claimed == cursor.next
+    if !isSuspicious {
+      let note = try connection.prepare("UPDATE cursor SET claimed = next WHERE epoch = ?")
+      note.bind(1, cursor.epoch)
+      try note.run()
+    }
+    return Generation(number: number, connection: connection, cursor: cursor, isSuspicious: isSuspicious)
+  }
+
+  /// Increases the epoch, or creates the tables. The caller must have an open transaction.
+  private static func take(
+    _ connection: Connection, _ sink: Sink, _ partitions: Int32, _ log: Range<Int64>
+  ) throws(DatabaseError) -> Cursor {
+    var cursor: Cursor
+    if let found = try Cursor.read(connection) {
+      guard found.isPossible else { throw .damaged("the table cursor of \(connection.path)") }
+      cursor = found
+      cursor.epoch += 1
+      // Retention can delete the record before `next`. Then nothing is left to compare the file with, and a rebuild
+      // would lose results. So continue with the first record that is left.
+      if log.lowerBound >= cursor.next { (cursor.next, cursor.tail) = (log.lowerBound, nil) }
+      // This is the newest generation again, because a power loss destroyed a newer one that had just begun.
+      cursor.isSuperseded = false
+      // If the log has lost its end, it may never reach the old target.
+      cursor.target = min(cursor.target, log.upperBound)
+      cursor.isReady = cursor.isReady || (cursor.target...log.upperBound).contains(cursor.next)
+    } else {
+      try connection.execute(Cursor.schema + PartitionTables.schema + sink.schema)
+      try connection.execute("PRAGMA user_version = \(sink.version)")
+      // Readers must not use it before it has caught up. Otherwise deleted posts would reappear for a while.
+      cursor = Cursor(
+        next: log.lowerBound, isReady: log.isEmpty, target: log.upperBound, partitions: Int64(partitions))
+    }
+    if sink == .searchIndex { try SearchFile.renewTerms(connection) }
+    try cursor.write(connection)
+    return cursor
+  }
+
+  /// Whether the file matches this log and can be continued. A migrated one, or an older one with the present tables, is
+  /// continued only if a rebuild would lose results.
+  func fits(_ sink: Sink, _ log: Range<Int64>, isCompacted: Bool) throws(DatabaseError) -> Bool {
+    let version = try connection.integer("PRAGMA user_version") ?? 0
+    let isUsable = (Sink.firstVersionOfTables...sink.version).contains(abs(version))
+    return (version == sink.version || isUsable && (log.lowerBound > 0 || isCompacted)) && cursor.next <= log.upperBound
+  }
+
+  /// Starts the next generation. Nil if another process has claimed this one. The transaction prevents others from
+  /// claiming it in the meantime.
+  func next(
+    _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: Range<Int64>, _ folder: SinkDirectory
+  )
+    throws(DatabaseError) -> Generation?
+  {
+    try connection.transaction { () throws(DatabaseError) in
+      guard try Cursor.read(connection)?.epoch == cursor.epoch else { return nil }
+      let other = try Self.open(
+        folder.file(partition, generation: number + 1), partitions: counts[partition.topic])
+      let begun = try other.transaction { () throws(DatabaseError) in
+        try Self.take(other, sink, counts[partition.topic], log)
+      }
+      try Self.beginSyncs(of: other)
+      try connection.execute("UPDATE cursor SET superseded = 1")
+      return Generation(number: number + 1, connection: other, cursor: begun)
+    }
+  }
+}

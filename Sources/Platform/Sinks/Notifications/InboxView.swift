@@ -1,0 +1,148 @@
+import Database
+import Social
+import Visibility
+
+/// One notification: "7, 12 and 40 others liked your post".
+public struct Notice: Sendable, Equatable {
+  public enum Kind: String, Sendable { case like, comment, share, follow, mention }
+
+  public var kind: Kind
+  /// The post that it is about, or that has the mention. Nil for `follow`.
+  public var post: PostID?
+  /// The number of different people in this half day.
+  public var people: Int64
+  /// The three newest of these people.
+  public var names: [UserID]
+  /// The newest event. Its time is the time of the notification.
+  public var newest: EventID
+
+  package init(kind: Kind, post: PostID?, people: Int64, names: [UserID], newest: EventID) {
+    self.kind = kind
+    self.post = post
+    self.people = people
+    self.names = names
+    self.newest = newest
+  }
+}
+
+/// Typed look-ups in the tables of the notifications. They return facts, and hide nothing.
+package struct InboxView {
+  /// Reactions of one kind to one thing in one half day.
+  package struct Group: Hashable {
+    var slot: Int64
+    var storedKind: NotificationTables.Kind
+    var about: Bond.Target
+
+    package var post: PostID? { if case .post(let post) = about { post } else { nil } }
+
+    package var kind: Notice.Kind {
+      switch storedKind {
+      case .like: .like
+      case .comment: .comment
+      case .share: .share
+      case .follow: .follow
+      }
+    }
+  }
+
+  package typealias Sum = (people: Int64, newest: EventID)
+  package typealias Told = (id: EventID, reaction: Reaction)
+
+  package static let maximumMentions = NotificationTables.maximumMentions
+
+  let rows: any SinkRows
+
+  package static func slot(_ id: EventID) -> Int64 { NotificationTables.slot(id) }
+
+  package func isGone(_ user: UserID) throws(DatabaseError) -> Bool { try rows.isGone(user) }
+
+  package func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress] {
+    try rows.progress(around: users)
+  }
+
+  package func deleted(among posts: [PostID]) throws(DatabaseError) -> [PostID] {
+    try rows.own(
+      "SELECT 1 FROM amend WHERE user = ?1 AND id = ?2 AND text IS NULL", each: posts, { [$0.author, $0.id] },
+      read: { post, _ in post })
+  }
+
+  package func mentions(_ key: String, before: EventID, count: Int) throws(DatabaseError) -> [Notice] {
+    try rows.all(
+      "SELECT user, post, id FROM mention WHERE key = ?1 AND id < ?2 AND id > ?3 ORDER BY id DESC LIMIT ?4", key,
+      before,
+      NotificationTables.imported, count
+    ) {
+      guard let post = $0.entry(0), let id = $0.eventID(2) else { return nil }
+      return Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id)
+    }
+  }
+
+  /// The half day in which about so many groups are reached, or the last one with a group.
+  package func slot(of user: UserID, groups count: Int, before end: Int64) throws(DatabaseError) -> Int64? {
+    try rows.all(
+      "SELECT slot FROM notice WHERE recipient = ?1 AND slot < ?2 ORDER BY slot DESC LIMIT ?3", user, end, count
+    ) {
+      $0.integer(0)
+    }.sorted(by: >).prefix(count).last
+  }
+
+  /// Each partition only has the actions of its own users, so their numbers can be added.
+  package func groups(of user: UserID, in slots: Range<Int64>) throws(DatabaseError) -> [Group: Sum] {
+    let sums = try rows.all(
+      "SELECT kind, about, people, newest, slot FROM notice WHERE recipient = ?1 AND slot >= ?2 AND slot < ?3", user,
+      slots.lowerBound, slots.upperBound
+    ) { row -> (Group, Sum)? in
+      guard let kind = NotificationTables.Kind(rawValue: row.integer(0)), let newest = row.eventID(3) else {
+        return nil
+      }
+      let about = kind == .follow ? nil : row.postID(1)
+      return (
+        Group(slot: row.integer(4), storedKind: kind, about: about.map { .post($0) } ?? .user(user)),
+        (row.integer(2), newest)
+      )
+    }
+    return Dictionary(sums) { ($0.people + $1.people, max($0.newest, $1.newest)) }
+  }
+
+  /// At least the newest `count` reactions of each group.
+  package func newest(in groups: [Group], count: Int) throws(DatabaseError) -> [[Told]] {
+    let length = NotificationTables.slotMilliseconds
+    let keys = groups.map { group -> [any QueryValue] in
+      let start = group.slot * length
+      return [group.about, group.storedKind.rawValue, EventID(atLeast: start), EventID(atLeast: start + length), count]
+    }
+    var lists = [[Told]](repeating: [], count: groups.count)
+    try rows.lookUp(
+      "SELECT user, id, stamp FROM told WHERE about = ?1 AND kind = ?2 AND id >= ?3 AND id < ?4 ORDER BY id DESC LIMIT ?5",
+      keys, isOwn: false
+    ) { place, row in
+      guard let id = row.eventID(1) else { return }
+      lists[place].append((id, Reaction(row.user(0), to: groups[place].about, at: row.integer(2))))
+    }
+    return lists
+  }
+
+  /// The reactions of these people in each group.
+  package func reactions(in groups: [Group], by people: Set<UserID>) throws(DatabaseError) -> [[Reaction]] {
+    var keys: [[any QueryValue]] = []
+    for group in groups {
+      for user in people { keys.append([user, group.about, group.storedKind.rawValue, group.slot]) }
+    }
+    var lists = [[Reaction]](repeating: [], count: groups.count)
+    try rows.lookUp(
+      "SELECT user, stamp FROM told WHERE user = ?1 AND about = ?2 AND kind = ?3 AND slot = ?4", keys, isOwn: true
+    ) { number, row in
+      let place = number / people.count
+      lists[place].append(Reaction(row.user(0), to: groups[place].about, at: row.integer(1)))
+    }
+    return lists
+  }
+}
+
+extension SocialReader {
+  package func inbox<Result: Sendable>(_ body: (InboxView) throws(DatabaseError) -> Result) throws(DatabaseError)
+    -> Result
+  {
+    try store.read(.notifications) { rows throws(DatabaseError) in try body(InboxView(rows: rows)) }
+  }
+}

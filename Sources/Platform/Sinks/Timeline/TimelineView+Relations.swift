@@ -1,0 +1,136 @@
+import Database
+import Social
+import Visibility
+
+/// Collects the rows of several look-ups in one `Relations`.
+final class RelationRows {
+  private(set) var relations = Relations()
+
+  /// An ended block moves from one table to the other, so one statement must read both.
+  private static func blocks(bonds: String, barriers: String) -> String {
+    """
+    SELECT user, kind, target, stamp, -1 FROM \(bonds)
+    UNION ALL SELECT user, \(bond: .block), target, since, until FROM \(barriers) AND kind = \(barrier: .block)
+    """
+  }
+
+  private static let ofTarget = blocks(
+    bonds: "bond INDEXED BY bond_blocker WHERE target = ?1 AND kind = \(bond: .block)",
+    barriers: "barrier INDEXED BY barrier_blocker WHERE target = ?1")
+  private static let ofPair = blocks(
+    bonds: "bond WHERE user = ?1 AND target = ?2 AND kind = \(bond: .block)",
+    barriers: "barrier WHERE user = ?1 AND target = ?2")
+
+  private func add(_ row: any ResultRow) {
+    guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
+    let bond = Bond(row.user(0), kind, .user(row.user(2)))
+    if row.integer(4) < 0 {
+      relations.bonds[bond] = Relations.State(stamp: row.integer(3), holds: true)
+    } else {
+      relations.addFormerBlock(bond, since: row.integer(3), until: row.integer(4))
+    }
+  }
+
+  /// The users' own bonds of these kinds, and all blocks by them and of them.
+  func around(_ users: [UserID], kinds: [Bond.Kind]) -> [LookUp] {
+    let keys: [[any QueryValue]] = users.map { [$0] }
+    let list = kinds.map { String($0.rawValue) }.joined(separator: ", ")
+    let own = Self.blocks(bonds: "bond WHERE user = ?1 AND kind IN (\(list))", barriers: "barrier WHERE user = ?1")
+    return [
+      LookUp(own, keys, isOwn: true) { self.add($1) }, LookUp(Self.ofTarget, keys, isOwn: false) { self.add($1) },
+    ]
+  }
+
+  func blocks(_ bonds: Set<Bond>) -> LookUp {
+    LookUp(Self.ofPair, bonds.map { [$0.user, $0.target] }, isOwn: true) { self.add($1) }
+  }
+
+  /// Earlier releases stored no time for a deletion. It then counts as later than all reactions.
+  func deletions(of posts: [PostID]) -> LookUp {
+    let sql = """
+      SELECT since FROM barrier WHERE user = ?1 AND kind = \(barrier: .post) AND target = ?2
+      UNION ALL SELECT since FROM barrier WHERE user = ?1 AND kind = \(barrier: .account)
+      UNION ALL SELECT \(Int64.max) FROM amend WHERE user = ?1 AND id = ?3 AND text IS NULL
+      UNION ALL SELECT \(Int64.max) FROM gone WHERE user = ?1
+      """
+    return LookUp(sql, posts.map { [$0.author, $0, $0.id] }, isOwn: true) {
+      self.relations.addDeletion(of: .post(posts[$0]), at: $1.integer(0))
+    }
+  }
+
+  func ends(of user: UserID) -> LookUp {
+    let kinds = "\(bond: .follow), \(bond: .mute), \(bond: .block)"
+    return LookUp("SELECT kind, target, stamp FROM ended WHERE user = ?1 AND kind IN (\(kinds))", [[user]], isOwn: true)
+    { _, row in
+      guard let kind = Bond.Kind(rawValue: row.integer(0)) else { return }
+      self.relations.addEnd(of: Bond(user, kind, .user(row.user(1))), at: row.integer(2))
+    }
+  }
+}
+
+extension TimelineView {
+  /// With at most so many of the user's follows, in the order of their targets.
+  package func viewer(_ user: UserID?, follows limit: Int = 0) throws(DatabaseError) -> (
+    viewer: Viewer, follows: [Reaction]
+  ) {
+    guard let user else { return (Viewer(), []) }
+    let found = RelationRows()
+    var follows: [Reaction] = []
+    let key: [any QueryValue] = [user, Bond.Kind.follow.rawValue, limit]
+    let followed = LookUp(Self.bondsQuery, limit > 0 ? [key] : [], isOwn: true) {
+      follows.append(Reaction(user, to: .user($1.user(0)), at: $1.integer(1)))
+    }
+    try rows.run(found.around([user], kinds: [.mute, .block]) + [followed])
+    return (Viewer(user, found.relations), follows)
+  }
+
+  /// With all follows and ended bonds, so that later events can keep it up to date.
+  package func listeningViewer(_ user: UserID) throws(DatabaseError) -> Viewer {
+    let found = RelationRows()
+    try rows.run(found.around([user], kinds: [.follow, .mute, .block]) + [found.ends(of: user)])
+    return Viewer(user, found.relations)
+  }
+
+  /// All present and former blocks by these users and of them.
+  package func blocks(around users: [UserID]) throws(DatabaseError) -> Relations {
+    if users.isEmpty { return Relations() }
+    let found = RelationRows()
+    try rows.run(found.around(users, kinds: [.block]))
+    return found.relations
+  }
+
+  /// The blocks between the people of these reactions, and the deletions of these posts.
+  package func relations(for reactions: [Reaction], deletionsOf posts: [PostID]) throws(DatabaseError) -> Relations {
+    if reactions.isEmpty, posts.isEmpty { return Relations() }
+    let found = RelationRows()
+    try rows.run([found.blocks(Set(reactions.flatMap(\.blocks))), found.deletions(of: Array(Set(posts)))])
+    return found.relations
+  }
+
+  private static let bondsQuery =
+    "SELECT target, stamp FROM bond WHERE user = ?1 AND kind = ?2 ORDER BY target LIMIT ?3"
+
+  /// The follows, mutes or blocks of each user, in the order of their targets.
+  package func bonds(of users: [UserID], _ kind: Bond.Kind, limit: Int = .max) throws(DatabaseError) -> [Reaction] {
+    try rows.own(
+      Self.bondsQuery, each: users, { [$0, kind.rawValue, limit] },
+      read: { Reaction($0, to: .user($1.user(0)), at: $1.integer(1)) })
+  }
+
+  /// Those of these people's follows of a user that exist.
+  package func follows(of user: UserID, by people: Set<UserID>) throws(DatabaseError) -> [Reaction] {
+    try rows.own(
+      "SELECT stamp FROM bond WHERE user = ?1 AND kind = \(bond: .follow) AND target = ?2", each: people,
+      { [$0, user] },
+      read: { Reaction($0, to: .user(user), at: $1.integer(0)) })
+  }
+
+  /// At least the newest `count` followers, each with the id of the follow.
+  package func followers(of user: UserID, before: EventID, count: Int) throws(DatabaseError) -> [PostID] {
+    try rows.all(
+      "SELECT user, id FROM bond WHERE target = ?1 AND id < ?2 AND kind = \(bond: .follow) ORDER BY id DESC LIMIT ?3",
+      user,
+      before, count
+    ) { $0.entry(0) }
+  }
+}

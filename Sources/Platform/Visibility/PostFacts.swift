@@ -1,0 +1,79 @@
+import Social
+
+/// A post, comment or share as it is stored. No answer can be written from it.
+public struct PostFacts: Sendable, Equatable {
+  public var post: PostID
+  public var text: String
+  /// The post that it comments on or shares.
+  public var about: PostID?
+  /// See `Event.stamp`.
+  public var stamp: Int64
+  /// The share that brought it here.
+  public var share: Reaction?
+  /// The time of the last edit in Unix milliseconds.
+  public var edited: Int64?
+  /// JSON, as it came.
+  public var attachments: String?
+  /// Its id in the app from which it was imported.
+  public var appID: String?
+  public var isShare = false
+
+  public init(_ post: PostID, text: String, about: PostID?, stamp: Int64) {
+    self.post = post
+    self.text = text
+    self.about = about
+    self.stamp = stamp
+  }
+
+  /// Nil for a post that is about no other.
+  public var reaction: Reaction? { about.map { Reaction(post.author, to: .post($0), at: stamp) } }
+
+  /// The reactions that must count for it to be shown.
+  public var reactions: [Reaction] { about == nil && share == nil ? [] : [reaction, share].compactMap { $0 } }
+}
+
+/// A post or comment that its viewer may see. Only `Viewer.show` makes one, so a page cannot forget the rules.
+public struct VisiblePost: Sendable, Equatable {
+  public struct Marks: Sendable, Equatable {
+    public var isLiked = false
+    public var isShared = false
+
+    public init() {}
+  }
+
+  public let post: PostID
+  public let text: String
+  public let about: PostID?
+  public let sharedBy: UserID?
+  public let edited: Int64?
+  public let attachments: String?
+  public let appID: String?
+  public var likes: Int64 = 0
+  public var comments: Int64 = 0
+  /// The number of people who shared it.
+  public var shares: Int64 = 0
+  /// Whether the viewer likes it and has shared it. Nil without a viewer.
+  public var marks: Marks?
+
+  init(_ facts: PostFacts) {
+    post = facts.post
+    text = facts.text
+    about = facts.about
+    sharedBy = facts.share?.user
+    edited = facts.edited
+    attachments = facts.attachments
+    appID = facts.appID
+  }
+}
+
+/// A user's wish for a handle.
+public struct HandleClaim: Sendable, Equatable {
+  public var user: UserID
+  /// When it reached the log.
+  public var since: Int64
+
+  public init(_ user: UserID, since: Int64) {
+    self.user = user
+    self.since = since
+  }
+}

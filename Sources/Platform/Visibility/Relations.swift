@@ -1,0 +1,106 @@
+import Social
+
+/// Something that one user does to another or to another's post: a like, comment, share, follow or mention.
+public struct Reaction: Hashable, Sendable {
+  public var user: UserID
+  public var target: Bond.Target
+  /// See `Event.stamp`.
+  public var stamp: Int64
+
+  public init(_ user: UserID, to target: Bond.Target, at stamp: Int64) {
+    self.user = user
+    self.target = target
+    self.stamp = stamp
+  }
+
+  /// Nil unless the event is a like, comment, share or follow.
+  public init?(_ event: Event, at stamp: Int64) {
+    switch event.action {
+    case .like(let post), .comment(let post, _), .share(let post): self.init(event.user, to: .post(post), at: stamp)
+    case .follow(let user): self.init(event.user, to: .user(user), at: stamp)
+    default: return nil
+    }
+  }
+
+  public var post: PostID? { if case .post(let post) = target { post } else { nil } }
+
+  public var recipient: UserID {
+    switch target {
+    case .post(let post): post.author
+    case .user(let user): user
+    }
+  }
+
+  /// The two blocks that could stand in its way.
+  public var blocks: [Bond] { [Bond(recipient, .block, .user(user)), Bond(user, .block, .user(recipient))] }
+}
+
+/// What is known about some users: their follows, mutes and blocks, and when they deleted what. Tables and a stream's
+/// events fill the same value.
+public struct Relations: Sendable, Equatable {
+  public struct State: Sendable, Equatable {
+    public var stamp: Int64
+    public var holds: Bool
+
+    public init(stamp: Int64, holds: Bool) {
+      self.stamp = stamp
+      self.holds = holds
+    }
+  }
+
+  struct Period: Sendable, Equatable {
+    var since: Int64
+    var until: Int64
+  }
+
+  public var bonds: [Bond: State] = [:]
+  private(set) var formerBlocks: [Bond: [Period]] = [:]
+  /// When the deletions of posts and accounts reached the log.
+  public private(set) var deletions: [Bond.Target: Int64] = [:]
+
+  public init() {}
+
+  /// A late change does nothing.
+  public mutating func learn(_ bond: Bond, _ state: State) {
+    if let old = bonds[bond] {
+      guard state.stamp >= old.stamp, state != old else { return }
+      if bond.kind == .block, old.holds {
+        addFormerBlock(bond, since: old.stamp, until: state.stamp + (state.holds ? 1 : 0))
+      }
+    }
+    bonds[bond] = state
+  }
+
+  public mutating func addFormerBlock(_ bond: Bond, since: Int64, until: Int64) {
+    formerBlocks[bond, default: []].append(Period(since: since, until: until))
+    addEnd(of: bond, at: until)
+  }
+
+  /// For stored ends. A stored bond that holds is newer than all of them.
+  public mutating func addEnd(of bond: Bond, at stamp: Int64) {
+    if let known = bonds[bond], known.holds || known.stamp > stamp { return }
+    bonds[bond] = State(stamp: stamp, holds: false)
+  }
+
+  public mutating func addDeletion(of target: Bond.Target, at time: Int64) {
+    deletions[target] = min(time, deletions[target] ?? .max)
+  }
+
+  public func holds(_ user: UserID, _ kind: Bond.Kind, _ target: UserID) -> Bool {
+    bonds[Bond(user, kind, .user(target))]?.holds ?? false
+  }
+
+  /// When the post or its author's account was deleted.
+  public func deletion(of post: PostID) -> Int64? { deletions[.post(post)] ?? deletions[.user(post.author)] }
+
+  /// For each user, those with whom there is or was a block or a mute, in either direction.
+  public var estranged: [UserID: Set<UserID>] {
+    var all: [UserID: Set<UserID>] = [:]
+    for bond in bonds.keys where bond.kind != .follow {
+      guard case .user(let target) = bond.target else { continue }
+      all[bond.user, default: []].insert(target)
+      all[target, default: []].insert(bond.user)
+    }
+    return all
+  }
+}

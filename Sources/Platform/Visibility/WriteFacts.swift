@@ -1,0 +1,69 @@
+import Social
+
+/// What a gateway knows about the posts, people and handles that some new events concern.
+public struct WriteFacts: Sendable {
+  public var relations = Relations()
+  /// For comments, the posts that they are about.
+  public var parents: [PostID: PostID] = [:]
+  /// The events that are in the results already, so that these are retries.
+  public var stored: Set<EventID> = []
+  /// For wanted handles, the users who have them.
+  public var owners: [String: HandleClaim] = [:]
+  /// For wanted handles, the active users who have them as their ids.
+  public var namesakes: [String: UserID] = [:]
+  /// When users last changed their handles.
+  private(set) var renames: [UserID: Int64] = [:]
+
+  /// The most comments between a reply and the post at the top.
+  public static let deepestThread = 32
+
+  public init() {}
+
+  public var count: Int { relations.bonds.count + relations.deletions.count + renames.count }
+
+  /// The handle that an event asks for.
+  public static func handle(in event: Event) -> String? {
+    if case .profile(let parts) = event.action { parts[.handle] } else { nil }
+  }
+
+  /// Whether `learn` has a use for the event.
+  public static func learns(from event: Event) -> Bool {
+    event.type.traits.bond?.kind == .block || event.removal != nil || handle(in: event) != nil
+  }
+
+  public mutating func learn(_ event: Event, arrival: Int64) {
+    if let (bond, begins) = Bond.of(event), bond.kind == .block {
+      learn(bond, Relations.State(stamp: event.stamp(arrival: arrival), holds: begins))
+    }
+    if let target = event.removal { relations.addDeletion(of: target, at: arrival) }
+    if event.type == .accountDeleted || Self.handle(in: event) != nil { renames[event.user] = arrival }
+  }
+
+  /// Only the present matters for writes, so no former blocks are kept.
+  private mutating func learn(_ bond: Bond, _ state: Relations.State) {
+    if state.stamp >= relations.bonds[bond]?.stamp ?? .min { relations.bonds[bond] = state }
+  }
+
+  /// Takes what more recent facts say about an event.
+  public mutating func adopt(_ recent: WriteFacts, for event: Event) {
+    for post in posts(above: event) {
+      for bond in Reaction(event.user, to: .post(post), at: 0).blocks {
+        if let state = recent.relations.bonds[bond] { learn(bond, state) }
+      }
+      if let time = recent.relations.deletion(of: post) { relations.addDeletion(of: .post(post), at: time) }
+    }
+    if let handle = Self.handle(in: event), let owner = owners[handle]?.user, let time = recent.renames[owner] {
+      renames[owner] = time
+    }
+  }
+
+  /// The post that an event reacts to, and for a text also the post at the top of its thread.
+  public func posts(above event: Event) -> [PostID] {
+    guard let about = event.about else { return [] }
+    guard event.writing != nil else { return Reaction(event, at: 0) == nil ? [] : [about] }
+    guard let parent: PostID = event.type == .edit ? parents[about] : about else { return [] }
+    var top = parent
+    for _ in 0..<Self.deepestThread { top = parents[top] ?? top }
+    return [parent, top]
+  }
+}

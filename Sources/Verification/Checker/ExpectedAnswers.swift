@@ -1,0 +1,200 @@
+/// Computes what the API must answer after a log, in the simplest way: each question goes through all events. It shares
+/// no code with the rules that it checks.
+///
+/// An answer is a list of lines, in which the hexadecimal digits of its id stand for a post. Mentions must name users by
+/// their ids, shares must not be shared, and all events must be from one half day.
+public struct ExpectedAnswers {
+  let logs: [Expected]
+  let outcomes: Outcomes
+  let barriers: Barriers
+  let gone: Set<CheckedUser>
+  /// The events that were not undone, the newest first.
+  let lasting: [CheckedEvent]
+  /// The newest event of each bond that holds.
+  private var bonds: [Outcomes.Bond: CheckedEvent] = [:]
+  /// The user who asks. Nobody has no bytes.
+  private(set) var viewer = CheckedUser()
+
+  /// `partitions` are those of `user-actions`.
+  public init(_ partitions: [Expected]) {
+    logs = partitions.map { $0.seen(by: "timeline") }
+    let living = logs.flatMap(\.living)
+    let outcomes = Outcomes(living)
+    self.outcomes = outcomes
+    barriers = Barriers(logs.flatMap(\.events))
+    gone = Set(logs.flatMap(\.gone))
+    lasting = living.filter(outcomes.lasts).sorted { $0.id > $1.id }
+    for event in lasting.reversed() {
+      if let bond = Outcomes.bond(of: event) { bonds[bond] = event }
+    }
+  }
+
+  public func asked(by user: String?) -> ExpectedAnswers {
+    var answers = self
+    answers.viewer = Self.user(user ?? "")
+    return answers
+  }
+
+  static func user(_ name: String) -> CheckedUser { CheckedUser(name.utf8) ?? CheckedUser() }
+
+  // MARK: - Rules
+
+  private func has(_ user: CheckedUser, _ type: String, _ other: CheckedUser) -> Bool {
+    bonds.values.contains { $0.type == type && $0.user == user && $0.other == other }
+  }
+
+  private func areBlocked(_ one: CheckedUser, _ other: CheckedUser) -> Bool {
+    has(one, "block", other) || has(other, "block", one)
+  }
+
+  func hides(_ other: CheckedUser) -> Bool { areBlocked(viewer, other) || has(viewer, "mute", other) }
+
+  /// The follows that are in force, the newest first.
+  var follows: [CheckedEvent] {
+    bonds.values.filter { $0.type == "follow" && barriers.allow($0) && !areBlocked($0.user, $0.other) }.sorted {
+      $0.id > $1.id
+    }
+  }
+
+  /// A post or comment that exists.
+  func post(_ name: String) -> CheckedEvent? {
+    let id = String(name.suffix(32))
+    return lasting.first { $0.id == id && ["post", "comment"].contains($0.type) }
+  }
+
+  /// For a post, comment or share that exists.
+  func shows(_ event: CheckedEvent) -> Bool {
+    if hides(event.user) { return false }
+    switch event.type {
+    case "comment": return barriers.allow(event) && (event.user == viewer || !hides(event.other))
+    case "share": return barriers.allow(event) && post(event.about).map(shows) == true
+    default: return true
+    }
+  }
+
+  private func line(_ post: CheckedEvent, sharedBy sharer: CheckedUser? = nil) -> String {
+    let name = post.post
+    let likers = bonds.values.filter { $0.type == "like" && $0.about == name && barriers.allow($0) }.map(\.user)
+    let reactions = lasting.filter { $0.about == name && barriers.allow($0) }
+    let sharers = Set(reactions.filter { $0.type == "share" }.map(\.user))
+    let comments = reactions.count { $0.type == "comment" }
+    return "\(post.id)|\(content(of: post))|\(sharer?.description ?? "")|\(likers.count)|\(comments)|\(sharers.count)|"
+      + "\(likers.contains(viewer))|\(sharers.contains(viewer))"
+  }
+
+  func content(of post: CheckedEvent) -> String {
+    let edited = outcomes.edited(post)
+    return "\(edited.text)|\(edited.attachments ?? "")"
+  }
+
+  // MARK: - Posts
+
+  public var timeline: [String] { page(of: [viewer] + follows.filter { $0.user == viewer }.map(\.other)) }
+
+  public func posts(of user: String) -> [String] { page(of: [Self.user(user)]) }
+
+  private func page(of people: [CheckedUser]) -> [String] {
+    var seen: Set<String> = []
+    return lasting.filter { ["post", "share"].contains($0.type) && people.contains($0.user) && shows($0) }.compactMap {
+      event in
+      let isShare = event.type == "share"
+      guard let original = post(isShare ? event.about : event.id), seen.insert(original.id).inserted else { return nil }
+      return line(original, sharedBy: isShare ? event.user : nil)
+    }
+  }
+
+  /// The post, and then its comments.
+  public func thread(_ id: String) -> [String] {
+    guard let first = post(id), shows(first) else { return [] }
+    return ([first] + lasting.filter { $0.type == "comment" && $0.about.hasSuffix(id) && shows($0) }).map { line($0) }
+  }
+
+  /// A search for a word that all texts have.
+  public var search: [String] {
+    lasting.filter { ["post", "comment"].contains($0.type) && shows($0) }.map { line($0) }
+  }
+
+  /// For answers whose consumers have read more or less than this log: whether they must not have a post.
+  public func forbids(post id: String, by author: String) -> Bool {
+    let user = Self.user(author)
+    return hides(user) || barriers.wasDeleted(user.digits + id, of: user) || post(id).map(shows) == false
+  }
+
+  // MARK: - People
+
+  public func hides(user: String) -> Bool { hides(Self.user(user)) }
+
+  public func isGone(_ user: String) -> Bool { gone.contains(Self.user(user)) }
+
+  public var following: [String] {
+    follows.filter { $0.user == viewer && !hides($0.other) && !gone.contains($0.other) }.map { "\($0.other)" }.sorted()
+  }
+
+  /// The users whom the viewer has muted or blocked.
+  public func targets(_ type: String) -> [String] {
+    bonds.values.filter { $0.type == type && $0.user == viewer && !gone.contains($0.other) }.map { "\($0.other)" }
+      .sorted()
+  }
+
+  public func followers(of name: String) -> [String] {
+    if hides(user: name) || isGone(name) { return [] }
+    return follows.filter { $0.other == Self.user(name) && !hides($0.user) }.map { "\($0.user)" }
+  }
+
+  /// The name, the handle, and the numbers of posts, followers and followed users.
+  public func profile(of name: String) -> [String] {
+    let user = Self.user(name)
+    if gone.contains(user) { return [] }
+    if has(user, "block", viewer) { return has(viewer, "block", user) ? ["||0|0|0"] : [] }
+    let posts = lasting.count { $0.type == "post" && $0.user == user }
+    let followers = follows.count { $0.other == user }
+    let following = follows.count { $0.user == user && !gone.contains($0.other) }
+    return ["\(part("name", of: user))|\(handle(of: user))|\(posts)|\(followers)|\(following)"]
+  }
+
+  func part(_ part: String, of user: CheckedUser) -> String {
+    lasting.first { $0.user == user && $0.profile[part] != nil }?.profile[part] ?? ""
+  }
+
+  /// Empty if another user has wanted it for longer.
+  private func handle(of user: CheckedUser) -> String {
+    let wanted = part("handle", of: user)
+    var queue: [CheckedUser] = []
+    for event in lasting.reversed() {
+      guard let handle = event.profile["handle"] else { continue }
+      if handle.lowercased() == wanted.lowercased() {
+        queue.append(event.user)
+      } else {
+        queue.removeAll { $0 == event.user }
+      }
+    }
+    return queue.first == user ? wanted : ""
+  }
+
+  // MARK: - Notifications
+
+  func mentionsViewer(_ event: CheckedEvent) -> Bool {
+    logs[0].grammar.mentions(event.text).prefix(20).contains("\(viewer)")
+  }
+
+  /// The kind, the post, the number of people and the newest three. The lines are sorted.
+  public var notifications: [String] {
+    var groups: [String: [String]] = [:]
+    for event in lasting where ["like", "comment", "share", "follow"].contains(event.type) && event.other == viewer {
+      guard event.user != viewer, !hides(event.user), barriers.allow(event),
+        event.type == "follow" || post(event.about) != nil
+      else { continue }
+      let group = "\(event.type)|\(event.about.suffix(32))"
+      if groups[group]?.contains("\(event.user)") != true { groups[group, default: []].append("\(event.user)") }
+    }
+    for event in lasting
+    where ["post", "comment"].contains(event.type) && event.user != viewer && event.other != viewer {
+      let versions = [event] + (outcomes.amendments[event.post]?.edits ?? [])
+      guard let first = Array(versions.reversed().prefix(while: mentionsViewer)).last, shows(event),
+        !barriers.wereBlocked(event.user, viewer, at: first.stamp)
+      else { continue }
+      groups["mention|\(event.id)"] = ["\(event.user)"]
+    }
+    return groups.map { "\($0.key)|\($0.value.count)|\(Array($0.value.prefix(3)))" }.sorted()
+  }
+}

@@ -1,0 +1,65 @@
+import Primitives
+import Social
+
+/// Five users who often answer, block and forgive each other. No gateway refuses their events.
+struct Neighbours {
+  static let users: [UserID] = [1, 2, 3, 4, 5]
+  /// Every text has this word.
+  static let word = "rain"
+
+  private(set) var now: Int64 = 1_750_000_000_000
+  private(set) var posts: [PostID] = []
+  private var random: RandomSource
+  private var living = users
+  private var blocks: [(user: UserID, target: UserID)] = [(1, 2)]
+  private var count: Int64 = 0
+
+  init(seed: UInt64) { random = RandomSource(seed: seed).stream("neighbours") }
+
+  private mutating func pick<Element>(_ list: [Element]) -> Element { list[Int(random.next() % UInt64(list.count))] }
+
+  /// The next event. It arrives `now`, and no other has its time.
+  mutating func act() -> Event {
+    now += 2000
+    count += 1
+    var (user, action) = choose()
+    while !living.contains(user) { (user, action) = choose() }
+    var event = Event(id: EventID(milliseconds: now, using: &random), user: user, action)
+    if event.type != .block, event.type != .profile, random.chance(event.type == .edit ? 0.3 : 0.1) {
+      event.id = EventID(milliseconds: now - 2000 * pick([1, 5, 20]) - count, using: &random)
+    }
+    if event.writing != nil, random.chance(0.4) { event.attachments = Array("[\(count)]".utf8) }
+    if event.type == .post || event.type == .comment { posts.append(event.postID) }
+    if case .block(let target) = action { blocks.append((user, target)) }
+    if action == .deleteAccount { living.removeAll { $0 == user } }
+    return event
+  }
+
+  private mutating func choose() -> (UserID, Event.Action) {
+    let user = pick(Self.users)
+    let other = pick(Self.users.filter { $0 != user })
+    let text = "\(Self.word) \(count)" + (random.chance(0.4) ? " @\(other)" : "")
+    if posts.isEmpty { return (user, .post(text: text)) }
+    let post = pick(Array(posts.suffix(6)))
+    let block = pick(Array(blocks.suffix(3)))
+    switch random.next() % 100 {
+    case 0..<10: return (user, .post(text: text))
+    case 10..<24: return (user, .comment(post, text: text))
+    case 24..<34: return (user, .like(post))
+    case 34..<36: return (user, .unlike(post))
+    case 36..<46: return (user, .share(post))
+    case 46..<48: return (user, .unshare(post))
+    case 48..<62: return (post.author, .edit(post, text: text))
+    case 62..<66: return (post.author, .delete(post))
+    case 66..<76: return (user, .follow(other))
+    case 76..<79: return (user, .unfollow(other))
+    case 79..<81: return (user, .mute(other))
+    case 81..<83: return (user, .unmute(other))
+    case 83..<87: return (user, .block(other))
+    case 87: return (block.target, .block(block.user))
+    case 88..<94: return (block.user, .unblock(block.target))
+    case 94 where random.chance(0.5): return (5, .deleteAccount)
+    default: return (user, .profile([.name: "name \(count)", .handle: pick(["ada", "ADA", "grace"])]))
+    }
+  }
+}

@@ -1,0 +1,103 @@
+import Checker
+import Feeds
+import Sinks
+import Social
+import Visibility
+
+/// Reads every kind of list in small pages as one viewer, and compares it with the checker's answer.
+struct PageCheck {
+  let feeds: FeedReader
+  /// After what the timeline has applied.
+  let expected: ExpectedAnswers
+  let viewer: UserID?
+  let limit: Int
+
+  /// `isCurrent`: all sinks have applied the same records.
+  func run(about user: UserID, threads: [PostID], isCurrent: Bool) throws {
+    let posts = try all { try feeds.posts(of: user, as: viewer, limit: limit, before: $0) }
+    try compare("the posts of \(user)", posts.map(Self.line), expected.posts(of: "\(user)"))
+    let followers = try all { try feeds.followers(of: user, as: viewer, limit: limit, before: $0) }
+    try compare("the followers of \(user)", followers.map(\.description), expected.followers(of: "\(user)"))
+    for user in Neighbours.users { try checkProfile(of: user) }
+    for post in threads { try checkThread(post) }
+    let found = try all { try feeds.search(Neighbours.word, as: viewer, limit: limit, before: $0) }
+    try compare("hidden posts in a search", found.map(\.post).filter(isForbidden).map(\.description), [])
+    if isCurrent { try compare("a search", found.map(Self.line), expected.search) }
+    guard let viewer else { return }
+    try checkOwnLists(of: viewer)
+    try checkInbox(of: viewer, isCurrent: isCurrent)
+  }
+
+  private func checkProfile(of user: UserID) throws {
+    let lines = try feeds.profile(of: user, as: viewer).map { profile -> [String] in
+      let parts = profile.person.parts
+      return [
+        "\(parts[.name] ?? "")|\(parts[.handle] ?? "")|\(profile.posts)|\(profile.followers)|\(profile.following)"
+      ]
+    }
+    try compare("the profile of \(user)", lines ?? [], expected.profile(of: "\(user)"))
+  }
+
+  private func checkThread(_ post: PostID) throws {
+    var posts: [VisiblePost] = []
+    if let first = try feeds.thread(.id(post), as: viewer, limit: limit) {
+      let comments = try all { try feeds.thread(.id(post), as: viewer, limit: limit, before: $0)?.comments }
+      posts = [first.post] + comments
+    }
+    try compare("the thread of \(post)", posts.map(Self.line), expected.thread(post.id.digits))
+  }
+
+  private func checkOwnLists(of user: UserID) throws {
+    let timeline = try all { try feeds.timeline(of: user, limit: limit, before: $0) }
+    try compare("the timeline", timeline.map(Self.line), expected.timeline)
+    try compare("the followed users", feeds.followed(by: user).map(\.description), expected.following)
+    try compare("the mutes", feeds.targets(of: user, .mute).map(\.description), expected.targets("mute"))
+    try compare("the blocks", feeds.targets(of: user, .block).map(\.description), expected.targets("block"))
+    let people = try feeds.recommendations(for: user).map(\.user.description)
+    try compare(
+      "hidden people in recommendations", people.filter { expected.hides(user: $0) || expected.isGone($0) }, [])
+  }
+
+  private func checkInbox(of user: UserID, isCurrent: Bool) throws {
+    let notices = try all { try feeds.notifications(of: user, limit: limit, before: $0) }
+    let names = notices.flatMap(\.names).map(\.description)
+    try compare("hidden people in the inbox", names.filter { expected.hides(user: $0) }, [])
+    let mentions = notices.filter { $0.kind == .mention }.compactMap(\.post)
+    try compare("hidden posts in the inbox", mentions.filter(isForbidden).map(\.description), [])
+    let lines = notices.map { "\($0.kind)|\($0.post?.id.digits ?? "")|\($0.people)|\($0.names.map(\.description))" }
+    if isCurrent { try compare("the inbox", lines.sorted(), expected.notifications) }
+  }
+
+  private func isForbidden(_ post: PostID) -> Bool { expected.forbids(post: post.id.digits, by: "\(post.author)") }
+
+  private func all<Item, Position>(_ read: (Position?) throws -> Page<Item, Position>?) throws -> [Item] {
+    var items: [Item] = []
+    var before: Position?
+    repeat {
+      let page = try read(before)
+      items += page?.items ?? []
+      before = page?.next
+    } while before != nil && items.count < 1000
+    return items
+  }
+
+  private func compare(_ what: String, _ found: [String], _ wanted: [String]) throws {
+    if found == wanted { return }
+    let (missing, foreign) = (wanted.filter { !found.contains($0) }, found.filter { !wanted.contains($0) })
+    throw Broken(
+      promise:
+        "C6: \(what), for \(viewer?.description ?? "nobody"): missing \(missing.prefix(2)), unexpected \(foreign.prefix(2))"
+    )
+  }
+
+  private static func line(_ post: VisiblePost) -> String {
+    let marks = post.marks ?? VisiblePost.Marks()
+    return "\(post.post.id.digits)|\(post.text)|\(post.attachments ?? "")|\(post.sharedBy?.description ?? "")|"
+      + "\(post.likes)|\(post.comments)|\(post.shares)|\(marks.isLiked)|\(marks.isShared)"
+  }
+}
+
+extension EventID {
+  /// As the checker writes it.
+  var digits: String { description.uppercased().filter { $0 != "-" } }
+}

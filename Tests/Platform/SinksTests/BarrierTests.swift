@@ -1,0 +1,81 @@
+import Database
+import Feeds
+import Postgres
+import Sinks
+import Social
+import Testing
+import Visibility
+
+@Test(arguments: Store.allCases) func reactionsDuringABlockNeverCount(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: "garden"))
+  try world.add(2, .comment(post, text: "garden before"))
+  for fan in users(10...19) { try world.add(fan, .like(post)) }
+  try world.add(1, .block(2))
+  for action: Event.Action in [
+    .like(post), .share(post), .comment(post, text: "garden during"), .follow(1), .post(text: "@1"),
+  ] {
+    try world.add(2, action)
+  }
+  try world.add(1, .unblock(2))
+  #expect(try world.post(post, as: 3).map { [$0.likes, $0.comments, $0.shares] } == [10, 1, 0])
+  #expect(try world.search("garden") == ["garden before", "garden"])
+  #expect(try world.inbox(1).map(\.people) == [10, 1])
+  #expect(try world.timeline(2) == ["@1"])
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func aGatewayLearnsWhatToRefuse(_ store: Store) throws {
+  let world = try World(store)
+  let (post, deleted) = (try world.add(1, .post(text: "a")), try world.add(3, .post(text: "b")))
+  let reply = try world.add(3, .comment(post, text: "c"))
+  let earlier = world.event(2, .comment(post, text: "d"))
+  try world.send(earlier)
+  try world.add(1, .block(2))
+  try world.add(3, .delete(deleted))
+  try world.add(3, .profile([.handle: "support"]))
+  try world.add(user("shop"), .post(text: "open"))
+  func objections(_ actions: Event.Action...) throws -> Set<WriteFacts.Objection?> {
+    let events = actions.map { world.event(2, $0) }
+    return try Set(events.map(world.reader.facts(forWriting: events).objection))
+  }
+  #expect(try objections(.like(post), .comment(reply, text: "e"), .edit(earlier.postID, text: "f")) == [.blocked])
+  #expect(try objections(.share(deleted), .comment(deleted, text: "g")) == [.postDeleted])
+  #expect(try objections(.profile([.handle: "Ｓupport"]), .profile([.handle: "Shop"])) == [.handleTaken])
+  #expect(try objections(.unlike(post), .delete(earlier.postID), .profile([.handle: "free"])) == [nil])
+  #expect(try world.reader.facts(forWriting: [earlier]).objection(to: earlier) == nil, "a retry")
+  #expect(try world.reader.reduceBarriers(into: [Bond.Target]()) { $0.append($2) } == [.post(deleted), .user(2)])
+}
+
+@Test(arguments: Store.allCases) func resultsWithoutTheTableOfBarriersGetIt(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: "a"))
+  try world.add(1, .delete(try world.add(1, .post(text: "b"))))
+  try world.add(1, .block(2))
+  try world.add(2, .like(post))
+  if let database = world.database {
+    try database.pool.connect().execute("DROP TABLE \(database.generations(of: .timeline)[0].schema).barrier")
+  } else {
+    try Connection(path: world.folder.path + "/timeline/user-actions-1.1.db", .write).execute("DROP TABLE barrier")
+  }
+  #expect(try world.post(post)?.likes == 0)
+  try world.add(1, .unblock(2))
+  #expect(try world.post(post)?.likes == 0)
+  #expect(try world.differences() == [])
+}
+
+@Test func aClearedCheckIsRepeatedAfterTwoSecondsOrOnRequest() throws {
+  let world = try World(.files)
+  let post = try world.add(1, .post(text: "a"))
+  let block = world.event(1, .block(2))
+  try world.add(2, .like(post))
+  func likes(_ checks: ClearedChecks, second: Int64, repeats: Bool = false) throws -> Int64? {
+    let access = checks.access(at: second * 1_000_000_000, repeatsChecks: repeats)
+    return try FeedReader(world.reader, cleared: access).thread(.id(post), limit: 1)?.post.likes
+  }
+  let (one, other) = (ClearedChecks(), ClearedChecks())
+  #expect(try [likes(one, second: 0), likes(other, second: 0)] == [1, 1])
+  try world.send(block)
+  #expect(try [likes(one, second: 1), likes(one, second: 2)] == [1, 0])
+  #expect(try [likes(other, second: 1, repeats: true), likes(other, second: 1)] == [0, 0])
+}
