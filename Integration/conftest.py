@@ -18,19 +18,18 @@ from support.paths import PROGRAM, ROOT
 from support.ports import Ports
 from support.processes import Family
 
-# Files of one or two tests that take a minute. Several processes begin with them, so that none is left with them at the end.
-LONG = ["test_platform_on_kafka.py", "test_soak.py", "test_platform_faults.py"]
+pytest_plugins = ["plugins.order", "plugins.skips", "plugins.summary"]
 
 
 def pytest_addoption(parser):
     parser.addoption("--engine", choices=["embedded", "kafka"], default="embedded", help="whose brokers to test")
     parser.addoption("--port", type=int, help="where the search for free ports begins")
+    parser.addoption("--built", action="store_true", help="the programs that are not shipped are built already")
     parser.addoption("--keep", action="store_true", help="leave data directories in .build/integration")
 
 
 def pytest_configure(config):
-    # If a run is ended with SIGTERM, as by `timeout`, its clusters must also end. Otherwise they would keep these
-    # ports.
+    # If a run is ended with SIGTERM, as by `timeout`, its clusters must also end.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     Ports.search_from = config.getoption("--port") or Ports.search_from
 
@@ -47,8 +46,7 @@ def pytest_collection_modifyitems(config, items):
             item.add_marker(pytest.mark.skip(reason="skipped: KAFKA_HOME is not set"))
         if "embedded_only" in item.keywords and config.getoption("--engine") != "embedded":
             item.add_marker(pytest.mark.skip(reason="skipped: about the embedded engine's own files and messages"))
-    if "PYTEST_XDIST_WORKER" in os.environ:
-        items.sort(key=lambda item: LONG.index(item.path.name) if item.path.name in LONG else len(LONG))
+            item.add_marker(pytest.mark.may_skip)
 
 
 @pytest.fixture(scope="session")

@@ -17,7 +17,7 @@ jobs:
       options: --privileged # for the tests that mount small disks and cut networks
     timeout-minutes: 90
     env:
-      KAFKA_HOME: /opt/kafka # without it, the tests with Apache Kafka are skipped
+      KAFKA_HOME: /opt/kafka # without it, the tests with Apache Kafka fail
     steps:
       - uses: actions/checkout@v4
       - run: apt-get update && apt-get install -y --no-install-recommends curl git openjdk-17-jdk-headless python3

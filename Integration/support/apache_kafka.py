@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 
 from .cluster import Cluster, clean_environment
 from .commands import run
+from .kafka_tools import LIGHT_JVM
 from .waiting import until
 
 
@@ -17,7 +18,7 @@ def started_on_copy(
 ) -> Iterator[None]:
     """`cluster` must be down. Apache Kafka serves all partitions during the block, on the same ports."""
     shutil.copytree(cluster.directory, folder / "copy", ignore=shutil.ignore_patterns("*.sock"))
-    environment = clean_environment(KAFKA_HEAP_OPTS="-Xmx256M", LOG_DIR=str(folder / "logs"))
+    environment = clean_environment(**LIGHT_JVM, LOG_DIR=str(folder / "logs"))
     processes: list[subprocess.Popen[bytes]] = []
 
     def serves() -> bool:

@@ -9,8 +9,16 @@ from playwright.sync_api import expect, sync_playwright
 from .paths import ROOT
 
 SCREENSHOTS = ROOT / ".build" / "screenshots"
-CANDIDATES = ("chromium", "chromium-browser", "google-chrome", "/Applications/Chromium.app/Contents/MacOS/Chromium")
+# The headless shell builds no window for each page, and so needs half the processor time.
+CANDIDATES = (
+    "chromium-headless-shell", "chromium", "chromium-browser", "google-chrome",
+    "/Applications/Chromium.app/Contents/MacOS/Chromium",
+)
 SIZES = {"wide": (1440, 900), "laptop": (1200, 800), "narrow": (360, 740), "wall": (2560, 1440)}
+# Only a failing test waits this long. With less, a busy machine would fail a sound page.
+PATIENCE_SECONDS = 30
+
+expect.set_options(timeout=PATIENCE_SECONDS * 1000)
 
 
 class Browser:
@@ -23,7 +31,8 @@ class Browser:
         if executable is None:
             self.playwright.stop()
             raise AssertionError("no Chromium here; scripts/setup --tests installs it")
-        arguments = ["--no-sandbox"] if os.geteuid() == 0 else []
+        arguments = ["--disable-gpu", "--disable-software-rasterizer"]
+        arguments += ["--no-sandbox"] if os.geteuid() == 0 else []
         self.chromium = self.playwright.chromium.launch(executable_path=executable, args=arguments)
 
     def close(self):
@@ -35,7 +44,7 @@ class Browser:
         width, height = SIZES[size]
         opened = self.chromium.new_context(viewport={"width": width, "height": height}, color_scheme=theme, **context)
         page = opened.new_page()
-        page.set_default_timeout(10_000)
+        page.set_default_timeout(PATIENCE_SECONDS * 1000)
         problems = []
         page.on("console", lambda message: message.type == "error" and problems.append(message.text))
         page.on("pageerror", lambda error: problems.append(str(error)))
@@ -54,7 +63,7 @@ def live(page):
     return page
 
 
-def verdict(page, word, limit=5):
+def verdict(page, word, limit=PATIENCE_SECONDS):
     expect(page.locator("#verdict-word")).to_have_text(word, timeout=limit * 1000)
 
 

@@ -5,12 +5,15 @@ import subprocess
 
 from .cluster import clean_environment
 
+# A JVM that lives for seconds gains nothing from its optimizing compiler.
+LIGHT_JVM = {"KAFKA_HEAP_OPTS": "-Xmx256M", "KAFKA_JVM_PERFORMANCE_OPTS": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"}
+
 
 class KafkaTools:
     def __init__(self, home):
         self.home = pathlib.Path(home)
 
-    def run(self, name, *words, text=None, expected=0, limit=60):
+    def run(self, name, *words, text=None, expected=0, limit=180):
         """Runs bin/NAME.sh and returns its output. The test fails if the exit code is not the expected one."""
         process = self.finish(self.start(name, *words), text, limit)
         output = process.stdout_text + process.stderr_text
@@ -19,9 +22,7 @@ class KafkaTools:
 
     def start(self, name, *words):
         """Starts a tool in the background, for `finish`. Several JVMs together start as fast as one."""
-        environment = clean_environment(
-            KAFKA_HEAP_OPTS="-Xmx256M", KAFKA_JVM_PERFORMANCE_OPTS="-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
-        )
+        environment = clean_environment(**LIGHT_JVM)
         return subprocess.Popen(
             [self.home / "bin" / f"{name}.sh", *map(str, words)],
             stdin=subprocess.PIPE,
@@ -31,7 +32,7 @@ class KafkaTools:
             env=environment,
         )
 
-    def finish(self, process, text=None, limit=60):
+    def finish(self, process, text=None, limit=180):
         try:
             process.stdout_text, process.stderr_text = process.communicate(text, timeout=limit)
         except subprocess.TimeoutExpired:

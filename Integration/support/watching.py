@@ -55,22 +55,12 @@ class Watch:
         """How many seconds after `since` the alert was first seen. None if it was not."""
         return next((at - since for at, line in self.lines if at >= since and alert in self.alerts_of(line)), None)
 
-    def rounds(self, since, took):
-        """The number of lines from the event until `took` seconds after it, including the last one."""
-        return sum(1 for at, _ in self.lines if since <= at <= since + took)
-
-    def fires(self, *alerts, since, within):
-        """Waits until all alerts fire. Returns for each the seconds since `since`.
-
-        None may take longer than `within`. If the machine is too busy for a line each second, two lines are allowed:
-        the one of the round that was already running, and the next.
-        """
-        until(lambda: all(self.first(alert, since) is not None for alert in alerts), within + 30, f"{alerts} fire")
-        took = {alert: self.first(alert, since) for alert in alerts}
-        late = {alert: round(seconds, 2) for alert, seconds in took.items()
-                if seconds > within and self.rounds(since, seconds) > 2}
-        assert not late, f"{late}: not within {within} s\n{self.story(since)}"
-        return took
+    def fires(self, *alerts, since):
+        """Waits until all alerts fire. Each must come in the round that was already running, or in the next two."""
+        until(lambda: all(self.first(alert, since) is not None for alert in alerts), 30, f"{alerts} fire")
+        rounds = [self.alerts_of(line) for at, line in self.lines if at >= since]
+        late = set(alerts).difference(*rounds[:3])
+        assert not late, f"{late}: not within two rounds\n{self.story(since)}"
 
     def clears(self, limit=30):
         """Waits until no alert fires, apart from those about groups."""

@@ -164,6 +164,7 @@ def private_network(scratch):
         yield ["nsenter", f"--target={holder.pid}", "--net", "--mount"]
 
 
+@pytest.mark.may_skip  # Many containers have no IPv6.
 def test_nodes_try_every_address_and_no_dead_name_delays_them(private_network, scratch):
     """Three of five voters run, on IPv6 only. The look-ups of the other two hang for longer than the test waits."""
     voters = "1@dead-1:9101,2@dead-2:9102,3@alive:9103,4@alive:9104,5@[::1]:9105"

@@ -1,6 +1,5 @@
 """Each setting of a broker has an effect, or the broker reports at once that it has none."""
 
-import socket
 import struct
 import json
 import subprocess
@@ -8,7 +7,6 @@ import time
 
 import pytest
 
-from support.cluster import Cluster
 from support.frames import INVALID_CONFIG, INVALID_REQUEST, NONE, array, record_batch, string
 from support.messages import ask
 from support.paths import PROGRAM, ROOT
@@ -19,19 +17,9 @@ BROKERS = 4  # the resource type of broker settings
 
 
 @pytest.fixture
-def with_settings(engine, scratch, request):
+def with_settings(start_cluster):
     """Starts a cluster with settings. It ends with the test."""
-    started = []
-
-    def start(*properties):
-        cluster = Cluster(scratch / request.node.originalname, engine=engine, properties=properties)
-        cluster.up()
-        started.append(cluster)
-        return cluster
-
-    yield start
-    for cluster in started:
-        cluster.down()
+    return lambda *properties: start_cluster(properties=properties)
 
 
 def test_idle_connections_are_closed(with_settings):
@@ -39,17 +27,10 @@ def test_idle_connections_are_closed(with_settings):
     stays connected."""
     cluster = with_settings("connections.max.idle.ms=1500")
     with cluster.connect(1) as silent, cluster.connect(1) as busy:
-        silent.api_versions()
         started = time.monotonic()
-        while True:
-            busy.api_versions()
-            silent.socket.settimeout(0.2)
-            try:
-                assert silent.socket.recv(1) == b""
-                break
-            except socket.timeout:
-                assert time.monotonic() - started < 20, "the silent connection is still open"
-        assert time.monotonic() - started > 1
+        silent.api_versions()
+        until(lambda: busy.api_versions() and silent.is_closed_by_broker(0.2), 20, "the silent connection is closed")
+        assert time.monotonic() - started > 1, "it was closed before its time"
         busy.api_versions()
 
 

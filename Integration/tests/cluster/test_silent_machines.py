@@ -9,7 +9,6 @@ import subprocess
 
 import pytest
 
-from support.cluster import Cluster
 from support.commands import ok, run
 from support.frames import record_batch
 from support.gateway import GatewayClient
@@ -24,10 +23,9 @@ pytestmark = pytest.mark.long
 USERS = (3, 4, 5)
 
 
-@pytest.fixture(scope="module")
-def social(engine, scratch):
-    with Cluster(scratch / "social", engine=engine, platform=True) as cluster:
-        yield cluster
+@pytest.fixture
+def social(start_cluster):
+    return start_cluster(platform=True)
 
 
 def post_and_find(gateway, word):
@@ -70,6 +68,7 @@ def test_events_keep_their_order_when_the_gateways_producer_loses_its_sequence(s
 
 
 def test_a_second_platform_is_refused_and_the_first_goes_on(social, scratch):
+    post_and_find(GatewayClient(social.ports.gateway), "first")
     before = social.status()["platform"]["processes"]
     words = ["platform", "-b", social.bootstrap, "--data-dir", scratch / "second", "--gateway-port", free_port(), "-d"]
     refused = run(PROGRAM, *words)
@@ -80,8 +79,8 @@ def test_a_second_platform_is_refused_and_the_first_goes_on(social, scratch):
 
 
 def test_a_consumer_ends_when_another_really_starts_with_its_instance(social):
-    program = PLATFORM
-    words = [program, "consumer", "search-index", "--data-dir", social.directory]
+    post_and_find(GatewayClient(social.ports.gateway), "first")
+    words = [PLATFORM, "consumer", "search-index", "--data-dir", social.directory]
     log = social.directory / "platform" / "search-index.log"
     with subprocess.Popen(words, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as successor:
         try:

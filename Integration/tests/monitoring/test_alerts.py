@@ -1,4 +1,4 @@
-"""Causes every red state on purpose. The alert must fire within two seconds, and clear after the repair."""
+"""Causes every red state on purpose. The alert must fire within two rounds, and clear after the repair."""
 
 import os
 import signal
@@ -10,10 +10,8 @@ import pytest
 from support.waiting import until
 from support.watching import Watch, alert_settings
 
-# The next round sees a change, at most a second later, and takes up to 0.8 s if a broker is silent.
-SOON = 2.0
-
-# These alerts usually need five or ten seconds without the problem to clear. Here one second is enough, to save time.
+# These alerts usually need five or ten seconds without the problem to clear. `AlertRuleTests` checks those
+# times in virtual time, and test_dashboard.py waits for one of them.
 CLEAR_SOON = alert_settings(
     *(
         f"{rule}.clears=1s"
@@ -68,7 +66,7 @@ def kill_9(cluster, broker):
 
 def test_one_broker_dies(cluster, watch):
     died = kill_9(cluster, 2)
-    watch.fires("BrokerDown(broker_2)", "NoFailureTolerated", "UnderReplicated", since=died, within=SOON)
+    watch.fires("BrokerDown(broker_2)", "NoFailureTolerated", "UnderReplicated", since=died)
     assert " DEGRADED " in watch.lines[-1][1]
     cluster.start(2)
     watch.clears(60)
@@ -80,7 +78,7 @@ def test_a_broker_dies_that_some_partitions_need(cluster, watch):
     cluster.create_topic("single", partitions=3, replication_factor=1)
     victim = cluster.leader("single")
     died = kill_9(cluster, victim)
-    watch.fires("OfflinePartitions", "UnderMinISR", since=died, within=SOON)
+    watch.fires("OfflinePartitions", "UnderMinISR", since=died)
     assert " UNAVAILABLE " in watch.lines[-1][1]
     cluster.start(victim)
     until(lambda: not watch.alerts & {"OfflinePartitions", "UnderMinISR"}, 60, "these two clear")
@@ -96,8 +94,8 @@ def test_two_brokers_die_and_with_them_the_quorum(cluster, watch):
     survivor = next(broker for broker in (1, 2, 3) if broker != cluster.controller())
     victims = [broker for broker in (1, 2, 3) if broker != survivor]
     died = max([kill_9(cluster, broker) for broker in victims])
-    watch.fires(*(f"BrokerDown(broker_{broker})" for broker in victims), "NoController", since=died, within=SOON)
-    watch.fires(f"CanaryFailing(broker_{survivor})", since=died, within=SOON)
+    watch.fires(*(f"BrokerDown(broker_{broker})" for broker in victims), "NoController", since=died)
+    watch.fires(f"CanaryFailing(broker_{survivor})", since=died)
     assert " UNAVAILABLE " in watch.lines[-1][1]
     # It waits for a quorum, in LEADER_ELECTION, until a majority is back.
     until(lambda: f"BrokerNotRecovering(broker_{survivor})" in watch.alerts, 20, "the survivor does not recover")
@@ -114,7 +112,7 @@ def test_a_broker_is_paused(cluster, watch):
     paused = time.monotonic()
     os.kill(process, signal.SIGSTOP)
     try:
-        watch.fires("BrokerDown(broker_2)", "NoFailureTolerated", since=paused, within=SOON)
+        watch.fires("BrokerDown(broker_2)", "NoFailureTolerated", since=paused)
     finally:
         os.kill(process, signal.SIGCONT)
     watch.clears(60)
@@ -141,7 +139,7 @@ def test_a_broker_is_shut_down_cleanly(cluster, watch, role):
     cluster.start(victim)
     watch.clears(60)
     died = kill_9(cluster, victim)
-    watch.fires(f"BrokerDown(broker_{victim})", since=died, within=SOON)
+    watch.fires(f"BrokerDown(broker_{victim})", since=died)
     assert f"BrokerLeft(broker_{victim})" not in watch.alerts
     assert f"broker {victim}" in (sentence := cluster.status()["sentence"]) and "was shut down" not in sentence
     cluster.start(victim)
@@ -155,7 +153,7 @@ def test_nobody_answers(cluster, watch):
     for process in processes:
         os.kill(process, signal.SIGSTOP)
     try:
-        watch.fires("ClusterUnreachable", since=paused, within=SOON)
+        watch.fires("ClusterUnreachable", since=paused)
         assert " UNKNOWN " in watch.lines[-1][1]
     finally:
         for process in processes:

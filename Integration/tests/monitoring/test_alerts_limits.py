@@ -17,8 +17,6 @@ from support.waiting import until
 from support.watching import Watch, alert_settings
 from support.webhooks import MetricsPages
 
-SOON = 2.0
-
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("whole")]
 
 
@@ -142,7 +140,7 @@ def test_a_metrics_page_reports_a_lost_directory_or_is_silent(cluster):
     with MetricsPages() as pages, watching(cluster, "--no-canary", *pages.options, *settings) as watch:
         lost = time.monotonic()
         pages.offline.add(2)
-        watch.fires("LogDirectoryOffline", since=lost, within=SOON)
+        watch.fires("LogDirectoryOffline", since=lost)
         assert " DEGRADED " in watch.lines[-1][1]
         pages.offline.clear()
         watch.clears(20)

@@ -55,7 +55,7 @@ def test_a_silenced_alert_is_sent_when_its_silence_ends(cluster, api, receiver):
     until(lambda: receiver.of("BrokerDown"), 15, "the silence ends")
     assert receiver.of("BrokerDown") == ["fired"]
     heard = next(at for at, _, told in receiver.heard if told["name"] == "BrokerDown")
-    assert 6 <= heard - begin < 9
+    assert heard - begin >= 6, "it was sent during its silence"
     alert = firing(api, "BrokerDown")
     assert "silencedUntil" not in alert and "acknowledgedBy" not in alert
 

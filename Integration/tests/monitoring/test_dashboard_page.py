@@ -201,7 +201,7 @@ def test_silence_is_shown_as_stale_and_ends_by_itself(browser):
     with browser.page(fake.address, problems_allowed=True) as page:
         verdict(live(page), "Healthy")
         fake.stop()
-        verdict(page, "Stale", limit=6)
+        verdict(page, "Stale")
         expect(page.locator("#verdict-sentence")).to_have_text(re.compile(r"^The data is \d+ s old"))
         expect(page.locator("#verdict-since")).to_have_text("")
         assert page.get_attribute("html", "data-verdict") == "unknown"
@@ -214,7 +214,7 @@ def test_silence_is_shown_as_stale_and_ends_by_itself(browser):
         expect(page.locator(".tile svg").first).to_be_hidden()
         screenshot(page, "stale-light-wide")
         with FakeDashboard("degraded", port=port):
-            verdict(page, "Degraded", limit=8)
+            verdict(page, "Degraded")
             expect(page.locator("html")).to_have_attribute("data-connection", "live")
 
 
@@ -258,7 +258,7 @@ def test_without_any_answer_the_page_shows_no_cluster(browser):
     with FakeDashboard("healthy") as fake, browser.page("about:blank", problems_allowed=True) as page:
         page.route("**/api/v1/events", lambda route: route.abort())
         page.goto(fake.address)
-        verdict(page, "No data", limit=6)
+        verdict(page, "No data")
         expect(tile(page, "brokers")).to_have_text("–")
 
 
@@ -698,6 +698,7 @@ def test_every_state_is_readable(browser, state, theme):
 
 
 @pytest.mark.parametrize("state", STATES)
+@pytest.mark.long
 def test_every_state_fits_a_wall_and_a_telephone(browser, state):
     """No sideways scrolling, down to 360 px. Themes differ in colours alone, so one for each size is enough."""
     with FakeDashboard(state, allow_actions=True) as fake:
@@ -721,6 +722,7 @@ def test_every_state_fits_a_wall_and_a_telephone(browser, state):
 
 
 @pytest.mark.parametrize("size", ["wide", "laptop", "narrow", "wall"])
+@pytest.mark.long
 def test_no_tile_cuts_text_and_values_are_aligned(browser, size):
     for state in STATES:
         with FakeDashboard(state, paced=False) as fake, browser.page(fake.address, size=size) as page:
@@ -763,6 +765,7 @@ def test_changing_values_do_not_move_other_columns(browser):
 
 
 @pytest.mark.parametrize("size", ["wide", "wall"])
+@pytest.mark.long
 def test_no_table_is_wider_than_its_card(browser, size):
     for state in STATES:
         with FakeDashboard(state, allow_actions=True) as fake, browser.page(fake.address, size=size) as page:

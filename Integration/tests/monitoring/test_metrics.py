@@ -28,6 +28,12 @@ OTHER_RULES = (
 )
 
 
+@pytest.fixture
+def cluster(start_cluster):
+    """One for each test, because the metrics count all that has happened to a cluster."""
+    return start_cluster()
+
+
 def urls(cluster):
     return {entry["id"]: entry["metrics_url"] for entry in cluster.status()["brokers"]}
 

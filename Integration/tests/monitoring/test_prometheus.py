@@ -37,8 +37,8 @@ def prometheus(cluster, monitor, scratch):
     if not all(urls):
         pytest.skip("skipped: these brokers serve no metrics (the JMX exporter is not in KAFKA_HOME/agent)")
     targets = [urllib.parse.urlsplit(url).netloc for url in urls]
-    # Only this alert would need a long wait, because the monitor itself waits 15 s before it reports such a group.
-    waits = {"ConsumerGroupStuck": "2s"}
+    # promtool checks the shipped times in virtual time (test_deploy.py). Here only BrokerDown keeps its own.
+    waits = dict.fromkeys(("ConsumerGroupStuck", "NoFailureTolerated", "UnderReplicated"), "2s") | {"QuorumLost": "6s"}
     server = Prometheus(scratch / "prometheus", free_port(), targets, monitor.address.split("/")[2], waits)
     server.start()
     try:

@@ -9,7 +9,7 @@ import confluent_kafka
 import pytest
 
 from support import metrics
-from support.cluster import UNHEALTHY, Cluster
+from support.cluster import UNHEALTHY
 from support.commands import ok, run
 from support.dashboard import Dashboard
 from support.gateway import GatewayClient, new_id
@@ -51,18 +51,19 @@ class Social:
         until(lambda: self.status()["verdict"] == "healthy", 60, "the verdict is healthy", every=0.3)
 
 
-@pytest.fixture(scope="module")
-def social(engine, scratch):
-    cluster = Cluster(scratch / "cluster", engine=engine)
-    cluster.up()
+@pytest.fixture
+def social(start_cluster):
+    cluster = start_cluster()
+    directory = cluster.directory.with_name("social")
     try:
-        yield Social(cluster, scratch / "social", cluster.ports.gateway)
+        social = Social(cluster, directory, cluster.ports.gateway)
+        social.wait_until_healthy()
+        yield social
     finally:
-        run(PROGRAM, "down", "--data-dir", scratch / "social")
-        cluster.down()
+        run(PROGRAM, "down", "--data-dir", directory)
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def dashboard(social, scratch):
     """It knows only the gateway's URL, as on another machine."""
     with Dashboard(social.cluster, scratch / "dashboard.log", "--gateway", social.url) as dashboard:

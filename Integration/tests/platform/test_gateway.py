@@ -123,8 +123,9 @@ def test_harmful_input_gets_a_clear_answer(gateway):
     refused(json.dumps([post(7, "a" * 60_000)] * 20), 413, "too_large")
     refused(json.dumps([post(7, "a")] * 1001), 413, "too_large")
     refused(json.dumps(post(7, "a", id=old)), 409, "id_time", "id")
+    asked = time.time()
     answer = gateway.post(post(7, "a", id=old), status=409)
-    assert abs(answer["error"]["time"] / 1000 - time.time()) < 5
+    assert asked - 1 < answer["error"]["time"] / 1000 < time.time() + 1
 
     for query in ["%22", "'", "a%20OR%201=1", "text:a", "NEAR(a%20b)", "%22)%20;DROP%20TABLE%20doc;--", "*", "a%00b", "%ff", "^a"]:
         status, _, answer = gateway.ask("GET", f"/v1/search?q={query}")
@@ -326,7 +327,7 @@ def test_acknowledged_events_are_kept_whatever_is_killed(cluster, gateway, scrat
         assert sorted(entry["text"] for entry in found) == sorted(text for text, _ in mine)
 
 
-def test_tokens_give_their_users_access(cluster, scratch):
+def test_tokens_give_their_users_access(cluster, gateway, scratch):
     """On any address but loopback, everybody needs a token, which is valid for one user."""
     made = lambda user: subprocess.run(
         [PROGRAM, "token", "--user", user, "--data-dir", scratch], capture_output=True, text=True, check=True
@@ -352,7 +353,13 @@ def test_tokens_give_their_users_access(cluster, scratch):
 
 
 def test_metrics_show_the_consumers_progress(gateway):
-    page = metrics.page(f"http://127.0.0.1:{gateway.port}/metrics")
+    written = [gateway.post(*[post(640, "counted")] * 600)[-1] for _ in range(2)]
+    gateway.get(f"/v1/users/640/timeline?after={written[-1]['at']}")
+    for _ in range(6):
+        gateway.post({"type": "like"}, status=400)
+    url = f"http://127.0.0.1:{gateway.port}/metrics"
+    page = metrics.page(url)
     assert page.get("streamsocial_gateway_ready") == 1 and page.get("streamsocial_gateway_events_total") > 1000
-    assert page.get("streamsocial_results_offset", group="timeline", topic="user-actions", partition="1") > 100
+    place = {"group": "timeline", "topic": "user-actions", "partition": "1"}
+    until(lambda: (metrics.page(url).get("streamsocial_results_offset", **place) or 0) >= 1200, 30, "the offset shows")
     assert page.get("streamsocial_gateway_refused_total", code="invalid") > 5

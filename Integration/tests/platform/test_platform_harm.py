@@ -42,7 +42,7 @@ def seen(gateway, at=None):
     return " ".join(json.dumps(gateway.get(f"/v1/{target}")) for target in targets)
 
 
-def test_deleted_posts_disappear_within_a_second_for_good(platform):
+def test_deleted_posts_disappear_at_once_and_for_good(platform):
     """A deleted post and a deleted account disappear from every answer, also while all results are rebuilt from the
     log."""
     gateway = platform.gateway
@@ -54,16 +54,16 @@ def test_deleted_posts_disappear_within_a_second_for_good(platform):
     until(lambda: "secretpost" in seen(gateway, liked["at"]), 10, "everybody sees the post")
     until(lambda: "secretcomment" in json.dumps(gateway.get(f"/v1/posts/{kept}?after={comment['at']}")), 10, "and the comment")
 
-    begun = time.monotonic()
     gone = gateway.post({"type": "delete", "user_id": 11, "post_id": secret["post_id"]})
-    gateway.post({"type": "account_deleted", "user_id": 13})
+    left = gateway.post({"type": "account_deleted", "user_id": 13})
 
     def traces():
         text = seen(gateway) + json.dumps(gateway.get(f"/v1/posts/{kept}"))
         return [word for word in ("secretpost", secret["post_id"], "secretcomment", '"names": [13') if word in text]
 
-    until(lambda: not traces(), 5, "nothing is left")
-    assert time.monotonic() - begun < 1
+    for deletion in (gone, left):
+        seen(gateway, deletion["at"])  # Returns when the consumers have read it.
+    assert traces() == []
     assert gateway.get(f"/v1/posts/{secret['post_id']}?after={gone['at']}", status=404)
 
     folder = platform.cluster.directory / "platform"

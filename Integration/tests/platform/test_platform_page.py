@@ -84,7 +84,7 @@ def test_a_post_shows_and_others_react(browser, gateway, address):
         expect(page.locator(".comments .words")).to_have_text("Here, too")
         page.click("nav a[href='#/search']")
         page.fill("#query", "lisb")
-        expect(words(page)).to_have_text("Rain over Lisbon #rain")
+        expect(words(page)).to_have_text(["Rain over Lisbon #rain"])
 
 
 def test_a_second_click_undoes_the_first(browser, gateway, address):

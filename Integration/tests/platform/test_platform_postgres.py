@@ -1,4 +1,4 @@
-"""The platform on several machines, with its results in PostgreSQL. The tests build on one another."""
+"""The platform on several machines, with its results in PostgreSQL."""
 
 import contextlib
 import http.client
@@ -22,47 +22,53 @@ from test_gateway import Stream
 pytestmark = pytest.mark.long
 
 
-@pytest.fixture(scope="module")
-def stack():
-    with contextlib.ExitStack() as stack:
-        yield stack
+class Site(contextlib.ExitStack):
+    """A database for a cluster, and the machines that use both. Their address also names a standby that may come."""
 
+    def __init__(self, cluster):
+        super().__init__()
+        self.cluster, self.standby_port = cluster, free_port()
+        self.primary = self.enter_context(contextlib.closing(Postgres(free_port())))
 
-@pytest.fixture(scope="module")
-def standby_port():
-    return free_port()
-
-
-@pytest.fixture(scope="module")
-def primary(stack):
-    return stack.enter_context(contextlib.closing(Postgres(free_port())))
-
-
-@pytest.fixture(scope="module")
-def start(cluster, stack, primary, standby_port, scratch):
-    """Starts a platform. Its address also names a standby, which comes later."""
-
-    shared = address(standby_port, primary.port)
-
-    def start(number, database=shared, prefix=""):
-        machine = Machine(scratch / f"machine-{number}", free_port(), cluster.bootstrap, database, prefix)
-        stack.callback(machine.down)
+    def start(self, number, has_database=True, prefix=""):
+        database = address(self.standby_port, self.primary.port) if has_database else ""
+        directory = self.cluster.directory.with_name(f"machine-{number}")
+        machine = Machine(directory, free_port(), self.cluster.bootstrap, database, prefix)
+        self.callback(machine.down)
         machine.up()
         return machine
 
-    yield start
-    stack.close()
+    def start_two(self):
+        both = self.start(1), self.start(2)
+        both[0].wait_until_current()
+        return both
 
 
 @pytest.fixture(scope="module")
-def machines(start):
+def shared_site(cluster):
+    with Site(cluster) as site:
+        yield site
+
+
+@pytest.fixture
+def site(start_cluster):
+    """For a test that does lasting harm."""
+    with Site(start_cluster()) as site:
+        yield site
+
+
+@pytest.fixture(scope="module")
+def primary(shared_site):
+    return shared_site.primary
+
+
+@pytest.fixture(scope="module")
+def machines(shared_site):
     """A platform with SQLite that has a past, and two machines with the database that start beside it."""
-    files = start(0, database="")
+    files = shared_site.start(0, has_database=False)
     files.posts = society.live(files.gateway, 600, seed=1)
     files.gateway.post({"type": "account_deleted", "user_id": "long gone"})
-    both = [start(1), start(2)]
-    both[0].wait_until_current()
-    return files, *both
+    return files, *shared_site.start_two()
 
 
 def post(machine, text, user=7):
@@ -92,7 +98,6 @@ def test_both_stores_give_the_same_answers(machines):
 
     until(lambda: recommendations(one) == recommendations(files), 90, "both have trained on all events", every=0.5)
     assert "because" in json.dumps(recommendations(one))
-    files.down()
 
 
 def test_a_gateway_that_starts_before_its_results_learns_of_old_deletions(machines):
@@ -122,9 +127,10 @@ def test_a_stream_learns_of_blocks_that_the_results_lacked_at_its_start(machines
             for user, text in [("shy", "@nosy"), ("open", "followed"), ("nosy", "end")]:
                 post(one, text, user)
             texts = list(iter(lambda: stream.next()[1]["event"]["text"], "end"))
+            assert "@nosy" not in texts
             return texts == ["followed"]
 
-        until(gets_the_followed_user, 30, "the stream has the follow and the block", every=0.3)
+        until(gets_the_followed_user, 30, "the stream has the follow", every=0.3)
 
 
 def test_any_gateway_shows_what_another_has_written(machines):
@@ -193,19 +199,20 @@ def test_wrong_results_are_found_and_rebuilt_from_any_machine(machines, primary,
     # The index is from an older release, so a consumer of this one begins the next generation by itself.
     primary.sql("UPDATE streamsocial_platform.generation SET spelling = 1 WHERE sink = 'search-index'")
     one.ok("kill", "search-index")
+    numbers = "SELECT number FROM streamsocial_platform.generation WHERE sink IN ('timeline', 'search-index')"
 
     def has_switched():
         assert two.gateway.get("/v1/users/7/timeline")["posts"]
         rows = elsewhere.results()["generations"]
-        return sorted(row["number"] for row in rows) == [1, 1, 1, 2, 2]
+        return len(rows) == 5 and primary.sql(numbers).split() == ["2", "2"]
 
     until(has_switched, 60, "the old generations are deleted", every=0.3)
     elsewhere.verify()
 
 
-def test_a_record_that_the_database_refuses_stops_only_its_partition(machines, primary):
-    _, one, two = machines
-    primary.sql("ALTER TABLE streamsocial_search_index_2.doc ADD CHECK (text <> 'poison')")
+def test_a_record_that_the_database_refuses_stops_only_its_partition(site):
+    primary, (one, two) = site.primary, site.start_two()
+    primary.sql("ALTER TABLE streamsocial_search_index_1.doc ADD CHECK (text <> 'poison')")
     partition = post(one, "poison", user=3)["at"].split("@")[0]
     post(one, "behind", user=3)
     post(one, "beside", user=4)
@@ -216,7 +223,7 @@ def test_a_record_that_the_database_refuses_stops_only_its_partition(machines, p
         "it is named",
         every=0.3,
     )
-    tries = f"SELECT tries >= 5 FROM streamsocial_search_index_2.cursor WHERE partition = {partition[-1]}"
+    tries = f"SELECT tries >= 5 FROM streamsocial_search_index_1.cursor WHERE partition = {partition[-1]}"
     until(lambda: primary.sql(tries) == "t", 30, "the consumer has come up to the record", every=0.3)
     two.ok("skip", "search-index", partition)
     until(lambda: finds(two, "behind"), 30, "the partition continues")
@@ -235,9 +242,10 @@ def test_dropped_results_are_rebuilt(machines, primary):
     until(lambda: one.gateway.ask("GET", "/v1/users/ada/notifications")[2].get("notifications") == before, 30, "same")
 
 
-def test_lost_commits_are_repeated_from_the_log(machines, primary, stack, standby_port):
-    _, one, two = machines
-    standby = stack.enter_context(contextlib.closing(Postgres(standby_port, primary)))
+def test_lost_commits_are_repeated_from_the_log(site):
+    primary, (one, two) = site.primary, site.start_two()
+    society.live(one.gateway, 100, seed=1)
+    standby = site.enter_context(contextlib.closing(Postgres(site.standby_port, primary)))
     standby.kill()
     for user in range(1, 10):
         post(one, "lost #lost", user)
@@ -293,14 +301,16 @@ def events(machine, count, last=None):
         return found
 
 
-def test_a_running_platform_moves_to_a_thousand_partitions(machines, start, cluster):
-    _, one, two = machines
-    two.down()
+def test_a_running_platform_moves_to_a_thousand_partitions(site):
+    cluster, one = site.cluster, site.start(1)
+    one.wait_until_current()
+    society.live(one.gateway, 1200, seed=1)
+    one.gateway.post({"type": "account_deleted", "user_id": 12})
     words = ["repartition", "--partitions", 1000, "--to-prefix", "v2.", "-b", cluster.bootstrap, "--once", "-o", "json"]
     assert json.loads(one.ok(*words))["copied"] > 900
     post(one, "during the copy")
     assert json.loads(one.ok(*words))["copied"] == 1
-    new = start(3, prefix="v2.")
+    new = site.start(3, prefix="v2.")
     new.wait_until_current()
     one.verify()
     for question in ("/v1/users/7/timeline?", "/v1/users/ada/notifications?", "/v1/counts?minutes=10080"):
@@ -315,7 +325,7 @@ def test_a_running_platform_moves_to_a_thousand_partitions(machines, start, clus
         return 2500
 
     before = events(new, write)
-    after = events(start(4, prefix="v2."), lambda: 3500, last=before[-1][0])
+    after = events(site.start(4, prefix="v2."), lambda: 3500, last=before[-1][0])
     assert sorted(int(text) for _, text in before + after) == list(range(6000))
     assert (
         max(len(name) for name, _ in before + after) < 1024
@@ -373,11 +383,11 @@ def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_pa
     assert "123456789" in commands.ok(*topics, "describe", "c.user-actions", "-b", cluster.bootstrap).text
 
 
-def test_repartition_outlasts_the_broker_that_it_was_given(whole, tmp_path):
+def test_repartition_outlasts_the_broker_that_it_was_given(start_cluster, tmp_path):
+    whole = start_cluster()
     for name in ("user-actions", "content-interactions", "system-events"):
         whole.create_topic(f"early.{name}", partitions=1)
-    program = PROGRAM
-    words = [program, "repartition", "--partitions", "2", "--topic-prefix", "early.", "--to-prefix", "late."]
+    words = [PROGRAM, "repartition", "--partitions", "2", "--topic-prefix", "early.", "--to-prefix", "late."]
     words += ["-b", "{}:{}".format(*whole.address(1)), "--data-dir", tmp_path]
     event = json.dumps({"id": new_id(), "type": "post", "user_id": 7, "text": "after the restart"}) + "\n"
     with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as copy:
@@ -387,8 +397,8 @@ def test_repartition_outlasts_the_broker_that_it_was_given(whole, tmp_path):
             with pytest.raises(subprocess.TimeoutExpired):
                 copy.wait(2)
             whole.make_whole()
-            commands.ok(program, "produce", "early.user-actions", "--raw", "-b", whole.bootstrap, given=event)
-            read = [program, "consume", "late.user-actions", "-e", "--values", "-b", whole.bootstrap]
+            commands.ok(PROGRAM, "produce", "early.user-actions", "--raw", "-b", whole.bootstrap, given=event)
+            read = [PROGRAM, "consume", "late.user-actions", "-e", "--values", "-b", whole.bootstrap]
             until(lambda: commands.ok(*read).text == event, 60, "the event is copied")
         finally:
             copy.kill()

@@ -26,7 +26,9 @@ def tree(tmp_path):
     for name in ["streamsocial", "Package.swift", "scripts/build", "scripts/test", "scripts/long-tests.txt"]:
         shutil.copy(ROOT / name, tmp_path / name)
     shutil.copy(ROOT / "scripts/commit", tmp_path / "scripts")
-    for name, text in [("bin/swift", SWIFT), ("Integration/run", NOTE), ("scripts/setup", "#!/bin/sh\n")]:
+    shutil.copy(ROOT / "scripts/stages.sh", tmp_path / "scripts")
+    stand_ins = {"bin/swift": SWIFT, "Integration/run": NOTE, "scripts/lint": NOTE, "scripts/setup": "#!/bin/sh\n"}
+    for name, text in stand_ins.items():
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)
     return tmp_path
@@ -80,3 +82,29 @@ def test_only_the_long_run_builds_a_target_whose_tests_are_all_long(tree):
     (tree / "Tests/Verification/HostileBytesTests").mkdir(parents=True)
     assert run(tree, "scripts/test")[1][0] == "TESTS=WireTests swift build -c release --build-tests"
     assert run(tree, "scripts/test", "--long")[1][0] == "swift build -c release --build-tests"
+
+
+def test_all_tests_share_one_build(tree):
+    ended, calls = run(tree, "scripts/test", "--all")
+    assert ended.returncode == 0 and re.search(r"\d s  passed  lint\n", ended.stdout)
+    assert [call for call in calls if "swift build" in call] == ["swift build -c release --build-tests"]
+    assert sum("swift test" in call for call in calls) == 4 and sum(call.startswith("run ") for call in calls) == 2
+
+
+def test_a_failed_run_goes_on_and_ends_with_the_first_error_of_each_failure(tree):
+    first, second = (f"✘ Test adds() recorded an issue at A.swift:{line}:5: Expectation failed" for line in (1, 2))
+    (tree / "bin/swift").write_text(f"#!/bin/sh\n[ $1 = build ] && exit\necho '{first}\n{second}'; exit 1")
+    (tree / "Integration/run").write_text("#!/bin/sh\necho 'FAILED test_a.py::test_b - why\n1 failed'; exit 1")
+    ended, _ = run(tree, "scripts/test")
+    end = ended.stdout.partition("in all\n")[2]
+    assert ended.returncode == 1 and first in end and second not in end
+    assert end.endswith("FAILED test_a.py::test_b - why\n")
+
+
+def test_a_failed_linter_or_build_fails_the_run(tree):
+    (tree / "scripts/lint").write_text("#!/bin/sh\necho 'too long'; exit 1")
+    ended, _ = run(tree, "scripts/test", "--all")
+    assert ended.returncode == 1 and ended.stdout.endswith("too long\n")
+    (tree / "Sources" / "Broken.swift").touch()
+    ended, calls = run(tree, "scripts/test")
+    assert ended.returncode == 1 and len(calls) == 1 and ended.stdout.endswith("error: expected a type\n")

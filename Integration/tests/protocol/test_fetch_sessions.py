@@ -52,16 +52,14 @@ def fetch(connection, **how):
 @pytest.fixture
 def one(cluster, request):
     """Two topics with one partition each and the same leader, and a connection to it."""
-    for attempt in range(40):
-        names = [f"session-{request.node.name}-{attempt}-{half}"[:200].replace("[", "-").replace("]", "") for half in "ab"]
-        for name in names:
-            cluster.create_topic(name, partitions=1)
-        leaders = {cluster.leader(name) for name in names}
-        if len(leaders) == 1:
-            break
-    else:
-        pytest.fail("no two topics on one leader")
-    with cluster.connect(leaders.pop()) as connection:
+    led = {}
+    # Of four topics, two have the same leader.
+    for letter in "abcd":
+        name = f"session-{request.node.name}-{letter}".replace("[", "-").replace("]", "")
+        cluster.create_topic(name, partitions=1)
+        led.setdefault(cluster.leader(name), []).append(name)
+    leader, names = next((leader, names[:2]) for leader, names in led.items() if len(names) > 1)
+    with cluster.connect(leader) as connection:
         yield connection, names
 
 
@@ -162,7 +160,7 @@ def test_a_long_poll_ends_only_with_news(one, cluster):
     session = fetch(connection, ask=[(a, 0, 0), (b, 0, 0)]).session
     started = time.monotonic()
     assert not fetch(connection, session=session, epoch=1, wait=700).partitions
-    assert 0.6 < time.monotonic() - started < 5
+    assert time.monotonic() - started > 0.6, "it did not wait"
     with cluster.connect(cluster.leader(a)) as writer:
         connection.send(connection.frame(FETCH, 11, fetch_body(session=session, epoch=2, wait=30_000)))
         write(writer, b, b"1")

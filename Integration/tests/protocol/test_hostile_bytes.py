@@ -24,10 +24,11 @@ PATIENCE = 90
 
 
 @pytest.fixture(scope="module")
-def program():
+def program(request):
     """Changes and sends requests with a Swift program, because Python would need an hour."""
     words = ["swift", "build", "-c", "release", "--product", "hostile-bytes"]
-    subprocess.run(words, cwd=ROOT, check=True, capture_output=True, timeout=900)
+    if not request.config.getoption("--built"):
+        subprocess.run(words, cwd=ROOT, check=True, capture_output=True, timeout=900)
     return RELEASE / "hostile-bytes"
 
 

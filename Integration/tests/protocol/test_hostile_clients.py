@@ -54,13 +54,16 @@ def fetch(offset):
 
 def test_clients_that_do_not_read_get_little(cluster, records):
     """Three hundred fetches of 7 MB each on ten connections. The client reads nothing. A consumer that is further
-    behind gets smaller portions anyway."""
+    behind gets smaller portions anyway, and so does one that reads old records."""
+    batch = record_batch([b"v" * 1_000_000], timestamp=int(time.time() * 1000))
+    with cluster.connect(records) as connection:
+        offsets = [connection.produce("large", 0, batch, acks=-1)[1] for _ in range(7)]
     before = resident(cluster, records)
     with contextlib.ExitStack() as stack:
         lazy = [stack.enter_context(cluster.connect(records)) for _ in range(10)]
         for connection in lazy:
             for _ in range(30):
-                connection.send(connection.frame(FETCH, 4, fetch(57)))
+                connection.send(connection.frame(FETCH, 4, fetch(offsets[0])))
         until(lambda: page(cluster, records).get("streamsocial_queued_response_bytes") > 50e6, 10, "answers wait")
         # A slow reader gets everything that it requested.
         slow = lazy[0]
@@ -77,7 +80,7 @@ def test_clients_that_do_not_read_get_little(cluster, records):
         assert most - before < 300e6
 
 
-def test_frames_that_never_end_are_limited(cluster):
+def test_frames_that_never_end_are_limited(cluster, records):
     """Each of eight connections sends 60 MB of a frame of 100 MB, and then nothing more."""
     frame = struct.pack(">i", 100_000_000) + struct.pack(">hh", PRODUCE, 9) + b"\x00" * 60_000_000
     with contextlib.ExitStack() as stack:

@@ -12,7 +12,6 @@ import confluent_kafka
 import pytest
 
 from support import access_matrix as matrix
-from support.cluster import Cluster
 from support.frames import INVALID_REQUEST, Closed, Connection
 from support.messages import ask
 from support.paths import ROOT
@@ -37,17 +36,14 @@ def brokers(engine):
     return (1,) if engine == "kafka" else (1, 2, 3)
 
 
-@pytest.fixture(scope="module")
-def guarded(engine, scratch):
+@pytest.fixture
+def guarded(engine, start_cluster):
     """A cluster with an authorizer. Only the tests' own address has rights."""
-    with Cluster(
-        scratch / "guarded",
-        engine=engine,
+    return start_cluster(
         properties=[AUTHORIZER, "allow.everyone.if.no.acl.found=true", "offsets.topic.num.partitions=1",
                     "quota.window.num=2", "transaction.state.log.num.partitions=1"],
         brokers=len(brokers(engine)),
-    ) as cluster:
-        yield cluster
+    )
 
 
 def lead_transactions(guarded, connection, broker):
@@ -59,7 +55,7 @@ def lead_transactions(guarded, connection, broker):
     assert ManualProducer(guarded, "first", matrix.SEEN).init() == 0
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def prepared(guarded):
     """Creates the topic and the group of the matrix. Returns the broker that serves both, and the topic's id."""
     with guarded.connect(1) as connection:
@@ -193,17 +189,21 @@ def test_who_writes_more_than_their_quota_waits(guarded, prepared):
         answer = ask(connection, "AlterClientQuotas", 1, {"entries": [quota], "validate_only": False})
         assert answer["entries"][0]["error_code"] == 0, answer
 
-    def seconds(client):
-        producer = confluent_kafka.Producer(
-            {"bootstrap.servers": guarded.bootstrap, "client.id": client, "linger.ms": 0, "acks": 1})
-        started = time.monotonic()
+    def pauses(client):
+        """The seconds for which the broker has held the client back."""
+        told = []
+        producer = confluent_kafka.Producer({
+            "bootstrap.servers": guarded.bootstrap, "client.id": client, "linger.ms": 0, "acks": 1,
+            "throttle_cb": lambda event: told.append(event.throttle_time)})
         for _ in range(20):
             producer.produce(matrix.SEEN, bytes(10_000))
             assert producer.flush(30) == 0
-        return time.monotonic() - started
+        return sum(told)
 
-    modest = seconds("modest")
-    assert seconds("greedy") > modest + 1.5, f"others took {modest:.1f} s"
+    assert pauses("modest") == 0
+    started = time.monotonic()
+    assert pauses("greedy") > 0
+    assert time.monotonic() - started > 1.5, "the broker announced pauses, but made none"
 
 
 def test_an_address_makes_so_many_connections_a_second(guarded, prepared):

@@ -7,6 +7,7 @@ import socket
 import pytest
 
 from support.cluster import CLUSTER_ALONE, Cluster
+from support.paths import PROGRAM
 
 pytestmark = pytest.mark.embedded_only
 
@@ -89,12 +90,16 @@ def test_a_directory_that_cannot_be_written(scratch):
     assert str(blocked) in refused(cluster)
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="skipped: root may write everywhere")
 def test_a_directory_without_permission(scratch):
     sealed = scratch / "sealed"
     sealed.mkdir(mode=0o500)
+    # Root may write everywhere, unless it gives that right up.
+    modest = "setpriv --bounding-set=-dac_override --inh-caps=-dac_override" if os.geteuid() == 0 else ""
+    program = scratch / "streamsocial-modest"
+    program.write_text(f'#!/bin/sh\nexec {modest} "{PROGRAM}" "$@"\n')
+    program.chmod(0o755)
     try:
-        assert "ermission" in refused(Cluster(sealed / "below"))
+        assert "ermission" in refused(Cluster(sealed / "below", program=program))
     finally:
         sealed.chmod(0o700)
         shutil.rmtree(sealed)

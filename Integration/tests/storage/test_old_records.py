@@ -10,6 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 import confluent_kafka
 import pytest
 
+from support.waiting import until
+
 pytestmark = [pytest.mark.embedded_only, pytest.mark.skipif(sys.platform != "linux", reason="needs posix_fadvise")]
 
 RECORDS, RECORD_BYTES = 1500, 100_000
@@ -23,6 +25,7 @@ def cached_share(path):
     return sum(page & 1 for page in pages) / len(pages)
 
 
+@pytest.mark.may_skip
 def test_records_from_the_disk_arrive_whole_and_leave_the_cache_again(cluster):
     cluster.create_topic("old", partitions=1, replication_factor=1)
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True})
@@ -63,17 +66,23 @@ def test_aborted_records_stay_hidden_from_a_reader_that_is_far_behind(cluster):
     consumer.close()
 
 
+@pytest.mark.long
 def test_a_follower_catches_up_while_consumers_read_old_records(whole):
     """New records end each of the follower's fetches before it has its turn for old ones."""
     for topic in ("missed", "busy"):
         whole.create_topic(topic, partitions=6)
     whole.kill(3)
     settings = {"bootstrap.servers": whole.bootstrap, "log_level": 0}
-    producer = confluent_kafka.Producer({**settings, "linger.ms": 0, "acks": 1})
+    producer = confluent_kafka.Producer({**settings, "linger.ms": 0})
     for number in range(RECORDS):
         producer.produce("missed", bytes(RECORD_BYTES), partition=0 if number % 2 else 1)
     assert producer.flush(60) == 0
-    time.sleep(21)  # From then on, they are old for followers too.
+    # What a broker has written before its start is old, also for followers.
+    for broker in (1, 2):
+        whole.kill(broker)
+        whole.start(broker)
+    until(lambda: all(len(one["isr"]) == 2 for one in whole.partitions("missed").values()), 60, "two are in sync")
+    producer = confluent_kafka.Producer({**settings, "linger.ms": 0, "acks": 1})
     is_ending = False
 
     def write():

@@ -21,15 +21,15 @@ CODECS = ["gzip", "snappy", "lz4", "zstd"]
 ARCHIVE = ROOT / "Integration" / "recorded" / "a89a16c3" / "data.tar.xz"
 
 
-@pytest.fixture(scope="module")
-def old(scratch):
+@pytest.fixture
+def old(tmp_path):
     """A directory in which a89a16c3 stored linked lz4 blocks, and what that release read from it."""
     with tarfile.open(ARCHIVE) as files:
-        files.extractall(scratch, filter="data")
+        files.extractall(tmp_path, filter="data")
     properties = ["offsets.topic.num.partitions=3", "log.retention.check.interval.ms=300"]
-    with Cluster(scratch / "cluster", properties=properties) as cluster:
+    with Cluster(tmp_path / "cluster", properties=properties) as cluster:
         build = Build(RELEASE, cluster.directory, cluster.port)
-        yield build, cluster, json.loads((scratch / "expected.json").read_text())["commands"]
+        yield build, cluster, json.loads((tmp_path / "expected.json").read_text())["commands"]
 
 
 def check(build, *paths):
@@ -82,8 +82,11 @@ def linked_batch(value):
 
 @pytest.mark.kafka_tools
 def test_java_reads_large_batches_from_every_path(old, kafka_tools):
-    """Runs after the repair, so that the same consumer also reads the repaired batches."""
+    """The same consumer also reads repaired batches."""
     build, cluster, _ = old
+    cluster.down()
+    build.run("log", "repair")
+    cluster.up()
     chance = random.Random(1)
     paths = {f"big-{path}-{codec}": (path, codec) for path in ("produce", "broker", "compacted") for codec in CODECS}
     wanted = []

@@ -1,0 +1,20 @@
+"""The order of the tests. Those of a file stay together, because they share a cluster."""
+
+import random
+
+import pytest
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--shuffle", type=int, metavar="SEED", help="run the files, and their tests, in a random order")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    if hasattr(config, "workerinput"):
+        # Several processes begin with the long files, so that none is left with one at the end.
+        items[:] = [item for item in items if not item.get_closest_marker("alone")]
+        long_files = {item.path for item in items if item.get_closest_marker("long")}
+        items.sort(key=lambda item: item.path not in long_files)
+    if (seed := config.getoption("--shuffle")) is not None:
+        # A place depends only on the seed and the name. So one file can be repeated in the order that it had.
+        items.sort(key=lambda item: [random.Random(f"{seed} {name}").random() for name in (item.path.name, item.name)])

@@ -1,0 +1,40 @@
+"""The end of a run: the time of every file, and then each failure with its first error."""
+
+from collections import defaultdict
+from collections.abc import Generator
+
+import pytest
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> Generator[None, None, None]:
+    yield
+    print_times(terminalreporter)
+    print_failures(terminalreporter)
+    if (seed := terminalreporter.config.getoption("--shuffle")) is not None:
+        terminalreporter.line(f"To repeat this order: --shuffle {seed}")
+
+
+def print_times(terminal: pytest.TerminalReporter) -> None:
+    seconds: dict[str, float] = defaultdict(float)
+    for reports in terminal.stats.values():
+        for report in reports:
+            if isinstance(report, pytest.TestReport):
+                seconds[report.fspath] += report.duration
+    if seconds:
+        terminal.section("time of each file")
+    for file in sorted(seconds, key=lambda file: -seconds[file]):
+        terminal.line(f"{seconds[file]:6.1f} s  {file}")
+
+
+def print_failures(terminal: pytest.TerminalReporter) -> None:
+    """pytest's own list cuts each line at the terminal's width, which leaves no room for the error."""
+    errors: dict[str, str] = {}
+    for report in terminal.getreports("failed") + terminal.getreports("error"):
+        lines = report.longreprtext.splitlines()
+        marked = [line.removeprefix("E").strip() for line in lines if line.startswith("E ")]
+        errors.setdefault(report.nodeid, " ".join((marked or lines)[:2]))
+    if errors:
+        terminal.section("failures and their first errors", red=True)
+    for name, error in errors.items():
+        terminal.line(f"FAILED {name} - {error[:400]}")
