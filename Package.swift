@@ -84,6 +84,7 @@ let formats: [Target] = part(
     library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
     library("Settings", ["Primitives"]),
     library("Patterns", ["CRE2"]),
+    library("WebTokens", ["Primitives", "JSON", "Signatures"]),
     library("Security", ["Primitives", "Signatures", "Wire"], settings: testable),
   ])
 
@@ -150,14 +151,14 @@ let platform: [Target] = part(
     library("Feeds", ["Primitives", "Sinks", "Visibility", "Social", "Language", "Database", "JSON"], settings: testable),
     library("Language", ["ICU"]),
     library("Sinks", ["Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
-    library("Importer", ["Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
+    library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library(
       "Consumers",
       ["SQLiteResults", "PostgresResults", "Results", "Sinks", "Database", "Postgres", "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives"]),
     library(
       "Gateway",
       [
-        "PostgresResults",
+        "WebTokens", "WebClient", "PostgresResults",
         "Results",
         "Feeds", "Visibility",
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
@@ -175,7 +176,7 @@ let operations: [Target] = part(
       "Monitor",
       [
         "Primitives", "JSON", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures",
-        "CCurl",
+        "WebClient",
       ],
       settings: testable),
     library(
@@ -232,6 +233,7 @@ let host: [Target] = part(
     library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
     library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
+    library("WebClient", ["CCurl", "Libc"]),
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),
@@ -252,7 +254,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial",
       dependencies: [
-        "CRelease",
+        "WebClient", "CRelease",
         "PostgresResults",
         "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
@@ -263,7 +265,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial-platform",
       dependencies: [
-        "PostgresResults",
+        "WebTokens", "PostgresResults",
         "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
         "Primitives", "Social", "CRelease",
       ],
@@ -336,6 +338,7 @@ let testParts: [[Target]] = [
       tests("SettingsTests", ["Settings"]),
       tests("PatternsTests", ["Patterns"]),
       tests("SecurityTests", ["KafkaVectors", "Security", "Signatures", "Primitives"]),
+      tests("WebTokensTests", ["WebTokens", "Signatures", "Primitives"]),
       tests("RecordsTests", ["Records", "Primitives"]),
     ]),
   part(

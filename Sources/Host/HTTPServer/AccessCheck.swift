@@ -75,7 +75,12 @@ struct AccessCheck {
     case .valid(let owner):
       user = owner
       return nil
-    case .absent: return head.method.isSafe && publicPaths.contains(head.target.segments) ? nil : tokenDemand(head)
+    case .absent:
+      if head.method.isSafe, publicPaths.contains(head.target.segments) { return nil }
+      guard let demand = tokenDemand(head) else { return nil }
+      guard let visitors = policy.visitors, visitors.admits(head) else { return demand }
+      user = visitors.user
+      return nil
     }
   }
 

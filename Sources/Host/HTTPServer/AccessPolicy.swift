@@ -20,6 +20,28 @@ public struct AccessPolicy: Sendable {
     case openForReading
   }
 
+  /// What may be read without a token although `tokenRule` demands one.
+  public struct Visitors: Sendable {
+    private let paths: [[Substring]]
+    private let closedParameters: Set<String>
+    let user: String
+
+    /// In `paths`, `*` stands for one segment. Handlers see `user` as the owner of a visitor's request.
+    public init(paths: [String], closedParameters: Set<String>, user: String) {
+      self.paths = paths.map { $0.split(separator: "/") }
+      self.closedParameters = closedParameters
+      self.user = user
+    }
+
+    func admits(_ head: RequestHead) -> Bool {
+      guard head.method.isSafe, !head.target.query.contains(where: { closedParameters.contains($0.name) }) else {
+        return false
+      }
+      return paths.contains { path in path.elementsEqual(head.target.segments) { $0 == "*" || $0 == $1 } }
+    }
+  }
+
+  public var visitors: Visitors?
   public var authentication: Authentication
   /// Which requests need a token. Nil: all if there are tokens, otherwise none.
   public var tokenRule: TokenRule?
@@ -38,8 +60,10 @@ public struct AccessPolicy: Sendable {
 
   public init(
     _ authentication: Authentication = .none, tokenRule: TokenRule? = nil, hosts: [String] = [],
-    allowsAnyHost: Bool = false, publicPaths: [String] = [], ownPagesOnly: Set<String> = [], origins: [String] = []
+    allowsAnyHost: Bool = false, publicPaths: [String] = [], ownPagesOnly: Set<String> = [], origins: [String] = [],
+    visitors: Visitors? = nil
   ) {
+    self.visitors = visitors
     self.authentication = authentication
     self.tokenRule = tokenRule
     self.hosts = hosts

@@ -18,31 +18,37 @@ public enum GatewayAccess {
   public static let keyFile = Option.text(
     "token-key", "FILE", default: "DIR/platform/token-key", kind: .path,
     help: "The key that signs tokens; created if missing. All gateways of a platform need the same key")
+  public static let visitors = Option.flag(
+    "visitors", help: "Let people without a token read public posts and profiles; all other requests need a token")
 
   public static let jwtKeys = Option.repeated(
-    "jwt-key", "FILE", kind: .path,
+    "jwt-key", "FILE|URL", kind: .path,
     help: "Accept your app's JWTs: its public keys for RS256 or ES256, as PEM or JWKS. Every request then needs a token"
   )
   public static let jwtSecrets = Option.repeated(
     "jwt-secret", "FILE", kind: .path, help: "The same for HS256: a file with the shared secret")
   public static let jwtIssuer = Option.text(
     "jwt-issuer", "NAME", default: "", help: "The iss that your app's JWTs must have", showsDefault: false)
-  public static let jwtAudience = Option.text(
-    "jwt-audience", "NAME", default: "", help: "The aud that your app's JWTs must have", showsDefault: false)
+  public static let jwtAudiences = Option.repeated(
+    "jwt-audience", "NAME", help: "An aud that your app's JWTs may have; for those without aud, a client_id or azp")
   public static let jwtUserClaim = Option.text(
     "jwt-user-claim", "NAME", default: "sub", help: "The claim of your app's JWTs that has the user's id")
 
   public static let options = [
     address.spec, hosts.spec, origins.spec, tokens.spec, keyFile.spec, jwtKeys.spec, jwtSecrets.spec, jwtIssuer.spec,
-    jwtAudience.spec, jwtUserClaim.spec,
+    jwtAudiences.spec, jwtUserClaim.spec, visitors.spec,
   ]
 
   /// Whether the app's JWTs are accepted. Throws if only some of the necessary options are given.
   @discardableResult
   public static func checkLogin(_ arguments: Arguments) throws(UsageError) -> Bool {
+    if arguments[visitors], arguments[tokens] == "optional" {
+      throw UsageError(
+        "with --tokens optional, visitors could write as anybody. Leave it out to use --visitors", path: arguments.path)
+    }
     let given = [
       !(arguments[jwtKeys] + arguments[jwtSecrets]).isEmpty, !arguments[jwtIssuer].isEmpty,
-      !arguments[jwtAudience].isEmpty,
+      !arguments[jwtAudiences].isEmpty,
     ]
     guard given.contains(false), given.contains(true) || arguments.has(jwtUserClaim) else { return given[0] }
     throw UsageError(
@@ -52,9 +58,10 @@ public enum GatewayAccess {
 
   /// The options that were given, as arguments for another process.
   public static func words(_ arguments: Arguments) -> [String] {
-    let single = [address, tokens, keyFile, jwtIssuer, jwtAudience, jwtUserClaim].filter(arguments.has)
-    let repeated = [hosts, origins, jwtKeys, jwtSecrets]
-    return single.flatMap { ["--\($0.spec.name)", arguments[$0]] }
+    let single = [address, tokens, keyFile, jwtIssuer, jwtUserClaim].filter(arguments.has)
+    let repeated = [hosts, origins, jwtKeys, jwtSecrets, jwtAudiences]
+    let flags = arguments[visitors] ? ["--visitors"] : []
+    return flags + single.flatMap { ["--\($0.spec.name)", arguments[$0]] }
       + repeated.flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
   }
 

@@ -42,7 +42,8 @@ public struct PlatformOptions: Sendable, Equatable {
     let key = given(GatewayAccess.keyFile).map { "--token-key \(Shell.word($0))" }
     let command = "\(Shell.word(program)) token --user 7 \(key ?? "--data-dir \(Shell.word(dataDirectory))")"
     let rule = GatewayAccess.explanation(ofTokens: given(GatewayAccess.tokens) ?? "")
-    return (rule.map { [$0] } ?? []) + ["To create a token for a user:", "  \(command)"]
+    let visitors = gatewayWords.contains("--visitors") ? "Visitors can read public posts without a token." : nil
+    return [rule, visitors].compactMap(\.self) + ["To create a token for a user:", "  \(command)"]
   }
 }
 

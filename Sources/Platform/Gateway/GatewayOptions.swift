@@ -20,6 +20,8 @@ public struct GatewayOptions: Sendable {
   public var login: AppLogin?
   /// Which requests need a token. Nil for the usual rule of the address.
   public var tokenRule: TokenRule?
+  /// Whether public posts and profiles can be read without a token.
+  public var admitsVisitors = false
   public var bootstrapServers: String
   public var results: ResultPlace
   /// Tells this gateway from the others that use the database.

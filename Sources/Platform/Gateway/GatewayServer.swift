@@ -66,7 +66,7 @@ public final class GatewayServer: Sendable {
       },
       tokenRule: options.effectiveTokenRule,
       hosts: options.hosts, publicPaths: ["/health/live", "/health/ready", "/health/readable"], ownPagesOnly: ["v1"],
-      origins: options.origins)
+      origins: options.origins, visitors: options.admitsVisitors ? .ofPlatform : nil)
   }
 
   /// How long open requests may take when the gateway stops.

@@ -6,6 +6,7 @@ import Libc
 import PostgresResults
 import ProcessResources
 import Sinks
+import WebTokens
 
 /// `streamsocial-platform gateway`: the page and the HTTP API, in the foreground.
 enum GatewayCommand {
@@ -65,13 +66,14 @@ enum GatewayCommand {
     options.origins = arguments[GatewayAccess.origins]
     if try GatewayAccess.checkLogin(arguments) {
       let rules = WebTokenRules(
-        issuer: arguments[GatewayAccess.jwtIssuer], audience: arguments[GatewayAccess.jwtAudience],
+        issuer: arguments[GatewayAccess.jwtIssuer], audiences: arguments[GatewayAccess.jwtAudiences],
         userClaim: arguments[GatewayAccess.jwtUserClaim])
       options.login = try AppLogin(
-        rules, keyFiles: arguments[GatewayAccess.jwtKeys], secretFiles: arguments[GatewayAccess.jwtSecrets]
+        rules, keys: arguments[GatewayAccess.jwtKeys], secretFiles: arguments[GatewayAccess.jwtSecrets]
       ) { ServiceLog.say("gateway", $0) }
     }
-    let hasKeys = arguments.has(GatewayAccess.keyFile) || options.login != nil
+    options.admitsVisitors = arguments[GatewayAccess.visitors]
+    let hasKeys = arguments.has(GatewayAccess.keyFile) || options.login != nil || options.admitsVisitors
     options.tokenRule = .init(rawValue: arguments[GatewayAccess.tokens]) ?? (hasKeys ? .always : nil)
     do { options.tokenKey = try TokenCommand.key(arguments) } catch {
       // A full disk or a damaged key must not lock out those who need no token.

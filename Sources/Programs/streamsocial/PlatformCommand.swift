@@ -11,6 +11,7 @@ import PostgresResults
 import Results
 import Sinks
 import Social
+import WebClient
 
 /// `streamsocial platform`: runs gateway and consumers on any Kafka cluster, and restarts them like `up`.
 enum PlatformCommand {

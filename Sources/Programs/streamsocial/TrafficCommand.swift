@@ -5,6 +5,7 @@ import Lab
 import Monitor
 import Social
 import Synchronization
+import WebClient
 
 /// `streamsocial traffic`: simulated users of the platform.
 enum TrafficCommand {

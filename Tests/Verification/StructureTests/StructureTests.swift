@@ -11,7 +11,7 @@ private let cores: Set<String> = [
 private let formats: Set<String> = [
   "Primitives", "WireFormat", "Wire", "Settings", "Patterns", "Signatures", "Security", "Records", "CommitLog",
   "Machine",
-  "Metadata", "JSON",
+  "Metadata", "JSON", "WebTokens",
 ]
 /// The other modules of a broker.
 private let broker: Set<String> = [
@@ -103,7 +103,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
     "Date", "SystemRandomNumberGenerator", "Task", "async", "await", "actor", "ContinuousClock", "SuspendingClock",
     "DispatchQueue", "Thread", "print", "getenv", "fatalError", "try!", "as!",
   ]
-  for core in cores.sorted() + composition.sorted() + ["Machine", "Settings", "Security", "Metadata"] {
+  for core in cores.sorted() + composition.sorted() + ["Machine", "Settings", "Security", "Metadata", "WebTokens"] {
     for file in try SourceText.files(of: core) {
       for word in banned {
         let lines = file.lines(with: word)

@@ -1,5 +1,6 @@
 import BrokerMetrics
 import KafkaClient
+import WebClient
 
 /// Reads a broker's `/metrics` and extracts the values for the model.
 struct MetricsScrape: Sendable {

@@ -1,4 +1,5 @@
 import JSON
+import WebClient
 
 /// A gateway's answer to `GET /health/ready`, which needs no token. It has the findings of the gateway's probe.
 struct GatewayReport: Sendable, Equatable {

@@ -1,4 +1,5 @@
 import Signatures
+import WebClient
 
 /// One try of a delivery.
 ///

@@ -1,6 +1,7 @@
 import Primitives
 import Signatures
 import Social
+import WebTokens
 
 /// A token `USER.EXPIRES.HMAC`. It is valid for one user, or for all users if it belongs to another server (`any`). A
 /// user's name is written as `~` and base64url, because it may have any character.
@@ -30,16 +31,4 @@ extension Caller {
 
   /// `owner` is nil for a server's token, and if no token is needed.
   init(_ owner: String?) { self = owner.map { .user(UserID($0) ?? .nobody) } ?? .anyone }
-}
-
-/// The alphabet for addresses, without padding (RFC 4648, section 5).
-extension Base64 {
-  static func urlText(_ bytes: some Sequence<UInt8>) -> String {
-    text(bytes).replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
-  }
-
-  static func urlBytes(_ text: some StringProtocol) -> [UInt8]? {
-    let usual = text.utf8.map { $0 == UInt8(ascii: "-") ? UInt8(ascii: "+") : $0 == UInt8(ascii: "_") ? UInt8(ascii: "/") : $0 }
-    return bytes(String(decoding: usual, as: UTF8.self))
-  }
 }

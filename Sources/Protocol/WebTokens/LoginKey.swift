@@ -2,17 +2,19 @@ import JSON
 import Primitives
 import Signatures
 
-/// A key with which the app's login signs its JWTs. Each key has one algorithm, so a token cannot make the gateway take
+/// A key with which the app's login signs its JWTs. Each key has one algorithm, so a token cannot make a server take
 /// a public key for a shared secret.
-struct LoginKey: Sendable {
+public struct LoginKey: Sendable {
   enum Material: Sendable {
     case secret([UInt8])
     case key(PublicKey)
   }
 
   /// What is wrong with a file of keys.
-  struct Mistake: Error {
-    var reason: String
+  public struct Mistake: Error {
+    public var reason: String
+    /// Whether it has keys, but only such that cannot be used. It then still says that all others are withdrawn.
+    public var isWellFormed = false
   }
 
   var material: Material
@@ -20,6 +22,11 @@ struct LoginKey: Sendable {
   var id: String?
 
   private static let shortestSecret = 16
+
+  public var isSecret: Bool { if case .secret = material { true } else { false } }
+
+  /// Whether it is shorter than RFC 7518, section 3.2, demands. Many apps have such a secret, so it is accepted.
+  public var isWeak: Bool { if case .secret(let secret) = material { secret.count < 32 } else { false } }
 
   var algorithm: String {
     guard case .key(let key) = material else { return "HS256" }
@@ -34,7 +41,7 @@ struct LoginKey: Sendable {
   }
 
   /// The content of a file with a shared secret, without what an editor adds: a byte order mark and the line's end.
-  static func secret(in saved: [UInt8]) throws(Mistake) -> LoginKey {
+  public static func secret(in saved: [UInt8]) throws(Mistake) -> LoginKey {
     let hasMark = [[0xef, 0xbb, 0xbf], [0xff, 0xfe], [0xfe, 0xff]].contains { saved.starts(with: $0) }
     var secret = hasMark ? Array(String(savedText: saved).utf8) : saved
     while secret.last == 0x0a || secret.last == 0x0d { secret.removeLast() }
@@ -50,20 +57,24 @@ struct LoginKey: Sendable {
   }
 
   /// The keys in a file with PEM blocks, also inside JSON as with Firebase, a JSON Web Key, or a set of them (JWKS, RFC 7517).
-  static func keys(in saved: [UInt8]) throws(Mistake) -> [LoginKey] {
+  public static func keys(in saved: [UInt8]) throws(Mistake) -> [LoginKey] {
     let text = String(savedText: saved)
     if text.contains("PRIVATE KEY-----") {
       throw Mistake(reason: "it has a private key. The gateway needs the public one: openssl pkey -in FILE -pubout")
     }
     var keys = pemKeys(text)
+    var isWellFormed = text.contains("-----END ")
     if text.trimmedAsInJava.hasPrefix("{") {
       let json: JSON
       do throws(JSONError) { json = try JSON(parsing: text) } catch { throw Mistake(reason: "\(error)") }
+      if json == .object([]) || json["keys"]?.array?.isEmpty == true { return [] }
+      isWellFormed = isWellFormed || json["keys"]?.array != nil || json["kty"]?.string != nil
       keys += (json["keys"]?.array ?? [json]).compactMap(webKey)
     }
     guard keys.isEmpty else { return keys }
     throw Mistake(
-      reason: "it has no key for RS256 (at least 2,048 bits) or ES256 as PEM or JWKS. For HS256, use --jwt-secret")
+      reason: "it has no key for RS256 (at least 2,048 bits) or ES256 as PEM or JWKS. For HS256, use --jwt-secret",
+      isWellFormed: isWellFormed)
   }
 
   private static func pemKeys(_ text: String) -> [LoginKey] {
@@ -88,6 +99,7 @@ struct LoginKey: Sendable {
       default: nil
       }
     guard let material, json["use"]?.string ?? "sig" == "sig" else { return nil }
+    if let operations = json["key_ops"]?.array, !operations.contains(.string("verify")) { return nil }
     let key = LoginKey(material: material, id: json["kid"]?.string)
     return json["alg"]?.string ?? key.algorithm == key.algorithm ? key : nil
   }

@@ -1,25 +1,24 @@
 import CCurl
-import KafkaClient
 import Libc
 
 /// One HTTP request with libcurl, on a new connection.
 ///
 /// With `https://` the certificate must be valid for the name in the URL, and signed by the system's authorities or by
 /// those in `authorities`. This check cannot be turned off. Redirects are not followed.
-package struct WebRequest {
-  package struct Answer: Equatable {
+package struct WebRequest: Sendable {
+  package struct Answer: Equatable, Sendable {
     package var status: Int
     package var body: [UInt8] = []
     /// libcurl's error, if the body is incomplete.
-    var interruption: String?
+    package var interruption: String?
   }
 
   /// There was no response with a status.
   package struct Failure: Error, Equatable {
     /// libcurl's error.
     package var reason: String
-    var isTimeout = false
-    var isRefusal = false
+    package var isTimeout = false
+    package var isRefusal = false
   }
 
   var url: String
@@ -29,7 +28,7 @@ package struct WebRequest {
   /// The body of a POST. Nil for a GET.
   package var body: [UInt8]?
   /// A file with trusted certificates (PEM), instead of the system's.
-  var authorities: String?
+  package var authorities: String?
   /// Whether to use proxies from the environment, like curl (`https_proxy`, `no_proxy`).
   package var usesProxies = true
   /// The rest of a longer response body is ignored.
@@ -82,7 +81,7 @@ package struct WebRequest {
     up handle: UnsafeMutableRawPointer, _ headers: UnsafeMutablePointer<curl_slist>?, _ body: UnsafeRawBufferPointer,
     _ received: UnsafeMutablePointer<Received>, _ message: UnsafeMutablePointer<CChar>?
   ) -> CURLcode? {
-    let milliseconds = Int(patience.wholeMilliseconds)
+    let milliseconds = Int(min(patience / .milliseconds(1), Double(Int32.max)))
     var codes = [
       ccurl_set_text(handle, CURLOPT_URL, url), ccurl_set_web_only(handle),
       ccurl_set_pointer(handle, CURLOPT_ERRORBUFFER, message),

@@ -1,0 +1,51 @@
+/// The keys of one file or address, and when to read them again. Times are seconds of a steady clock.
+public struct KeyCache: Sendable {
+  public enum Reading: Sendable {
+    case keys([LoginKey])
+    /// The source is well-formed, but none of its keys can be used.
+    case unusable(String)
+    /// The file is missing or empty. It may be in the middle of being replaced.
+    case gone(String)
+    /// The source has something else than keys.
+    case wrong(String)
+    /// The provider does not answer, or answers with an error that may pass.
+    case away(String)
+  }
+
+  public private(set) var keys: [LoginKey] = []
+
+  /// However many tokens name unknown keys, a source is not read more often.
+  private static let shortestPause = 2.0
+
+  private let period: Double
+  private var readAt = -Double.infinity
+  private var isUrgent = false
+  private var wasGone = false
+  private var hasTrouble = false
+
+  public init(renewingEvery period: Double) { self.period = period }
+
+  public func isDue(at now: Double) -> Bool { now - readAt >= (isUrgent ? min(period, Self.shortestPause) : period) }
+
+  /// A token fits none of the keys, so there may be a new one.
+  public mutating func noteUnknownKey() { isUrgent = true }
+
+  /// Returns a message for the operator when trouble begins or ends, and when the last key goes.
+  public mutating func apply(_ reading: Reading, at now: Double) -> String? {
+    let before = self
+    (readAt, isUrgent, wasGone) = (now, false, false)
+    var trouble: String?
+    switch reading {
+    case .keys(let new): (keys, trouble) = (new, new.isEmpty ? "it has no keys" : nil)
+    case .unusable(let reason): (keys, trouble) = ([], reason)
+    case .gone(let reason):
+      if before.wasGone { keys = [] }
+      (wasGone, trouble) = (true, reason)
+    case .wrong(let reason), .away(let reason): (isUrgent, trouble) = (keys.isEmpty, reason)
+    }
+    hasTrouble = trouble != nil
+    guard let trouble else { return before.hasTrouble ? "its keys are in use" : nil }
+    guard !before.hasTrouble || keys.isEmpty != before.keys.isEmpty else { return nil }
+    return trouble + (keys.isEmpty ? ". Its tokens are refused" : ". The former keys stay in use")
+  }
+}
