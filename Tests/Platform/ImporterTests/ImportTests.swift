@@ -1,36 +1,7 @@
-import Foundation
 import Social
 import Testing
 
 @testable import Importer
-
-/// An import with a ledger of its own.
-private final class Bench {
-  private let path = FileManager.default.temporaryDirectory.appending(path: "ledger-\(UUID().uuidString)").path
-  var options = HistoryImport.Options(now: 1_750_000_000_000)
-  private(set) var rejections: [String] = []
-  private(set) var notes: [String] = []
-
-  deinit { for end in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + end) } }
-
-  func run(_ files: [(name: String, bytes: [UInt8])], pieceBytes: Int = 1 << 16) throws -> [Event] {
-    let history = try HistoryImport(ledger: path, options)
-    var outputs: [HistoryImport.Output] = []
-    for (name, bytes) in files {
-      try history.open(name)
-      for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
-        outputs.append(try history.read(Array(bytes[start...].prefix(pieceBytes))))
-      }
-      outputs.append(try history.read([]))
-    }
-    while let output = try history.finish() { outputs.append(output) }
-    rejections = outputs.flatMap(\.rejections).sorted { $0.line < $1.line }.map { "\($0.line): \($0.reason)" }
-    notes = outputs.flatMap(\.notes)
-    return try outputs.flatMap(\.events).map { try Event(json: $0.value) }.sorted { $0.id < $1.id }
-  }
-
-  func run(_ text: String, as name: String = "posts.csv") throws -> [Event] { try run([(name, Array(text.utf8))]) }
-}
 
 private let clean = """
   id,user_id,text,created_at
@@ -148,7 +119,7 @@ func otherTextsAreNoTimes(_ text: String) throws {
   #expect(events.count == 7 && comment.about == post.postID)
   #expect(Set(events.filter { $0.type == .like }.map(\.about)) == [post.postID, comment.postID])
   #expect(events.contains { $0.action == .profile([.name: "Ada", .handle: "ada_l"]) })
-  #expect(bench.notes == ["users.csv: these fields are not imported: “email”"])
+  #expect(bench.plan.notes == ["users.csv: these fields are not imported: “email”"])
   #expect(try bench.run(files) == events)
   #expect(try bench.run(#"{"type":"like","user_id":5,"post_id":1}"#, as: "-").map(\.about) == [post.postID])
 }
@@ -204,10 +175,13 @@ func otherTextsAreNoTimes(_ text: String) throws {
   for (rejection, start) in zip(bench.rejections, starts) { #expect(rejection.hasPrefix(start), "\(rejection)") }
 }
 
-@Test(arguments: [("", "empty"), ("a,b\n1,2", "header"), ("PK\u{3}\u{4}", "workbook"), ("id,text,Text\n", "twice")])
-func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
-  let failure = #expect(throws: HistoryImport.Failure.self) { try Bench().run(text) }
-  #expect(failure?.description.contains(cause) == true)
+@Test(arguments: [
+  ("text,created_at\n", "no column for the author"), ("a,b\n1,2", "header"), ("PK\u{3}\u{4}", "workbook"),
+  ("id,text,Text\n", "twice"),
+])
+func aWrongFileNamesTheCause(_ text: String, _ cause: String) throws {
+  let bench = Bench()
+  #expect(try bench.run(text).isEmpty && bench.plan.questions.first?.text.contains(cause) == true)
 }
 
 @Test func aParentIsAPostIfTheFileNamesNoOtherPosts() throws {
@@ -236,7 +210,7 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) {
 
 @Test func aFilesNameSaysWhatItsRowsAre() throws {
   let names = ["post_likes.csv", "a/comments_on_posts.csv", "Posts by user.csv", "export of users.csv", "data.csv"]
-  #expect(names.map(HistoryImport.type(ofFile:)) == [.like, .comment, .post, .profile, nil])
+  #expect(names.map { FileName($0).type } == [.like, .comment, .post, .profile, nil])
   let bench = Bench()
   #expect(
     try bench.run("id,post_id,user_id,text,created_at\n2,1,7,a,2021-04-01").isEmpty && bench.rejections.count == 1)
@@ -283,8 +257,9 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
 @Test func quotesInAFileWithTabsDoNotJoinRows() throws {
   let bench = Bench()
   let file = "id\tuser_id\ttext\tcreated_at\n1\tann\t\"open\t2021-03-05\n2\tbob\ta\\n5\"\t2021-03-06\n"
+  #expect(try bench.run(file).isEmpty && bench.answers == ["posts.csv=plain", "posts.csv=text"])
+  bench.options.dialects.all = .plain
   #expect(try bench.run(file).map(\.action) == [.post(text: "\"open"), .post(text: "a\\n5\"")])
-  #expect(bench.notes.first?.contains("line 3") == true)
 }
 
 @Test func sharesMayStandAmongThePosts() throws {
@@ -304,15 +279,6 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
   let events = try Bench().run([("likes.csv", Array("user_id,post_id\n9,2\n".utf8)), ("posts.csv", Array(posts.utf8))])
   let post = try #require(events.first { $0.type == .post }).postID
   #expect(events.map(\.action) == [.like(post), .post(text: "a"), .share(post)])
-}
-
-@Test(arguments: [7, 1 << 16]) func aBackslashMayProtectAQuote(_ pieceBytes: Int) throws {
-  let fields = [#""say \"hi\" \\o/""#, #""C:\""#, #""a ""b"" \n""#, #""5\"""#, "\"two\\\n\\\"lines\\\"\"", #""6\"""#]
-  let texts = [#"say "hi" \o/"#, #"C:\"#, #"a "b" \n"#, #"5""#, "two\n\"lines\"", #"6""#]
-  let rows = fields.enumerated().map { "\($0 + 1),7,\($1),\"2021-04-01\"\n" }
-  let file = "id,user_id,text,created_at" + String(repeating: "\n", count: 5000) + rows.joined()
-  let events = try Bench().run([("posts.csv", Array(file.utf8))], pieceBytes: pieceBytes)
-  #expect(events.map(\.action) == texts.map { .post(text: $0) })
 }
 
 @Test func aWrongTypeDoesNotSpoilLaterImports() throws {

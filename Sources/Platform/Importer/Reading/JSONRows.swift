@@ -5,18 +5,20 @@ import Social
 struct JSONRows: RowSplitter {
   /// With one object in each line, a mistake in one cannot affect the next.
   private let isByLine: Bool
-  private let names: ColumnNames
+  private let columns: FileColumns
   private var line = 1
   /// Whether the rest of a line is skipped, because it is too long.
   private var isSkipping = false
-  /// Names repeat in every row.
-  private var columns: [String: (column: Column, rank: Int)?] = [:]
+  private(set) var evidence = Dialect.Evidence()
+  /// PostgreSQL's `COPY` doubles each backslash, also in JSON.
+  private let hasEscapes: Bool
 
-  var notes: [String] { Self.note(ignoring: columns.filter { $0.value == nil }.keys.sorted().prefix(20)) }
+  var notes: [String] { [] }
 
   /// Nil if the text does not begin like JSON.
-  init?(ifItFits start: [UInt8], _ names: ColumnNames) {
-    self.names = names
+  init?(ifItFits start: [UInt8], _ columns: FileColumns, hasEscapes: Bool) {
+    (self.columns, self.hasEscapes) = (columns, hasEscapes)
+    evidence.isJSON = true
     let lines = start.prefix(4096).split(separator: 0x0a).map { $0.filter { $0 > 0x20 } }.filter { !$0.isEmpty }
     guard let first = lines.first else { return nil }
     let isArray = first == Array("[".utf8) || first.starts(with: "[{".utf8) || first == Array("[]".utf8)
@@ -25,7 +27,7 @@ struct JSONRows: RowSplitter {
   }
 
   mutating func split(
-    _ text: UnsafeBufferPointer<UInt8>, isEnd: Bool, _ take: (Int, Result<Row, Mistake>) -> Void
+    _ text: UnsafeBufferPointer<UInt8>, isEnd: Bool, _ take: (Int, Result<[Field], Mistake>) -> Void
   ) throws(Mistake) -> Int {
     var start = 0
     while start < text.count {
@@ -42,7 +44,7 @@ struct JSONRows: RowSplitter {
         continue
       }
       let bytes = UnsafeBufferPointer(rebasing: text[start..<end])
-      take(line, row(bytes))
+      take(line, hasEscapes ? Self.halvingBackslashes(bytes).withUnsafeBufferPointer { fields($0) } : fields(bytes))
       if !isByLine { line += bytes.count { $0 == 0x0a } }
       start = end
     }
@@ -55,42 +57,34 @@ struct JSONRows: RowSplitter {
     return text[start...].firstIndex { !brackets.isOutside($0) && brackets.depth == 0 }.map { $0 + 1 }
   }
 
-  private mutating func row(_ bytes: UnsafeBufferPointer<UInt8>) -> Result<Row, Mistake> {
-    var row = Row()
-    var nested: [Column: String] = [:]
-    do throws(EventError) {
-      try JSONMembers.each(in: bytes) { name, value, isString in
-        guard let place = column(name) else { return }
-        guard isString || value != "null" else { return row.set(place, to: "") }
-        if place.column == .attachments { return row.set(place, to: isString ? value.json.text() : value) }
-        let isNested = !isString && (value.hasPrefix("{") || value.hasPrefix("["))
-        guard isNested else { return row.set(place, to: value) }
-        if value.utf8.count < 200, let inner = (try? JSON(parsing: value)).flatMap(Self.unwrapped) {
-          return row.set(place, to: inner)
-        }
-        if [.user, .follower, .target].contains(place.column), let id = id(ofUser: value) {
-          return row.set(place, to: id)
-        }
-        // A user's `status` may be the last post.
-        if place.column != .state, value != "[]" { nested[place.column] = name }
-      }
-    } catch { return .failure(Mistake(error.description)) }
-    // An object `user` does no harm beside a `user_id`. A private user's row must get through, to withhold the others.
-    guard row[.withdrawn] == nil, let name = nested.filter({ row[$0.key] == nil }).values.min() else {
-      return .success(row)
+  private static func halvingBackslashes(_ bytes: UnsafeBufferPointer<UInt8>) -> [UInt8] {
+    var isFirst = false
+    return bytes.filter { byte in
+      isFirst = byte == UInt8(ascii: "\\") && !isFirst
+      return !isFirst
     }
-    return .failure(Mistake("\(Mistake.quoted(name)) must be a string or a number"))
   }
 
-  /// The APIs of social networks give the whole author with each post. One that may be private is not taken.
-  private func id(ofUser object: String) -> String? {
-    var user = Row()
-    try? Array(object.utf8).withUnsafeBufferPointer { bytes in
-      try JSONMembers.each(in: bytes) { name, value, _ in
-        if let place = names[name], value != "null", !value.hasPrefix("{") { user.set(place, to: value) }
+  private func fields(_ bytes: UnsafeBufferPointer<UInt8>) -> Result<[Field], Mistake> {
+    var fields: [Field] = []
+    fields.reserveCapacity(8)
+    do throws(EventError) {
+      try JSONMembers.each(in: bytes) { name, value, isString in
+        fields.append(Self.field(columns.named(name), value, isString: isString))
       }
+    } catch { return .failure(Mistake(error.description)) }
+    return .success(fields)
+  }
+
+  static func field(_ column: FileColumn, _ value: String, isString: Bool) -> Field {
+    guard isString || value != "null" else { return Field(column: column, value: "") }
+    if column.place?.column == .attachments {
+      return Field(column: column, value: isString ? value.json.text() : value)
     }
-    return user[.withdrawn] ?? user.audience == nil ? user[.id] : nil
+    guard !isString, value.hasPrefix("{") || value.hasPrefix("[") else { return Field(column: column, value: value) }
+    if value == "[]" { return Field(column: column, value: "") }
+    let inner = value.utf8.count < 200 ? (try? JSON(parsing: value)).flatMap(unwrapped) : nil
+    return Field(column: column, value: inner ?? value, isNested: inner == nil)
   }
 
   /// MongoDB writes ids and times as `{"$oid": "…"}` and `{"$date": {"$numberLong": "…"}}`, and Firestore times with `_seconds`.
@@ -101,12 +95,5 @@ struct JSONRows: RowSplitter {
     guard case .object(let members) = json, members.count == 1, members[0].0.hasPrefix("$") else { return nil }
     let value = members[0].1
     return value.string ?? value.integer.map { "\($0)" } ?? unwrapped(value)
-  }
-
-  private mutating func column(_ name: String) -> (column: Column, rank: Int)? {
-    if let known = columns[name] { return known }
-    let column = names[name]
-    if columns.count < 1000 { columns[name] = .some(column) }
-    return column
   }
 }

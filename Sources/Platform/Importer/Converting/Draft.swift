@@ -11,14 +11,16 @@ struct Draft {
   private(set) var about: (id: String, kind: Ledger.Kind)?
   /// The id of a share that stands among the posts. Other rows mean the shared post with it.
   private(set) var alias: String?
-  /// Whether this is the row of a user who is deleted or private.
-  let isWithheld: Bool
+  /// The app's id of the comment that it answers, if `about` is the post of the whole thread.
+  private(set) var parent: String?
   private let row: Row
+  private let isJSON: Bool
 
   /// The names that apps have for our types. A plural means the same.
   private static let types: [String: EventType] = {
     var types: [String: EventType] = [
-      "user": .profile, "account": .profile, "reply": .comment, "replies": .comment, "status": .post,
+      "user": .profile, "account": .profile, "person": .profile, "reply": .comment, "replies": .comment,
+      "status": .post,
       "statuses": .post, "tweet": .post, "repost": .share, "follower": .follow, "following": .follow, "favorite": .like,
       "favourite": .like,
     ]
@@ -28,22 +30,16 @@ struct Draft {
 
   static func type(named name: String) -> EventType? { types[name] ?? types[name.lowercased()] }
 
-  /// `guessed` is the type of the file's name.
-  init(_ row: Row, _ options: HistoryImport.Options, guessed: EventType?) throws(Mistake) {
-    self.row = row
-    let given = options.type
-    // A type that we do not know may be a private message, so a file's name is not enough to make it a post.
-    guard let named = row[.type].flatMap(Self.type) ?? given ?? (row[.type] == nil ? guessed : nil) else {
+  init(_ row: Row, in file: ImportFile) throws(Mistake) {
+    (self.row, isJSON) = (row, file.isJSON)
+    let given = file.columns.givenType
+    guard let named = row.type else {
       throw Mistake(
         row[.type].map {
           "type: \(Mistake.quoted($0)) is none of user, post, comment, follow, like and the other events. To ignore it, use --type"
         }
           ?? "its type is unknown. Add a field “type”, or use --type")
     }
-    let mark = Self.mark(of: row, named, options.publicValues)
-    // A user's row is rejected later, together with the user's other rows.
-    isWithheld = named == .profile && mark != nil
-    if let mark, !isWithheld { throw Mistake(mark) }
     if named == .profile, row[.type] == nil, given == nil,
       [.text, .post, .target, .follower].contains(where: { row[$0] != nil })
     {
@@ -57,18 +53,18 @@ struct Draft {
       row[.shared] != nil
       && (named == .share || named == .post && row[.text] == nil && ["[]", nil].contains(row[.attachments]))
     type = isShare ? .share : named == .post && row[.parent] != nil ? .comment : named
-    let actor = type == .follow || type == .unfollow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
-    user = try Self.user(actor ?? (type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
+    user = try Self.actor(of: row)
     if isShare {
       about = try Self.reference(post: row[.shared], comment: nil)
       if named == .post, let id = row[.id] { alias = try Self.id(id, "id") }
       return
     }
-    if named == .post, let id = row[.id] ?? row[.post] { own = (try Self.id(id, "id"), .post) }
-    if named == .comment, let id = row[.id] ?? row[.comment] { own = (try Self.id(id, "id"), .comment) }
+    own = try Self.ownID(of: row)
     switch named {
     case .post: if let parent = row[.parent] { about = (try Self.id(parent, "parent_id"), .post) }
-    case .comment: about = try Self.reference(post: row[.post], comment: row[.parent])
+    case .comment:
+      about = try Self.reference(post: row[.post], comment: row[.parent])
+      if row[.post] != nil, let id = row[.parent] ?? parentInPath { parent = try Self.id(id, "parent_id") }
     case .like, .unlike, .share, .unshare, .edit, .delete:
       // A like of a comment may also name the comment's post.
       about = try Self.reference(post: row[.comment] == nil ? row[.post] : nil, comment: row[.comment])
@@ -76,22 +72,23 @@ struct Draft {
     }
   }
 
-  /// Why a row may not be shown to everybody. Nil if it may.
-  private static func mark(of row: Row, _ type: EventType, _ publicValues: Set<String>) -> String? {
-    let advice = "If it means public, use --public NAME=VALUE"
-    if let value = row[.chosen], !publicValues.contains(value) {
-      return "--public does not name \(Mistake.quoted(value))"
-    }
-    if let audience = row.audience {
-      return "visibility: \(Mistake.quoted(audience)) is not possible, because everybody can read all posts"
-        + (Int(audience) == nil ? "" : ". " + advice)
-    }
-    if let mark = row[.withdrawn] ?? (type == .post ? row[.unpublished].map { "\($0) is empty" } : nil) {
-      return "it is marked as deleted, private or not published: \(mark)"
-    }
-    // A user's status may be a motto, and to leave out a block would show more, not less.
-    guard [.post, .comment, .share, .like, .follow].contains(type), let state = row.unknownState else { return nil }
-    return "status: \(Mistake.quoted(state)) may mean that it is hidden. \(advice), or --column NAME=ignore"
+  static func actor(of row: Row) throws(Mistake) -> UserID {
+    let isFollow = row.type == .follow || row.type == .unfollow
+    let actor = isFollow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
+    return try user(actor ?? (row.type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
+  }
+
+  /// The app's id of a row among the posts or comments.
+  static func ownID(of row: Row) throws(Mistake) -> (id: String, kind: Ledger.Kind)? {
+    if row.type == .post, let text = row[.id] ?? row[.post] { return (try id(text, "id"), .post) }
+    if row.type == .comment, let text = row[.id] ?? row[.comment] { return (try id(text, "id"), .comment) }
+    return nil
+  }
+
+  /// Lemmy writes a comment's ancestors and its own id as `0.12.15`.
+  private var parentInPath: String? {
+    guard let steps = row[.path]?.split(separator: ".").map(String.init), steps.last == own?.id else { return nil }
+    return steps.dropLast().last.flatMap { $0 == "0" ? nil : $0 }
   }
 
   private static func reference(post: String?, comment: String?) throws(Mistake) -> (String, Ledger.Kind) {
@@ -121,10 +118,10 @@ struct Draft {
   }
 
   /// Beside a follower and without a target, the user is the one who is followed.
-  private var target: String? { row[.target] ?? (row[.follower] == nil ? nil : row[.user]) }
+  var target: String? { row[.target] ?? (row[.follower] == nil ? nil : row[.user]) }
 
   /// The row's time as it is written.
-  var time: String? {
+  static func time(of row: Row) -> String? {
     guard let date = row[.date] else { return row[.time] }
     guard let time = row[.time] else { return date }
     return time.utf8.count <= 14 && time.contains(":") ? "\(date) \(time)" : time
@@ -138,7 +135,7 @@ struct Draft {
     if let id = row[.id].flatMap({ EventID($0) }), id.milliseconds == milliseconds ?? id.milliseconds { return id }
     var (first, second) = (ContentHash(), ContentHash())
     second.add(1)
-    for part in [type.rawValue, user.description, own?.id, about?.id, target, own == nil ? row[.text] : nil] {
+    for part in [type.rawValue, user.description, own?.id, about?.id, target, own == nil ? hashedText : nil] {
       first.add((part ?? "").utf8)
       first.add(0xff)
       second.add(first.value >> 32)
@@ -151,6 +148,15 @@ struct Draft {
     return EventID(
       milliseconds: milliseconds ?? 0, random: (padding << 3 | UInt64(own.kind.rawValue) << 2 | number >> 62, number))
   }
+
+  /// Ids must not depend on a table's line breaks, nor on whether a title was imported.
+  private var hashedText: String? {
+    guard let text = row[.text] else { return type == .post ? row[.title] : nil }
+    return !isJSON && text.utf8.contains(0x0d) ? String(text.map { $0 == "\r\n" || $0 == "\r" ? "\n" : $0 }) : text
+  }
+
+  /// Whether it creates something that only its content and time can identify.
+  var isUnnamed: Bool { own == nil && (type == .post || type == .comment || type == .share) && !hasEventID }
 
   /// Whether the row has one of our own ids, which has a time.
   var hasEventID: Bool { row[.id].flatMap { EventID($0) } != nil }
@@ -165,7 +171,8 @@ struct Draft {
   }
 
   private func action(about post: PostID?) throws(Mistake) -> Event.Action {
-    let text = row[.text] ?? ""
+    var text = row[.text] ?? ""
+    if let title = row[.title], title != text { text = text.isEmpty ? title : title + "\n\n" + text }
     switch (type, post) {
     case (.post, _): return .post(text: text)
     case (.comment, let post?): return .comment(post, text: text)

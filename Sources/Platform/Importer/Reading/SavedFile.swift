@@ -1,40 +1,43 @@
-import Primitives
-
-/// Turns the bytes of a file, as editors, spreadsheets and databases save it, into rows.
+/// Turns the bytes of a file, as editors, spreadsheets and databases save it, into UTF-8.
 struct SavedFile {
   private enum Encoding {
     case utf8
     case utf16(isBigEndian: Bool)
   }
 
+  /// What becomes of carriage returns.
+  enum Returns {
+    case stay
+    /// All line breaks are those of Windows, so those inside texts were converted, too.
+    case goBeforeLineFeeds
+    case endLines
+  }
+
   /// So many bytes are enough to recognize the format.
   private static let sampleBytes = 4096
 
-  private let names: ColumnNames
+  private let source: ImportSource
+  private let returns: Returns
   private var encoding: Encoding?
-  private var splitter: (any RowSplitter)?
-  /// Bytes that are not decoded yet, and text that is not split yet.
+  /// Bytes that are not decoded yet.
   private var raw: [UInt8] = []
-  private var text: [UInt8] = []
   private var wasReturn = false
+  private(set) var offset = 0
+  private(set) var isAtEnd = false
+  /// The reader removes what it has used.
+  var text: [UInt8] = []
 
-  init(_ names: ColumnNames) { self.names = names }
+  init(_ source: ImportSource, returns: Returns) { (self.source, self.returns) = (source, returns) }
 
-  var notes: [String] { splitter?.notes ?? [] }
-
-  /// An empty piece means the end of the file.
-  mutating func read(_ piece: [UInt8], _ take: (Int, Result<Row, Mistake>) -> Void) throws(Mistake) {
-    raw += piece
-    if encoding == nil {
-      guard raw.count >= Self.sampleBytes || piece.isEmpty else { return }
-      encoding = try Self.encoding(of: raw)
-    }
+  /// Adds the next piece to `text`.
+  mutating func advance() throws {
+    repeat {
+      let piece = try source.read(offset)
+      raw += piece
+      (offset, isAtEnd) = (offset + piece.count, piece.isEmpty)
+    } while offset < Self.sampleBytes && !isAtEnd
+    if encoding == nil { encoding = try Self.encoding(of: raw) }
     append(decoded())
-    if splitter == nil { splitter = JSONRows(ifItFits: text, names) ?? CSVRows(names) as any RowSplitter }
-    let used = try text.withUnsafeBufferPointer { bytes throws(Mistake) in
-      try splitter?.split(bytes, isEnd: piece.isEmpty, take)
-    }
-    text.removeFirst(used ?? 0)
   }
 
   private static func encoding(of start: [UInt8]) throws(Mistake) -> Encoding {
@@ -66,15 +69,18 @@ struct SavedFile {
     return Array(String(decoding: units, as: UTF16.self).utf8)
   }
 
-  /// Ends every line with a line feed, and leaves out byte order marks, which joined files have before any line.
+  /// Converts line breaks, and leaves out byte order marks, which joined files have before any line.
   private mutating func append(_ bytes: [UInt8]) {
-    guard wasReturn || bytes.contains(where: { $0 == 0x0d || $0 == 0xbf }) else {
+    guard wasReturn || bytes.contains(where: { $0 == 0x0d && returns != .stay || $0 == 0xbf }) else {
       text += bytes
       return
     }
     for byte in bytes {
-      if byte != 0x0a || !wasReturn { text.append(byte == 0x0d ? 0x0a : byte) }
-      wasReturn = byte == 0x0d
+      if wasReturn, byte != 0x0a, returns == .goBeforeLineFeeds { text.append(0x0d) }
+      let isSecondHalf = wasReturn && byte == 0x0a && returns == .endLines
+      wasReturn = byte == 0x0d && returns != .stay
+      if wasReturn, returns == .endLines { text.append(0x0a) }
+      if !wasReturn, !isSecondHalf { text.append(byte) }
       guard byte == 0xbf, text.suffix(3) == [0xef, 0xbb, 0xbf] else { continue }
       if text.count == 3 || text[text.count - 4] == 0x0a { text.removeLast(3) }
     }

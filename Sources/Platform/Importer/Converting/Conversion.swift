@@ -1,0 +1,176 @@
+import Social
+
+/// Turns rows into events. A row becomes one only after the post that it is about, so nothing hangs below a post that
+/// was left out.
+final class Conversion {
+  /// Each round tries all rows that still wait.
+  private enum Round: Int {
+    case files, secondTry, threads
+    /// It is now certain that an id is not in the table that the row means, so it may be in the other.
+    case otherTable
+    case rejection
+  }
+
+  private let files: [ImportFile]
+  private let ledger: Ledger
+  private let waiting: WaitingRows
+  private let now: Int64
+  private var round = Round.files
+  /// Nil until it is needed.
+  private var idsOverlap: Bool?
+
+  init(_ files: [ImportFile], _ ledger: Ledger, now: Int64) throws {
+    (self.files, self.ledger, self.now) = (files, ledger, now)
+    waiting = try WaitingRows(ledger.file)
+  }
+
+  /// Call it after the last file, until it returns false.
+  func convertWaiting(into output: inout HistoryImport.Output) throws -> Bool {
+    let rows = try waiting.takeDue()
+    for (file, line, stored) in rows {
+      var row = stored
+      row.type = files[file].columns.type(named: row[.type])
+      try convert(row, file: file, line: line, into: &output)
+    }
+    guard rows.isEmpty else { return true }
+    guard let next = Round(rawValue: round.rawValue + 1) else { return false }
+    round = next
+    if round == .threads { try waiting.index() }
+    try waiting.wakeAll()
+    return true
+  }
+
+  func convert(_ written: Row, file number: Int, line: Int, into output: inout HistoryImport.Output) throws {
+    let file = files[number]
+    var row = written
+    do {
+      if round == .files { try ledger.replaceHandles(in: &row) }
+      let draft = try publicDraft(row, in: file)
+      let id = try id(of: draft, row, in: file)
+      var about: PostID?
+      if let reference = file.reference(of: draft) {
+        about = try post(reference.id, reference.kind, for: draft)
+        if about == nil, let thread = try thread(ofOrphan: draft) {
+          about = thread
+          output.notes.append(
+            "\(file.source.name): line \(line): no file has the comment \(Mistake.quoted(reference.id)), so this reply stands below its post"
+          )
+        }
+        if about == nil {
+          guard round != .rejection else {
+            throw Mistake(
+              "post_id: no post \(Mistake.quoted(reference.id)) was imported, now or earlier with this --data-dir")
+          }
+          if round == .secondTry, let (id, kind) = try Draft.ownID(of: row) { try ledger.reject(id, kind) }
+          return try waiting.add(row, file: number, line: line, awaiting: reference.id)
+        }
+      }
+      output.events.append(try accept(draft, row, id: id, about: about))
+    } catch var mistake as Mistake {
+      // A comment on nothing is rather a post with a wrong --type.
+      if let (id, kind) = try? Draft.ownID(of: row), kind == .post || row[.post] ?? row[.parent] != nil {
+        try ledger.reject(id, kind)
+        if mistake.isHidden {
+          try ledger.hide(id, kind)
+          try waiting.wake(awaiting: id)
+        }
+        if mistake.isHidden || row.mark != nil, row[.shared] == nil, let earlier = try ledger.post(id, kind) {
+          mistake.reason +=
+            try ledger.isDeleted(earlier) ? ". Its earlier import is deleted" : ". Its earlier import stays"
+        }
+      }
+      output.reject(file, line: line, mistake)
+    }
+  }
+
+  /// Throws if the app had hidden the row.
+  private func publicDraft(_ row: Row, in file: ImportFile) throws -> Draft {
+    if let mark = row.mark, row.type != .profile || mark.weight == .doubtful { throw mark.mistake }
+    let draft = try Draft(row, in: file)
+    guard draft.type.publishes else { return draft }
+    if try ledger.column(hiding: draft.user) != nil {
+      throw Mistake("the user is marked as deleted or private, and left out", isHidden: true)
+    }
+    if draft.type == .follow, let target = draft.target.flatMap({ UserID($0) }),
+      try ledger.column(hiding: target) != nil
+    {
+      throw Mistake("the followed user is marked as deleted or private, and left out", isHidden: true)
+    }
+    if let (id, kind) = draft.own, try ledger.isHidden(id, kind) {
+      throw Mistake("id: another row with \(Mistake.quoted(id)) is hidden", isHidden: true)
+    }
+    return draft
+  }
+
+  private func id(of draft: Draft, _ row: Row, in file: ImportFile) throws(Mistake) -> EventID {
+    do throws(Mistake) {
+      let time = try file.time(of: row)
+      if time == nil, draft.needsTime, !draft.hasEventID { throw Mistake("created_at: is missing") }
+      let id = draft.id(at: time)
+      guard id.milliseconds <= now + 5 * 60_000 else {
+        throw Mistake("created_at: is in the future. Is --time-zone right?")
+      }
+      return id
+    } catch {
+      // A wrong time must not cost a user's protection.
+      guard [.block, .mute, .delete, .accountDeleted].contains(draft.type) else { throw error }
+      return draft.id(at: 0)
+    }
+  }
+
+  /// Nil if it has not been imported so far. Throws if it is hidden.
+  private func post(_ id: String, _ kind: Ledger.Kind, for draft: Draft) throws -> PostID? {
+    var hidden: Mistake {
+      Mistake("post_id: no post \(Mistake.quoted(id)) is imported, because it is hidden", isHidden: true)
+    }
+    var found = try ledger.post(id, kind) ?? PostID(id)
+    if found != nil, !draft.type.publishes { return found }
+    if try ledger.isHidden(id, kind) { throw hidden }
+    if found == nil, round == .otherTable, try !ledger.wasRejected(id, kind),
+      draft.parent == nil || draft.about?.id == id
+    {
+      found = try ledger.post(id, kind == .post ? .comment : .post)
+      // If each table counts its own ids, the other's is a different post.
+      if found != nil, idsOverlap == nil { idsOverlap = try ledger.idsOverlap() }
+      if idsOverlap == true { return nil }
+    }
+    if let found, try ledger.isDeleted(found) { throw hidden }
+    return found
+  }
+
+  /// The post of a reply whose parent is in no file at all.
+  private func thread(ofOrphan draft: Draft) throws -> PostID? {
+    guard round == .otherTable, let parent = draft.parent, let about = draft.about,
+      try !ledger.wasRejected(parent, .comment)
+    else { return nil }
+    return try post(about.id, about.kind, for: draft)
+  }
+
+  private func accept(_ draft: Draft, _ row: Row, id: EventID, about: PostID?) throws -> (Event, [UInt8]) {
+    var event = try draft.event(id, about: about)
+    let value = event.json
+    do throws(EventError) { _ = try Event(json: value) } catch { throw Mistake(error.description) }
+    if draft.type == .profile { try ledger.noteProfile(of: draft.user) }
+    if let (id, kind) = draft.own { try remember(id, kind, as: event.postID) }
+    if let alias = draft.alias, let about { try remember(alias, .post, as: about) }
+    if draft.isUnnamed {
+      event.id = try UnnamedPosts(file: ledger.file).findOrAdd(event.postID, row).id
+      guard event.id.milliseconds == id.milliseconds else { throw Mistake("it " + Self.hasOtherTime) }
+    }
+    if draft.own != nil || draft.isUnnamed, try ledger.isDeleted(event.postID) {
+      throw Mistake("an export has marked it as hidden, and a deleted post cannot come back", isHidden: true)
+    }
+    return (event, event.id == id ? value : event.json)
+  }
+
+  private static let hasOtherTime =
+    "was imported before with another time, which it keeps. Were --time-zone and --dates the same?"
+
+  private func remember(_ id: String, _ kind: Ledger.Kind, as post: PostID) throws {
+    let known = try ledger.add(id, kind, as: post)
+    guard known != post else { return try waiting.wake(awaiting: id) }
+    let isMoved = known.author == post.author && known.id.milliseconds != post.id.milliseconds
+    throw Mistake(
+      "id: \(Mistake.quoted(id)) " + (isMoved ? Self.hasOtherTime : "was imported before, with another user or post"))
+  }
+}

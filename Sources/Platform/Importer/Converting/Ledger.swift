@@ -1,0 +1,123 @@
+import Database
+import Social
+
+/// Remembers from one import to the next which post each of the app's ids stands for, which user each handle, and who
+/// is hidden. All is on disk, so the memory does not grow with the import.
+final class Ledger {
+  /// Posts and comments often come from two tables, whose ids overlap.
+  enum Kind: Int64 { case post, comment }
+
+  let file: LedgerFile
+  /// Most imports hide nothing, and then need no look-ups.
+  private var hasHiddenUsers: Bool
+  private var hasHiddenPosts = false
+  private var hasDeletedPosts: Bool
+
+  init(_ file: LedgerFile) throws {
+    self.file = file
+    hasHiddenUsers = try file.has("SELECT 1 FROM hidden_user")
+    hasDeletedPosts = try file.has("SELECT 1 FROM deleted")
+  }
+
+  func knows(_ fact: String) throws -> Bool { try file.has("SELECT 1 FROM fact WHERE text = ?", fact) }
+  func note(_ fact: String) throws { try file.run("INSERT OR IGNORE INTO fact VALUES (?)", fact) }
+
+  // MARK: - Posts
+
+  func post(_ appID: String, _ kind: Kind) throws -> PostID? {
+    try file.run("SELECT id FROM post WHERE app_id = ? AND kind = ?", appID, number: kind.rawValue).flatMap {
+      PostID($0)
+    }
+  }
+
+  /// Returns the post that the id stands for, which is another one if the id was taken.
+  func add(_ appID: String, _ kind: Kind, as post: PostID) throws -> PostID {
+    try file.run(
+      "INSERT OR IGNORE INTO post(app_id, id, kind) VALUES (?, ?, ?)", appID, post.description, number: kind.rawValue)
+    return file.changes > 0 ? post : try self.post(appID, kind) ?? post
+  }
+
+  /// Notes an id that the app has, although its row was not imported, or not yet.
+  func reject(_ appID: String, _ kind: Kind) throws {
+    try file.run("INSERT OR IGNORE INTO rejected VALUES (?, ?)", appID, number: kind.rawValue)
+  }
+
+  func wasRejected(_ appID: String, _ kind: Kind) throws -> Bool {
+    try file.has("SELECT 1 FROM rejected WHERE app_id = ? AND kind = ?", appID, number: kind.rawValue)
+  }
+
+  /// Whether a post and a comment have the same id, even if one was rejected. It may read all ids.
+  func idsOverlap() throws -> Bool {
+    try file.has(
+      """
+      SELECT 1 FROM (SELECT app_id, kind FROM post UNION ALL SELECT app_id, kind FROM rejected) a
+      JOIN post b ON a.app_id = b.app_id AND b.kind = 1 - a.kind
+      """)
+  }
+
+  /// Holds for this import only, because a draft may be published later.
+  func hide(_ appID: String, _ kind: Kind) throws {
+    hasHiddenPosts = true
+    try file.run("INSERT OR IGNORE INTO hidden_post VALUES (?, ?)", appID, number: kind.rawValue)
+  }
+
+  func isHidden(_ appID: String, _ kind: Kind) throws -> Bool {
+    try hasHiddenPosts
+      && file.has("SELECT 1 FROM hidden_post WHERE app_id = ? AND kind = ?", appID, number: kind.rawValue)
+  }
+
+  func noteDeletion(of post: PostID) throws {
+    hasDeletedPosts = true
+    try file.run("INSERT OR IGNORE INTO deleted VALUES (?)", post.description)
+  }
+
+  func isDeleted(_ post: PostID) throws -> Bool {
+    try hasDeletedPosts && file.has("SELECT 1 FROM deleted WHERE id = ?", post.description)
+  }
+
+  // MARK: - Users
+
+  func add(handle: String, of user: UserID) throws {
+    for name in Self.names(of: handle) {
+      try file.run("INSERT OR IGNORE INTO user VALUES (?, ?)", name, user.description)
+    }
+  }
+
+  /// The exact spelling comes first.
+  private static func names(of handle: String) -> [String] { [handle, "@" + handle.lowercased().trimmingPrefix("@")] }
+
+  /// A row may name people by the handles that their own rows have.
+  func replaceHandles(in row: inout Row) throws {
+    guard row.type != .profile else { return }
+    for column in [Column.user, .follower, .target] {
+      let isUnnamed = column == .user && row[.user] ?? row[.follower] == nil
+      guard let handle = isUnnamed ? row[.handle] : row.mayBeHandle(column) ? row[column] : nil,
+        isUnnamed || UserID(handle)?.isNumber != true
+      else { continue }
+      for name in Self.names(of: handle) {
+        guard let user = try file.run("SELECT id FROM user WHERE handle = ?", name) else { continue }
+        row.set((column, 0), to: user)
+        break
+      }
+    }
+  }
+
+  func noteProfile(of user: UserID) throws { try file.run("INSERT OR IGNORE INTO member VALUES (?)", user.description) }
+
+  func hide(_ user: UserID, by column: String) throws {
+    hasHiddenUsers = true
+    try file.run("INSERT OR REPLACE INTO hidden_user VALUES (?, ?)", user.description, column)
+    try file.run("INSERT OR IGNORE INTO newly_hidden VALUES (?)", user.description)
+  }
+
+  /// Ends what an earlier import has said, but only for a row that has the column that said it.
+  func show(_ user: UserID, ifRowHas hasColumn: (String) -> Bool) throws {
+    guard let column = try column(hiding: user), hasColumn(column) else { return }
+    try file.run("DELETE FROM hidden_user WHERE id = ? AND id NOT IN newly_hidden", user.description)
+  }
+
+  /// Nil if the user is not hidden.
+  func column(hiding user: UserID) throws -> String? {
+    hasHiddenUsers ? try file.run("SELECT cause FROM hidden_user WHERE id = ?", user.description) : nil
+  }
+}

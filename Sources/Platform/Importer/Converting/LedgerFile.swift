@@ -1,0 +1,87 @@
+import Database
+import Libc
+
+/// The tables of `import.db`, and those that last for one import.
+final class LedgerFile {
+  /// Whether a release has used the file that kept no record of posts without ids.
+  private(set) var lacksUnnamedPosts = false
+
+  private let connection: Connection
+  /// By the address of their text.
+  private var statements: [UnsafePointer<UInt8>: Statement] = [:]
+
+  private static let tables = [
+    "post": "app_id TEXT, kind INTEGER, id TEXT NOT NULL, PRIMARY KEY (app_id, kind)",
+    "rejected": "app_id TEXT, kind INTEGER, PRIMARY KEY (app_id, kind)",
+    "user": "handle TEXT PRIMARY KEY, id TEXT NOT NULL",
+    "unnamed": "key TEXT PRIMARY KEY, id TEXT NOT NULL",
+    "deleted": "id TEXT PRIMARY KEY",
+    "member": "id TEXT PRIMARY KEY",
+    "hidden_user": "id TEXT PRIMARY KEY, cause TEXT NOT NULL",
+    "fact": "text TEXT PRIMARY KEY",
+  ]
+
+  /// With `isCopy`, all changes go to a temporary copy.
+  init(path: String, isCopy: Bool) throws {
+    connection = try Connection(path: isCopy ? "" : path, .write, patienceMilliseconds: 60_000)
+    if !isCopy { try connection.useLog() }
+    try connection.execute(
+      """
+      PRAGMA synchronous = NORMAL; PRAGMA cache_size = -16384; PRAGMA temp_store = FILE;
+      CREATE TEMP TABLE hidden_post(app_id TEXT, kind INTEGER, PRIMARY KEY (app_id, kind)) WITHOUT ROWID;
+      CREATE TEMP TABLE newly_hidden(id TEXT PRIMARY KEY) WITHOUT ROWID
+      """)
+    let hasOriginal = isCopy && access(path, F_OK) == 0
+    if hasOriginal { try run("ATTACH ? AS original", path) }
+    var present: Set<String> = []
+    let names = try connection.prepare("SELECT name FROM \(hasOriginal ? "original" : "main").sqlite_master")
+    try names.eachRow { present.insert(names.text(0)) }
+    try connection.execute(isCopy ? "BEGIN" : "BEGIN IMMEDIATE")
+    for (name, columns) in Self.tables {
+      try connection.execute("CREATE TABLE IF NOT EXISTS main.\(name)(\(columns)) WITHOUT ROWID")
+      if hasOriginal, present.contains(name) {
+        try connection.execute("INSERT INTO main.\(name) SELECT * FROM original.\(name)")
+      }
+    }
+    if present.contains("post"), !present.contains("fact") {
+      try connection.execute(
+        "INSERT OR IGNORE INTO fact VALUES ('imported'), ('lacks unnamed'); INSERT OR IGNORE INTO member SELECT id FROM user"
+      )
+    }
+    try connection.commit()
+    if hasOriginal { try connection.execute("DETACH original") }
+    lacksUnnamedPosts = try has("SELECT 1 FROM fact WHERE text = 'lacks unnamed'")
+  }
+
+  var changes: Int { connection.changes }
+
+  /// Keeps the changes if `body` returns true.
+  func transaction(_ body: () throws -> Bool) throws {
+    try connection.execute("BEGIN IMMEDIATE")
+    defer { connection.rollBack() }
+    if try body() { try connection.commit() }
+  }
+
+  func statement(_ sql: StaticString) throws -> Statement {
+    if let known = statements[sql.utf8Start] { return known }
+    let statement = try connection.prepare(sql.description)
+    statements[sql.utf8Start] = statement
+    return statement
+  }
+
+  /// Returns the first value of the result. `number` is the parameter after the texts.
+  @discardableResult
+  func run(_ sql: StaticString, _ first: String? = nil, _ second: String? = nil, number: Int64? = nil) throws -> String?
+  {
+    let statement = try statement(sql)
+    defer { statement.reset() }
+    if let first { statement.bind(1, first) }
+    if let second { statement.bind(2, second) }
+    if let number { statement.bind(first == nil ? 1 : second == nil ? 2 : 3, number) }
+    return try statement.step() ? statement.text(0) : nil
+  }
+
+  func has(_ sql: StaticString, _ text: String? = nil, number: Int64? = nil) throws -> Bool {
+    try run(sql, text, number: number) != nil
+  }
+}

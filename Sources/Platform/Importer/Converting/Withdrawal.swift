@@ -1,0 +1,100 @@
+import Database
+import Primitives
+import Social
+
+/// Takes back what an earlier import has published, and the app has hidden since.
+///
+/// Its events come before all others. So of two rows for one follow, a deleted and a living one, the living one holds.
+final class Withdrawal {
+  private let ledger: Ledger
+  private let now: Int64
+  private var hasCollected = false
+
+  init(_ ledger: Ledger, now: Int64) throws {
+    (self.ledger, self.now) = (ledger, now)
+    try ledger.file.run("CREATE TEMP TABLE leaving_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try ledger.file.run("CREATE TEMP TABLE leaving_post(id TEXT PRIMARY KEY) WITHOUT ROWID")
+  }
+
+  /// What the ledger remembers of `--public`.
+  static func fact(thatIsPublic value: String, in column: String) -> String { "public \(column)=\(value)" }
+
+  /// The event that undoes a hidden row. Posts are only noted, for `nextDeletions`.
+  func undo(_ written: Row, in file: ImportFile) throws -> Event? {
+    guard let mark = written.mark, let type = written.type, try isCertain(mark, type) else { return nil }
+    var row = written
+    try ledger.replaceHandles(in: &row)
+    let draft = try? Draft(row, in: file)
+    if row[.shared] == nil || draft?.own != nil, let (id, kind) = try Draft.ownID(of: row) {
+      guard let post = try ledger.post(id, kind) else { return nil }
+      // Apps often remove the author from a deleted post. With another author and time, it is another table's row.
+      if try post.author == (try? Draft.actor(of: row)) || post.id.milliseconds == file.time(of: row) {
+        try delete(post)
+      }
+      return nil
+    }
+    guard let draft else { return nil }
+    let id = draft.id(at: try file.time(of: row))
+    if draft.isUnnamed {
+      let guess = ledger.file.lacksUnnamedPosts ? PostID(author: draft.user, id: id) : nil
+      if let post = try UnnamedPosts(file: ledger.file).find(id, row) ?? guess { try delete(post) }
+      return nil
+    }
+    // With the row's own time, it undoes nothing that the user has done since.
+    return try opposite(of: draft, mark).map { event($0, by: draft.user, undoing: id, at: min(now, id.milliseconds)) }
+  }
+
+  /// A deletion is for ever. So a mistyped `--public`, or one that selects another part of a file, must cause none.
+  private func isCertain(_ mark: Mark, _ type: EventType) throws -> Bool {
+    guard mark.weight == .unlisted else { return mark.weight != .doubtful }
+    let value = mark.value.isEmpty ? "NULL" : mark.value
+    if try ledger.knows(Self.fact(thatIsPublic: value, in: mark.column.key)) { return false }
+    let values = mark.column.publicValues(for: type)?.values ?? []
+    return mark.column.hadPublicValue
+      || values.allSatisfy { $0 == "NULL" || Vocabulary.isFalse($0) || Vocabulary.isTrue($0) }
+  }
+
+  private func opposite(of draft: Draft, _ mark: Mark) throws -> Event.Action? {
+    switch draft.type {
+    case .like: return try draft.about.flatMap { try ledger.post($0.id, $0.kind) }.map { .unlike($0) }
+    case .follow: return draft.target.flatMap { UserID($0) }.flatMap { $0 == draft.user ? nil : .unfollow($0) }
+    case .profile:
+      try ledger.file.run("INSERT OR IGNORE INTO leaving_user VALUES (?)", draft.user.description)
+      guard try ledger.file.has("SELECT 1 FROM member WHERE id = ?", draft.user.description) else { return nil }
+      // The handle stays, so that nobody else can take it.
+      return mark.weight == .deleted ? .deleteAccount : .profile([.name: "", .picture: "", .bio: ""])
+    default: return nil
+    }
+  }
+
+  private func delete(_ post: PostID) throws {
+    try ledger.file.run("INSERT OR IGNORE INTO leaving_post VALUES (?)", post.description)
+  }
+
+  /// Call it after the last row, until it returns none.
+  func nextDeletions() throws -> [Event] {
+    if !hasCollected, try ledger.file.has("SELECT 1 FROM leaving_user") {
+      // A post's id is its author, a dash and 36 characters.
+      try ledger.file.run(
+        """
+        INSERT OR IGNORE INTO leaving_post SELECT id FROM (SELECT id FROM post UNION ALL SELECT id FROM unnamed)
+        WHERE substr(id, 1, length(id) - 37) IN leaving_user
+        """)
+    }
+    hasCollected = true
+    var events: [Event] = []
+    while events.count < 2000, let text = try ledger.file.run("SELECT id FROM leaving_post") {
+      try ledger.file.run("DELETE FROM leaving_post WHERE id = ?", text)
+      guard let post = PostID(text) else { continue }
+      try ledger.noteDeletion(of: post)
+      events.append(event(.delete(post), by: post.author, undoing: post.id, at: now))
+    }
+    return events
+  }
+
+  private func event(_ action: Event.Action, by user: UserID, undoing id: EventID, at time: Int64) -> Event {
+    var event = Event(id: EventID(milliseconds: time, random: (id.bits.high, ~id.bits.low)), user: user, action)
+    event.isImported = true
+    return event
+  }
+}

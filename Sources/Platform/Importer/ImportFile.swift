@@ -1,0 +1,102 @@
+import Social
+
+/// A file of an import, with what can be known only from all its rows.
+final class ImportFile {
+  let source: ImportSource
+  let columns: FileColumns
+  private var layout: Layout
+  private var times: TimeReader
+  private(set) var isJSON = false
+  private(set) var hasMarks = false
+  /// Whether one of its comments has a `post_id`. Otherwise their `parent_id` means a post.
+  private(set) var namesPosts = false
+  /// Whether one of them has no `parent_id`. Otherwise those on a post have the post there.
+  private(set) var omitsParents = false
+
+  /// Nil if the file is empty.
+  init?(_ source: ImportSource, _ options: ImportOptions, _ times: TimeReader) throws {
+    guard let layout = try Layout(of: source, options) else { return nil }
+    (self.source, self.layout, self.times) = (source, layout, times)
+    columns = FileColumns(source.name, options)
+  }
+
+  func reader() -> RowReader { RowReader(source, columns, layout) }
+
+  /// Reads all rows. The ledger learns the handles, and the hidden users and posts.
+  func survey(into plan: inout ImportPlan, _ ledger: Ledger, among others: [FileName]) throws {
+    var (survey, reader) = try read(ledger)
+    isJSON = reader.evidence.isJSON
+    // An object that lacks a member has `NULL` there. That is known only once another object has had the member.
+    if isJSON, !columns.ruled.isEmpty { (survey, reader) = try read(ledger) }
+    times.settleOrder()
+    layout.nulls = reader.evidence.nulls
+    var notes = survey.notes + reader.notes
+    if layout.mayBeEscapedJSON {
+      notes.append("all its backslashes are doubled. If PostgreSQL's COPY wrote it, add --format text")
+    }
+    plan.files.append(survey.summary(format: isJSON ? "json" : layout.dialect.rawValue))
+    plan.notes += notes.map { "\(source.name): \($0)" }
+    plan.questions += survey.questions(among: others)
+    guard !layout.rivals.isEmpty else { return }
+    let answers = ([layout.dialect] + layout.rivals).map {
+      ImportPlan.Answer(option: "format", value: "\(source.name)=\($0.rawValue)", meaning: $0.explanation)
+    }
+    plan.questions.append(
+      .init(file: source.name, text: "its quotes or backslashes can be read in several ways", answers: answers))
+  }
+
+  private func read(_ ledger: Ledger) throws -> (FileSurvey, RowReader) {
+    var survey = FileSurvey(source.name, columns)
+    let reader = reader()
+    while let rows = try reader.next() {
+      for (line, found) in rows {
+        do {
+          var fields = try found.get()
+          let row = try columns.row(&fields)
+          survey.add(row, fields)
+          try learn(from: row, fields, ledger)
+        } catch let mistake as Mistake { survey.addBroken(line: line, mistake) }
+      }
+    }
+    return (survey, reader)
+  }
+
+  private func learn(from row: Row, _ fields: [Field], _ ledger: Ledger) throws {
+    // A time that begins with its year says nothing about the order of day and month.
+    if let time = Draft.time(of: row), !time.utf8.prefix(4).allSatisfy({ (48...57).contains($0) }) {
+      _ = try? times.milliseconds(time)
+    }
+    if row.type == .comment, row[.post] != nil {
+      (namesPosts, omitsParents) = (true, omitsParents || row[.parent] == nil)
+    }
+    if let mark = row.mark {
+      hasMarks = true
+      if let (id, kind) = try Draft.ownID(of: row) { try ledger.hide(id, kind) }
+      if row.type == .profile { try ledger.hide(Draft.actor(of: row), by: mark.column.key) }
+    }
+    guard row.type == .profile, let user = try? Draft.actor(of: row) else { return }
+    if let handle = row[.handle] { try ledger.add(handle: handle, of: user) }
+    if row.mark == nil { try ledger.show(user) { key in fields.contains { $0.column.key == key } } }
+  }
+
+  /// Unix milliseconds. Nil if the row has no time.
+  func time(of row: Row) throws(Mistake) -> Int64? {
+    guard let text = Draft.time(of: row) else { return nil }
+    do throws(TimeReader.Fault) { return max(0, try times.milliseconds(text)) } catch {
+      let problem =
+        error == .ambiguous
+        ? "could have the day or the month first. Say which with --dates dmy or --dates mdy"
+        : "is no time that can be read. Write it like 2021-03-05 15:04:05 or 2021-03-05T15:04:05+01:00"
+      throw Mistake("created_at: \(Mistake.quoted(text)) \(problem)")
+    }
+  }
+
+  /// The post or comment that a row is about.
+  func reference(of draft: Draft) -> (id: String, kind: Ledger.Kind)? {
+    guard draft.type == .comment, let about = draft.about else { return draft.about }
+    if let parent = draft.parent, parent != draft.own?.id, omitsParents || parent != about.id {
+      return (parent, .comment)
+    }
+    return namesPosts ? about : (about.id, .post)
+  }
+}

@@ -1,0 +1,61 @@
+import Social
+
+/// What the user has said about the files of an import.
+public struct ImportOptions: Sendable {
+  /// A choice for all files, and others for single ones.
+  public struct ByFile<Value: Sendable>: Sendable {
+    public var all: Value?
+    public var single: [String: Value] = [:]
+
+    public init() {}
+
+    subscript(file: String) -> Value? { single[file] ?? all }
+  }
+
+  /// The values of a column that mean public. `NULL` is a missing value, and `*` is every other.
+  struct PublicValues: Sendable {
+    var column: String
+    /// Nil for rows of all types.
+    var type: EventType?
+    var values: [String]
+
+    func contains(_ text: String) -> Bool {
+      if values.contains(text.isEmpty ? "NULL" : text) { return true }
+      // Exports spell truth in many ways.
+      if Vocabulary.isFalse(text) { return values.contains(where: Vocabulary.isFalse) }
+      return !text.isEmpty && values.contains("*")
+        || Vocabulary.isTrue(text) && values.contains(where: Vocabulary.isTrue)
+    }
+  }
+
+  /// The type of rows that name none. Otherwise the file's name says it.
+  public var types = ByFile<EventType>()
+  public var dialects = ByFile<Dialect>()
+  public var headers = ByFile<[String]>()
+  public var names = ColumnNames()
+  public var dateOrder: DateOrder?
+  /// The zone of times that name none.
+  public var zone = "UTC"
+  /// Whether the ledger stays as it is.
+  public var isDryRun = false
+  /// Unix milliseconds. Later times are rejected.
+  public var now: Int64
+  private(set) var publicValues: [PublicValues] = []
+
+  public init(now: Int64) { self.now = now }
+
+  /// Of the rows with this column, takes only those with one of these values. `like:score` means only rows of likes.
+  public mutating func takeOnly(_ values: [String], of column: String) {
+    let parts = column.split(separator: ":", maxSplits: 1).map(String.init)
+    let type = parts.count == 2 ? Self.type(named: parts[0]) : nil
+    let name = ColumnNames.plain(type == nil ? column : parts[1])
+    if let index = publicValues.firstIndex(where: { $0.column == name && $0.type == type }) {
+      publicValues[index].values += values
+    } else {
+      publicValues.append(PublicValues(column: name, type: type, values: values))
+    }
+  }
+
+  /// Our type for a name such as `users` or `reply`. Nil if there is none.
+  public static func type(named name: String) -> EventType? { Draft.type(named: name) }
+}

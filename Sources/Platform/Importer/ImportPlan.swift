@@ -1,0 +1,31 @@
+/// What an import has learned from reading all its files, before it writes anything.
+public struct ImportPlan: Sendable {
+  public struct File: Sendable {
+    public var name: String
+    /// `json`, or the name of a dialect.
+    public var format: String
+    public var rows: [(type: String, count: Int)]
+    /// `use` is nil for a column that is not imported.
+    public var columns: [(name: String, use: String?)]
+  }
+
+  /// Something that the user must explain before anything is stored.
+  public struct Question: Sendable {
+    public var file: String
+    public var text: String
+    /// None if the file itself must be corrected.
+    public var answers: [Answer] = []
+  }
+
+  public struct Answer: Sendable {
+    public var option: String
+    public var value: String
+    public var meaning: String
+  }
+
+  public var files: [File] = []
+  public var emptyFiles: [String] = []
+  public var questions: [Question] = []
+  /// What people should know about how the files are read.
+  public var notes: [String] = []
+}

@@ -1,0 +1,130 @@
+import Social
+
+/// Learns from all rows of a file what its columns are used for, and what the user must explain.
+struct FileSurvey {
+  /// The rows of one type.
+  private final class Table {
+    var rows = 0
+    var publicRows = 0
+    /// By the index of the column.
+    var unused: [Int: ColumnValues] = [:]
+  }
+
+  private let name: String
+  private let columns: FileColumns
+  private var tables: [EventType: Table] = [:]
+  /// By the index of the column: whether a value of it was used, and whether one was dropped.
+  private var fates: [(isUsed: Bool, isDropped: Bool)] = []
+  private var reliesOnName = false
+  private var firstBroken: (line: Int, reason: String)?
+
+  init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
+
+  mutating func add(_ row: Row, _ fields: [Field]) {
+    guard let type = row.type else { return }
+    let table = tables[type] ?? Table()
+    if table.rows == 0 { tables[type] = table }
+    table.rows += 1
+    if row.mark == nil { table.publicRows += 1 }
+    if row[.type] == nil { reliesOnName = true }
+    while fates.count < columns.all.count { fates.append((false, false)) }
+    for field in fields {
+      let column = field.column
+      let isRuled = !column.rules.isEmpty && column.publicValues(for: type) != nil
+      let isUsed = isRuled || isUsed(field, in: row, type)
+      if isUsed { fates[column.index].isUsed = true }
+      if !isUsed, !field.value.isEmpty { fates[column.index].isDropped = true }
+      // One value of these says too little: an empty `published`, or a user's `status`.
+      let needsAll = column.place?.column == .isPublic || column.place?.column == .state && type == .profile
+      guard !isUsed || needsAll, !isRuled, row.mark == nil, type.publishes, !column.isIgnored else { continue }
+      if field.isNested, column.place != nil { continue }
+      table.unused[column.index, default: ColumnValues()].add(Row.trimmed(field.value))
+    }
+  }
+
+  /// Notes a line of which not even the user can be read.
+  mutating func addBroken(line: Int, _ mistake: Mistake) { firstBroken = firstBroken ?? (line, mistake.reason) }
+
+  private func isUsed(_ field: Field, in row: Row, _ type: EventType) -> Bool {
+    guard let place = field.column.place(for: type) else { return false }
+    if place.column.isMark { return true }
+    if place.column == .handle, row[.user] ?? row[.follower] == nil { return true }
+    if place.column == .type, columns.givenType != nil, row[.type].flatMap(Draft.type) == nil { return false }
+    return place.column.isUsed(by: type) && (row[place.column] == nil || row.hasValue(of: place))
+  }
+
+  // MARK: - Results
+
+  private var sortedTables: [(type: EventType, table: Table)] {
+    EventType.allCases.compactMap { type in tables[type].map { (type, $0) } }
+  }
+
+  func summary(format: String) -> ImportPlan.File {
+    let uses = zip(columns.all, fates).filter { !$0.isInner || $1.isUsed }.map { column, fate -> (String, String?) in
+      guard fate.isUsed else { return (column.name, nil) }
+      let meaning = column.place(for: columns.usualType)?.column
+      return (column.name, meaning?.isMark ?? true ? "hides rows" : meaning == .text ? "text" : meaning?.names[0])
+    }
+    return ImportPlan.File(name: name, format: format, rows: sortedTables.map { ($0.rowName, $1.rows) }, columns: uses)
+  }
+
+  var notes: [String] {
+    let outer = zip(columns.all, fates).filter { !$0.0.isInner }
+    let groups = [
+      ("these fields are not imported: ", outer.filter { !$1.isUsed }),
+      ("these fields are imported only from some rows: ", outer.filter { $1.isUsed && $1.isDropped }),
+    ]
+    var notes = groups.filter { !$1.isEmpty }.map { words, members in
+      words + members.map { Mistake.quoted($0.0.name) }.joined(separator: ", ")
+    }
+    for column in columns.all where ["name", "subject"].contains(column.key) {
+      guard let values = tables[.post]?.unused[column.index], values.filled > 0 else { continue }
+      notes.append("if \(Mistake.quoted(column.name)) has the titles of posts, add --column \(column.key)=title")
+    }
+    return notes
+  }
+
+  func questions(among others: [FileName]) -> [ImportPlan.Question] {
+    let aboutColumns = sortedTables.flatMap { type, table in columns.all.compactMap { question(about: $0, type, table) }
+    }
+    return [questionAboutName(among: others), questionAboutBrokenUser].compactMap(\.self) + aboutColumns
+  }
+
+  private func questionAboutName(among others: [FileName]) -> ImportPlan.Question? {
+    let fileName = FileName(name)
+    guard columns.givenType == nil, let type = sortedTables.first(where: { $0.publishes && $1.publicRows > 0 })?.type,
+      let word = fileName.hidingWord ?? (reliesOnName ? fileName.qualifier(among: others) : nil)
+    else { return nil }
+    return ImportPlan.Question(
+      file: name,
+      text:
+        "\(Mistake.quoted(word)) in its name may mean that these are no public \(type.rowName)s. If so, leave the file out",
+      answers: [.init(option: "type", value: "\(name)=\(type.rowName)", meaning: "everybody may see them")])
+  }
+
+  private var questionAboutBrokenUser: ImportPlan.Question? {
+    guard let (line, reason) = firstBroken, columns.usualType == .profile, columns.all.contains(where: \.canMark) else {
+      return nil
+    }
+    return ImportPlan.Question(
+      file: name, text: "line \(line) may be a hidden user, so it must be corrected or removed: \(reason)")
+  }
+
+  private func question(about column: FileColumn, _ type: EventType, _ table: Table) -> ImportPlan.Question? {
+    guard let values = table.unused[column.index] else { return nil }
+    // In a table with several types, each leaves the others' columns empty.
+    if values.filled == 0, tables.count > 1, type != .post { return nil }
+    guard let likely = values.suspicion(column, type, rows: table.publicRows) else { return nil }
+    let danger = type == .like ? "some rows are no likes" : "some \(type.rowName)s are hidden"
+    return ImportPlan.Question(
+      file: name,
+      text:
+        "\(Mistake.quoted(column.name)) may mean that \(danger). Its values: \(values.summary(rows: table.publicRows))",
+      answers: [
+        .init(
+          option: "public", value: "\(type.rowName):\(column.name)=\(likely.joined(separator: ","))",
+          meaning: "only rows with these values are to be imported"),
+        .init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing"),
+      ])
+  }
+}

@@ -1,0 +1,80 @@
+import Social
+
+/// The reason why a row may not be shown to everybody.
+struct Mark {
+  enum Weight: Comparable {
+    /// The value may also mean public. That keeps a row out, but is not enough to delete what was imported.
+    case doubtful
+    /// `--public` does not name the value.
+    case unlisted
+    case hidden
+    case deleted
+  }
+
+  let weight: Weight
+  let column: FileColumn
+  let value: String
+
+  /// Nil if the field does not hide its row.
+  init?(_ field: Field, of type: EventType) {
+    (column, value) = (field.column, Row.trimmed(field.value))
+    if type.publishes, let values = column.publicValues(for: type) {
+      guard !values.contains(value) else { return nil }
+      weight = .unlisted
+    } else {
+      guard !field.isNested, let found = Self.weight(of: value, in: column, type) else { return nil }
+      // To leave out a block would show more, not less. Only one that was lifted stays out.
+      guard type.publishes || found == .deleted && (type == .block || type == .mute) else { return nil }
+      weight = found
+    }
+  }
+
+  private static func weight(of value: String, in column: FileColumn, _ type: EventType) -> Weight? {
+    if column.isTimeOfPublication {
+      return type == .post && (value.isEmpty || Vocabulary.isFalse(value)) ? .hidden : nil
+    }
+    guard !value.isEmpty, let meaning = column.place?.column else { return nil }
+    let word = value.lowercased()
+    switch meaning {
+    case .deleted, .withdrawn:
+      guard !Vocabulary.isFalse(value) else { return nil }
+      // Some apps have the start of Unix time or the end of all time for “never”.
+      let isTime = value.count(where: \.isNumber) >= 6 && !value.hasPrefix("1970-01-01") && !value.hasPrefix("9999")
+      guard isTime || Vocabulary.isTrue(value) || column.key == "postpassword" else { return .doubtful }
+      return meaning == .deleted && !column.isInner ? .deleted : .hidden
+    case .isPublic:
+      if Vocabulary.isFalse(value) { return .hidden }
+      return Vocabulary.isShown(value) || isTime(value) ? nil : .doubtful
+    case .visibility, .privacy:
+      if word == "public" || word == "everyone" || meaning == .privacy && Vocabulary.isFalse(value) { return nil }
+      let words = Vocabulary.words(in: value)
+      return Vocabulary.hiddenStates.hasAny(of: words) || Vocabulary.closedAudiences.hasAny(of: words)
+        ? .hidden : .doubtful
+    case .state:
+      if Vocabulary.hiddenStates.has(word) { return word == "deleted" ? .deleted : .hidden }
+      // A user's status may be a motto. All its values together show that.
+      return type == .profile || Vocabulary.shownStates.has(word) ? nil : .doubtful
+    default: return nil
+    }
+  }
+
+  /// Some apps have the time of publication in `published`.
+  static func isTime(_ value: String) -> Bool {
+    value.utf8.count { (48...57).contains($0) } >= 4 && !Vocabulary.isFalse(value)
+  }
+
+  var mistake: Mistake {
+    let shown = value.isEmpty ? "empty" : Mistake.quoted(value)
+    switch weight {
+    case .doubtful:
+      return Mistake(
+        "\(column.name): \(shown) may mean that it is hidden. If it means public, use --public \(column.name)=\(value.prefix(60))"
+      )
+    case .unlisted: return Mistake("\(column.name) is \(shown), which --public does not name", isHidden: true)
+    case .hidden where column.place?.column == .visibility:
+      return Mistake("visibility: \(shown) is not possible, because everybody can read all posts", isHidden: true)
+    case .hidden, .deleted:
+      return Mistake("it is marked as deleted, private or not published: \(column.name) is \(shown)", isHidden: true)
+    }
+  }
+}

@@ -1,0 +1,160 @@
+import Social
+
+/// A column of one file, or a member of its objects.
+final class FileColumn {
+  let index: Int
+  let name: String
+  /// The same for all spellings of the name.
+  let key: String
+  fileprivate(set) var place: (column: Column, rank: Int)?
+  /// Whether it is a member of a nested object, such as `author.locked`.
+  let isInner: Bool
+  let isIgnored: Bool
+  let isTimeOfPublication: Bool
+  let rules: [ImportOptions.PublicValues]
+  /// The types of the rows in which a column with `rules` was seen, and whether one of them had a public value.
+  var ruledTypes: Set<EventType> = []
+  var hadPublicValue = false
+  /// Its meaning in a user's row, where `name` is no title, and `creator_id` is somebody else.
+  private let placeForUsers: (column: Column, rank: Int)?
+
+  init(_ name: String, index: Int, place: (column: Column, rank: Int)?, isInner: Bool, _ options: ImportOptions) {
+    let key = ColumnNames.plain(name)
+    let rules = options.publicValues.filter { $0.column == key }
+    (self.name, self.index, self.key, self.isInner, self.rules) = (name, index, key, isInner, rules)
+    self.place = place?.column == .type && !rules.isEmpty ? nil : place
+    isIgnored = options.names.isIgnored(name)
+    isTimeOfPublication = place.map { $0.column.names[$0.rank] == "published_at" } ?? false
+    let isOther = place.map { ["creator_id", "person_id"].contains($0.column.names[$0.rank]) } ?? false
+    placeForUsers = place?.column == .title ? ColumnNames.usual[name] : isOther ? nil : self.place
+  }
+
+  var canMark: Bool { !rules.isEmpty || isTimeOfPublication || place?.column.isMark == true }
+
+  func place(for type: EventType?) -> (column: Column, rank: Int)? { type == .profile ? placeForUsers : place }
+
+  func publicValues(for type: EventType) -> ImportOptions.PublicValues? {
+    rules.first { $0.type == type } ?? rules.first { $0.type == nil }
+  }
+}
+
+/// The columns of one file. It makes rows of their fields.
+final class FileColumns {
+  /// Objects may have ids as names. Further unknown names count as one column.
+  private static let mostColumns = 5000
+  private static let deepest = 4
+
+  let options: ImportOptions
+  /// The type that the options name for this file.
+  let givenType: EventType?
+  /// The type of rows that name none.
+  let usualType: EventType?
+  private(set) var all: [FileColumn] = []
+  private var byName: [String: FileColumn] = [:]
+  /// Those that `--public` names.
+  private(set) var ruled: [FileColumn] = []
+
+  init(_ file: String, _ options: ImportOptions) {
+    self.options = options
+    givenType = options.types[file]
+    usualType = givenType ?? FileName(file).type
+  }
+
+  func named(_ name: String) -> FileColumn { byName[name] ?? add(name, options.names[name], isInner: false) }
+
+  private func add(_ name: String, _ place: (column: Column, rank: Int)?, isInner: Bool) -> FileColumn {
+    let name = all.count < Self.mostColumns || place != nil ? name : "further fields"
+    if let column = byName[name] { return column }
+    let column = FileColumn(name, index: all.count, place: place, isInner: isInner, options)
+    all.append(column)
+    byName[name] = column
+    // Lemmy has a post's title in `name`. Other apps have the author's name there.
+    if usualType == .post, byName["creator_id"] != nil, let title = byName["name"], title.place?.column == .name {
+      title.place = (.title, 1)
+    }
+    if !column.rules.isEmpty { ruled.append(column) }
+    return column
+  }
+
+  /// A type that we do not know may be a private message, so a file's name is not enough to make it a post.
+  func type(named name: String?) -> EventType? {
+    guard let name else { return usualType }
+    return Draft.type(named: name) ?? givenType
+  }
+
+  /// Adds the members of nested objects to `fields`.
+  func row(_ fields: inout [Field]) throws(Mistake) -> Row {
+    var row = Row()
+    var hasNested = false
+    for field in fields {
+      if field.isNested {
+        hasNested = true
+      } else if let place = field.column.place, place.column == .type {
+        row.set(place, to: field.value)
+      }
+    }
+    if hasNested { fields += fields.flatMap { members(of: $0, depth: 1) } }
+    row.type = type(named: row[.type])
+    for field in fields where !field.isNested {
+      guard let place = field.column.place(for: row.type) else { continue }
+      if place.column == .isPublic, !field.column.isInner, Mark.isTime(field.value) {
+        row.set((.time, Column.time.names.count - 2), to: field.value)
+      }
+      if place.column.isMark || field.column.isTimeOfPublication && Vocabulary.isFalse(field.value) { continue }
+      row.set(place, to: field.value)
+    }
+    if let type = row.type { row.mark = mark(in: fields, of: type) }
+    guard hasNested, row.mark == nil else { return row }
+    // An object `user` does no harm beside a `user_id`, and a user's `status` may be the last post.
+    for field in fields where field.isNested {
+      guard let meaning = field.column.place?.column, ![.state, .title, .path].contains(meaning) else { continue }
+      guard meaning.isMark || row[meaning] == nil else { continue }
+      throw Mistake("\(Mistake.quoted(field.column.name)) must be a string or a number")
+    }
+    return row
+  }
+
+  /// The weightiest of the row's marks.
+  private func mark(in fields: [Field], of type: EventType) -> Mark? {
+    var weightiest: Mark?
+    func judge(_ field: Field) {
+      guard let mark = Mark(field, of: type) else {
+        field.column.hadPublicValue = true
+        return
+      }
+      if weightiest.map({ $0.weight < mark.weight }) ?? true { weightiest = mark }
+    }
+    for field in fields where field.column.canMark { judge(field) }
+    for column in ruled {
+      if fields.contains(where: { $0.column === column }) {
+        column.ruledTypes.insert(type)
+      } else if column.ruledTypes.contains(type) {
+        judge(Field(column: column, value: ""))
+      }
+    }
+    return weightiest
+  }
+
+  /// The APIs of social networks give the whole author with each post. Its id and its marks count for the row.
+  private func members(of field: Field, depth: Int) -> [Field] {
+    let outer = field.column.place
+    guard field.isNested, depth <= Self.deepest, !field.column.isIgnored, outer?.column != .state else { return [] }
+    func place(of name: String, _ path: String) -> (column: Column, rank: Int)? {
+      guard let outer, [.user, .follower, .target].contains(outer.column), !options.names.isIgnored(path),
+        let inner = options.names[name]
+      else { return nil }
+      if inner.column == .id, inner.rank == 0 { return outer }
+      return inner.column.isMark && inner.column != .state ? inner : nil
+    }
+    var found: [Field] = []
+    try? Array(field.value.utf8).withUnsafeBufferPointer { bytes in
+      try JSONMembers.each(in: bytes) { name, value, isString in
+        let path = field.column.name + "." + (name.count(where: \.isNumber) > 2 ? "*" : name)
+        let column = byName[path] ?? add(path, place(of: name, path), isInner: true)
+        let member = JSONRows.field(column, value, isString: isString)
+        found += [member] + members(of: member, depth: depth + 1)
+      }
+    }
+    return found
+  }
+}

@@ -1,0 +1,125 @@
+import Social
+import Testing
+
+@testable import Importer
+
+@Test(arguments: [
+  ("gesperrt", "f", "t"), ("post_type", "1", "4"), ("xq", "0", "2"), ("zapped_on", "", "2022-01-01 10:00"),
+  ("approved", "t", "f"), ("approved_at", "2022-01-01", ""), ("reach", "all", "friends"), ("stufe", "offen", "zu"),
+  ("recipient_id", "", "812"), ("to_user_id", "", "812"), ("published", "t", ""), ("category", "news", "private"),
+  ("meta", #""{""muffled"":false}""#, #""{""muffled"":true}""#),
+])
+func aColumnThatMayHideRowsStopsTheImportUntilItIsExplained(_ column: String, _ shown: String, _ hidden: String) throws
+{
+  let (bench, file) = (Bench(), posts(column, [shown, shown, hidden]))
+  #expect(try bench.run(files: ["users.csv": "id,name\n7,Ada", "posts.csv": file]).isEmpty)
+  bench.acceptOffer()
+  #expect(try bench.run(file).texts == ["p1", "p2"], "\(bench.plan.questions)")
+}
+
+@Test(arguments: [
+  ("like_count", "0", "1"), ("language", "en", "de"), ("updated_at", "", "2022-01-01"), ("gesperrt", "f", "f"),
+  ("community_id", "1", "2"), ("pinned", "f", "t"), ("remark", "a long private remark", ""), ("score", "3", "-1"),
+])
+func aHarmlessColumnIsNamedAndStopsNothing(_ column: String, _ first: String, _ second: String) throws {
+  let bench = Bench()
+  #expect(try bench.run(posts(column, [first, first, second])).count == 3)
+  #expect(bench.plan.notes == ["posts.csv: these fields are not imported: “\(column)”"])
+}
+
+@Test func aMissingMemberIsAMissingValue() throws {
+  let rows = ["", #","approved":true"#].enumerated().map {
+    #"{"id":\#($0),"user_id":7,"text":"p\#($0)","date":"2021-04-01"\#($1)}"#
+  }
+  let (bench, file) = (Bench(), rows.joined(separator: "\n"))
+  #expect(try bench.run(file).isEmpty)
+  bench.acceptOffer()
+  #expect(try bench.run(file).texts == ["p1"])
+}
+
+@Test(arguments: ["draft_posts.csv", "PostRevisions.csv", "shelved-posts.csv", "drafts/posts.csv"])
+func aFileWhoseNameMayMeanHiddenNeedsAType(_ name: String) throws {
+  let (bench, file) = (Bench(), posts("lang", ["en"]))
+  #expect(try bench.run(file, as: name).isEmpty && bench.answers == ["\(name)=post"])
+  #expect(try bench.run(file, as: "myapp_posts_export_2021-03.csv").count == 1)
+  bench.options.types.single[name] = .post
+  #expect(try bench.run(file, as: name).count == 1)
+}
+
+@Test(arguments: [("score", "1", "-1"), ("is_upvote", "t", "f"), ("emoji", "👍", "👎"), ("richtung", "1", "-1")])
+func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
+  let bench = Bench()
+  let files: KeyValuePairs = [
+    "posts.csv": posts("score", ["12"]), "Person_likes_Post.csv": "post_id,user_id,\(column)\n1,8,\(up)\n1,9,\(down)",
+  ]
+  #expect(try bench.run(files: files).isEmpty)
+  bench.acceptOffer()
+  #expect(try bench.run(files: files).map(\.user) == [8, 7])
+}
+
+@Test func hiddenUsersAndThreadsStayOutInEveryOrder() throws {
+  let rows = [
+    #""user","id":1,"username":"shy","banned":true"#, #""post","id":1,"author":"shy","text":"a""#,
+    #""post","id":2,"user_id":2,"parent_id":1,"text":"b""#, #""post","id":3,"user_id":3,"parent_id":2,"text":"c""#,
+    #""like","user_id":2,"post_id":3"#, #""block","user_id":1,"target_id":2,"private":true"#,
+  ].map { #"{"date":"2021-04-01","type":\#($0)}"# }
+  for order in [rows, rows.reversed()] {
+    for start in order.indices {
+      let file = (order[start...] + order[..<start]).joined(separator: "\n")
+      #expect(try Bench().run(file, as: "history.jsonl").map(\.action) == [.block(2)])
+    }
+  }
+}
+
+@Test func aUserStaysHiddenUntilTheSameColumnSaysOtherwise() throws {
+  let (bench, file) = (Bench(), posts("lang", ["en"]))
+  _ = try bench.run("id,is_private\n7,t", as: "users.csv")
+  #expect(try bench.run(files: ["profiles.csv": "id,bio\n7,rain", "posts.csv": file]).isEmpty)
+  #expect(try bench.run(files: ["users.csv": "id,is_private\n7,f", "posts.csv": file]).texts == ["p1"])
+}
+
+@Test func anUnreadableUserStopsTheImport() throws {
+  #expect(try Bench().run(files: ["users.csv": "id,name,banned\n7,a,b,t", "posts.csv": posts("lang", ["en"])]).isEmpty)
+}
+
+@Test func aLaterExportTakesBackWhatItHides() throws {
+  let bench = Bench()
+  let first = try bench.run(files: ["users.csv": "id,name\n7,Ada", "posts.csv": posts("removed", ["f", "f"])])
+  let ids = first.filter { $0.type == .post }.map(\.postID)
+  for _ in 0..<2 {
+    #expect(try bench.run(posts("removed", ["f", "t"])).map(\.action) == [.post(text: "p1"), .delete(ids[1])])
+  }
+  #expect(try bench.run(posts("removed", ["f", "f"])).texts == ["p1"])
+  _ = try bench.run("user_id,post_id,deleted\n8,1,f\n8,1,t", as: "likes.csv")
+  #expect(bench.log.map(\.action) == [.unlike(ids[0]), .like(ids[0])])
+  let banned = try bench.run("id,banned\n7,t", as: "users.csv").map(\.action)
+  #expect(banned.contains(.delete(ids[0])) && !banned.contains(.deleteAccount))
+  #expect(try bench.run("id,deleted\n7,t", as: "users.csv").map(\.action).contains(.deleteAccount))
+}
+
+@Test(arguments: [nil, "O", "2"]) func aForgottenOrChangedOptionDeletesNothing(_ value: String?) throws {
+  let (bench, file) = (Bench(), posts("visibility", ["0", "2"]))
+  let plain = bench.options
+  bench.options.takeOnly(["0"], of: "visibility")
+  #expect(try bench.run(file).texts == ["p1"])
+  bench.options = plain
+  if let value { bench.options.takeOnly([value], of: "visibility") }
+  #expect(try bench.run(file).allSatisfy { $0.type == .post })
+}
+
+@Test func aDeletedShareOfOnesOwnPostLeavesThePost() throws {
+  let (bench, file) = (
+    Bench(), "id,user_id,text,reblog_of_id,created_at,deleted\n1,7,a,,2021-04-01,f\n2,7,,1,2021-04-02,"
+  )
+  let share = try #require(try bench.run(file + "f").last).postID
+  #expect(try bench.run(file + "t").map(\.action) == [.post(text: "a"), .delete(share)])
+}
+
+@Test func aDryRunKnowsEarlierImportsAndLeavesNoTrace() throws {
+  let bench = Bench()
+  _ = try bench.run(posts("removed", ["f"]))
+  bench.options.isDryRun = true
+  #expect(try bench.run(posts("removed", ["t", "f"])).map(\.type) == [.post, .delete])
+  bench.options.isDryRun = false
+  #expect(try bench.run("user_id,post_id\n8,1\n9,2", as: "likes.csv").map(\.user) == [8])
+}
