@@ -280,9 +280,11 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
         "".join(json.dumps({"user_id": f"fan{number}", "post_id": 17}) + "\n" for number in range(9))
     )
     words = [app.build.programs / "streamsocial", "import", "-", "--type", "post", "--data-dir", app.build.directory]
-    with subprocess.Popen(words, stdin=subprocess.PIPE) as first:
-        first.stdin.write((scratch / "posts.csv").read_bytes()[:1_000_000])
-        first.stdin.flush()
+    # Nobody reads the messages about the wrong lines, so the command stops there until it is killed.
+    stopping = ["ID;Author;Content;Created at", *rows[:20_000], *["x;old1;broken;never"] * 20_000]
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as first:
+        first.stdin.write("\n".join(stopping).encode())
+        first.stdin.close()
         until(lambda: app.texts("search", q="#past"), 30, "a part is imported")
         first.kill()
     (scratch / "comments.csv").touch()
