@@ -86,18 +86,22 @@ struct EntityScanner {
 
   // MARK: - Mentions
 
-  /// Between underscores, a handle has the letters of one script. So it ends where a sentence without spaces goes on.
   private func endOfMention(at start: Int) -> Int? {
     guard mayPrecedeMention(start) else { return nil }
-    var script: Script?
+    var last: Unicode.Scalar?
+    var (place, isMixed) = (start, false)
     let isDID = has("did:", at: start + 1)
     var end = end(from: start + 1) { scalar in
-      if scalar == "_", !self[start + 1].isUnspaced { script = nil }
+      place += 1
       guard scalar.isLetter, scalar.script != .common else {
         return scalar.isLetter || scalar.isMark || scalar.digit != nil || scalar.isOne(of: isDID ? "_.-:%" : "_.-")
       }
-      if script == nil, !scalar.isUnspaced || self[start + 1] == scalar { script = scalar.script }
-      return scalar.script == script
+      defer { last = scalar }
+      // A handle may mix scripts, but ends where a sentence without spaces goes on.
+      guard scalar.isUnspaced, place > start + 1 else { return true }
+      if scalar.script == last?.script { return !isMixed || !beginsTitle(at: place) }
+      isMixed = true
+      return last?.isUnspaced == true && !beginsJapaneseSentence(at: place)
     }
     if let dots = (start..<end).first(where: { text[$0] == "." && self[$0 + 1] == "." }) { end = dots }
     while text[end - 1].isOne(of: ".-:") { end -= 1 }
@@ -106,6 +110,22 @@ struct EntityScanner {
     let isWhole = !"@＠".unicodeScalars.contains(self[end]) && !has("://", at: end)
     let beginsWell = self[start + 1] != "." && self[start + 1] != "-" && !self[start + 1].isMark
     return isWhole && beginsWell && (1...Self.longestHandle).contains(end - start - 1) ? end : nil
+  }
+
+  /// Titles and greetings, which follow a name.
+  private static let afterNames = [
+    "さん", "くん", "ちゃん", "さま", "様", "君", "氏", "先生", "先輩", "こんにち", "こんばん", "おはよ", "おめでと", "ありがと", "よろしく", "お疲れ", "です",
+  ]
+  private static let particles: Set = ["は", "が", "を", "に", "へ", "と", "の", "も", "で", "や", "から", "より", "には", "とは", "って"]
+
+  /// Tells `@田中さん` and `@田中と会った` from `@田中たろう`.
+  private func beginsJapaneseSentence(at start: Int) -> Bool {
+    let hiragana = text[start...].prefix(3).prefix { (0x3041...0x3096).contains($0.value) }
+    return Self.particles.contains(String(String.UnicodeScalarView(hiragana))) || beginsTitle(at: start)
+  }
+
+  private func beginsTitle(at start: Int) -> Bool {
+    Self.afterNames.contains { text[start...].starts(with: $0.unicodeScalars) }
   }
 
   /// False inside an e-mail address or a masked curse.

@@ -25,6 +25,7 @@ func tagsBeginAndEndWhereReadersExpect(_ text: String, _ tags: [String]) { #expe
     ("昨日＠kenjiと会った", ["kenji"]), ("@mina님 안녕", ["mina"]), ("@josé y @Мария", ["josé", "Мария"]),
     ("@田中さん", ["田中"]), ("@42さん", ["42"]), ("mail ada@example.org or josé@example.org", []),
     ("@민수님 @손님 @иван_ivan @ada_さん", ["민수", "손님", "иван_ivan", "ada_"]),
+    ("@田中たろう @田中たろうさん @田中と会った @ケン太 @小明abc @иванivan", ["田中たろう", "田中たろう", "田中", "ケン太", "小明abc", "иванivan"]),
     ("@ada@example.org", []), ("meet @ noon, s*@t", []), ("RT@ada start@ada", ["ada"]),
     ("https://example.org/@ada", []), ("@did:plc:x1: ask @did: or @ada:bob", ["did:plc:x1", "did", "ada"]),
   ] as [(String, [String])])
