@@ -1,4 +1,5 @@
 import Database
+import Language
 import Sinks
 import Social
 import Visibility
@@ -11,21 +12,25 @@ extension FeedReader {
   public func search(_ text: String, as viewer: UserID? = nil, limit: Int, before: SearchPosition? = nil)
     throws(DatabaseError) -> SearchPage
   {
+    let letters = OwnLetters(inSearch: text)
     let page = try results.matches(of: text) { matches throws(DatabaseError) -> SearchPage in
-      try read(as: viewer) { feed throws(DatabaseError) in try feed.page(of: matches, limit: limit, before: before) }
+      try read(as: viewer) { feed throws(DatabaseError) in
+        try feed.page(of: matches, with: letters, limit: limit, before: before)
+      }
     }
     return page ?? SearchPage()
   }
 }
 
 extension Feed {
-  fileprivate func page(of matches: SearchView, limit: Int, before: SearchPosition?) throws(DatabaseError) -> SearchPage
+  fileprivate func page(of matches: SearchView, with letters: OwnLetters, limit: Int, before: SearchPosition?)
+    throws(DatabaseError) -> SearchPage
   {
     let list = Merge<SearchHit>(count: limit + 5) { _, last, count throws(DatabaseError) in
       try matches.hits(before: last?.position ?? before, count: count)
     }
     let page = try SearchPage.filled(to: limit, from: list, position: \.position) { hits throws(DatabaseError) in
-      try show(facts(of: hits))
+      try show(zip(hits, facts(of: hits)).map { letters.areIn($0.post.text) ? $1 : nil })
     }
     return try counted(page)
   }
