@@ -21,10 +21,6 @@ extension ActiveController {
     var records: [MetadataRecord] = []
     for resource in request.resources {
       let key = ConfigResource(type: resource.resourceType, name: resource.resourceName)
-      var result = IncrementalAlterConfigsResponse.AlterConfigsResourceResponse()
-      result.resourceType = resource.resourceType
-      result.resourceName = resource.resourceName
-      result.errorMessage = nil
       do throws(Refusal) {
         try check(key, &changed.seen)
         let change = SettingChange(resource: key)
@@ -43,11 +39,10 @@ extension ActiveController {
         if key == .clusterDefault, !request.validateOnly {
           for config in resource.configs { noteOrder(config.name, config.value, at: now) }
         }
+        response.responses.append(.init(key.type, key.name))
       } catch {
-        result.errorCode = error.code.rawValue
-        result.errorMessage = error.message
+        response.responses.append(.init(key.type, key.name, code: error.code.rawValue, message: error.message))
       }
-      response.responses.append(result)
     }
     if !request.validateOnly { appendConfigs(records, at: now, into: &effects) }
   }
@@ -60,10 +55,6 @@ extension ActiveController {
     var records: [MetadataRecord] = []
     for resource in request.resources {
       let key = ConfigResource(type: resource.resourceType, name: resource.resourceName)
-      var result = AlterConfigsResponse.AlterConfigsResourceResponse()
-      result.resourceType = resource.resourceType
-      result.resourceName = resource.resourceName
-      result.errorMessage = nil
       do throws(Refusal) {
         try check(key, &changed.seen)
         let change = SettingChange(resource: key)
@@ -83,11 +74,10 @@ extension ActiveController {
         // Tools send back what they have read, and that is no order.
         changes = changes.filter { NodeSettings.setting($0.key) == nil || $0.value != before[$0.key] }
         records += try admitted(self.records(of: changes, change))
+        response.responses.append(.init(key.type, key.name))
       } catch {
-        result.errorCode = error.code.rawValue
-        result.errorMessage = error.message
+        response.responses.append(.init(key.type, key.name, code: error.code.rawValue, message: error.message))
       }
-      response.responses.append(result)
     }
     if !request.validateOnly { appendConfigs(records, at: now, into: &effects) }
   }
@@ -212,14 +202,7 @@ extension IncrementalAlterConfigsRequest: ControllerRequest {
 
   public func failed(_ code: Int16, _ message: String) -> IncrementalAlterConfigsResponse {
     var response = IncrementalAlterConfigsResponse()
-    response.responses = resources.map { resource in
-      var result = IncrementalAlterConfigsResponse.AlterConfigsResourceResponse()
-      result.resourceType = resource.resourceType
-      result.resourceName = resource.resourceName
-      result.errorCode = code
-      result.errorMessage = message
-      return result
-    }
+    response.responses = resources.map { .init($0.resourceType, $0.resourceName, code: code, message: message) }
     return response
   }
 }
@@ -235,14 +218,7 @@ extension AlterConfigsRequest: ControllerRequest {
 
   public func failed(_ code: Int16, _ message: String) -> AlterConfigsResponse {
     var response = AlterConfigsResponse()
-    response.responses = resources.map { resource in
-      var result = AlterConfigsResponse.AlterConfigsResourceResponse()
-      result.resourceType = resource.resourceType
-      result.resourceName = resource.resourceName
-      result.errorCode = code
-      result.errorMessage = message
-      return result
-    }
+    response.responses = resources.map { .init($0.resourceType, $0.resourceName, code: code, message: message) }
     return response
   }
 }

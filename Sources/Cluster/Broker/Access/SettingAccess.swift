@@ -1,3 +1,4 @@
+import Controller
 import Primitives
 import Security
 import Wire
@@ -15,27 +16,21 @@ extension Access {
 }
 
 /// The error for a resource whose settings the client may not read or change.
-private func denial(settingsOf type: Int8) -> ErrorCode {
-  switch type {
-  case 2: .topicAuthorizationFailed
-  case 32: .groupAuthorizationFailed
-  default: .clusterAuthorizationFailed
-  }
+private func denial<Row: SettingsResult>(settingsOf type: Int8, _ name: String) -> Row {
+  let code: ErrorCode =
+    switch type {
+    case 2: .topicAuthorizationFailed
+    case 32: .groupAuthorizationFailed
+    default: .clusterAuthorizationFailed
+    }
+  return Row(type, name, code: code.rawValue, message: code.name)
 }
 
 extension DescribeConfigsRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<DescribeConfigsResponse> {
     let denied = resources.withdraw { access.allows(.describeConfigs, settingsOf: $0.resourceType, $0.resourceName) }
     return .without(denied) { response, denied in
-      response.results += denied.map { resource in
-        let code = denial(settingsOf: resource.resourceType)
-        var row = DescribeConfigsResponse.DescribeConfigsResult()
-        row.resourceType = resource.resourceType
-        row.resourceName = resource.resourceName
-        row.errorCode = code.rawValue
-        row.errorMessage = code.name
-        return row
-      }
+      response.results += denied.map { denial(settingsOf: $0.resourceType, $0.resourceName) }
     }
   }
 }
@@ -44,15 +39,7 @@ extension IncrementalAlterConfigsRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<IncrementalAlterConfigsResponse> {
     let denied = resources.withdraw { access.allows(.alterConfigs, settingsOf: $0.resourceType, $0.resourceName) }
     return .without(denied) { response, denied in
-      response.responses += denied.map { resource in
-        let code = denial(settingsOf: resource.resourceType)
-        var row = IncrementalAlterConfigsResponse.AlterConfigsResourceResponse()
-        row.resourceType = resource.resourceType
-        row.resourceName = resource.resourceName
-        row.errorCode = code.rawValue
-        row.errorMessage = code.name
-        return row
-      }
+      response.responses += denied.map { denial(settingsOf: $0.resourceType, $0.resourceName) }
     }
   }
 }
@@ -61,15 +48,7 @@ extension AlterConfigsRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<AlterConfigsResponse> {
     let denied = resources.withdraw { access.allows(.alterConfigs, settingsOf: $0.resourceType, $0.resourceName) }
     return .without(denied) { response, denied in
-      response.responses += denied.map { resource in
-        let code = denial(settingsOf: resource.resourceType)
-        var row = AlterConfigsResponse.AlterConfigsResourceResponse()
-        row.resourceType = resource.resourceType
-        row.resourceName = resource.resourceName
-        row.errorCode = code.rawValue
-        row.errorMessage = code.name
-        return row
-      }
+      response.responses += denied.map { denial(settingsOf: $0.resourceType, $0.resourceName) }
     }
   }
 }
