@@ -78,12 +78,15 @@ def test_every_method_gets_apache_kafkas_answer_or_a_listed_one(start_cluster, k
     sources = (ROOT / "Integration" / "parity").glob("*.java")
     compiler = ["javac", *[f"-J{flag}" for flag in QUICK_JVM], "-proc:none", "-Xlint:-removal", *classes]
     subprocess.run([*compiler, "-d", tmp_path, *sources], check=True, timeout=120)
-    directories = [
-        start_cluster(name=engine, engine=engine, brokers=1, options=["--secure"], properties=PROPERTIES).directory
+    clusters = [
+        start_cluster(name=engine, engine=engine, brokers=1, options=["--secure"], properties=PROPERTIES)
         for engine in ("embedded", "kafka")
     ]
+    directories = [cluster.directory for cluster in clusters]
     words = ["java", *QUICK_JVM, *classes, "Calls", *directories]
     printed = subprocess.run(words, check=True, stdout=subprocess.PIPE, text=True, timeout=300).stdout
+    # The last call has unregistered Apache Kafka's broker, so its shutdown would wait in vain.
+    clusters[1].command("kill", 1, "--data-dir", directories[1])
 
     never_called = re.findall(r"^never called: (\w+)", printed, re.MULTILINE)
     assert unlisted(never_called, NOT_SERVED) == outdated(never_called, NOT_SERVED) == []
