@@ -20,10 +20,15 @@ func textsArriveAsTheDatabaseHadThem(_ name: String) throws {
   var texts = try JSONDecoder().decode([String].self, from: export("texts.json"))
   // This format writes the word like a missing value, so its row is rejected.
   if name == "mariadb-batch.tsv" { texts.removeAll { $0 == "NULL" } }
-  let bytes = Array(try export(name))
-  #expect(try Bench().run([("posts", bytes)]).texts == texts)
+  let (bench, bytes) = (Bench(), Array(try export(name)))
+  // Two of its texts have quotes that fit together, so it can also be read as CSV.
+  if name == "postgresql-text-commas.txt" {
+    #expect(try bench.run([("posts", bytes)]).isEmpty && bench.answers == ["posts=csv", "posts=text"])
+    bench.options.dialects.all = .text
+  }
+  #expect(try bench.run([("posts", bytes)]).texts == texts)
   let padded = [UInt8](repeating: 0x20, count: name.hasSuffix("jsonl") ? 0 : 4096) + [0x0a] + bytes
-  #expect(try Bench().run([("posts", padded)], pieceBytes: 1).texts == texts)
+  #expect(try bench.run([("posts", padded)], pieceBytes: 1).texts == texts)
 }
 
 @Test func aFileWithoutAHeaderCanBeGivenOne() throws {

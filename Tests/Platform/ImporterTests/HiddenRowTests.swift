@@ -7,6 +7,7 @@ import Testing
   ("gesperrt", "f", "t"), ("post_type", "1", "4"), ("xq", "0", "2"), ("zapped_on", "", "2022-01-01 10:00"),
   ("approved", "t", "f"), ("approved_at", "2022-01-01", ""), ("reach", "all", "friends"), ("stufe", "offen", "zu"),
   ("recipient_id", "", "812"), ("to_user_id", "", "812"), ("published", "t", ""), ("category", "news", "private"),
+  ("comment_type", "1", "4"), ("followers_only", "f", "t"), ("min_role", "0", "2"), ("author_visible", "t", "f"),
   ("meta", #""{""muffled"":false}""#, #""{""muffled"":true}""#),
 ])
 func aColumnThatMayHideRowsStopsTheImportUntilItIsExplained(_ column: String, _ shown: String, _ hidden: String) throws
@@ -92,6 +93,7 @@ func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
   #expect(try bench.run(posts("removed", ["f", "f"])).texts == ["p1"])
   _ = try bench.run("user_id,post_id,deleted\n8,1,f\n8,1,t", as: "likes.csv")
   #expect(bench.log.map(\.action) == [.unlike(ids[0]), .like(ids[0])])
+  #expect(try bench.run("id,user_id,deleted\n31,7,t", as: "profiles.csv").isEmpty)
   let banned = try bench.run("id,banned\n7,t", as: "users.csv").map(\.action)
   #expect(banned.contains(.delete(ids[0])) && !banned.contains(.deleteAccount))
   #expect(try bench.run("id,deleted\n7,t", as: "users.csv").map(\.action).contains(.deleteAccount))

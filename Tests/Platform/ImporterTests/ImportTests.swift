@@ -22,7 +22,7 @@ private let clean = """
 @Test func savedFormsOfAFileGiveTheSameEvents() throws {
   let text = #""Café, \"bon\"\nappétit""#
   let objects = [
-    #"{"id":1,"user":{"a":1},"userId":"ada","content":\#(text),"createdAt":1614953045}"#,
+    #"{"id":1,"user":{"name":"A"},"userId":"ada","content":\#(text),"createdAt":1614953045}"#,
     #"{"_id":{"$oid":"2"},"user_id":7,"text":"second","created_at":{"$date":1616630400000},"deleted_at":null}"#,
   ]
   let texts = [
@@ -198,7 +198,7 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) throws {
   #expect(try bench.run("user_id,bio\n7,rain", as: "profiles.csv").map(\.action) == [.profile([.bio: "rain"])])
   #expect(try bench.run(clean, as: "user.csv").isEmpty && bench.rejections.count == 2)
   let files = [("users.csv", "id,name,is_private\n7,Seven,true"), ("posts.csv", clean)]
-  #expect(try bench.run(files.map { ($0, Array($1.utf8)) }).map(\.appID) == ["1"])
+  #expect(try Bench().run(files.map { ($0, Array($1.utf8)) }).map(\.appID) == ["1"])
 }
 
 @Test func onlyBlanksAreTrimmed() throws {

@@ -34,6 +34,8 @@ final class Withdrawal {
       return nil
     }
     guard let draft else { return nil }
+    // With an id of its own, the row is something that the user has. Its deletion is not that of the user.
+    if type == .profile, mark.weight == .deleted, let own = row[.id], row[.user] ?? own != own { return nil }
     let id = draft.id(at: try file.time(of: row))
     if draft.isUnnamed {
       let guess = ledger.file.lacksUnnamedPosts ? PostID(author: draft.user, id: id) : nil

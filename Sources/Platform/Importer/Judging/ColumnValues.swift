@@ -56,10 +56,8 @@ struct ColumnValues {
     if isLock, type != .profile, !column.isInner { return nil }
     let isAddressed = column.place?.column == .target && type == .post
     if isLock || isAddressed || Vocabulary.hiding.hasAny(of: words) { return filled > falses ? unset : nil }
-    let isHarmless = Vocabulary.harmless.hasAny(of: words) || column.place?.column == .type
-    if Vocabulary.showing.hasAny(of: words),
-      !isHarmless || words.contains("approved") || set.contains(where: Mark.isTime)
-    {
+    let isHarmless = Vocabulary.isHarmless(words) || column.key == "column1" || column.place?.column == .type
+    if Vocabulary.showing.hasAny(of: words), !isHarmless {
       let shown = set.filter { Vocabulary.isShown($0) || Mark.isTime($0) }
       if isAlwaysSet, shown.count == set.count { return nil }
       return shown.isEmpty || shown.contains(where: Mark.isTime) ? ["*"] : shown

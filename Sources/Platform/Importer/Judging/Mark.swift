@@ -64,7 +64,7 @@ struct Mark {
   }
 
   var mistake: Mistake {
-    let shown = value.isEmpty ? "empty" : Mistake.quoted(value)
+    let shown = value.isEmpty || column.isTimeOfPublication && weight == .hidden ? "empty" : Mistake.quoted(value)
     switch weight {
     case .doubtful:
       return Mistake(

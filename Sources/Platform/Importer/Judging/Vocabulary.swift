@@ -28,12 +28,12 @@ enum Vocabulary {
 
   /// WordPress keeps all versions of a post with the state `inherit`, also those of drafts.
   static let hiddenStates: List = """
-    draft auto-draft future scheduled pending private hidden deleted removed trash spam suspended banned inherit
+    auto-draft banned deleted draft future hidden inherit pending private removed scheduled spam suspended trash
     """
   static let closedAudiences: List = "direct friend follower mutual member only limited"
   static let shownStates: List = """
-    accepted active approved confirmed edited enabled followed following liked live mutual normal ok open posted public
-    publish published sent visible
+    accepted active approved confirmed edited enabled followed following liked live mutual normal ok open posted
+    public publish published sent visible
     """
   static let ordinaryKinds: List =
     "post comment reply text image photo video link article note regular default everyone user person"
@@ -69,37 +69,52 @@ enum Vocabulary {
   // MARK: - Names
 
   static let hiding: List = """
-    anonymous archived ban banned blocked censored circle confidential deactivated del delete deleted deletion denied direct
-    disabled discarded dislike dm down downvote draft embargo erased expire expired expiry flagged held hidden hide
-    inactive intern internal invisible moderated muted paywall pending privat private protected purged quarantine
-    quarantined queue queued recipient rejected removal removed reported requested restricted revoked scheduled secret
-    shadow shadowbanned silenced spam suspended suspension takedown tombstone trash trashed unapproved unlisted
-    unpublished whisper withdrawn withheld
+    anonymous archived ban banned blocked censored circle confidential deactivated del delete deleted deletion denied
+    direct disabled discarded dislike dm down downvote draft embargo erased expire expired expiry flagged held hidden
+    hide inactive intern internal invisible moderated muted only paywall pending privat private protected purged
+    quarantine quarantined queue queued recipient rejected removal removed reported requested restricted revoked
+    scheduled secret shadow shadowbanned silenced spam suspended suspension takedown tombstone trash trashed
+    unapproved unlisted unpublished whisper withdrawn withheld
     """
   static let showing: List = """
-    accepted activated active approved confirmed display enabled listed live public publish published searchable show shown
-    visible
+    accepted activated active approved confirmed display enabled listed live public publish published searchable show
+    shown visible
     """
   static let classifying: List = """
-    access acl archetype audience flag group kind level mod mode moderation permission privacy reason review scope state status
-    type visibility
+    access acl archetype audience flag group kind level mod mode moderation permission privacy reason review scope
+    state status type visibility
     """
   static let voting: List =
     "content direction emoji like liked positive rating reaction score star up upvote value vote weight"
   /// These make a name harmless whatever else it has, as in `spam_count` and `last_active`.
   static let measuring: List = "count email key last notification num number total uri url"
-  static let harmless: List = """
-    admin age agent app author avatar bio birth birthday bot browser category city client color column comment content country
-    created date day description device dob downvote edit edited favorite favorited favourite featured follower following format gender
-    gmt handle hashtag height image impression index ip joined karma lang language lat latitude length like link lng local locale location lon
-    longitude media mime modified month name notify path phone pinned platform point position rank rating reblog region replies reply repost
-    retweet retweeted role score share size slug source stickied sticky tag text theme time timestamp timezone title topic
-    truncated unnamed update updated upvote username uuid verified version view vote website width year
+
+  /// One harmless word is not enough, as `comment_type` and `author_only` show.
+  static func isHarmless(_ words: [String]) -> Bool {
+    if harmlessPairs.has(words.joined()) { return true }
+    return harmless.hasAny(of: words) && words.allSatisfy { harmless.has($0) || fillers.has($0) }
+  }
+
+  private static let fillers: List = "at has id is of on post profile user"
+  private static let harmlessPairs: List = """
+    commentsenabled commentstatus contenttype devicetype displayname mediatype menuorder mimetype pingstatus
+    showreblog
+    """
+  private static let harmless: List = """
+    admin age agent app author avatar bio birth birthday bot browser category city client code color comment community
+    content country created date day description device dob domain downvote edit edited family favorite favorited
+    favourite featured first follower following format gender given gmt handle hashtag height image impression index
+    ip joined karma lang language lat latitude length like link lng local locale location lon longitude media mime
+    modified month name nick notify order path phone pinned plan platform point position premium rank rating read
+    reading reblog region replies reply repost retweet retweeted role score share size slug source staff stickied
+    sticky superuser tag text theme time timestamp timezone title topic truncated unnamed update updated upvote
+    username uuid verified version view vote website width word year
     """
   /// Words in a file's name that say nothing about its rows.
   static let packaging: List = """
-    all and backup batch by chunk clean cleaned combined converted copy corrected csv data db dump export exported feed file final fixed for from full history
-    import imported json jsonl latest list mariadb merged mysql ndjson new of old on out page part per pg postgres postgresql prod
-    production public published result row sample sheet sorted tab table test to tsv txt updated utf v with
+    all and backup batch by chunk clean cleaned combined converted copy corrected csv data db dump export exported
+    feed file final fixed for from full history import imported json jsonl latest list mariadb merged mysql ndjson new
+    of old on out page part per pg postgres postgresql prod production public published result row sample sheet sorted
+    tab table test to tsv txt updated utf v with
     """
 }
