@@ -1,4 +1,4 @@
-"""What the brokers of a mirror find out by themselves: other records, lost groups, and what was taken away."""
+"""What the brokers of a mirror find out by themselves: other records, tried groups, and what was taken away."""
 
 import json
 import re
@@ -70,6 +70,8 @@ def test_a_tried_group_gets_the_sources_offsets_and_long_metadata_again(region):
     until(lambda: committed(west, "billing", "posts") == 2, 30, "the group is where it is at the source")
     assert here.committed([TopicPartition("posts", 0)], 30)[0].metadata == "x" * 5000
     here.close()
+    at(east, "groups", "delete", "billing")
+    until(lambda: "copies here: billing" in mirror(west, "status", "east"), 30, "the deleted group is named")
 
 
 def test_withdrawn_passwords_go_away_and_a_refused_login_is_named(region, tmp_path):

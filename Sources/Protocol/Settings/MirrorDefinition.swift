@@ -14,7 +14,7 @@ package enum MirrorState: String, Sendable, CaseIterable {
 /// Apache Kafka keeps such settings without knowing them.
 package struct MirrorDefinition: Equatable, Sendable {
   package enum Field: String, Sendable, CaseIterable {
-    case state, servers, source, login, topics, exclude, groups, complete, rights, stale, brokers, users, stops, doubts
+    case state, servers, source, login, topics, exclude, groups, complete, rights, stale, brokers, users, stops
     /// Only the controller writes it, and it outlives the mirror. See `deletedOriginals`.
     case deleted
 
@@ -45,8 +45,6 @@ package struct MirrorDefinition: Equatable, Sendable {
   package var users: [String] = []
   /// The partitions that need an operator, each as a `StoredStop`.
   package var stops: [String] = []
-  /// What the promotion could not vouch for.
-  package var doubts = ""
 
   /// Every address at which the source may answer, between commas.
   package var addresses: String {
@@ -73,7 +71,7 @@ package struct MirrorDefinition: Equatable, Sendable {
     (self.name, self.state, servers, source, login) = (name, state, value(.servers), value(.source), value(.login))
     (topics, excluded, groups) = (list(.topics), list(.exclude), list(.groups))
     (rights, users, brokers) = (list(.rights), list(.users), list(.brokers))
-    (completeUntil, stale, stops, doubts) = (Int64(value(.complete)), list(.stale), list(.stops), value(.doubts))
+    (completeUntil, stale, stops) = (Int64(value(.complete)), list(.stale), list(.stops))
   }
 
   /// Sorted by name.
@@ -97,7 +95,7 @@ package struct MirrorDefinition: Equatable, Sendable {
     ]
     let texts: [(Field, String)] = [
       (.servers, servers), (.source, source), (.login, login), (.complete, completeUntil.map { "\($0)" } ?? ""),
-      (.doubts, doubts), (.state, state.rawValue),
+      (.state, state.rawValue),
     ]
     let single: [(name: String, value: String?)] = texts.map { (Self.key(name, $0), $1.isEmpty ? nil : $1) }
     return lists.flatMap { Self.settings(of: name, $0, $1) } + single
@@ -142,7 +140,7 @@ package struct MirrorDefinition: Equatable, Sendable {
       case .state: .oneOf(MirrorState.allCases.map(\.rawValue))
       case .login: .password
       case .complete: .long(from: 0)
-      case .servers, .source, .doubts: .string
+      case .servers, .source: .string
       case .topics, .exclude, .groups, .rights, .stale, .brokers, .users, .stops, .deleted: .list
       }
     return Setting(key, rule, nil, .anyTime)

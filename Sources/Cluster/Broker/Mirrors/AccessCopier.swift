@@ -163,8 +163,12 @@ final class AccessCopier {
     let plan = UserPlan(source: source, local: Passwords(credentials), remembered: definition.users) {
       definition.topics.isEmpty && !spared.contains("User:\($0)")
     }
-    note("these users of the source have no password here", plan.missing)
-    note("the source has deleted these users or replaced their passwords, but the old ones work here", plan.outdated)
+    let unset = plan.missing.filter { spared.contains("User:\($0)") }
+    notes += [
+      sentence("these users of the source have no password here", plan.missing.subtracting(unset)),
+      sentence("the source has set these administrators' passwords, but here only the brokers' files count", unset),
+      sentence("the source has withdrawn these users' passwords, but the old ones work here", plan.outdated),
+    ].compactMap(\.self)
     if plan.memory != definition.users { orders.store(.users, plan.memory, before: definition.users, countdown) }
     var request = plan.request
     let now = data.now
@@ -187,11 +191,5 @@ final class AccessCopier {
     }
     let superUsers = Principal.list(data.cluster.file.value(.superUsers)?.text ?? "") ?? []
     return Set(entitled.map(\.principal) + superUsers.map { "\($0)" } + [ownLogin].compactMap(\.self))
-  }
-
-  private func note(_ sentence: String, _ users: Set<String>) {
-    guard !users.isEmpty else { return }
-    let names = users.sorted().prefix(10).map(printable).joined(separator: ", ")
-    notes.append("\(sentence): \(names)" + (users.count > 10 ? " and \(users.count - 10) more" : ""))
   }
 }

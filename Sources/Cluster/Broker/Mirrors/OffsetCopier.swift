@@ -21,6 +21,8 @@ final class OffsetCopier {
   private var ahead: [String: (offsets: Positions, since: Instant)] = [:]
   /// The groups whose offsets here are not the source's.
   private(set) var localGroups: Set<String> = []
+  /// The groups whose offsets the source no longer has. They stay, because the source may have lost them.
+  private var abandoned: Set<String> = []
   private(set) var last: Round?
   /// The last round in which nothing failed.
   private(set) var lastComplete: Round?
@@ -61,12 +63,17 @@ final class OffsetCopier {
     source = SourceGroups(link)
   }
 
-  var notes: [String] { [source.note, last?.note].compactMap(\.self) }
+  var notes: [String] {
+    let left = sentence(
+      "these groups have no offsets at the source any more, but still have their copies here", abandoned)
+    return [source.note, last?.note, left].compactMap(\.self)
+  }
 
   /// `status` has the local high watermarks, from `began` or later.
   func copy(_ definition: MirrorDefinition, _ status: MirrorStatus, began: Instant) {
     guard !isBusy, !link.brokers.isEmpty else { return }
     isBusy = true
+    copied = copied.filter { definition.copies(group: $0.key) }
     let round = Round(status, definition.state, shards: groups.coordinator.partitions, began: began)
     if !round.shards.isEmpty {
       round.countdown.expect()
@@ -83,8 +90,18 @@ final class OffsetCopier {
       self.ahead = self.ahead.filter { round.groups.contains($0.key) }
       guard round.wait == nil, round.hasAllEnds, round.shards == self.groups.coordinator.partitions else { return }
       self.lastComplete = round
+      self.findAbandonedGroups(round)
       self.copied = self.copied.filter { round.groups.contains($0.key) }
       self.localGroups.formIntersection(round.groups)
+    }
+  }
+
+  private func findAbandonedGroups(_ round: Round) {
+    abandoned = round.state.isCopying ? abandoned.union(copied.keys).subtracting(round.groups) : []
+    for group in abandoned.sorted() {
+      readLocalOffsets(of: group) { [weak self] local in
+        if local?.keys.contains(where: { round.ends[$0] != nil }) != true { self?.abandoned.remove(group) }
+      }
     }
   }
 

@@ -25,9 +25,13 @@ final class RunningMirror {
   private var lastStored = Instant.zero
   /// When the stored `completeUntil` was found missing. Reports that are under way may still have an older one.
   private var incompleteSince: Int64
+  /// Since when offsets or rights have waited, although the source answers.
+  private var waitingSince: Instant?
 
   /// For so long after a switch, groups that still read at the source take their offsets along.
   private static let graceOfGroups = TimeSpan.seconds(600)
+  /// After this time a wait is a trouble, so that an alert tells of it.
+  private static let longestWait = TimeSpan.seconds(120)
   /// How far the source's clocks may be behind ours. Milliseconds.
   private static let clockMargin: Int64 = 5000
 
@@ -74,9 +78,16 @@ final class RunningMirror {
   /// The living broker with the lowest id copies the catalog and the rights, and keeps the mirror's settings.
   private var isSteward: Bool { data.cluster.image.liveBrokers.first?.id == data.cluster.nodeID }
 
+  private var waits: [String] { [offsets.last?.wait, isSteward ? access.wait : nil].compactMap(\.self) }
+  private var hasWaitedTooLong: Bool {
+    definition.state.isCopying && waitingSince.map { data.now - $0 > Self.longestWait } == true
+  }
+
   func tick(at now: Instant) {
     guard definition.state != .promoted else { return }
     records.tick(at: now)
+    let isInContact = link.lastContact.map { now - $0 < .seconds(5) } ?? false
+    waitingSince = isInContact && definition.state.isCopying && !waits.isEmpty ? waitingSince ?? now : nil
     guard definition.state.isCopying, isSteward else { return }
     catalog.tick(definition.state, at: now)
     access.tick(definition.state, at: now)
@@ -128,6 +139,7 @@ final class RunningMirror {
     (report.contactAge, report.topicsAge) = (now.age(of: link.lastContact), now.age(of: catalog.completeAt))
     report.troubles =
       [link.trouble, offsets.last?.trouble].compactMap(\.self) + (isSteward ? catalog.troubles + access.troubles : [])
+    if hasWaitedTooLong { report.troubles += waits }
     report.localGroups = offsets.localGroups.sorted()
     report.allGroupShards = Int32(clamping: data.cluster.topic(named: InternalTopics.offsets)?.partitions.count ?? 0)
     if let round = offsets.lastComplete {
@@ -164,7 +176,7 @@ final class RunningMirror {
   private func details(_ copies: [TopicIDPartition: CopiedPartition], at now: Instant) -> MirrorDetails {
     var details = MirrorDetails()
     details.rightsAge = now.age(of: access.completeAt)
-    details.waits = [offsets.last?.wait, isSteward ? access.wait : nil].compactMap(\.self)
+    if !hasWaitedTooLong { details.waits = waits }
     details.notes = offsets.notes + (isSteward ? access.notes : [])
     if isSteward, !definition.state.isCopying {
       var legacy = MirrorLegacy()

@@ -187,9 +187,3 @@ final class SourceLink {
     for broker in keys.compactMap({ connections.removeValue(forKey: $0) }) { broker.channel.close() }
   }
 }
-
-/// A text of the source, fit for a sentence in a terminal or a log.
-func printable(_ text: String) -> String {
-  let scalars = text.unicodeScalars.prefix(200).map { $0.properties.generalCategory == .control ? "?" : $0 }
-  return String(String.UnicodeScalarView(scalars))
-}
