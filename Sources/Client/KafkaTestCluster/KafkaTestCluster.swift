@@ -137,6 +137,7 @@ public actor KafkaTestCluster {
     return """
       node.id=\(broker)
       cluster.id=test-cluster
+      streamsocial.founding.wait.ms=0
       listeners=PLAINTEXT://\(place.clients.text),CONTROLLER://\(place.controllers.text)
       controller.quorum.voters=\(voters)
       \(PropertiesFile.line("log.dirs", "\(folder.path)/broker-\(broker)"))

@@ -48,10 +48,11 @@ public final class Node: @unchecked Sendable {
     (files, incarnation) = (directory.files, .random(using: &seed))
     let security = try ListenerSecurity(
       configuration.controllerListener, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
-    let members = QuorumMembers(
+    var members = QuorumMembers(
       clusterID: directory.clusterID, nodeID: configuration.nodeID, voters: directory.voters,
       bootstrapServers: configuration.bootstrapServers, isController: configuration.roles.isController,
       listener: security.listener.name, security: security.toPeers)
+    members.statesClusterID = configuration.clusterID != nil
     let quorum = try QuorumNode(
       loop, members: members, settings: configuration.sources, directoryID: directory.id,
       metadataLog: directory.metadataLog, stateFile: directory.stateFile, random: seed.stream("quorum"), log: log)

@@ -21,6 +21,8 @@ public struct RaftConfiguration: Hashable, Sendable {
   /// after it learns that the leader's process is gone. It makes it less likely that several followers start elections
   /// at the same moment and split the votes.
   public var leaderGoneJitter: TimeSpan = .milliseconds(8)
+  /// `streamsocial.founding.wait.ms`: how long a single voter with a new disk listens for an existing cluster.
+  public var foundingWait: TimeSpan = .zero
 
   public init(
     electionTimeout: TimeSpan, fetchTimeout: TimeSpan, electionBackoffMax: TimeSpan, requestTimeout: TimeSpan

@@ -69,9 +69,11 @@ extension RaftNode {
       unattached.search.due = try askAllForLeader(&log, &effects)
       state = .unattached(unattached)
     case .unattached(var unattached):
-      guard let due = unattached.search.due, due <= now, let peer = nextToSearch() else { return }
+      guard let due = unattached.search.due, due <= now else { return }
       unattached.search.due = nil
-      unattached.search.inFlight = try sendFetch(to: peer, maxWait: .zero, &log, &effects)
+      if let peer = nextToSearch() {
+        unattached.search.inFlight = try sendFetch(to: peer, maxWait: .zero, &log, &effects)
+      }
       state = .unattached(unattached)
     case .follower(var following):
       guard let due = following.fetch.due, due <= now else { return }

@@ -41,7 +41,7 @@ extension RaftNode {
   }
 
   func mayStand(_ log: some RaftLog) -> Bool {
-    isVoter && (!isIncomplete || isBest(log.end, in: epoch.next, candidate: identity.id))
+    isVoter && !wouldFoundSecondCluster && (!isIncomplete || isBest(log.end, in: epoch.next, candidate: identity.id))
   }
 
   func mayJudge(_ request: VoteRequest) -> Bool {

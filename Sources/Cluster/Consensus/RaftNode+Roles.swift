@@ -41,6 +41,7 @@ extension RaftNode {
 
   mutating func follow(_ leader: BrokerID, epoch: LeaderEpoch, _ effects: inout [RaftEffect]) {
     (lostElections, searchRounds) = (0, 0)
+    hasCompany = true
     if silentLeader?.id != leader { silentLeader = nil }
     become(
       .follower(

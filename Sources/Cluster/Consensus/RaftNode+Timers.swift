@@ -80,7 +80,8 @@ extension RaftNode {
   /// The first wait after a start is short: a pre-vote does no harm, and a new cluster need not wait for a full
   /// timeout.
   mutating func firstWait() -> Unattached {
-    let wait = voters.count == 1 ? .zero : random.span(in: .zero...(configuration.electionTimeout / 4))
+    let alone = isIncomplete && !flaw("a founder does not listen for its cluster") ? configuration.foundingWait : .zero
+    let wait = voters.count == 1 ? alone : random.span(in: .zero...(configuration.electionTimeout / 4))
     return Unattached(electionDeadline: now + wait, search: FetchSchedule(due: voters.count == 1 ? nil : now))
   }
 

@@ -68,6 +68,8 @@ public struct RaftNode: Sendable {
   var allowance: EpochAllowance
   /// The index, among the other voters, of the last one that was asked for the leader.
   var searched = 0
+  /// Whether this node knows that its cluster goes beyond its own disk. See `RaftNode+Founding`.
+  public internal(set) var hasCompany: Bool
 
   /// Creates a node from what it has on disk: its quorum state and its log. The newest snapshot is committed, but there
   /// is no `committed` effect for it. The shell must load it first.
@@ -89,6 +91,7 @@ public struct RaftNode: Sendable {
     self.random = random.stream("raft-\(identity.id)")
     self.now = now
     allowance = EpochAllowance(at: now)
+    hasCompany = persisted.isIncomplete && persisted.leaderID ?? identity.id != identity.id
     quorumState = Self.healed(persisted, lastEpoch: log.lastEpoch)
     if log.lastEpoch > quorumState.epoch {
       quorumState = QuorumState(epoch: log.lastEpoch, isIncomplete: quorumState.isIncomplete)

@@ -91,6 +91,11 @@ extension ActiveController {
   func lastResort(
     _ id: TopicIDPartition, _ partition: PartitionRegistration, _ heard: [(id: BrokerID, end: ReplicaLogEnd)]
   ) -> [BrokerID]? {
+    if partition.awaitsDisk {
+      // The volume may only be unmounted. An empty log would hide the loss, and give the same offsets to new records.
+      let isBack = image.keepsItsDisk(partition.preferredLeader, partition) || heard.contains { $0.end.endOffset > 0 }
+      return isBack ? partition.replicas : []
+    }
     guard configuration.lastLeaderPatience > .zero, partition.replicas.count > 1 else { return nil }
     var candidates = heard
     if heard.count < partition.replicas.count {
@@ -98,7 +103,7 @@ extension ActiveController {
       guard comparisons[id]?.isOver == true, candidates.contains(where: { partition.lastKnownElr.contains($0.id) })
       else { return [] }
     } else if candidates[0].end.endOffset == 0, partition.lastKnownElr.isEmpty,
-      !candidates.contains(where: { keepsItsDisk($0.id, partition) })
+      !candidates.contains(where: { image.keepsItsDisk($0.id, partition) })
     {
       // Nobody has records, and all disks are new, also the last leader's. The old ones may be missing by mistake. If a
       // new one led, they would be truncated to match when they return.
@@ -106,13 +111,4 @@ extension ActiveController {
     }
     return candidates.prefix { !candidates[0].end.goesFurther(than: $0.end) }.map(\.id)
   }
-
-  /// False also if the disk was replaced while others led, or if the replica was added later.
-  private func keepsItsDisk(_ id: BrokerID, _ partition: PartitionRegistration) -> Bool {
-    guard let index = partition.replicas.firstIndex(of: id), partition.directories.indices.contains(index) else {
-      return false
-    }
-    return image.broker(id)?.logDirs.contains(partition.directories[index]) == true
-  }
 }
-

@@ -152,7 +152,7 @@ extension ActiveController {
       return .success(lists)
     }
     let count = topic.numPartitions == -1 ? configuration.defaultPartitions : topic.numPartitions
-    let factor = topic.replicationFactor == -1 ? configuration.defaultReplicationFactor : topic.replicationFactor
+    let factor = topic.replicationFactor == -1 ? defaultReplicationFactor : topic.replicationFactor
     guard count > 0 else {
       return .failure(
         Refusal(

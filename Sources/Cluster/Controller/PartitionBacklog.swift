@@ -161,7 +161,12 @@ extension ActiveController {
         guard departure.concerns(before, of: id) else { return nil }
         builder.isr = before.isr.filter { $0 != id }
         if departure.isUnclean { builder.uncleanlyShutDown = [id] }
-        if departure.hasLost(before, of: id) { builder.withoutDisk = id }
+        if departure.hasLost(before, of: id) {
+          builder.withoutDisk = id
+          // The broker's new registration comes after these records.
+          let disks = image.broker(id)?.logDirs ?? before.directories
+          if before.replicas == [id], disks.count == 1, !disks[0].isZero { builder.awaitedDisk = disks[0] }
+        }
         return builder.build { $0 != id && image.isActive($0) }
       }
     }

@@ -32,6 +32,8 @@ struct PartitionChangeBuilder {
   var uncleanlyShutDown: [BrokerID] = []
   /// The replica that lost its disk.
   var withoutDisk: BrokerID?
+  /// The id of that disk, if it had the only replica. The partition waits for it.
+  var awaitedDisk: UUID128?
   /// Who may lead if ISR and ELR are empty, the best first. Nil means only the last known leader.
   var lastResort: [BrokerID]?
   /// Replicas whose logs were compared, the longest log first.
@@ -88,6 +90,7 @@ struct PartitionChangeBuilder {
         return before.directories[index]
       }
     }
+    if let awaitedDisk, before.directories != [awaitedDisk] { record.directories = [awaitedDisk] }
     if adding != before.addingReplicas { record.addingReplicas = adding.map(\.rawValue) }
     if removing != before.removingReplicas { record.removingReplicas = removing.map(\.rawValue) }
     var unchanged = PartitionChangeRecord()
@@ -130,8 +133,10 @@ struct PartitionChangeBuilder {
   }
 
   /// Whether the replica may lead as the last known leader. If it lost its disk, the others would truncate their logs
-  /// to its empty one. So it may lead only if there are no others.
-  private func mayClaimLeadership(_ id: BrokerID) -> Bool { id != withoutDisk || replicas == [id] }
+  /// to its empty one. So it may lead only if there are no others, and no disk to wait for.
+  private func mayClaimLeadership(_ id: BrokerID) -> Bool {
+    id != withoutDisk || (replicas == [id] && awaitedDisk == nil)
+  }
 
   private mutating func updateElr() {
     elr = elr.filter { replicas.contains($0) }

@@ -3,7 +3,7 @@ import Primitives
 
 /// Distributes new partitions evenly over racks and brokers. Each round starts at another broker, so leaders and
 /// replicas are balanced. A partition never has two replicas on one broker, and none in the same rack as long as there
-/// are other racks.
+/// are other racks. Within that rule, its replicas are spread over the machines.
 ///
 /// This follows the idea of Kafka's StripedReplicaPlacer (KIP-631), but gives other assignments. A fenced broker may
 /// get replicas, after the active ones, but never becomes leader.
@@ -17,6 +17,8 @@ struct ReplicaPlacer {
   private let leaders: [BrokerID]
   private let all: [BrokerID]
   private let racks: [BrokerID: String?]
+  /// A number for the machine of each of `all`.
+  private let machines: [Int]
 
   /// The replicas that each of `all` has already.
   private let replicaCounts: [Int]
@@ -27,6 +29,8 @@ struct ReplicaPlacer {
     all = Self.interleavedByRack(brokers)
     replicaCounts = all.map(replicaCount)
     racks = Dictionary(brokers.map { ($0.id, $0.rack) }, uniquingKeysWith: { a, _ in a })
+    let hosts = all.map { id in brokers.first { $0.id == id }?.machine }
+    machines = hosts.map { hosts.firstIndex(of: $0) ?? 0 }
   }
 
   func place(
@@ -53,16 +57,20 @@ struct ReplicaPlacer {
     for index in 0..<partitions {
       let position = (first + index) % order.count
       var replicas = [order[position]]
-      // Prefer active brokers, then racks without a replica, then brokers with fewer replicas of this topic, and of all.
+      // Prefer active brokers, then racks without a replica, then machines with fewer replicas of this partition, then
+      // brokers with fewer replicas of this topic, and of all.
       let shift = (first + index) / order.count + position + 1
       while replicas.count < replicationFactor {
         var best: Int?
-        var bestScore = (2, 2, Int.max, Int.max)
+        var bestScore = (2, 2, Int.max, Int.max, Int.max)
         for step in all.indices {
           let candidate = (step + shift) % all.count
           if replicas.contains(candidate) { continue }
           let isRackUsed = racks[candidate] != nil && replicas.contains { racks[$0] == racks[candidate] }
-          let score = (isActive[candidate] ? 0 : 1, isRackUsed ? 1 : 0, load[candidate], replicaCounts[candidate])
+          let neighbours = replicas.count { machines[$0] == machines[candidate] }
+          let score = (
+            isActive[candidate] ? 0 : 1, isRackUsed ? 1 : 0, neighbours, load[candidate], replicaCounts[candidate]
+          )
           if score < bestScore {
             bestScore = score
             best = candidate

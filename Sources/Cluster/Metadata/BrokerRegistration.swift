@@ -48,6 +48,9 @@ public struct BrokerRegistration: Equatable, Sendable {
   /// Whether it may lead and join ISRs: it is neither fenced nor shutting down.
   public var isActive: Bool { !fenced && !inControlledShutdown }
 
+  /// Equal for brokers on one machine. All listeners count, because those for clients may share a load balancer.
+  package var machine: Set<String> { Set(listeners.map { ClusterReport.machine(ofHost: $0.host) }) }
+
   public func listener(_ name: String) -> NodeListener? { listeners.first { $0.name == name } }
 }
 

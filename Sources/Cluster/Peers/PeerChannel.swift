@@ -206,6 +206,7 @@ package final class PeerChannel: ConnectionOwner {
       case .idle, .open, .closed: break
       }
     }
+    defer { watchAttempt() }
     guard case .idle = state else { return }
     state = .connecting
     attemptEnds = now + .seconds(2)
@@ -220,6 +221,15 @@ package final class PeerChannel: ConnectionOwner {
         self.state = .idle
         self.failedToConnect(error)
       }
+    }
+  }
+
+  /// An attempt at an address that drops packets gets no answer, and the peer's name may have a new address by then. So
+  /// a channel that must stay connected begins again, even if no request causes that.
+  private func watchAttempt() {
+    switch state {
+    case .connecting, .loggingIn: if wantsConnection { retryTimer?.start(after: max(retryPause, attemptEnds - now)) }
+    case .idle, .open, .closed: break
     }
   }
 
@@ -252,6 +262,7 @@ package final class PeerChannel: ConnectionOwner {
 
   private func opened(_ connection: any Connection) {
     state = .open(connection)
+    retryTimer?.stop()
     for frame in unsent { connection.send(frame) }
     unsent = []
     guard isNew else { return }

@@ -14,6 +14,8 @@ package struct QuorumMembers {
   /// The name of the voters' listener.
   let listener: String
   let security: PeerSecurity
+  /// Whether the settings have `cluster.id`.
+  package var statesClusterID = true
 
   package init(
     clusterID: String, nodeID: BrokerID, voters: [QuorumVoter], bootstrapServers: [QuorumVoter], isController: Bool,

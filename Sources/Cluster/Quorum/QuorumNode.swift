@@ -18,7 +18,7 @@ package protocol MetadataSubscriber: AnyObject, Sendable {
 ///
 /// It has a loop of its own, the control loop, so that a broker under heavy load does not look dead.
 package final class QuorumNode {
-  package private(set) var raft: RaftNode
+  package internal(set) var raft: RaftNode
   package let members: QuorumMembers
   package let metadataLog: MetadataLog
   /// All metadata that was committed and applied so far.
@@ -81,6 +81,7 @@ package final class QuorumNode {
       electionBackoffMax: settings.span(.controllerQuorumElectionBackoffMaxMs), requestTimeout: requestTimeout)
     // A leader may stand still for the rest of the timeout without losing its role.
     configuration.fetchMaxWait = min(configuration.fetchMaxWait, configuration.fetchTimeout / 6)
+    configuration.foundingWait = settings.span(.streamsocialFoundingWaitMs)
     // A single founder that lost its disk would found a second cluster beside the controllers that came later.
     let rejoins = members.voters.map(\.id) == [members.nodeID] && members.bootstrapServers.count > 1
     let voters = rejoins && metadataLog.endOffset == .zero ? [] : members.voters
@@ -106,6 +107,9 @@ package final class QuorumNode {
       let id = channel.peer
       // Dozens of brokers need not knock twenty times a second at a voter that is down.
       if !members.isController { channel.retryPause = .seconds(1) }
+      channel.connected = { [weak channel] in
+        if let channel { self?.introduceVoters(on: channel) }
+      }
       channel.unreachable = {
         guard let self else { return }
         self.step(.peerUnreachable(id))
@@ -277,7 +281,7 @@ package final class QuorumNode {
     }
   }
 
-  private func fail(_ reason: String) {
+  func fail(_ reason: String) {
     guard !hasFailed else { return }
     hasFailed = true
     log.error("the quorum's log failed", "reason=\"\(reason)\"")
@@ -371,9 +375,21 @@ package final class QuorumNode {
         return
       }
     }
+    if isNews, !image.leaderless.isEmpty { warnOfLosses(among: records.map(\.record)) }
     subscriber?.metadataCommitted(records, upTo: end)
     controller?.quorumCommitted(upTo: end)
     applied?()
+  }
+
+  private func warnOfLosses(among records: [MetadataRecord]) {
+    for case .registerBroker(let broker) in records {
+      for loss in image.losses where loss.broker == broker.brokerId {
+        log.warn(
+          "a broker has started without the only replica of partitions",
+          "broker=\(loss.broker) topic=\(loss.topic) partitions=\(loss.partitions.count) "
+            + "next=\"start it with its old disk, or give the records up: streamsocial nodes accept-loss \(loss.broker)\"")
+      }
+    }
   }
 
   // MARK: snapshots

@@ -13,6 +13,7 @@ final class VoterChanges {
   private let quorum: QuorumNode
   private let delays: Delays
   private let checks: VoterChannels
+  private let standbys: VoterChannels
   private static let pause = TimeSpan.milliseconds(10)
 
   /// Gets nil if this node is not the active controller any more.
@@ -22,14 +23,19 @@ final class VoterChanges {
     self.quorum = quorum
     delays = Delays(quorum.loop)
     checks = VoterChannels("node-\(quorum.members.nodeID)", quorum.members, on: quorum.loop, quorum.log)
+    standbys = VoterChannels("node-\(quorum.members.nodeID)", quorum.members, on: quorum.loop, quorum.log)
   }
 
-  func close() { checks.close() }
+  func close() {
+    checks.close()
+    standbys.close()
+  }
 
   /// Forgets the changes that wait, because they hold their connections.
   func release() {
     delays.release()
     checks.release()
+    standbys.release()
   }
 
   /// Carries out a request that the controller has accepted.
@@ -125,6 +131,7 @@ final class VoterChanges {
       _ = propose(.store)
       return
     }
+    callMissingStandbys()
     for var voter in quorum.raft.voterAddresses {
       if isDrained(voter.id), case .success = propose(.remove(voter.id)) { return }
       guard let own = quorum.image.controllers[voter.id]?.listeners.first,
@@ -132,6 +139,19 @@ final class VoterChanges {
       else { continue }
       (voter.host, voter.port) = (own.host, own.port)
       if case .success = propose(.move(voter)) { return }
+    }
+  }
+
+  /// Nobody else connects to a controller without a vote, and it may be the founder with an empty disk.
+  private func callMissingStandbys() {
+    let inSync = quorum.raft.nodesInSync
+    let missing = quorum.image.sortedControllers.filter { node in
+      !quorum.isVoter(node.id) && !inSync.contains(node.id) && quorum.image.standings[node.id] != .removed
+    }
+    standbys.close(except: missing.map(\.id))
+    for node in missing {
+      let address = node.listeners.first.map { QuorumVoter(id: node.id, host: $0.host, port: $0.port) }
+      if let channel = standbys.channel(to: address) { quorum.introduceVoters(on: channel) }
     }
   }
 

@@ -9,7 +9,7 @@ public enum BrokerSettings {
     .advertisedListeners, .connectionsMaxIdleMs, .interBrokerListenerName, .listenerSecurityProtocolMap, .listeners,
     .maxConnectionCreationRate, .maxConnections, .maxConnectionsPerIP, .maxConnectionsPerIPOverrides, .numIOThreads,
     .numNetworkThreads, .quotaWindowNum, .quotaWindowSizeSeconds, .queuedMaxRequestBytes, .socketRequestMaxBytes,
-    .streamsocialBalance, .streamsocialBalanceIntervalMs,
+    .streamsocialBalance, .streamsocialBalanceIntervalMs, .streamsocialFoundingWaitMs,
     .streamsocialMaxPartitions, .streamsocialMetricsListener, .streamsocialNodePrincipal,
     .streamsocialQueuedMaxResponseBytes, .streamsocialStrayRetentionMs, .allowEveryoneIfNoACLFound,
     .authorizerClassName, .superUsers, .connectionsMaxReauthMs, .saslEnabledMechanisms, .saslJaasConfig,

@@ -9,7 +9,7 @@ package enum NodeStanding: String, Sendable, CaseIterable {
   case removed
 }
 
-/// Orders for single nodes. They are settings for all brokers, because Apache Kafka keeps such settings without
+/// Orders for nodes. They are settings for all brokers, because Apache Kafka keeps such settings without
 /// knowing them.
 package enum NodeSettings {
   private static let prefix = "streamsocial.node."
@@ -20,6 +20,11 @@ package enum NodeSettings {
   package static let isExternal = ",external"
   /// At the end: partitions and a quorum that can never spare the node do not count.
   package static let allowsOutage = ",outage"
+
+  /// New topics, also internal ones, get at least so many replicas by default. A cluster that has grown needs this,
+  /// because Kafka's settings for it can be changed only in every node's file.
+  package static let replicationFactor = Setting(
+    "streamsocial.replication.factor", .int(1...Int64(Int16.max)), nil, .anyTime)
 
   /// The name of the setting with a node's `NodeStanding`.
   package static func standing(of node: Int32) -> String { "\(prefix)\(node)" }
@@ -32,6 +37,7 @@ package enum NodeSettings {
 
   package static func setting(_ name: String) -> Setting? {
     if name == restart.name { return restart }
+    if name == replicationFactor.name { return replicationFactor }
     return node(named: name).map { _ in Setting(name, .oneOf(NodeStanding.allCases.map(\.rawValue)), nil, .anyTime) }
   }
 }

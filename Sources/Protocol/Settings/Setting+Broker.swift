@@ -61,6 +61,7 @@ extension Setting {
   public static let streamsocialBalance = Setting("streamsocial.balance", .boolean, "true", .anyTime)
   public static let streamsocialBalanceIntervalMs = Setting(
     "streamsocial.balance.interval.ms", .long(from: 100), "60000", .anyTime)
+  public static let streamsocialFoundingWaitMs = Setting("streamsocial.founding.wait.ms", .int(from: 0), "500")
   public static let streamsocialMaxPartitions = Setting("streamsocial.max.partitions", .int(from: 1), "50000")
   public static let streamsocialMetricsListener = Setting("streamsocial.metrics.listener", .string, nil)
   public static let streamsocialNodePrincipal = Setting("streamsocial.node.principal", .string, nil)

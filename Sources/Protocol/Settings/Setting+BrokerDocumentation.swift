@@ -114,6 +114,7 @@ extension Setting {
     "cordoned.log.dirs": "If this names a folder or is *, the broker gets no new replicas.",
     "streamsocial.balance": "Whether the controller moves replicas and leaders to even out the brokers' loads.",
     "streamsocial.balance.interval.ms": "How often the controller compares the brokers' loads.",
+    "streamsocial.founding.wait.ms": "How long a single voter with an empty disk listens for an existing cluster.",
     "streamsocial.groups.max.bytes": "The memory for the groups and offsets that this broker coordinates.",
     "streamsocial.max.partitions": "The most partitions of all topics together.",
     "streamsocial.metrics.listener": "The address of /metrics and /health.",

@@ -23,6 +23,16 @@ public struct SettingSources: Sendable {
   }
 
   private let layers: [(source: Source, values: [String: String])]
+  /// The settings for all brokers, if they have `NodeSettings.replicationFactor`.
+  private let raised: [String: String]?
+
+  /// The settings that are then at least as high as another one.
+  private static let floors: [String: Setting] = [
+    Setting.defaultReplicationFactor.name: NodeSettings.replicationFactor,
+    Setting.offsetsTopicReplicationFactor.name: NodeSettings.replicationFactor,
+    Setting.transactionStateLogReplicationFactor.name: NodeSettings.replicationFactor,
+    Setting.transactionStateLogMinISR.name: .minInsyncReplicas,
+  ]
 
   /// `broker` and `allBrokers` are the values in the cluster's metadata, for one broker and as the default for all.
   public init(broker: [String: String] = [:], allBrokers: [String: String] = [:], file: [String: String] = [:]) {
@@ -31,6 +41,7 @@ public struct SettingSources: Sendable {
     // rejects.
     if broker[Setting.minInsyncReplicas.name] != nil { broker[Setting.minInsyncReplicas.name] = nil }
     layers = [(.broker, broker), (.allBrokers, allBrokers), (.file, file)]
+    raised = allBrokers[NodeSettings.replicationFactor.name] == nil ? nil : allBrokers
   }
 
   /// The values of a setting that nothing else overrides: the resource's own value, then the default.
@@ -49,6 +60,11 @@ public struct SettingSources: Sendable {
     }
     if let value = setting.standardValue {
       found.append(Found(source: .standard, name: setting.name, stated: value, value: value))
+    }
+    if let raised, let floor = Self.floors[setting.name], let value = raised[floor.name].flatMap(setting.usable),
+      value.number ?? 0 > found.first?.value.number ?? 0
+    {
+      found.insert(Found(source: .allBrokers, name: floor.name, stated: value, value: value), at: 0)
     }
     return found
   }

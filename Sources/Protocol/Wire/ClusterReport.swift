@@ -26,6 +26,18 @@ package struct ClusterReport: WireStruct {
   package var hasFixedVoters = false
   private var laterFields = UnknownTags()
 
+  /// The partitions whose only replica is missing, because its broker has started with another disk.
+  package var losses: [Loss] {
+    get { laterFields[0] }
+    set { laterFields[0] = newValue }
+  }
+
+  /// What new topics get. Nil from a controller that is older than this field.
+  package var defaults: Defaults? {
+    get { (laterFields[1] as [Defaults]).first }
+    set { laterFields[1] = newValue.map { [$0] } ?? [] }
+  }
+
   package init() {}
 
   package mutating func code(_ c: inout Coder) throws(DecodeError) {
@@ -119,6 +131,47 @@ package struct ClusterReport: WireStruct {
       try c.int64(&bytesCopied)
       try c.tags(&laterFields)
     }
+  }
+
+  package struct Loss: WireStruct {
+    package var broker: Int32 = 0
+    package var topic = ""
+    package var partitions: [Int32] = []
+    private var laterFields = UnknownTags()
+
+    package init() {}
+
+    package mutating func code(_ c: inout Coder) throws(DecodeError) {
+      try c.int32(&broker)
+      try c.string(&topic)
+      try c.int32s(&partitions)
+      try c.tags(&laterFields)
+    }
+  }
+
+  package struct Defaults: WireStruct {
+    package var replicas: Int32 = 0
+    /// `streamsocial.replication.factor`, or 0 if it is not set.
+    package var raisedReplicas: Int32 = 0
+    package var minInSync: Int32 = 0
+    /// The brokers that take no new replicas, because they are cordoned or draining.
+    package var closedBrokers: [Int32] = []
+    private var laterFields = UnknownTags()
+
+    package init() {}
+
+    package mutating func code(_ c: inout Coder) throws(DecodeError) {
+      try c.int32(&replicas)
+      try c.int32(&raisedReplicas)
+      try c.int32(&minInSync)
+      try c.int32s(&closedBrokers)
+      try c.tags(&laterFields)
+    }
+  }
+
+  /// Nodes that advertise the same host count as one machine, and so as one failure.
+  package static func machine(ofHost host: String) -> String {
+    ["localhost", "::1"].contains(host.lowercased()) ? "127.0.0.1" : host.lowercased()
   }
 
   fileprivate static let tag: UInt32 = 10_000

@@ -41,6 +41,27 @@ private func copies(in placement: Placement) -> Int {
     #expect(copies(in: result) == 36)
   }
 
+  @Test func replicasEndOnDifferentMachines() {
+    var placement = crowded(racks: Array(0..<6), sizes: equal)
+    for index in 0..<6 { placement.brokers[index].machine = index / 2 }
+    let result = planned(placement).placement
+    for partition in result.partitions { #expect(Set(partition.replicas.map { $0 / 2 }).count == 3) }
+    #expect(result.brokers.map(\.partitions.count) == [12, 12, 12, 12, 12, 12])
+  }
+
+  @Test func newPartitionsBeginOnDifferentMachines() {
+    var h = Harness.cluster(brokers: 0)
+    for id in Int32(0)..<6 {
+      h.register(id) { $0.listeners[0].host = "machine-\(id / 2)" }
+      h.heartbeat(id)
+    }
+    h.create("t", partitions: 24)
+    for index in 0..<24 {
+      let replicas: [Int32] = h.partition("t", index)?.replicas.ids ?? []
+      #expect(Set(replicas.map { $0 / 2 }).count == 3)
+    }
+  }
+
   @Test func unequalPartitionsEndWithinATenthOfTheMeanAndInAllRacks() {
     let sizes = (1...200).map { Double($0 * $0 % 97 + 1) * 1e8 }
     let racks = (0..<12).map { $0 % 3 }

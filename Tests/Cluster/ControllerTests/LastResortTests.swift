@@ -153,6 +153,29 @@ import Wire
     #expect(h.partition("t")?.leader == BrokerID(3))
   }
 
+  @Test func anOnlyReplicaWaitsForItsDisk() {
+    var h = Harness.cluster { $0.lastLeaderPatience = .seconds(3) }
+    h.create("t", assignments: [[1]])
+    for disk in [UInt64(101), 102] {
+      h.kill(1)
+      h.start(1, incarnation: disk, directory: disk)
+      tell(&h, 1, end: 0, epoch: -1)
+      #expect(h.partition("t")?.hasLeader == false && h.image.losses.map(\.topic) == ["t"])
+    }
+    h.kill(1)
+    h.start(1, incarnation: 103)
+    #expect(h.partition("t")?.hasLeader == true && h.image.losses.isEmpty)
+  }
+
+  @Test func anOnlyReplicaThatWasCopiedToAnotherDiskLeads() {
+    var h = Harness.cluster { $0.lastLeaderPatience = .seconds(3) }
+    h.create("t", assignments: [[1]])
+    h.kill(1)
+    h.start(1, incarnation: 101, directory: 101)
+    tell(&h, 1, end: 100)
+    #expect(h.partition("t")?.hasLeader == true)
+  }
+
   /// The disks were replaced long ago, one after the other. The partition is simply empty.
   @Test func emptyLogsOnReplacedDisksLead() {
     var h = Harness.cluster {

@@ -91,14 +91,12 @@ import Wire
   @Test func aNewDiskProvesNothing() {
     var h = Harness.cluster { $0.minInSyncReplicas = 2 }
     h.create("t", assignments: [[1, 2]])
-    h.create("alone", assignments: [[1]])
     h.kill(2)
     h.kill(1)
     #expect(h.partition("t")?.lastKnownElr.ids == [1] && h.partition("t")?.elr.ids == [2, 1])
     h.start(1, incarnation: 10, previous: h.epochs[1] ?? -1, directory: 11)
     #expect(h.partition("t")?.hasLeader == false)
     #expect(h.partition("t")?.elr.ids == [2] && h.partition("t")?.lastKnownElr == [])
-    #expect(h.partition("alone")?.leader == BrokerID(1), "there is no other copy to harm")
     h.start(2, incarnation: 20, previous: h.epochs[2] ?? -1)
     #expect(h.partition("t")?.leader == BrokerID(2))
   }

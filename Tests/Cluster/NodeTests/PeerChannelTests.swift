@@ -41,3 +41,23 @@ import Testing
   }
   #expect(connections.count == 2)
 }
+
+/// Goal: a channel that must stay connected gives up an attempt without an answer, although it has nothing to send.
+/// Method: the other machine drops all packets, and each attempt that is under way arrives once the link is back.
+@Test func anIdleChannelBeginsASilentAttemptAnew() throws {
+  let world = SimulatedWorld(seed: 1)
+  defer { world.end() }
+  let silent = SimulatedHost("node-1", in: world).start()
+  let process = SimulatedHost("node-2", in: world).start()
+  var connections: [any Connection] = []
+  let listener = try silent.data.bind("node-1", 9092) { connections.append($0) }
+  try listener.listen()
+  world.network["node-2", "node-1"].isCut = true
+  let log = Logger(level: .error, node: 2) { _ in }
+  let channel = PeerChannel(process.data, peer: BrokerID(1), host: "node-1", port: 9092, clientId: "test", log: log)
+  channel.keepConnected()
+  world.run(for: .seconds(3))
+  world.network["node-2", "node-1"].isCut = false
+  world.run(for: .seconds(5))
+  #expect(connections.count == 2 && channel.isOpen)
+}

@@ -102,6 +102,7 @@ final class ConfigsHandler {
     row.readOnly = setting.change == .atStart
     row.configType = setting.rule.kind.rawValue
     row.documentation = request.includeDocumentation ? setting.documentation : nil
+    if request.wantsFileLogins { row.fileLogin = cluster.fileLogin(named: setting.name) }
     guard request.includeSynonyms else { return row }
     row.synonyms = found.map { found in
       var synonym = DescribeConfigsResponse.DescribeConfigsSynonym()

@@ -33,6 +33,7 @@ final class QuorumHandler {
       return context.reply(Wire.FetchResponse(.clusterAuthorizationFailed))
     }
     context.isFollowersFetch()
+    quorum.noteCall(request)
     ask(context, QuorumWire.core(request).map(RaftRequest.fetch)) {
       if case .fetch(let response) = $0 { QuorumWire.wire(response) } else { nil }
     }

@@ -37,7 +37,7 @@ final class AutomaticTopics {
   /// Creates these topics, a limited number with each request. Forgets those that are not created in time.
   private func createNext(_ names: ArraySlice<String>, for sender: Sender?, until deadline: Instant) {
     guard !names.isEmpty, data.now < deadline else { return underWay.subtract(names) }
-    let request = CreatableTopics.firstRequest(for: names, data.cluster.file)
+    let request = CreatableTopics.firstRequest(for: names, data.cluster.settings)
     let count = request.topics.count
     controller.call(request, from: sender, timeout: deadline - data.now) { [weak self] response in
       guard let self else { return }

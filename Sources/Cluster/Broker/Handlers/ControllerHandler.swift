@@ -41,7 +41,9 @@ final class ControllerHandler {
       return context.reply(request.failed(.securityDisabled, noAuthorizer))
     }
     if context.refusesSize(of: request) { return }
-    if let sender = request.sender, quorum.unreachablePeers.contains(sender) {
+    // A voter's registration is how the others learn of its new address.
+    let mayHaveMoved = request is ControllerRegistrationRequest && quorum.hasStoredVoters
+    if let sender = request.sender, quorum.unreachablePeers.contains(sender), !mayHaveMoved {
       // That broker's node does not accept connections. It has just started and will retry, or another process uses its
       // id.
       return context.reply(request.failed(.notController))

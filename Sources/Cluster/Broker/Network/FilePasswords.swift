@@ -34,7 +34,7 @@ final class FilePasswords {
 }
 
 extension MetadataImage {
-  fileprivate func hasPassword(of user: String) -> Bool { security.credentials.values.contains { $0[user] != nil } }
+  func hasPassword(of user: String) -> Bool { security.credentials.values.contains { $0[user] != nil } }
 
   func revokesFilePassword(of user: String) -> Bool {
     configs[.clusterDefault]?[UserSettings.revocation(of: user).name] != nil

@@ -35,6 +35,7 @@ extension ActiveController {
   // MARK: what wakes it
 
   mutating func startBalancer(at now: Instant, into effects: inout [ControllerEffect]) {
+    balancer.minInSyncReplicas = configuration.minInSyncReplicas
     // The predecessor's series of moves may not be complete.
     balancer.checkAt = newcomers.isEmpty ? now + checkInterval : now
     if isDraining { balancer.dueAt = now }

@@ -27,6 +27,14 @@ extension ActiveController {
     MetadataImage.config(.clusterDefault, NodeSettings.standing(of: id.rawValue), standing.rawValue)
   }
 
+  /// `streamsocial.replication.factor`, or 0 if it is not set.
+  var raisedReplicationFactor: Int16 {
+    let settings = SettingSources(allBrokers: image.configs[.clusterDefault] ?? [:])
+    return Int16(clamping: settings.integer(NodeSettings.replicationFactor))
+  }
+
+  var defaultReplicationFactor: Int16 { max(configuration.defaultReplicationFactor, raisedReplicationFactor) }
+
   /// Throws unless the nodes may get the orders among these changes of the settings for all brokers.
   func checkOrders(_ changes: [(key: String, value: String?)]) throws(Refusal) {
     var draining: [BrokerID] = []
@@ -94,8 +102,8 @@ extension ActiveController {
       }
       if !partition.hasLeader {
         throw refused(
-          "\(topic)-\(place.partition) has no leader from which to copy it. Start one of its brokers, or delete the topic"
-        )
+          "\(topic)-\(place.partition) has no leader from which to copy it. Start one of its brokers. If the disk "
+            + "is lost, start the broker with an empty one, and see what `status` says")
       }
       if takers.count(where: { !replicas.contains($0) }) < replicas.count(where: { !stays($0) }) {
         throw refused("the brokers that could take \(topic)-\(place.partition) are down or cordoned")
@@ -110,6 +118,11 @@ extension ActiveController {
       throw refused(
         "new topics need \(configuration.defaultReplicationFactor) brokers (default.replication.factor), and "
           + "\(staying.count) would remain")
+    }
+    if staying.count < raisedReplicationFactor {
+      throw refused(
+        "new topics need \(raisedReplicationFactor) brokers, and \(staying.count) would remain. "
+          + "`replicate --factor \(staying.count)` lowers that")
     }
     let needed = image.brokers.keys.filter { !stays($0) }.reduce(0) { $0 + loads.bytes(on: $1, image) }
     if let room = loads.room(on: takers), room < needed {

@@ -11,6 +11,7 @@ extension ActiveController {
     var report = ClusterReport()
     report.nodes = reportedNodes()
     report.hasFixedVoters = image.level(of: .quorum) == 0
+    (report.losses, report.defaults) = (image.losses, reportedDefaults())
     var (missing, unsent): ([BrokerID: Int64], [BrokerID: Int64]) = ([:], [:])
     for id in image.reassigning.sorted() {
       guard let partition = image.partition(id) else { continue }
@@ -82,6 +83,15 @@ extension ActiveController {
       guard now >= balancer.checkAt || now < balancer.heldUntil else { return ("balanced", "") }
     }
     return obstacleToBalancing(at: now).map { ("waiting", $0) } ?? ("planning", "")
+  }
+
+  private func reportedDefaults() -> ClusterReport.Defaults {
+    var defaults = ClusterReport.Defaults()
+    defaults.replicas = Int32(defaultReplicationFactor)
+    defaults.raisedReplicas = Int32(raisedReplicationFactor)
+    defaults.minInSync = Int32(clamping: minInSyncReplicas(""))
+    defaults.closedBrokers = image.brokers.keys.filter { !image.takesReplicas($0) }.sorted().map(\.rawValue)
+    return defaults
   }
 
   private func reportedNodes() -> [ClusterReport.Node] {

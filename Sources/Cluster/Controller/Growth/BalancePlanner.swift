@@ -3,7 +3,7 @@ import Primitives
 /// Plans where replicas and leaders should be. In this order, it
 ///
 /// 1. empties the brokers that are draining,
-/// 2. spreads each partition over as many racks as it can have,
+/// 2. spreads each partition over as many racks as it can have, and then over the machines,
 /// 3. relieves crowded disks,
 /// 4. evens out the brokers' replicas by number, bytes and traffic,
 /// 5. evens out their leaderships by number and traffic, which copies nothing.
@@ -19,6 +19,7 @@ struct BalancePlanner: Sendable {
   /// A partition that a draining broker cannot give away.
   private(set) var stranded: TopicIDPartition?
   private let lastStep: Step
+  private let hasSeveralMachines: Bool
   /// The next partition in the steps that visit each once.
   private var cursor = 0
   private var hasBegun = false
@@ -33,6 +34,7 @@ struct BalancePlanner: Sendable {
 
   init(_ placement: Placement, upTo lastStep: Step) {
     (self.placement, self.lastStep) = (placement, lastStep)
+    hasSeveralMachines = Set(placement.brokers.map(\.machine)).count > 1
     self.placement.weigh()
   }
 
@@ -57,7 +59,7 @@ struct BalancePlanner: Sendable {
     for source in partition.replicas.reversed() {
       switch step {
       case .drains: if placement.brokers[source].isRetiring { drain(index, from: source) }
-      case .racks: if placement.sharesRack(index, with: source, besides: source) { spread(index, from: source) }
+      case .racks: spread(index, from: source)
       default: if placement.brokers[source].fullness() > Placement.crowdedDisk { relieve(source, of: index) }
       }
     }
@@ -84,8 +86,10 @@ struct BalancePlanner: Sendable {
   }
 
   private mutating func spread(_ index: Int, from source: Int) {
+    let now = placement.nearness(index, on: source, besides: source)
+    guard now.inRack > 0 || (now.onMachine > 0 && hasSeveralMachines) else { return }
     let target = lightest(for: index) {
-      placement.allows(index, from: source, to: $0) && !placement.sharesRack(index, with: $0, besides: source)
+      placement.allows(index, from: source, to: $0) && placement.nearness(index, on: $0, besides: source) < now
     }
     if let target { placement.move(index, from: source, to: target) }
   }

@@ -23,6 +23,8 @@ struct Balancer: Sendable {
   }
 
   var planning: Planning?
+  /// `min.insync.replicas` of the controller's file.
+  var minInSyncReplicas = 1
   /// Whether the plan that is being made does more than drain.
   var evensOut = false
   /// Moves that have not begun, the next one last.
@@ -58,7 +60,7 @@ struct Balancer: Sendable {
       let limit = placement.partitions.count + 2000
       let indexes = Dictionary(uniqueKeysWithValues: zip(placement.brokers.map(\.id), 0...))
       while placement.partitions.count < limit, let id = topics.popFirst() {
-        if let topic = image.topic(id) { Self.read(topic, into: &placement, indexes, image, loads, now, &random) }
+        if let topic = image.topic(id) { read(topic, into: &placement, indexes, image, loads, now, &random) }
       }
       planning =
         topics.isEmpty
@@ -77,19 +79,22 @@ struct Balancer: Sendable {
 
   mutating func beginPlanning(upTo lastStep: BalancePlanner.Step, _ image: MetadataImage, _ loads: ClusterLoads) {
     let registered = image.sortedBrokers
+    let machines = registered.map(\.machine)
     var brokers = registered.enumerated().map { index, broker in
       let disk = loads.disks[broker.id]
       return Placement.Broker(
         id: broker.id, rack: broker.rack == nil ? index : registered.firstIndex { $0.rack == broker.rack } ?? index,
         isRetiring: image.isRetiring(broker.id), takesReplicas: broker.isActive && image.takesReplicas(broker.id),
-        diskBytes: Double(disk?.total ?? 0), usedBytes: Double(disk.map { $0.total - $0.free } ?? 0))
+        diskBytes: Double(disk?.total ?? 0), usedBytes: Double(disk.map { $0.total - $0.free } ?? 0),
+        machine: machines.firstIndex(of: machines[index]) ?? index)
     }
     // Kafka's tool unregisters a dead broker, and leaves its replicas to it.
     let unregistered = image.partitionsByBroker.keys.filter { image.brokers[$0] == nil && image.isRetiring($0) }
     for id in unregistered.sorted() {
       brokers.append(
         Placement.Broker(
-          id: id, rack: brokers.count, isRetiring: true, takesReplicas: false, diskBytes: 0, usedBytes: 0))
+          id: id, rack: brokers.count, isRetiring: true, takesReplicas: false, diskBytes: 0, usedBytes: 0,
+          machine: brokers.count))
     }
     planning = .reading(Placement(brokers), topics: image.topics.keys.sorted()[...], upTo: lastStep)
     evensOut = lastStep != .drains
@@ -99,11 +104,14 @@ struct Balancer: Sendable {
     image.setting(TopicSettings.balance, ofTopic: topic)?.flag == false
   }
 
-  private static func read(
+  private func read(
     _ topic: TopicRegistration, into placement: inout Placement, _ indexes: [BrokerID: Int], _ image: MetadataImage,
     _ loads: ClusterLoads, _ now: Instant, _ random: inout RandomSource
   ) {
-    let isPinned = isPinned(topic.name, in: image)
+    let isPinned = Self.isPinned(topic.name, in: image)
+    // If a partition has fewer replicas than this, a new one is required at once. Writes would stop until it is copied.
+    let required =
+      image.setting(TopicSettings.minInsyncReplicas, ofTopic: topic.name)?.number ?? Int64(minInSyncReplicas)
     for (number, partition) in topic.partitions.enumerated() {
       let id = TopicIDPartition(topic.id, PartitionID(Int32(truncatingIfNeeded: number)))
       let replicas = partition.targetReplicas.compactMap { indexes[$0] }
@@ -114,7 +122,7 @@ struct Balancer: Sendable {
           id: id, bytes: Double(load.bytes), weight: Weight(1, Double(load.bytes), load.usualRate(at: now)),
           original: replicas, replicas: replicas,
           canMove: partition.hasLeader && !partition.isReassigning && replicas.count == partition.replicas.count,
-          isPinned: isPinned, lot: random.next()))
+          isPinned: isPinned || replicas.count < required, lot: random.next()))
     }
   }
 

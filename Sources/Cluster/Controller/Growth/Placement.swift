@@ -15,6 +15,8 @@ struct Placement: Sendable {
     /// 0 if unknown.
     let diskBytes: Double
     var usedBytes: Double
+    /// Equal for brokers on one machine.
+    var machine = 0
     var load = Weight.zero
     /// Of the partitions that prefer it as their leader. Only their number and their traffic count.
     var leaderLoad = Weight.zero
@@ -87,16 +89,29 @@ struct Placement: Sendable {
     sharesRack(partition, with: target, besides: source) && !sharesRack(partition, with: source, besides: source)
   }
 
+  /// How many replicas the partition has on the machine of `broker`, apart from the one on `other`.
+  func neighbours(_ partition: Int, of broker: Int, besides other: Int) -> Int {
+    partitions[partition].replicas.count { $0 != other && brokers[$0].machine == brokers[broker].machine }
+  }
+
+  /// How near a replica on `broker` is to those apart from the one on `other`. Less is safer, and racks come first.
+  func nearness(_ partition: Int, on broker: Int, besides other: Int) -> (inRack: Int, onMachine: Int) {
+    let isInRack = sharesRack(partition, with: broker, besides: other) && !flaw("moves ignore racks")
+    return (isInRack ? 1 : 0, neighbours(partition, of: broker, besides: other))
+  }
+
   /// Whether the target could hold a replica of the partition at all.
   func fits(_ partition: Int, on target: Int) -> Bool {
     brokers[target].takesReplicas && !partitions[partition].replicas.contains(target)
       && brokers[target].fullness(with: partitions[partition].bytes) < ClusterLoads.fullDisk
   }
 
-  /// Whether the move does no harm: it costs no rack, and crowds no disk more than the source's.
+  /// Whether the move does no harm: it brings no replicas together, and crowds no disk more than the source's.
   func allows(_ partition: Int, from source: Int, to target: Int) -> Bool {
     guard fits(partition, on: target) else { return false }
-    guard !losesRack(partition, from: source, to: target) || flaw("moves ignore racks") else { return false }
+    guard nearness(partition, on: target, besides: source) <= nearness(partition, on: source, besides: source) else {
+      return false
+    }
     // Brokers on one machine may share a disk, and measure it at slightly different times.
     let limit = max(Self.crowdedDisk, brokers[source].fullness() + 0.02)
     return brokers[target].fullness(with: partitions[partition].bytes) <= limit

@@ -1,0 +1,36 @@
+import Primitives
+import Wire
+
+extension PartitionRegistration {
+  /// Whether the broker of its only replica has started with another disk. `directories` then names the missing one.
+  package var awaitsDisk: Bool { replicas.count == 1 && isLastResort && lastKnownElr.isEmpty }
+}
+
+extension MetadataImage {
+  /// Whether the replica's broker has the disk that the partition names. False also if the disk was replaced while
+  /// others led, or if the replica was added later.
+  package func keepsItsDisk(_ id: BrokerID, _ partition: PartitionRegistration) -> Bool {
+    guard let index = partition.replicas.firstIndex(of: id), partition.directories.indices.contains(index) else {
+      return false
+    }
+    return broker(id)?.logDirs.contains(partition.directories[index]) == true
+  }
+
+  /// The partitions whose only replica is on a missing disk, sorted by broker and topic.
+  package var losses: [ClusterReport.Loss] {
+    let places = leaderless.compactMap { id -> (broker: Int32, topic: String, partition: Int32)? in
+      guard let state = partition(id), state.awaitsDisk, !keepsItsDisk(state.preferredLeader, state) else { return nil }
+      return (state.preferredLeader.rawValue, topic(id.topic)?.name ?? "", id.partition.rawValue)
+    }
+    var losses: [ClusterReport.Loss] = []
+    for place in places.sorted(by: { $0 < $1 }) {
+      if losses.last?.broker != place.broker || losses.last?.topic != place.topic {
+        var loss = ClusterReport.Loss()
+        (loss.broker, loss.topic) = (place.broker, place.topic)
+        losses.append(loss)
+      }
+      losses[losses.count - 1].partitions.append(place.partition)
+    }
+    return losses
+  }
+}
