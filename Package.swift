@@ -99,6 +99,7 @@ let cluster: [Target] = part(
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security"]),
+    library("Redundancy", ["Primitives", "Wire", "Settings"]),
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
     library("Peers", ["Primitives", "Machine", "Wire", "Security"], settings: testable),
@@ -176,7 +177,7 @@ let operations: [Target] = part(
       "Monitor",
       [
         "Primitives", "JSON", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures",
-        "WebClient",
+        "WebClient", "Redundancy",
       ],
       settings: testable),
     library(
@@ -191,7 +192,7 @@ let operations: [Target] = part(
       "ClusterHost",
       [
         "Primitives", "JSON", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool",
-        "Wire",
+        "Wire", "Security",
       ],
       settings: testable),
     library("Takeover", ["Primitives", "Wire", "Records", "Settings", "Security", "Mirroring"], settings: testable),
@@ -218,7 +219,7 @@ let verification: [Target] = part(
       "Simulator",
       [
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
-        "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover",
+        "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy",
       ]),
     library(
       "ConsumerSimulator",
@@ -259,7 +260,7 @@ let programs: [Target] = part(
         "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
-        "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover",
+        "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover", "Redundancy",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -347,6 +348,7 @@ let testParts: [[Target]] = [
       tests("CommitLogTests", ["CommitLog", "Machine", "SimulatedMachine", "PosixFiles", "Records", "Primitives"]),
       tests("ConsensusTests", ["Consensus", "Simulator", "Primitives"]),
       tests("ControllerTests", ["Controller", "Metadata", "Security", "Settings", "Wire", "Primitives"]),
+      tests("RedundancyTests", ["Redundancy"]),
       tests("ReplicationTests", ["Replication", "Primitives"]),
       tests("TransactionsTests", ["Transactions", "Settings", "Wire", "Primitives"]),
       tests("GroupsTests", ["Groups", "Settings", "Wire", "Primitives"]),
@@ -412,7 +414,7 @@ let testParts: [[Target]] = [
         ]),
       tests("TakeoverTests", ["Takeover", "Primitives", "Records"]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
-      tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS"]),
+      tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS", "Wire"]),
     ]),
   part(
     "Tests/Verification",

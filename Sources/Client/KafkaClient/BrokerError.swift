@@ -66,7 +66,7 @@ public enum BrokerError: Error, Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Throws `refused` unless the code is NONE.
-  static func check(_ code: Int16, _ message: String?) throws(BrokerError) {
+  package static func check(_ code: Int16, _ message: String?) throws(BrokerError) {
     if let error = ErrorCode(failure: code) { throw .refused(code: error, message: message ?? "") }
   }
 }

@@ -59,6 +59,12 @@ public final class ClientSecurity: Sendable {
     transportSettings = []
   }
 
+  /// The same encryption with another login. Only for a `BrokerConnection`.
+  package init(_ other: ClientSecurity, mechanism: SaslMechanism, user: String, password: String) {
+    (bootstrapServers, context, transportSettings) = (other.bootstrapServers, other.context, [])
+    presentLogin.withLock { $0 = Login(mechanism: mechanism, user: user, password: password) }
+  }
+
   /// Reads a file of client properties. The error names the wrong property.
   public convenience init(file: String) throws(ClientError) { try self.init(try ClientProperties(file: file)) }
 

@@ -90,25 +90,32 @@ package final class NodeAdmin {
     }
   }
 
-  /// A broker's settings that are in its file, and the defaults of those in `also`. The value of a secret is nil.
-  package func settingsOfABroker(also: Set<String>) async throws(BrokerError) -> [String: String?] {
+  /// The files of the running brokers, that of the connected one first. Never empty.
+  ///
+  /// - Parameter also: the settings whose defaults are needed, too.
+  package func filesOfBrokers(also: Set<String>, most: Int = .max) async throws(BrokerError) -> [BrokerFile] {
     try await call { broker throws(BrokerError) in
-      let members = try await broker.clusterState(ofTopics: []).brokers
-      guard let member = members.first(where: { $0.address == broker.address }) ?? members.first else {
-        throw .refused(code: .brokerNotAvailable, message: "no broker is running")
-      }
-      var (request, resource) = (DescribeConfigsRequest(), DescribeConfigsRequest.DescribeConfigsResource())
-      (resource.resourceType, resource.resourceName, resource.configurationKeys) = (4, "\(member.id)", nil)
-      (request.resources, request.includeSynonyms) = ([resource], true)
-      var settings: [String: String?] = [:]
-      for result in try await broker.connect(to: member.address).send(request).results {
-        try BrokerError.check(result.errorCode, result.errorMessage)
-        for row in result.configs {
-          let stated = row.synonyms.first { $0.source == SettingSources.Source.file.rawValue }
-          if stated != nil || also.contains(row.name) { settings[row.name] = .some(stated?.value ?? row.value) }
+      let all = try await broker.clusterState(ofTopics: []).brokers
+      guard !all.isEmpty else { throw .refused(code: .brokerNotAvailable, message: "no broker is running") }
+      let members = all.filter { $0.address == broker.address } + all.filter { $0.address != broker.address }
+      var files: [BrokerFile] = []
+      for member in members.prefix(most) {
+        var (request, resource) = (DescribeConfigsRequest(), DescribeConfigsRequest.DescribeConfigsResource())
+        (resource.resourceType, resource.resourceName, resource.configurationKeys) = (4, "\(member.id)", nil)
+        (request.resources, request.includeSynonyms) = ([resource], true)
+        request.wantsFileLogins = true
+        var file = BrokerFile(address: member.address)
+        for result in try await broker.connect(to: member.address).send(request).results {
+          try BrokerError.check(result.errorCode, result.errorMessage)
+          for row in result.configs {
+            let stated = row.synonyms.first { $0.source == SettingSources.Source.file.rawValue }
+            if stated != nil || also.contains(row.name) { file.settings[row.name] = .some(stated?.value ?? row.value) }
+            file.logins[row.name] = row.fileLogin
+          }
         }
+        files.append(file)
       }
-      return settings
+      return files
     }
   }
 
@@ -135,6 +142,24 @@ package final class NodeAdmin {
     let others = try await new.clusterState(ofTopics: [], timeout: .seconds(5)).brokers.map { "\($0.address)" }
     (connection, servers) = (new, servers + others.filter { !servers.contains($0) })
     return new
+  }
+}
+
+/// What a broker reveals of its `server.properties`.
+package struct BrokerFile: Sendable {
+  /// Where this client reaches the broker.
+  package let address: ServerAddress
+  /// The value of a secret is nil.
+  package var settings: [String: String?] = [:]
+  /// By the name of their setting. Brokers of older versions have none.
+  package var logins: [String: FileLogin] = [:]
+
+  package init(address: ServerAddress) { self.address = address }
+}
+
+extension ClusterReport {
+  package var controllerAddresses: [ServerAddress] {
+    nodes.filter { $0.controllerPort > 0 }.map { ServerAddress(host: $0.controllerHost, port: $0.controllerPort) }
   }
 }
 

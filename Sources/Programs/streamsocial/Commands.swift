@@ -16,7 +16,7 @@ enum Commands {
       PlatformCommand.command, TrafficCommand.command, ConsumerRepair.rebuild, ConsumerRepair.skip, Verify.command,
       ImportCommand.command, AsideCommand.command, ResultsCommand.command, Repartition.command,
       Operate.kill, Operate.pause, Operate.resume, Operate.start,
-      Join.command, Nodes.command, Voters.command, Balance.command, Topics.command,
+      Join.command, Nodes.command, Voters.command, Balance.command, Replicate.command, Topics.command,
       MirrorCommand.command,
       Produce.command, Consume.command, TransactionsCommand.command,
       ConsumerGroups.command, Users.command, Acls.command, Certificates.command, LogDump.command, BrokerCommand.command,

@@ -10,7 +10,7 @@ enum Status {
     help: "Run until interrupted, and print a line whenever the verdict changes; with --output json a line each second")
 
   static let command: Command = Command(
-    "status", summary: "Show whether a cluster is healthy: verdict, brokers, incomplete partitions",
+    "status", summary: "Show whether a cluster is healthy: verdict, brokers, mirrors, incomplete partitions",
     discussion: """
       The exit code is 10 unless the verdict is healthy. It also says whether users of the social platform can post and
       read, if the platform runs in --data-dir or --gateway names it. `status` writes no test events, so it does not know
@@ -38,6 +38,11 @@ enum Status {
         : text(status, look.alerts, platform, SharedOptions.place(arguments)))
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")
+    }
+    if !isJSON {
+      for next in look.mirrorCommands + [look.model.tolerance.remedy].compactMap(\.self) {
+        Terminal.print("\nThis \(next.reason):\n  \(next.command)")
+      }
     }
     // Commands for another machine are only in the alerts, which say where to type them.
     let forPlatform = target.monitoring.gateways.isEmpty ? look.platformCommands : []

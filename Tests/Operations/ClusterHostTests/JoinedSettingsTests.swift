@@ -1,4 +1,6 @@
+import KafkaClient
 import Testing
+import Wire
 
 @testable import ClusterHost
 
@@ -42,6 +44,60 @@ import Testing
       try lines().isSuperset(of: [
         "ssl.keystore.location=/etc/node-4.pem", "ssl.truststore.location=/etc/authority.pem",
       ]))
+  }
+
+  private let jaas = "listener.name.clients.plain.sasl.jaas.config"
+
+  private mutating func addBroker(users: [String] = [], replaced: [String] = [], _ own: [String: String?] = [:]) {
+    var (file, login) = (BrokerFile(address: ServerAddress(host: "kafka-1", port: 9092)), FileLogin())
+    (login.users, login.replacedUsers) = (users, replaced)
+    (file.settings, file.logins) = (own, [jaas: login])
+    settings.files.append(file)
+    settings.model.updateValue(nil, forKey: jaas)
+    settings.administrator = ("PLAIN", "admin", "secret")
+  }
+
+  private var refusal: String {
+    do { _ = try settings.text() } catch { return "\(error)" }
+    return ""
+  }
+
+  @Test mutating func aNodeHasExactlyTheUsersOfTheOthers() {
+    addBroker(users: ["admin", "app"])
+    #expect(refusal.contains("would lock out app,"))
+    let line = #"PlainLoginModule required user_admin="secret""#
+    settings.overrides = [BrokerProperty(jaas, line + ";")]
+    #expect(refusal.contains("lacks the user app"))
+    settings.overrides = [BrokerProperty(jaas, line + #" user_app="a" user_gone="b";"#)]
+    #expect(refusal.contains("has the user gone"))
+    settings.overrides = [BrokerProperty(jaas, line + #" user_app="a";"#)]
+    #expect(refusal.isEmpty)
+  }
+
+  @Test mutating func aReplacedPasswordIsNotWritten() throws {
+    addBroker(replaced: ["admin", "app"])
+    let text = try settings.text()
+    #expect(text.contains("user_app=") && !text.contains("secret"))
+  }
+
+  @Test mutating func aRightThatOneBrokerHasLostIsNotCopied() throws {
+    addBroker(["super.users": "User:admin;User:gone"])
+    addBroker(["super.users": "User:admin"])
+    settings.model["super.users"] = "User:admin;User:gone"
+    #expect(try lines().contains("super.users=User:admin"))
+    addBroker(["allow.everyone.if.no.acl.found": "true"])
+    #expect(refusal.contains("different values of allow.everyone.if.no.acl.found"))
+  }
+
+  @Test(arguments: [
+    ("listener.name.clients.ssl.keystore.location", "/etc/public.pem"),
+    ("advertised.listeners", "CLIENTS://kafka-1.example:9092,NODES://kafka-1:9112"),
+  ])
+  mutating func whatClientsNeedIsNotDroppedSilently(name: String, value: String) {
+    settings.model[name] = value
+    #expect(refusal.contains(name))
+    settings.overrides = [BrokerProperty(name, value)]
+    #expect(refusal.isEmpty && settings.needsCertificate)
   }
 
   @Test mutating func aSecretMustBeGiven() throws {

@@ -252,14 +252,31 @@ import Testing
     #expect(model.traffic.eventsInPerSecond == nil)
   }
 
-  @Test mutating func topicsWithOneReplicaAreNamedButNotCounted() {
+  @Test mutating func aTopicWithOneReplicaToleratesNoFailure() {
     cluster.topics.append(
       .init(
         name: "scratch", isInternal: false, minISR: 1,
         partitions: [.init(id: 0, leader: 3, leaderEpoch: 0, replicas: [3], inSync: [3])]))
     let model = second()
-    #expect(model.tolerance.failures == 1)
-    #expect(model.tolerance.reason.contains("scratch"))
+    #expect(model.tolerance.failures == 0 && model.tolerance.failuresOfOtherTopics == 1)
+    #expect(model.verdict.word == .healthy)
+    #expect(model.verdict.sentence.hasSuffix("no further failure tolerated; scratch has no replica to spare"))
+  }
+
+  @Test mutating func aMirrorThatDoesNotFollowDegradesItsCluster() {
+    var mirror = MirrorView(name: "east", source: "east:9092", state: "following", lagMilliseconds: 200)
+    let following = second { $0.mirrors = [mirror] }
+    #expect(following.verdict.word == .healthy)
+    #expect(GrowthTable.mirrors(following)?.text.contains("FOLLOWING") == true)
+    mirror.state = "disconnected"
+    let silent = second { $0.mirrors = [mirror] }
+    #expect(silent.verdict.sentence.hasPrefix("DEGRADED: mirror east cannot reach its source"))
+    (mirror.state, mirror.troubles) = ("stopped", ["posts-0 differs"])
+    let stopped = second { $0.mirrors = [mirror] }
+    #expect(stopped.verdict.sentence.contains("mirror east needs an operator: posts-0 differs"))
+    mirror.state = "promoted"
+    let promoted = second { $0.mirrors = [mirror] }
+    #expect(promoted.verdict.word == .healthy)
   }
 
   @Test mutating func quorumMayBeTheWeakestPart() {

@@ -5,6 +5,8 @@ import KafkaClient
 package struct JoinedSettings {
   /// What the other broker has in its file. The value of a secret is nil.
   package var model: [String: String?]
+  /// The files of all running brokers, that of `model` first.
+  package var files: [BrokerFile] = []
   package var clusterID = ""
   package var id: Int32 = 0
   package var roles = LocalNode.Roles.broker
@@ -17,8 +19,8 @@ package struct JoinedSettings {
   package var controllers: [ServerAddress] = []
   /// `controller.quorum.voters`, while the cluster has fixed voters. Apache Kafka's brokers need it then.
   package var fixedVoters: String?
-  /// The administrator who adds the node, if the other brokers may know the password only from their files.
-  package var fileUser: (mechanism: String, user: String, password: String)?
+  /// The login of whoever adds the node.
+  package var administrator: (mechanism: String, user: String, password: String)?
   /// The operator's own files. They are used where they are, so that they can be renewed there.
   package var givenFiles: (certificate: String, authority: String)?
   /// These win over everything else.
@@ -35,34 +37,43 @@ package struct JoinedSettings {
 
   package init(model: [String: String?]) { self.model = model }
 
-  private func list(_ name: String) -> [String] {
+  func givenValue(_ name: String) -> String? { overrides.last { $0.name == name }?.value }
+
+  func list(_ name: String) -> [String] {
     (model[name] ?? nil)?.split(separator: ",").map { $0.filter { $0 != " " } } ?? []
   }
 
   package var controllerListener: String { list("controller.listener.names").first?.uppercased() ?? "CONTROLLER" }
 
-  /// The other broker's listeners for clients and brokers, and then the one for controllers.
-  private var listeners: [(name: String, host: String, port: Int)] {
-    let all = list("listeners").compactMap { text -> (name: String, host: String, port: Int)? in
+  func endpoints(_ setting: String) -> [(name: String, host: String, port: Int)] {
+    list(setting).compactMap { text -> (name: String, host: String, port: Int)? in
       guard let split = text.firstRange(of: "://"),
         let (host, port) = text[split.upperBound...].hostAndNumber(UInt16.self)
       else { return nil }
       return (text[..<split.lowerBound].uppercased(), host, Int(port))
     }
+  }
+
+  /// The other broker's listeners for clients and brokers, and then the one for controllers.
+  var listeners: [(name: String, host: String, port: Int)] {
+    let all = endpoints("listeners")
     let own = all.first { $0.name == controllerListener }
     return all.filter { $0.name != controllerListener }
       + [own ?? (controllerListener, all.first?.host ?? "", Int(controllers.first?.port ?? 9102))]
   }
 
-  private func securityProtocol(of listener: String) -> String {
+  func securityProtocol(of listener: String) -> String {
     let entry = list("listener.security.protocol.map").first { $0.uppercased().hasPrefix(listener + ":") }
     return entry.map { $0.dropFirst(listener.count + 1).uppercased() } ?? listener
   }
 
   /// Whether the node needs a certificate that the overrides do not name.
   package var needsCertificate: Bool {
-    listeners.contains { securityProtocol(of: $0.name).hasSuffix("SSL") }
-      && !overrides.contains { $0.name.contains("ssl.keystore.") }
+    listeners.contains { listener in
+      let names = ["ssl.keystore.", "listener.name.\(listener.name.lowercased()).ssl.keystore."]
+      return securityProtocol(of: listener.name).hasSuffix("SSL")
+        && !overrides.contains { names.contains(where: $0.name.hasPrefix) }
+    }
   }
 
   package var certificateFile: String { givenFiles?.certificate ?? "\(directory)/node.pem" }
@@ -76,6 +87,7 @@ package struct JoinedSettings {
     if let fixed = overrides.first(where: { ["node.id", "broker.id"].contains($0.name) }) {
       throw ClusterError(.notPossible, "\(fixed.name) must be the id that the cluster reserves. Use --node-id")
     }
+    try checkAccess()
     var lines = [
       ("process.roles", roles.rawValue), ("node.id", "\(id)"), ("cluster.id", clusterID),
       ("log.dirs", "\(directory)/data"),
@@ -96,6 +108,7 @@ package struct JoinedSettings {
       }
       if let value { lines.append((name, value)) } else { lines.append((name, try login(name))) }
     }
+    if !superUsers.others.isEmpty { lines.append(("super.users", superUsers.common.joined(separator: ";"))) }
     return CommonProperties.text(lines.map { BrokerProperty($0, $1) } + overrides)
   }
 
@@ -118,31 +131,13 @@ package struct JoinedSettings {
     func address(_ host: String, _ port: Int) -> String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
     // A listener for all addresses, or for loopback, stays that.
     func bound(_ other: String) -> String {
-      ["", "0.0.0.0", "::", "localhost", "::1"].contains(other) || other.hasPrefix("127.") ? other : host
+      if OwnAddress.isLoopback(other) { return host.hasPrefix("127.") ? host : other }
+      return ["", "0.0.0.0", "::"].contains(other) ? other : host
     }
     let named = own.filter { !$0.name.isEmpty }
     return [
       ("listeners", named.map { "\($0.name)://\(address(bound($0.host), $0.port))" }.joined(separator: ",")),
       ("advertised.listeners", named.map { "\($0.name)://\(address(host, $0.port))" }.joined(separator: ",")),
     ] + own.filter(\.name.isEmpty).map { ("streamsocial.metrics.listener", address(bound($0.host), $0.port)) }
-  }
-
-  /// Brokers do not reveal their secrets. A listener that only clients use can do with the administrator's login.
-  private func login(_ name: String) throws(ClusterError) -> String {
-    let forBrokers = list("inter.broker.listener.name").first?.uppercased() ?? listeners[0].name
-    let isOfNodes = [forBrokers, controllerListener].contains { listener in
-      securityProtocol(of: listener).hasPrefix("SASL")
-        && (!name.hasPrefix("listener.name.") || name.hasPrefix("listener.name.\(listener.lowercased())."))
-    }
-    guard name.hasSuffix("sasl.jaas.config"), !isOfNodes else {
-      throw ClusterError(
-        .notPossible,
-        "the brokers keep \(name) secret. Take it from one of their files, and add: --broker-property '\(name)=…'")
-    }
-    let mechanism = name.split(separator: ".").dropLast(3).dropFirst(3).last?.uppercased() ?? fileUser?.mechanism
-    let module = mechanism == "PLAIN" ? ClusterSecurity.module : ClusterSecurity.scramModule
-    guard let fileUser, fileUser.mechanism == mechanism else { return "\(module) required;" }
-    let password = fileUser.password.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
-    return "\(module) required user_\(fileUser.user)=\"\(password)\";"
   }
 }

@@ -1,6 +1,8 @@
 import CommandLineTool
 import KafkaClient
 import Libc
+import Primitives
+import Security
 import TLS
 import Wire
 
@@ -29,9 +31,10 @@ package struct JoiningNode {
   package func prepare(patience: Duration) async throws -> (id: Int32, before: ClusterReport) {
     let admin = NodeAdmin(servers: servers, patience: patience)
     let report = try await admin.report()
-    var settings = JoinedSettings(model: try await admin.settingsOfABroker(also: JoinedSettings.needed))
-    let (seed, clusterID, fileUser) = try await admin.call { broker throws(BrokerError) in
-      (broker.address, try await broker.clusterState(ofTopics: []).clusterID, try await Self.fileUser(broker))
+    let files = try await admin.filesOfBrokers(also: JoinedSettings.needed)
+    var settings = JoinedSettings(model: files[0].settings)
+    let clusterID = try await admin.call { broker throws(BrokerError) in
+      try await broker.clusterState(ofTopics: []).clusterID
     }
     guard !LocalFiles.exists("\(directory)/data/meta.properties") else {
       throw ClusterError(.environment, "\(directory) has the data of another node. Choose another --data-dir")
@@ -40,9 +43,10 @@ package struct JoiningNode {
     if let end = settingsFile.lastIndex(of: "/") { try LocalFiles.makeDirectory(String(settingsFile[...end])) }
     (settings.directory, settings.clusterID) = (try LocalFiles.absolute(directory), clusterID ?? "")
     (settings.roles, settings.rack, settings.firstPort) = (roles, rack, firstPort)
-    (settings.overrides, settings.fileUser) = (overrides, fileUser)
+    (settings.overrides, settings.files) = (overrides, files)
+    settings.administrator = ClientSecurity.ofThisProcess.credentials
     let controllers = report.nodes.filter { $0.controllerPort > 0 }
-    settings.controllers = controllers.map { ServerAddress(host: $0.controllerHost, port: $0.controllerPort) }
+    settings.controllers = report.controllerAddresses
     if let old = report.nodes.first(where: { $0.isVoter && $0.controllerPort == 0 }) {
       throw ClusterError(.notPossible, "voter \(old.id) runs an older version. Upgrade all nodes first")
     }
@@ -50,7 +54,7 @@ package struct JoiningNode {
       let voters = zip(controllers, settings.controllers).filter(\.0.isVoter)
       settings.fixedVoters = voters.map { "\($0.id)@\($1)" }.joined(separator: ",")
     }
-    settings.host = host ?? OwnAddress.toward(seed) ?? OwnAddress.name
+    settings.host = host ?? OwnAddress.beside(files[0].address)
     let authority = settings.needsCertificate ? try trustedAuthority() : nil
     var id = id
     if let authority, let certificate {
@@ -61,6 +65,11 @@ package struct JoiningNode {
       settings.givenFiles = (absolute(certificate), absolute(authority.file))
     }
     _ = try settings.text()
+    try await checkPasswords(settings)
+    // Nodes have their rights by their admission.
+    for user in settings.superUsers.others where !user.contains("=node-") && settings.givenValue("super.users") == nil {
+      Terminal.printError("Only some brokers have \(user) in super.users, so this node does not.")
+    }
 
     settings.id = try await admin.reserveID(id)
     if let authority, certificate == nil {
@@ -71,13 +80,40 @@ package struct JoiningNode {
     return (settings.id, report)
   }
 
-  /// The client's login, unless the cluster's metadata has that user.
-  private static func fileUser(
-    _ broker: BrokerConnection
-  ) async throws(BrokerError) -> (mechanism: String, user: String, password: String)? {
-    guard let login = ClientSecurity.ofThisProcess.credentials else { return nil }
-    let isStored = try await Admin(broker).users().contains { $0.name == login.user }
-    return isStored && login.mechanism != "PLAIN" ? nil : login
+  /// Logs in with each password that the operator has given. An old one would be valid again, and lock its user out.
+  private func checkPasswords(_ settings: JoinedSettings) async throws {
+    for given in overrides where settings.administrator != nil && settings.concernsThisClient(given.name) {
+      guard let mechanism = settings.mechanism(of: given.name).flatMap({ SaslMechanism(name: $0) }) else { continue }
+      let passwords = (LoginModule(given.value)?.users ?? [:]).filter { !$0.value.contains("${") }
+      for (user, password) in passwords.sorted(by: { $0.key < $1.key }) {
+        guard let file = settings.files.first(where: { $0.logins[given.name]?.users.contains(user) == true }) else {
+          continue
+        }
+        let login = ClientSecurity(.ofThisProcess, mechanism: mechanism, user: user, password: password)
+        do throws(BrokerError) { _ = try await BrokerConnection.connect(to: file.address, security: login) } catch {
+          guard case .refused(.saslAuthenticationFailed, _) = error else { throw error }
+          throw ClusterError(
+            .notPossible,
+            "\(file.address) does not accept the password of \(user) in \(given.name). Take the line from a current file"
+          )
+        }
+      }
+    }
+  }
+
+  /// Writes the present controllers into the settings of a node that has joined before, so that it finds them even with
+  /// an empty disk. Does nothing if the cluster does not answer, because it may be waiting for this node.
+  package func refreshControllers() async {
+    let (admin, name) = (NodeAdmin(servers: servers, patience: .seconds(2)), "controller.quorum.bootstrap.servers")
+    guard let text = LocalFiles.read(settingsFile), let addresses = try? await admin.report().controllerAddresses,
+      let state = try? await admin.call({ broker throws(BrokerError) in try await broker.clusterState(ofTopics: []) }),
+      let own = try? ClusterSecurity.setting("cluster.id", in: settingsFile), own == state.clusterID,
+      let listed = try? ClusterSecurity.setting(name, in: settingsFile)
+    else { return }
+    let new = addresses.map(\.description).filter { !listed.split(separator: ",").contains($0[...]) }
+    guard !new.isEmpty else { return }
+    try? LocalFiles.write(
+      PropertiesFile.text(text, setting: name, to: ([listed] + new).joined(separator: ",")), to: settingsFile)
   }
 
   /// The authority in the client's `ssl.truststore.location`.
@@ -132,6 +168,15 @@ enum OwnAddress {
   static var name: String {
     var name = [CChar](repeating: 0, count: 256)
     return gethostname(&name, name.count - 1) == 0 ? String(nullTerminated: name) : "localhost"
+  }
+
+  static func isLoopback(_ host: String) -> Bool { ClusterReport.machine(ofHost: host).hasPrefix("127.") }
+
+  /// The host for clients that reach another broker at this address. If that leads to this machine, it is the same host:
+  /// clients elsewhere could not use a loopback address.
+  static func beside(_ broker: ServerAddress) -> String {
+    guard let own = toward(broker) else { return name }
+    return isLoopback(own) && !isLoopback(broker.host) ? broker.host : own
   }
 
   /// The address from which this machine connects to a server. Nothing is sent.

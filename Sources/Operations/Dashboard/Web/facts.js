@@ -23,10 +23,12 @@ export function showFacts(model) {
   });
 }
 
-function tolerance({ tolerance: { failures, writesBlocked, reason, racks } }) {
+function tolerance({ tolerance: { failures, writesBlocked, reason, racks, machines, remedy } }) {
   const most = writesBlocked === true ? "writes are refused" : isKnown(failures) ? `${plural(failures, "more failure")}` : "unknown";
   const ofRacks = isKnown(racks) ? `; ${racks === 0 ? "no rack" : plural(racks, "rack")} may fail` : "";
-  return { text: `${most}: ${cut(reason, 400)}${ofRacks}`, tone: writesBlocked === true || failures === 0 ? "warn" : undefined };
+  const ofMachines = isKnown(machines) ? `; ${machines === 0 ? "no machine" : plural(machines, "machine")} may fail` : "";
+  const advice = remedy ? `; “${remedy.command}” ${cut(remedy.reason, 400)}` : "";
+  return { text: `${most}: ${cut(reason, 400)}${ofRacks}${ofMachines}${advice}`, tone: writesBlocked === true || failures === 0 ? "warn" : undefined };
 }
 
 function quorum({ controller }) {

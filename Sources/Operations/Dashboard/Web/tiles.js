@@ -34,7 +34,7 @@ const tiles = [
     const reason = cut(model.tolerance.reason, 400);
     if (writesBlocked === true) return { value: "blocked", note: "writes are refused", title: reason, tone: "bad" };
     if (!isKnown(failures)) return absent(cut(model.tolerance.reason.split("; ")[0], 200));
-    // Topics that never had a spare replica do not reduce the number. The note mentions them.
+    // Topics that never had a spare replica make the number 0. The note mentions them.
     const bare = model.topics.filter((topic) => topic.replicationFactor <= topic.minISR).length;
     const { racks } = model.tolerance;
     const ofRacks = !isKnown(racks) ? "" : racks === 0 ? ", but no whole rack" : `, or ${racks === 1 ? "one rack" : `${racks} racks`}`;

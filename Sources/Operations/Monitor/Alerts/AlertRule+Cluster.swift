@@ -53,9 +53,13 @@ extension AlertRule {
       // If no broker serves, `topics describe` does not work, either.
       let described = context.reason("unreachable") == nil ? first : nil
       let words = described.map { "topics describe \(Phrase.word(Phrase.clean($0.topic)))" } ?? "status"
-      return .bad(
-        nil, "\(count) of \(total) have no leader: they can be neither read nor written",
-        "start the brokers that have them, those of the last ISR first: " + context.command(words))
+      var action = "start the brokers that have them, those of the last ISR first: " + context.command(words)
+      if let broker = context.model.lostReplicas?.first?.broker {
+        action =
+          "stop broker \(broker), and start it with its old disk, which may only be unmounted; if that is lost for good, "
+          + "this lists what you would give up: " + context.command("nodes accept-loss \(broker)")
+      }
+      return .bad(nil, "\(count) of \(total) have no leader: they can be neither read nor written", action)
     }
   }
 
@@ -79,7 +83,7 @@ extension AlertRule {
 
   static func noFailureTolerated(_ context: Context) -> [Finding]? {
     let model = context.model
-    guard let failures = model.tolerance.failures else { return nil }
+    guard let failures = model.tolerance.remainingFailures else { return nil }
     // A single broker never tolerates a failure. This needs no alert.
     guard failures == 0, model.brokers.count > 1 else { return [.well()] }
     return [

@@ -32,6 +32,12 @@ enum Phrase {
   /// The first ids of nodes: "2, 5, 8, 11, 14, 17 and 11 more".
   static func ids(_ ids: [Int32]) -> String { list(ids.map { "\($0)" }, most: 6) }
 
+  /// The first names of topics. Those of users come before internal ones.
+  static func topics(_ names: [String]) -> String {
+    func isInternal(_ name: String) -> Bool { name.hasPrefix("__") || name.hasPrefix("streamsocial-") }
+    return clean(list(names.filter { !isInternal($0) } + names.filter(isInternal), most: 3))
+  }
+
   /// A word for a shell command, quoted if necessary.
   static func word(_ text: String) -> String { Shell.word(text) }
 

@@ -5,7 +5,8 @@ import Primitives
 extension CanaryCore {
   mutating func learn(_ metadata: ClusterState, at now: Instant, into effects: inout [Effect]) {
     let staying = metadata.brokers.filter { !leaving.contains($0.id) }
-    racks = Dictionary(staying.compactMap { broker in broker.rack.map { (broker.id, $0) } }) { first, _ in first }
+    // Without racks, the replicas are spread over the machines.
+    racks = Dictionary(staying.map { ($0.id, $0.rack ?? $0.address.host) }) { first, _ in first }
     let turns = Dictionary(grouping: staying.map(\.id).sorted()) { racks[$0] }.values.flatMap { $0.enumerated() }
     let ids = turns.sorted { ($0.offset, racks[$0.element] ?? "") < ($1.offset, racks[$1.element] ?? "") }.map(\.element)
     if ids != brokers {

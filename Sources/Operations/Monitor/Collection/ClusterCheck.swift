@@ -18,6 +18,8 @@ public enum ClusterCheck {
     public var added: AddedReplicas
     /// The nodes that have left on purpose, or have not joined yet.
     public var outsiders: Set<Int32>
+    /// The commands for mirrors in trouble.
+    public var mirrorCommands: [NextCommand]
   }
 
   /// Nil if the bootstrap servers are not a list of addresses. Takes slightly longer than `options.patience` at most,
@@ -37,6 +39,7 @@ public enum ClusterCheck {
     var alerts = AlertBook(settings: options.alerts, commands: options.commands)
     return Look(
       model: model, alerts: alerts.judge(model, at: model.at), platformCommands: health.platformCommands(model),
-      metadata: observation.metadata, added: observation.added, outsiders: observation.outsiders)
+      metadata: observation.metadata, added: observation.added, outsiders: observation.outsiders,
+      mirrorCommands: health.mirrorCommands(model))
   }
 }

@@ -149,7 +149,7 @@ extension ClusterHealth {
           ? .init(command: self.commands.here("resume \(broker.id)"), reason: "lets broker \(broker.id) continue")
           : .init(command: self.commands.here("start \(broker.id)"), reason: "starts broker \(broker.id) again"))
     }
-    commands += platformCommands(model)
+    commands += platformCommands(model) + mirrorCommands(model)
     let servers = model.servers
     // If no broker answers, `topics describe` does not work, either.
     if let topic = model.troubledPartitions.first?.topic, observation.metadata != nil {
@@ -166,6 +166,13 @@ extension ClusterHealth {
     }
     commands.append(.init(command: self.commands.asking(servers, "top"), reason: "shows live data in the terminal"))
     return commands
+  }
+
+  func mirrorCommands(_ model: ClusterModel) -> [NextCommand] {
+    (model.mirrors ?? []).filter { $0.problem != nil }.map { mirror in
+      let words = "mirror status \(Phrase.word(Phrase.clean(mirror.name)))"
+      return NextCommand(command: commands.forCluster(model.servers, words), reason: "shows what the mirror needs")
+    }
   }
 
   /// The commands that help the platform's users, each once.

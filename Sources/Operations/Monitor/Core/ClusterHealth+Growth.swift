@@ -13,6 +13,11 @@ extension ClusterHealth {
     let controllers = controllerNodes(observation)
     model.controllers = controllers.isEmpty ? nil : controllers
     model.moves = Self.moves(observation)
+    let losses = (observation.report?.losses ?? []).map {
+      LostReplicas(broker: $0.broker, topic: $0.topic, partitions: $0.partitions)
+    }
+    // The report may be some seconds old.
+    if !losses.isEmpty, model.partitions.offline != 0 { model.lostReplicas = losses }
     if hasLostBrokers || bootstrapServers.split(separator: ",").count > Self.serversMax {
       let addresses = model.brokers.filter { $0.serves && $0.standing != "draining" }.compactMap(\.shownAddress)
       if !addresses.isEmpty { currentServers = addresses.prefix(3).joined(separator: ",") }
@@ -60,34 +65,5 @@ extension ClusterHealth {
           topic: $0.topic, partition: $0.partition, from: $0.from, to: $0.to, bytes: $0.bytes,
           bytesCopied: $0.bytesCopied)
       })
-  }
-}
-
-extension FailureTolerance {
-  /// How many racks can fail, whichever they are, before acks=all writes to a partition are refused or no controller can
-  /// be elected. It counts the same partitions as `judge`. A node whose rack is unknown counts as a rack of its own.
-  ///
-  /// - Parameter voters: the living ones, and the number of all. Nil for a cluster without a quorum.
-  static func racks(
-    topics: [TopicDescription], dead: Set<Int32>, voters: (living: [Int32], total: Int)?, racks: [Int32: String]
-  ) -> Int? {
-    /// The worst case takes the racks with the most nodes first.
-    func reserve(of nodes: [Int32], needed: Int) -> Int {
-      let named = nodes.compactMap { racks[$0] }
-      let sizes = Set(named).map { rack in named.count { $0 == rack } }.sorted(by: >)
-      var left = nodes.count
-      return (sizes + repeatElement(1, count: nodes.count - named.count)).count { size in
-        left -= size
-        return left >= needed
-      }
-    }
-    var smallest = voters.map { reserve(of: $0.living, needed: $0.total / 2 + 1) }
-    for topic in topics {
-      for partition in topic.partitions {
-        guard let needed = PartitionHealth.needed(topic, partition), partition.replicas.count > needed else { continue }
-        smallest = min(smallest ?? .max, reserve(of: partition.inSync.filter { !dead.contains($0) }, needed: needed))
-      }
-    }
-    return smallest
   }
 }

@@ -105,11 +105,11 @@ public struct ClusterHealth: Sendable {
     model.traffic.eventsOutPerSecond = groupProgress.consumedPerSecond
     model.brokers = brokerViews(observation)
     fillBytes(&model)
-    model.tolerance = FailureTolerance.judge(
-      topics: isKnown ? metadata?.topics : nil, dead: dead, refusing: partitionHealth.refusing,
-      quorum: quorumWithVoters, needsQuorum: !observation.quorumIsUnsupported, alive: alive, at: at)
     fillGrowth(&model, observation)
-    model.tolerance.racks = racksTolerated(model, dead: dead)
+    model.tolerance =
+      isKnown
+      ? tolerance(model, observation, dead: dead)
+      : FailureTolerance(failures: nil, writesBlocked: nil, reason: "the partitions' state is not known")
     judge(&model, observation)
     model.nextCommands = nextCommands(model, observation)
     return (model, map)
@@ -145,16 +145,12 @@ public struct ClusterHealth: Sendable {
       version: map.version + 1, at: observation.at, topics: metadata.topics, offlineBrokers: offline, added: added)
   }
 
-  private func racksTolerated(_ model: ClusterModel, dead: Set<Int32>) -> Int? {
-    guard model.racks != nil, let failures = model.tolerance.failures else { return nil }
-    guard failures > 0 else { return 0 }
+  /// Nil if the voters are unknown.
+  func livingVoters(dead: Set<Int32>, at: Int64) -> (living: [Int32], total: Int)? {
+    guard let quorum = quorumWithVoters else { return nil }
     let alive = alive
-    let voters = quorumWithVoters.map { quorum in
-      let living = quorum.voters.filter { FailureTolerance.isAlive($0, of: quorum, alive: alive, dead: dead, at: model.at) }
-      return (living.map(\.id), quorum.voters.count)
-    }
-    return FailureTolerance.racks(
-      topics: knownTopics, dead: dead, voters: voters, racks: brokers.compactMapValues(\.view.rack))
+    let living = quorum.voters.filter { FailureTolerance.isAlive($0, of: quorum, alive: alive, dead: dead, at: at) }
+    return (living.map(\.id), quorum.voters.count)
   }
 
   // MARK: - Controller
@@ -202,7 +198,6 @@ public struct ClusterHealth: Sendable {
 
   private mutating func judge(_ model: inout ClusterModel, _ observation: ClusterObservation) {
     let memories = brokers.sorted { $0.key < $1.key }.map(\.value)
-    let quorum = quorumWithVoters
     let dead = Set(memories.filter(\.isDead).map(\.view.id))
     let facts = Judgement.Facts(
       at: observation.at, observation: observation, brokers: memories, totals: model.partitions,
@@ -212,15 +207,9 @@ public struct ClusterHealth: Sendable {
       isStarting: metadata == nil && observation.processes?.isEmpty == false && sequence <= startRounds,
       quorumSilentFor: quorumSilentSince.map { observation.at - $0 }, quorumPatience: quorumPatience,
       isMajorityLost: isMajorityLost,
-      voters: quorum.map { quorum in
-        let alive = alive
-        return (
-          living: quorum.voters.count {
-            FailureTolerance.isAlive($0, of: quorum, alive: alive, dead: dead, at: observation.at)
-          }, total: quorum.voters.count
-        )
-      }, limits: limits, platform: PlatformProblem.all(in: model, commands), racks: model.racks ?? [],
-      controllers: model.controllers ?? [], moves: model.moves)
+      voters: livingVoters(dead: dead, at: observation.at).map { (living: $0.living.count, total: $0.total) },
+      limits: limits, platform: PlatformProblem.all(in: model, commands), racks: model.racks ?? [],
+      controllers: model.controllers ?? [], moves: model.moves, lostReplicas: model.lostReplicas ?? [])
     let findings = Judgement.findings(facts)
     var word = Judgement.word(findings, facts)
     // Without metadata, the round cannot improve the verdict, so keep the old one.

@@ -1,83 +1,84 @@
 import KafkaClient
+import Redundancy
+import Wire
 
-extension FailureTolerance {
-  /// How many more brokers can fail, in the worst case, before acks=all writes to a partition are refused or no
-  /// controller can be elected.
-  ///
-  /// A failed broker removes at most one in-sync replica from each partition and one voter from the quorum. So the
-  /// answer is the smallest reserve of all. In-sync replicas on dead brokers do not count, even if the controller has
-  /// not noticed yet. Partitions that never tolerate a failure because of their configuration (for example replication
-  /// factor 1) are mentioned but not counted. Otherwise the answer would always be zero.
-  ///
-  /// - Parameters:
-  ///   - topics: nil if the partitions' state is unknown. If a partition's `min.insync.replicas` is unknown, the answer is
-  ///     unknown, unless it is certain that the next failure stops writes.
-  ///   - quorum: nil if the voters are unknown. Then the answer is unknown, unless `needsQuorum` is false (a cluster
-  ///     without a quorum) or the next failure stops writes anyway.
-  ///   - refusing: the number of partitions that refuse acks=all writes now.
-  static func judge(
-    topics: [TopicDescription]?, dead: Set<Int32>, refusing: Int?, quorum: ControllerView?, needsQuorum: Bool,
-    alive: Set<Int32>, at: Int64
-  ) -> FailureTolerance {
-    guard let topics else {
-      return FailureTolerance(failures: nil, writesBlocked: nil, reason: "the partitions' state is not known")
-    }
-    var smallest: (reserve: Int, count: Int, alive: Int, needed: Int)?
-    var bare: [String] = []
-    var unknown: [String] = []
-    for topic in topics {
-      for partition in topic.partitions {
-        let living = partition.inSync.count { !dead.contains($0) }
-        guard let needed = PartitionHealth.needed(topic, partition) else {
-          if unknown.last != topic.name { unknown.append(topic.name) }
-          continue
-        }
-        if partition.replicas.count <= needed, living >= needed {
-          if bare.last != topic.name { bare.append(topic.name) }
-          continue
-        }
-        let reserve = living - needed
-        guard let now = smallest, now.reserve <= reserve else {
-          smallest = (reserve, 1, living, needed)
-          continue
-        }
-        if now.reserve == reserve { smallest?.count += 1 }
+extension ClusterHealth {
+  /// In-sync replicas on dead brokers do not count, even if the controller has not noticed yet.
+  func tolerance(_ model: ClusterModel, _ observation: ClusterObservation, dead: Set<Int32>) -> FailureTolerance {
+    let reported = observation.report.flatMap { ClusterLayout($0) }
+    var layout = reported ?? ClusterLayout()
+    layout.topics = knownTopics.filter { !$0.partitions.isEmpty }.map { topic in
+      let partitions = topic.partitions.map { partition in
+        let living = dead.isEmpty ? partition.inSync : partition.inSync.filter { !dead.contains($0) }
+        return ClusterLayout.Partition(index: partition.id, replicas: partition.replicas, inSync: living)
       }
+      return ClusterLayout.Topic(name: topic.name, minInSync: topic.minISR, partitions: partitions)
     }
+    layout.voters = livingVoters(dead: dead, at: model.at)
+    let needsQuorum = !observation.quorumIsUnsupported
+    let reserve = Reserve(layout, needsQuorum: needsQuorum)
+    let isBlocked = partitionHealth.refusing.map { $0 > 0 }
+    func unlessBlocked(_ failures: Int?) -> Int? { isBlocked == true ? 0 : failures }
+    var tolerance = FailureTolerance(
+      failures: unlessBlocked(reserve.failures), writesBlocked: isBlocked,
+      reason: Self.reason(reserve, layout, needsQuorum: needsQuorum))
+    if !reserve.topicsWithoutSpare.isEmpty {
+      tolerance.topicsWithoutSpare = reserve.topicsWithoutSpare
+      tolerance.failuresOfOtherTopics = unlessBlocked(reserve.failuresOfTheRest)
+    }
+    if model.racks != nil { tolerance.racks = unlessBlocked(reserve.failures(of: brokers.compactMapValues(\.view.rack))) }
+    if let machines = sharedMachines(model) { tolerance.machines = unlessBlocked(reserve.failures(of: machines)) }
+    if reported != nil, dead.isEmpty, isBlocked == false { tolerance.remedy = remedy(layout, model) }
+    return tolerance
+  }
+
+  /// The machine of each node. Nil unless there are several machines, and one of them has several nodes.
+  private func sharedMachines(_ model: ClusterModel) -> [Int32: String]? {
+    var hosts = brokers.compactMapValues(\.view.host)
+    for node in model.controllers ?? [] { hosts[node.id] = node.host }
+    let machines = hosts.filter { !$0.value.isEmpty }.mapValues(ClusterReport.machine)
+    let count = Set(machines.values).count
+    return count > 1 && count < machines.count ? machines : nil
+  }
+
+  private func remedy(_ layout: ClusterLayout, _ model: ClusterModel) -> NextCommand? {
+    let plan = ReplicationPlan(for: layout)
+    let weak = plan.weakTopics(in: layout).map(\.name)
+    guard !weak.isEmpty || plan.hasWeakDefaults(layout) else { return nil }
+    let whom = weak.isEmpty ? "new topics" : Phrase.topics(weak)
+    return NextCommand(
+      command: commands.forCluster(model.servers, "replicate"),
+      reason: "gives \(plan.factor) replicas and min.insync.replicas=\(plan.minInSync) to \(whom)")
+  }
+
+  private static func reason(_ reserve: Reserve, _ layout: ClusterLayout, needsQuorum: Bool) -> String {
     var parts: [String] = []
-    var failures: Int?
-    if let smallest {
-      failures = max(0, smallest.reserve)
-      let replicas = "\(Monitor.count(smallest.alive, "living in-sync replica"))"
+    let (ofData, ofQuorum) = (max(0, reserve.weakest?.reserve ?? .max), max(0, reserve.ofQuorum ?? .max))
+    if let weakest = reserve.weakest, ofData <= ofQuorum {
       parts.append(
-        "\(Monitor.count(smallest.count, "partition")) \(have(smallest.count)) \(replicas) and "
-          + "need\(smallest.count == 1 ? "s" : "") \(smallest.needed)")
+        "\(count(weakest.partitions, "partition")) \(have(weakest.partitions)) "
+          + "\(count(weakest.inSync, "living in-sync replica")) and need\(weakest.partitions == 1 ? "s" : "") \(weakest.needed)")
     }
-    if let quorum, !quorum.voters.isEmpty {
-      let majority = quorum.voters.count / 2 + 1
-      let living = quorum.voters.count { isAlive($0, of: quorum, alive: alive, dead: dead, at: at) }
-      let reserve = max(0, living - majority)
-      if failures.map({ reserve <= $0 }) ?? true {
-        if reserve < failures ?? 0 { parts = [] }
-        failures = min(failures ?? reserve, reserve)
-        parts.append("the quorum has \(living) of \(quorum.voters.count) voters and needs \(majority)")
-      }
-    } else if needsQuorum {
-      if failures != 0 { failures = nil }
+    if let voters = layout.voters, ofQuorum <= ofData {
+      parts.append("the quorum has \(voters.living.count) of \(voters.total) voters and needs \(voters.total / 2 + 1)")
+    } else if layout.voters == nil, needsQuorum {
       parts.append("the quorum is not known")
     }
-    if !bare.isEmpty {
-      let names = bare.prefix(3).joined(separator: ", ") + (bare.count > 3 ? " and \(bare.count - 3) more" : "")
-      parts.append("not counted, because they never tolerate a failure: \(names)")
+    if !reserve.topicsWithoutSpare.isEmpty { parts.append(FailureTolerance.lackOfSpare(reserve.topicsWithoutSpare)) }
+    if !reserve.unknownTopics.isEmpty {
+      parts.append("min.insync.replicas of \(count(reserve.unknownTopics.count, "topic")) is not known")
     }
-    if !unknown.isEmpty {
-      if failures != 0 { failures = nil }
-      parts.append("min.insync.replicas of \(Monitor.count(unknown.count, "topic")) is not known")
-    }
-    let blocked = refusing.map { $0 > 0 }
-    return FailureTolerance(
-      failures: blocked == true ? 0 : failures, writesBlocked: blocked, reason: parts.joined(separator: "; "))
+    return parts.joined(separator: "; ")
   }
+}
+
+extension FailureTolerance {
+  static func lackOfSpare(_ topics: [String]) -> String {
+    "\(Phrase.topics(topics)) \(have(topics.count)) no replica to spare"
+  }
+
+  /// What a failure has left. Topics that never had a spare replica would make it 0 for good, and so hide that.
+  var remainingFailures: Int? { topicsWithoutSpare == nil ? failures : failuresOfOtherTopics }
 
   /// A voter that is also a broker lives if the broker lives. Any other voter lives while it fetches or leads.
   static func isAlive(

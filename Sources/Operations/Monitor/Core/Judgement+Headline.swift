@@ -84,7 +84,9 @@ extension Judgement {
     if word == .healthy, let racks = facts.tolerance.racks, racks > 0 {
       return racks == 1 ? "One rack may fail." : "\(racks) racks may fail."
     }
+    if word == .healthy, failures > 0, facts.tolerance.machines == 0 { return "One node may fail, but no whole machine." }
     switch failures {
+    case 0 where word == .healthy && facts.brokers.count > 1: return "No failure is tolerated."
     case 0: return word == .healthy ? "" : "One more failure stops them."
     case 1: return word == .healthy ? "One failure is tolerated." : "One more failure is tolerated."
     default: return "\(failures) \(word == .healthy ? "" : "more ")failures are tolerated."

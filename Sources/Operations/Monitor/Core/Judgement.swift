@@ -35,6 +35,7 @@ struct Judgement {
     var racks: [RackView] = []
     var controllers: [ControllerNodeView] = []
     var moves: MovesView?
+    var lostReplicas: [LostReplicas] = []
   }
 
   /// A reason without its start time.
@@ -59,6 +60,7 @@ struct Judgement {
           text: "\(node.isVoter ? "" : "standby ")controller \(node.id) is down", word: node.isVoter ? .degraded : .healthy))
     }
     found += partitions(facts)
+    found += copies(facts)
     found += canary(facts)
     found += disks(facts)
     found += settings(facts)
@@ -191,7 +193,7 @@ struct Judgement {
           word: .degraded))
     }
     add("under-replicated", facts.totals.underReplicated, .warning, .degraded, "under-replicated")
-    if facts.tolerance.failures == 0, facts.tolerance.writesBlocked == false,
+    if facts.tolerance.remainingFailures == 0, facts.tolerance.writesBlocked == false,
       facts.totals.underReplicated ?? 0 > 0 || facts.brokers.contains(where: { !$0.isAlive })
     {
       found.append(
@@ -282,9 +284,10 @@ struct Judgement {
     if facts.platform.count > told { parts.append(count(facts.platform.count - told, "more problem") + " for users") }
     // Brokers that never left only wait for the others.
     let waiting = facts.brokers.contains(where: \.isDead) ? facts.brokers.filter { $0.isAlive && !$0.isComingBack } : []
+    let withSubject = ["controller-down", "lost-replica", "mirror"]
     // If no broker serves, do not list single brokers.
     let causes = findings.filter { !facts.isDown || $0.code == "unreachable" }
-      .filter { $0.code.hasPrefix("broker-") || $0.word != .healthy && ($0.subject.isEmpty || $0.code == "controller-down") }
+      .filter { $0.code.hasPrefix("broker-") || $0.word != .healthy && ($0.subject.isEmpty || withSubject.contains($0.code)) }
       .filter { !["offline-partitions", "under-min-isr", "under-replicated", "at-min-isr"].contains($0.code) }
       .filter { cause in cause.code != "broker-starting" || !waiting.contains { "\($0.view.id)" == cause.subject } }
     let lost = facts.isDown ? [] : lostRacks(facts)
@@ -313,10 +316,16 @@ struct Judgement {
     switch facts.tolerance.failures {
     case nil: break
     case 0?:
-      if word != .unknown, !facts.isDown, facts.refusing ?? 0 == 0 { parts.append("no further failure tolerated") }
+      if word != .unknown, !facts.isDown, facts.refusing ?? 0 == 0 {
+        parts.append("no further failure tolerated")
+        parts += findings.filter { $0.code == "too-few-replicas" }.map(\.text)
+      }
     case let number?:
       parts.append("\(count(number, "failure")) tolerated")
       if let racks = facts.tolerance.racks { parts.append("\(racks == 0 ? "no rack" : count(racks, "rack")) may fail") }
+      if let machines = facts.tolerance.machines {
+        parts.append("\(machines == 0 ? "no machine" : count(machines, "machine")) may fail")
+      }
     }
     return "\(word.rawValue.uppercased())\(lasted): \(parts.filter { !$0.isEmpty }.joined(separator: "; "))"
   }

@@ -23,6 +23,8 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   /// The nodes that are controllers and no brokers, by id. Absent if there are none.
   public var controllers: [ControllerNodeView]?
   public var moves: MovesView?
+  /// Absent if there are none.
+  public var lostReplicas: [LostReplicas]?
   public var partitions = PartitionTotals()
   /// Partitions with problems, the worst first, at most `ClusterModel.troubledPartitionsMax`.
   public var troubledPartitions: [TroubledPartition] = []

@@ -66,6 +66,13 @@ public struct MovesView: Codable, Sendable, Equatable {
   }
 }
 
+/// Partitions that are offline, because the broker of their only replica has started with another disk.
+public struct LostReplicas: Codable, Sendable, Equatable {
+  public var broker: Int32
+  public var topic: String
+  public var partitions: [Int32]
+}
+
 extension ClusterModel {
   /// With more brokers than this, they are shown by rack and asked in turns.
   static let fewBrokersMax = 12

@@ -34,6 +34,9 @@ public struct LocalCommands: Sendable, Equatable {
     "\(program) \(going(words)) --bootstrap-servers \(Phrase.word(servers))\(clientProperties)"
   }
 
+  /// The shorter of both that works.
+  func forCluster(_ servers: String, _ words: String) -> String { directory == nil ? asking(servers, words) : here(words) }
+
   /// How to start a broker that ended.
   func starting(_ broker: Int32) -> String {
     directory == nil ? "start its service on its machine" : "start it again: `\(here("start \(broker)"))`"

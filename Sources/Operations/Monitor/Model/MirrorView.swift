@@ -19,6 +19,24 @@ public struct MirrorView: Codable, Sendable, Equatable {
   public var troubles: [String] = []
 
   var isCopying: Bool { state != MirrorStatus.Word.promoted.rawValue }
+
+  /// Milliseconds.
+  private static let longestLag: Int64 = 30_000
+
+  /// The rest of a sentence that begins with the mirror's name. Nil if it has not stopped.
+  var stoppage: String? { troubles.first.map { "needs an operator: \(Phrase.clean($0))" } }
+
+  /// The same for a mirror that is far behind, or has never reached its source.
+  var delay: String? {
+    guard let lag = lagMilliseconds else { return silence }
+    guard lag >= Self.longestLag else { return nil }
+    return "is \(Phrase.time(Double(lag))) behind" + (silence == nil ? "" : ": its source does not answer")
+  }
+
+  /// The same for anything that keeps this cluster from being a current copy.
+  var problem: String? { isCopying ? stoppage ?? delay ?? silence : nil }
+
+  private var silence: String? { state == MirrorStatus.Word.disconnected.rawValue ? "cannot reach its source" : nil }
 }
 
 extension MirrorView {

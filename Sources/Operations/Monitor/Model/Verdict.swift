@@ -29,7 +29,8 @@ public struct Verdict: Codable, Sendable, Equatable {
     /// Stable, for scripts: `broker-down`, `broker-starting`, `no-controller`, `offline-partitions`,
     /// `under-min-isr`, `at-min-isr`, `under-replicated`, `canary-failing`, `canary-slow`, `unreachable`,
     /// `stale-metrics`, `disk-space`, `log-directory-offline`, `group-stalled`, `broker-address`,
-    /// `controller-down`, `replication-factor`, `long-transaction`, and those of `PlatformProblem.Kind`.
+    /// `controller-down`, `replication-factor`, `long-transaction`, `too-few-replicas`, `lost-replica`, `mirror`,
+    /// and those of `PlatformProblem.Kind`.
     public var code: String
     public var severity: Severity
     public var text: String
@@ -62,4 +63,12 @@ public struct FailureTolerance: Codable, Sendable, Equatable {
   public var reason: String
   /// The number of whole racks that can fail, whichever they are. Absent if unknown, or if no broker has a rack.
   public var racks: Int?
+  /// The same for machines. Absent if unknown, if each node has its own machine, or if all share one.
+  public var machines: Int?
+  /// The topics that tolerate no failure even with all their replicas. Absent if there are none.
+  public var topicsWithoutSpare: [String]?
+  /// If there are such topics: what `failures` would be without them.
+  public var failuresOfOtherTopics: Int?
+  /// Present if the cluster has brokers for more replicas than topics have.
+  public var remedy: NextCommand?
 }

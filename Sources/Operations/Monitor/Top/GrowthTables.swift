@@ -1,7 +1,7 @@
 import CommandLineTool
 import JSON
 
-/// The tables of racks, controllers and moves, for `status` and `top`. A heading that starts with `>` is right-aligned.
+/// The tables of racks, controllers, mirrors and moves, for `status` and `top`. A heading that starts with `>` is right-aligned.
 struct GrowthTable {
   var headings: [String]
   var rows: [(cells: [String], style: Terminal.Style?)]
@@ -31,6 +31,16 @@ struct GrowthTable {
           (["\($0.id)", $0.state, $0.isActive ? "active" : $0.role, $0.host ?? "-"], $0.isLive == false ? .red : nil)
         })
     }
+  }
+
+  static func mirrors(_ model: ClusterModel) -> GrowthTable? {
+    guard let mirrors = model.mirrors else { return nil }
+    let rows = mirrors.map { mirror -> ([String], Terminal.Style?) in
+      let lag = mirror.lagMilliseconds.map { Phrase.time(Double($0)) } ?? "-"
+      let cells = [mirror.name, mirror.state.uppercased(), lag, "\(mirror.topics)", mirror.source]
+      return (cells, mirror.problem == nil ? nil : .red)
+    }
+    return GrowthTable(headings: ["MIRROR", "STATE", ">BEHIND", ">TOPICS", "SOURCE"], rows: rows)
   }
 
   /// The first few moves. Nil if there are none.
@@ -84,6 +94,24 @@ extension StatusReport {
     return [
       ("racks", racks.json), ("rack_failures_tolerated", model.tolerance.racks.json),
       ("voters", model.controller.voters.map(\.id).json), ("controllers", controllers.json), ("moves", moves ?? .null),
+    ]
+  }
+
+  /// The members about mirrors, and about topics with too few replicas.
+  static func copyMembers(_ model: ClusterModel) -> [(String, JSON)] {
+    let mirrors = (model.mirrors ?? []).map { mirror -> JSON in
+      [
+        "name": mirror.name.json, "source": mirror.source.json, "state": mirror.state.json,
+        "lag_ms": mirror.lagMilliseconds.json, "troubles": mirror.troubles.json,
+      ]
+    }
+    let losses = (model.lostReplicas ?? []).map { loss -> JSON in
+      ["broker": loss.broker.json, "topic": loss.topic.json, "partitions": loss.partitions.json]
+    }
+    return [
+      ("mirrors", mirrors.json), ("lost_replicas", losses.json),
+      ("topics_without_spare", (model.tolerance.topicsWithoutSpare ?? []).json),
+      ("machine_failures_tolerated", model.tolerance.machines.json),
     ]
   }
 }

@@ -63,7 +63,7 @@ public struct StatusReport: Sendable {
       ("sentence", model.verdict.sentence.json), ("failures_tolerated", model.tolerance.failures.json),
       ("controller", (model.controller.id ?? -1).json), ("dashboard_url", dashboardURL.json),
       ("brokers", brokers.json), ("topics", topics.json),
-    ] + Self.growthMembers(model)
+    ] + Self.growthMembers(model) + Self.copyMembers(model)
   }
 
   /// Text for people: the verdict, then brokers and topics with problems. `listing` is the command that lists topics.
@@ -72,6 +72,7 @@ public struct StatusReport: Sendable {
     let word = Terminal.styled(verdict.word.rawValue.uppercased(), TopScreen.look(verdict.word).style, when: coloured)
     let tables = [
       GrowthTable.racks(model, withRates: false)?.text, brokerTable(), GrowthTable.controllers(model)?.text,
+      GrowthTable.mirrors(model)?.text,
     ]
     var lines = [word + verdict.sentence.drop { $0 != ":" }] + tables.compactMap { $0 }.flatMap { ["", $0] }
     lines += ["", "\(topics.count) topics, \(partitions.count) partitions"]

@@ -41,6 +41,7 @@ public struct TopScreen: Sendable {
     // Many brokers leave half of the remaining lines to alerts and groups.
     lines += brokers(model, most: model.hasManyBrokers ? max(1, min(ClusterModel.fewBrokersMax, (height - lines.count) / 2 - 2)) : .max)
     if let controllers = GrowthTable.controllers(model) { lines += [TopText()] + controllers.lines(width: width) }
+    if let mirrors = GrowthTable.mirrors(model) { lines += [TopText()] + mirrors.lines(width: width) }
     if let moves = model.moves, moves.isUnderWay {
       lines += [TopText()] + TopText.wrapped(moves.sentence, width: width, lines: 2).map { TopText($0) }
       if height - lines.count > 14, let table = GrowthTable.moves(moves) { lines += table.lines(width: width) }

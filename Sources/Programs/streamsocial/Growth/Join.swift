@@ -53,6 +53,7 @@ enum Join {
   ) { arguments in
     let node = try node(arguments)
     if node.hasJoined {
+      await node.refreshControllers()
       Terminal.printError(
         "This node has joined before, so options change nothing. It keeps its settings in \(node.settingsFile).")
       if arguments[SharedOptions.output] == "json" {
@@ -124,6 +125,9 @@ enum Join {
         isFilled ? "To watch: \(place.command("balance"))" : "Balancing is off. Next: \(place.command("balance on"))")
     }
     if node.roles.hasController { lines.append("To give it a vote: \(place.command("voters add \(joined.id)"))") }
+    if node.roles.hasBroker, let defaults = joined.before.defaults, Int(defaults.replicas) < min(3, brokers.count + 1) {
+      lines.append("When all brokers run, give the topics more replicas: \(place.command("replicate"))")
+    }
     Terminal.print(lines.joined(separator: "\n"))
   }
 }

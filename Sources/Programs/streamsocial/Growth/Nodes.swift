@@ -14,7 +14,7 @@ enum Nodes {
       Example("streamsocial nodes list", "roles, racks and loads"),
       Example("streamsocial nodes remove 2", "moves everything off node 2, and ends it"),
     ],
-    subcommands: [list, add, remove, keep, NodeRestart.command])
+    subcommands: [list, add, remove, keep, NodeRestart.command, AcceptLoss.command])
 
   static let ids = Positional("ID", help: "The nodes", repeats: true)
 
@@ -64,14 +64,15 @@ enum Nodes {
     )
     if roles != "controller", let founders = try ClusterDirectory(path).description()?.brokerCount, founders < 3 {
       Terminal.printError(
-        "New topics still get \(founders) replica\(founders == 1 ? "" : "s") by default, as when the cluster was founded. "
-          + "For more: topics create --replication-factor")
+        "Topics keep the number of their replicas. If they need more: \(ClusterPlace.directory(path).command("replicate"))"
+      )
     }
     return .success
   }
 
   static let noWait = Option.flag("no-wait", help: "Return at once. The cluster completes the removal by itself")
-  static let fewerRacks = Option.flag("allow-fewer-racks", help: "Even if partitions end up in fewer racks")
+  static let fewerRacks = Option.flag(
+    "allow-fewer-racks", help: "Even if partitions end up in fewer racks, or on fewer machines")
   static let remove: Command = Command(
     "remove", summary: "Move everything off nodes, living or dead, and remove them",
     discussion: """
@@ -116,9 +117,12 @@ enum Nodes {
     return .success
   }
 
-  /// Throws if a partition could no longer be in as many racks as now.
+  /// Throws if a partition could no longer be in as many racks, or on as many machines, as now.
   private static func checkRacks(without ids: [Int32], _ report: ClusterReport, _ commands: NodeCommands) async throws {
     func racks(_ brokers: [ClusterReport.Node]) -> Int { Set(brokers.map { $0.rack ?? " \($0.id)" }).count }
+    func machines(_ brokers: [ClusterReport.Node]) -> Int {
+      Set(brokers.map { ClusterReport.machine(ofHost: $0.host) }).count
+    }
     let staying = report.nodes.filter { $0.isBroker && !ids.contains($0.id) && $0.standing != "draining" }
     let fresh = report.nodes.filter { ids.contains($0.id) && $0.standing != "draining" }.map(\.id)
     let topics = try await commands.admin.call { broker throws(BrokerError) in try await broker.clusterState().topics }
@@ -127,12 +131,21 @@ enum Nodes {
       // A partition that moves has its old and its new replicas.
       let factor = topic.partitions.map(\.replicas.count).min() ?? 0
       for partition in topic.partitions where factor <= staying.count {
-        let now = min(factor, racks(report.nodes.filter { partition.replicas.contains($0.id) }))
-        guard now > racks(staying), let id = fresh.first(where: partition.replicas.contains) else { continue }
-        throw ClusterError(
-          .refused,
-          "Cannot remove node \(id): \(topic.name) is in \(now) racks, and \(racks(staying)) would remain. Let a broker "
-            + "join in its rack first, or add --allow-fewer-racks")
+        guard let id = fresh.first(where: partition.replicas.contains) else { continue }
+        let holders = report.nodes.filter { partition.replicas.contains($0.id) }
+        if case let now = min(factor, racks(holders)), now > racks(staying) {
+          throw ClusterError(
+            .refused,
+            "Cannot remove node \(id): \(topic.name) is in \(now) racks, and \(racks(staying)) would remain. Let a broker "
+              + "join in its rack first, or add --allow-fewer-racks")
+        }
+        // With two machines, none may fail anyway.
+        if case let now = min(factor, machines(holders.filter(\.isBroker))), now > max(2, machines(staying)) {
+          throw ClusterError(
+            .refused,
+            "Cannot remove node \(id): \(topic.name) is on \(now) machines, and \(machines(staying)) would remain. Let a "
+              + "broker join on another machine first, or add --allow-fewer-racks")
+        }
       }
     }
   }

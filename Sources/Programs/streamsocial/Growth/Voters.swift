@@ -58,6 +58,13 @@ enum Voters {
     commands.show(
       ["voters": voters.json, "active_controller": active.json, "fixed": report.hasFixedVoters.json],
       or: summary(voters, commands.place))
+    // `up` writes the settings of its nodes itself.
+    if !named.isEmpty, report.nodes.contains(where: { !$0.isRemoved && commands.supervisor(of: $0.id) == nil }) {
+      Terminal.printError(
+        "A node that loses its disk finds the cluster through its settings. Put this line into those of every node:\n"
+          + "  controller.quorum.bootstrap.servers=\(report.controllerAddresses.map(\.description).joined(separator: ","))"
+      )
+    }
     return .success
   }
 
@@ -80,7 +87,8 @@ enum Voters {
       registered = report.nodes.first { $0.id == node.id } ?? node
       return registered.controllerPort > 0 ? nil : "Node \(node.id) has not registered as a controller."
     }
-    let settings = JoinedSettings(model: try await commands.admin.settingsOfABroker(also: JoinedSettings.needed))
+    let settings = JoinedSettings(
+      model: try await commands.admin.filesOfBrokers(also: JoinedSettings.needed, most: 1)[0].settings)
     try await commands.refusing { () throws(BrokerError) in
       try await commands.admin.addVoter(registered, listener: settings.controllerListener)
     }

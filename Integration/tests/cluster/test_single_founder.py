@@ -1,0 +1,183 @@
+"""One node that was set up by hand grows into a safe cluster, and nodes lose their disks or addresses."""
+
+import json
+import shutil
+import subprocess
+
+import pytest
+
+from support.commands import ok, run
+from support.paths import BROKER, PROGRAM
+from support.waiting import until
+
+pytestmark = pytest.mark.embedded_only
+METADATA = "data/__cluster_metadata-0"
+
+
+class Nodes:
+    """Node 1 founds the cluster alone, and has a topic with three records."""
+
+    def __init__(self, folder, port):
+        self.folder, self.port, self.processes = folder, port, {}
+
+    def found(self):
+        self.path(1).mkdir()
+        lines = [
+            "node.id=1",
+            "cluster.id=zs_OPuowQV646xy5vBa1wg",
+            f"log.dirs={self.path(1, 'data')}",
+            f"controller.quorum.voters=1@127.0.0.1:{self.port + 11}",
+            f"listeners=PLAINTEXT://{self.server(1)},CONTROLLER://127.0.0.1:{self.port + 11}",
+            "offsets.topic.num.partitions=3",
+        ]
+        self.path(1, "server.properties").write_text("\n".join(lines) + "\n")
+        self.start(1)
+        self.ask("topics", "create", "posts", "--partitions", 3)
+        records = [json.dumps({"partition": index, "value": value}) for index, value in enumerate("abc")]
+        self.ask("produce", "posts", given="\n".join(records))
+
+    def path(self, node, name=""):
+        return self.folder / f"node-{node}" / name
+
+    def server(self, node):
+        return f"127.0.0.1:{self.port + 10 * node}"
+
+    def start(self, node, *, logs="to=RUNNING"):
+        with self.path(node, "log").open("w") as log:
+            words = [BROKER, "--config", self.path(node, "server.properties")]
+            self.processes[node] = subprocess.Popen(words, stdout=log, stderr=log)
+        self.awaits(node, logs)
+
+    def awaits(self, node, text):
+        until(lambda: text in self.path(node, "log").read_text(), 60, f"node {node} logs {text}")
+
+    def join(self, node, roles="broker,controller"):
+        place = ("--port", self.port + 10 * node, "--data-dir", self.path(node))
+        ok(PROGRAM, "join", self.server(1), "--roles", roles, "--no-start", *place)
+        self.start(node)
+
+    def kill(self, *nodes):
+        for node in nodes:
+            self.processes[node].kill()
+            self.processes.pop(node).wait()
+
+    def lose_disk_of_founder(self):
+        self.kill(1)
+        shutil.rmtree(self.path(1, "data"))
+        # A call ends this wait, so the test does not depend on the machine's speed.
+        with self.path(1, "server.properties").open("a") as settings:
+            settings.write("streamsocial.founding.wait.ms=5000\n")
+
+    def ask(self, *words, **options):
+        return ok(PROGRAM, *words, "-b", self.server(min(self.processes)), **options).text
+
+    def status(self):
+        return json.loads(run(PROGRAM, "status", "-o", "json", "-b", self.server(min(self.processes))).text)
+
+    def healthy(self):
+        return until(lambda: (status := self.status())["verdict"] == "healthy" and status, 60, "it is healthy")
+
+    def posts(self):
+        return sorted(self.ask("consume", "posts", "-e", "--values").split())
+
+
+@pytest.fixture
+def nodes(tmp_path, port):
+    nodes = Nodes(tmp_path, port)
+    try:
+        nodes.found()
+        yield nodes
+    finally:
+        nodes.kill(*nodes.processes)
+
+
+def test_one_node_grows_until_its_disk_may_be_lost(nodes):
+    for node in (2, 3):
+        nodes.join(node)
+        nodes.ask("voters", "add", node)
+    status = nodes.healthy()
+    assert (status["failures_tolerated"], status["topics_without_spare"]) == (0, ["posts"])
+    assert " replicate " in run(PROGRAM, "status", "-b", nodes.server(1)).text
+
+    assert "Any one node may fail now." in nodes.ask("replicate")
+    nodes.ask("topics", "create", "later")
+    nodes.ask("groups", "seek", "readers", "--topics", "posts", "--to", "start")
+    status = nodes.healthy()
+    factors = {topic["name"]: {len(row["replicas"]) for row in topic["partitions"]} for topic in status["topics"]}
+    assert factors == {"posts": {3}, "later": {3}, "__consumer_offsets": {3}}
+    assert status["failures_tolerated"] == 1
+
+    for votes in (True, False):
+        if not votes:
+            nodes.ask("voters", "remove", 1)
+        nodes.lose_disk_of_founder()
+        nodes.start(1)
+        assert len(nodes.healthy()["brokers"]) == 3
+        assert nodes.posts() == ["a", "b", "c"]
+
+    nodes.ask("voters", "add", 1)
+    nodes.kill(3)
+    settings = nodes.path(3, "server.properties")
+    moved = settings.read_text().replace(f":{nodes.port + 30}", f":{nodes.port + 40}")
+    settings.write_text(moved.replace(f":{nodes.port + 31}", f":{nodes.port + 41}"))
+    nodes.start(3)
+    assert nodes.healthy()["brokers"][2]["port"] == nodes.port + 40
+
+
+@pytest.mark.long
+def test_a_second_cluster_ends_when_the_first_returns(nodes):
+    nodes.join(2)
+    nodes.ask("voters", "add", 2)
+    nodes.ask("replicate")
+    nodes.kill(1, 2)
+    shutil.rmtree(nodes.path(1, "data"))
+    nodes.start(1)
+    nodes.start(2, logs="starting")
+    nodes.awaits(1, "has founded a second cluster")
+    nodes.lose_disk_of_founder()
+    nodes.start(1)
+    nodes.healthy()
+    assert nodes.posts() == ["a", "b", "c"]
+
+
+@pytest.mark.long
+def test_the_only_voter_gets_its_metadata_back_from_a_broker(nodes):
+    nodes.join(2, roles="broker")
+    nodes.ask("replicate")
+    nodes.lose_disk_of_founder()
+    nodes.start(1, logs="founds no cluster")
+    nodes.kill(1, 2)
+    shutil.rmtree(nodes.path(1, METADATA))
+    shutil.copytree(nodes.path(2, METADATA), nodes.path(1, METADATA))
+    nodes.start(1)
+    nodes.start(2)
+    nodes.healthy()
+    assert nodes.posts() == ["a", "b", "c"]
+
+
+def test_an_only_replica_waits_for_its_disk_or_for_the_operator(nodes):
+    nodes.join(2, roles="broker")
+    nodes.ask("balance", "--wait")
+    data, unmounted = nodes.path(2, "data"), nodes.path(2, "unmounted")
+
+    def start_without_disk():
+        nodes.kill(2)
+        data.rename(unmounted)
+        nodes.start(2)
+        return until(lambda: (status := nodes.status())["lost_replicas"] and status, 30, "the loss is reported")
+
+    status = start_without_disk()
+    assert status["verdict"] == "unavailable"
+    assert "the only replica of posts-" in status["sentence"]
+    nodes.awaits(1, "without the only replica")
+    nodes.kill(2)
+    shutil.rmtree(data)
+    unmounted.rename(data)
+    nodes.start(2)
+    assert nodes.posts() == ["a", "b", "c"]
+
+    (loss,) = start_without_disk()["lost_replicas"]
+    assert run(PROGRAM, "nodes", "accept-loss", 2, "-b", nodes.server(1)).code == 10
+    nodes.ask("nodes", "accept-loss", 2, "--discard")
+    nodes.healthy()
+    assert len(nodes.posts()) == 3 - len(loss["partitions"])
