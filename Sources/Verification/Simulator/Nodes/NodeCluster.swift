@@ -29,6 +29,8 @@ package final class NodeCluster {
   /// The `process.roles` of all nodes.
   let roles: [String]
   private let racks: Int
+  /// Whether the first node is the only voter in its settings, and whether these name the other controllers by now.
+  var founder = (isSingle: false, knowsOthers: true)
   private var channels: [Int: PeerChannel] = [:]
 
   package init(seed: UInt64, narrates: Bool = false, settings: String = "", joiners: [String] = [], racks: Int = 0) throws {
@@ -70,14 +72,17 @@ package final class NodeCluster {
     let name = "node-\(index + 1)"
     let listeners = [("broker", "PLAINTEXT://\(name):9092"), ("controller", "CONTROLLER://\(name):9093")]
     let servers = roles.indices.filter { roles[$0] != "broker" }.map { "node-\($0 + 1):9093" }
+    let founders = founder.isSingle ? 1 : Self.nodeCount
+    let voters = (1...founders).map { "\($0)@node-\($0):9093" }
+    let hasServers = roles.count > founders && (index > 0 || founder.knowsOthers)
     return try BrokerConfiguration(
       parsing: """
         node.id=\(index + 1)
         cluster.id=simulated
         process.roles=\(roles[index])
         listeners=\(listeners.filter { roles[index].contains($0.0) }.map(\.1).joined(separator: ","))
-        \(index < Self.nodeCount ? "controller.quorum.voters=1@node-1:9093,2@node-2:9093,3@node-3:9093" : "")
-        \(roles.count > Self.nodeCount ? "controller.quorum.bootstrap.servers=" + servers.joined(separator: ",") : "")
+        \(index < founders ? "controller.quorum.voters=" + voters.joined(separator: ",") : "")
+        \(hasServers ? "controller.quorum.bootstrap.servers=" + servers.joined(separator: ",") : "")
         \(racks > 0 ? "broker.rack=rack-\(index % racks)" : "")
         log.dirs=/data
         \(settings)

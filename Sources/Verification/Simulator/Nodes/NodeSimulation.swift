@@ -88,9 +88,9 @@ package struct NodeSimulation: SeededSimulation {
     }
   }
 
-  /// P15: starts with empty directories. Three brokers must run, and the topics must exist.
+  /// P15: starts with empty directories. The founders must run, and the topics must exist.
   func begin(_ storm: NodeStorm) {
-    for index in 0..<NodeCluster.nodeCount { storm.start(index) }
+    for index in storm.present { storm.start(index) }
     let runs = storm.run(for: .seconds(20)) { storm.present.allSatisfy { storm.cluster.nodes[$0]?.isRunning == true } }
     if runs { storm.createTopics() }
     let isReady = runs && storm.run(for: .seconds(20)) { storm.areTopicsThere && storm.isWhole }

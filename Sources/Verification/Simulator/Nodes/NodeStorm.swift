@@ -171,7 +171,7 @@ final class NodeStorm {
       var topic = CreateTopicsRequest.CreatableTopic()
       topic.name = name
       topic.numPartitions = partitions
-      topic.replicationFactor = 3
+      topic.replicationFactor = world.hasSingleFounder ? -1 : 3
       topic.configs = settings.map { name, value in
         var setting = CreateTopicsRequest.CreatableTopicConfig()
         setting.name = name

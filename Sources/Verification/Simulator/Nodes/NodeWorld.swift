@@ -30,6 +30,8 @@ package struct NodeWorld: Sendable {
   /// The `process.roles` of the nodes that may join, and the number of racks.
   package var joiners: [String] = []
   package var racks = 0
+  /// Whether the first node founds the cluster alone, and the other two join it.
+  package var hasSingleFounder = false
   /// The length of the phase with faults.
   package var safetyPhase = TimeSpan.seconds(4)
 

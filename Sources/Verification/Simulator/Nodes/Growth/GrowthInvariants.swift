@@ -10,6 +10,9 @@ import Primitives
 /// - N5: no id is admitted twice.
 /// - N6: a node is told to restart only if each of its partitions keeps `min.insync.replicas`.
 /// - N7: without faults, all nodes agree on the voters, and no removed node is among them.
+/// - N8: if the product says that N failures are tolerated, any N nodes can be killed (`ToleranceTrial`).
+/// - N9: `ReplicationPlan` ends however often it is interrupted, stops no writes, and leaves three replicas of everything.
+/// - N10: a single founder that loses its disk returns to its cluster.
 struct GrowthInvariants {
   /// The replicas of each partition when it last was not being reassigned, and in how many racks they were.
   private var settled: [TopicIDPartition: (replicas: [BrokerID], racks: Int)] = [:]

@@ -29,16 +29,21 @@ package struct GrowthSimulation: FlawedSimulation {
       "streamsocial.balance.interval.ms=700", "leader.replication.throttled.rate=\(Self.throttle)",
       "follower.replication.throttled.rate=\(Self.throttle)",
     ]
+    world.hasSingleFounder = draw.chance(0.3)
   }
 
   package func run() -> SimulationOutcome<GrowthCounters> {
+    var world = world
+    if world.hasSingleFounder { world.settings += FounderHistory.settings }
     do {
       let storm = try NodeStorm(world, seed: seed, narrates: narrates)
       defer { storm.end() }
       let growth = GrowthWorkload(storm)
       var base = NodeSimulation(seed: seed)
       base.world = world
+      let founder = world.hasSingleFounder ? FounderHistory(storm, growth) : nil
       base.begin(storm)
+      founder?.grow()
       if storm.invariants.violation == nil {
         storm.create([("spread", 6, [])])
         for disturbance in world.disturbances { storm.schedule(disturbance.kind, mean: disturbance.mean) }
@@ -68,6 +73,12 @@ package struct GrowthSimulation: FlawedSimulation {
     NodeFlaw("an id is admitted twice", noticedBy: ["N5"]),
     NodeFlaw("a node restarts although it is needed", noticedBy: ["N6"]) { $0.replace(.kill, every: 500) },
     NodeFlaw("snapshots lack the voters", noticedBy: ["N7", "N3", "R1", "S1"]) { $0.replace(.kill, every: 500) },
+    NodeFlaw("topics without a spare replica are not counted", noticedBy: ["N8"]) { $0.hasSingleFounder = true },
+    NodeFlaw("the voters are not counted", noticedBy: ["N8"]) { $0.hasSingleFounder = true },
+    NodeFlaw("new replicas are required before they are copied", noticedBy: ["N9"]) { $0.hasSingleFounder = true },
+    NodeFlaw("a founder does not listen for its cluster", noticedBy: ["N10", "R10", "S1"]) {
+      $0.hasSingleFounder = true
+    },
   ]
 }
 
@@ -84,13 +95,9 @@ package struct GrowthCounters: SimulationCounters {
   package var moves = 0
   package var acknowledged = 0
   package var emptyDisks = 0
+  package var growthsFromOne = 0
+  package var interruptedPlans = 0
+  package var toleratedKills = 0
 
   package init() {}
-
-  package static var paths: [WritableKeyPath<GrowthCounters, Int>] {
-    [
-      \.joins, \.removals, \.removalsOfDead, \.removalsTakenBack, \.returnsOfRemoved, \.votersAdded, \.votersRemoved,
-      \.restarts, \.moves, \.acknowledged, \.emptyDisks,
-    ]
-  }
 }

@@ -26,7 +26,7 @@ final class GrowthWorkload {
   }
 
   private var image: MetadataImage { storm.invariants.image }
-  private var voters: [BrokerID] { storm.cluster.nodes.first { $0?.isActiveController == true }??.voters ?? [] }
+  var voters: [BrokerID] { storm.cluster.nodes.first { $0?.isActiveController == true }??.voters ?? [] }
   private func id(_ index: Int) -> BrokerID { BrokerID(Int32(index + 1)) }
 
   /// A node that has left is not started again.
@@ -79,7 +79,7 @@ final class GrowthWorkload {
     }
   }
 
-  private func join(_ index: Int) {
+  func join(_ index: Int) {
     alter(NodeSettings.standing(of: id(index).rawValue), NodeStanding.joining.rawValue) { [self] code in
       if code == .none, !admitted.insert(index).inserted {
         storm.invariants.broken("N5: node \(index + 1) is admitted twice")
@@ -93,7 +93,7 @@ final class GrowthWorkload {
     }
   }
 
-  private func addVoter(_ index: Int) {
+  func addVoter(_ index: Int) {
     guard voters.count < 5, !voters.contains(id(index)), storm.cluster.roles[index] != "broker" else { return }
     var (request, listener) = (AddRaftVoterRequest(), AddRaftVoterRequest.Listener())
     (listener.name, listener.host, listener.port) = ("CONTROLLER", storm.cluster.hosts[index].name, 9093)
@@ -193,6 +193,7 @@ final class GrowthWorkload {
         own == voters && !own.contains(where: image.isRetiring),
         "N7: node \(index + 1) has the voters \(own), the leader \(voters)")
     }
+    counters.toleratedKills += ToleranceTrial(storm).run()
   }
 
   /// Whether all drains finish, and no replica moves for several of the balancer's intervals.
