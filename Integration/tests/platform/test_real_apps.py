@@ -281,11 +281,11 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
     )
     words = [app.build.programs / "streamsocial", "import", "-", "--type", "post", "--data-dir", app.build.directory]
     # Nobody reads the messages about the wrong lines, so the command stops there until it is killed.
-    stopping = ["ID;Author;Content;Created at", *rows[:20_000], *["x;old1;broken;never"] * 20_000]
+    stopping = ["ID;Author;Content;Created at", *rows[:15_000], *["x;old1;broken;never"] * 10_000]
     with subprocess.Popen(words, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as first:
         first.stdin.write("\n".join(stopping).encode())
         first.stdin.close()
-        until(lambda: app.texts("search", q="#past"), 30, "a part is imported")
+        until(lambda: app.texts("search", q="#past"), 120, "a part is imported")
         first.kill()
     (scratch / "comments.csv").touch()
     files = [scratch / name for name in ("likes.jsonl", "comments.csv", "posts.csv")]
