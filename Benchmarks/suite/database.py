@@ -24,7 +24,7 @@ from .engines import running
 from .latency import FOLLOWED, READER, Visitor, measure_waiting, offsets, timed
 from .options import announce, between, counts, paced
 
-TINY = {"partitions": "3", "rate": 100, "seconds": 0.2, "posts": 10}
+TINY = {"partitions": "3", "rate": 20, "seconds": 0.2, "posts": 10}
 
 
 @contextlib.contextmanager

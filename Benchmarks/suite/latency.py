@@ -13,9 +13,9 @@ from support.load import crowd
 from support.waiting import until
 
 from .engines import operate, running
-from .options import announce, between, rest
+from .options import Pace, announce, between, rest
 
-TINY = {"rate": 200, "seconds": 0.3}
+TINY = {"rate": 20, "seconds": 0.3}
 WRITER, READER = 900_001, 900_002
 FOLLOWED = 200
 GROUPS = ("timeline", "notifications", "search-index", "analytics", "recommendations")
@@ -114,8 +114,7 @@ def measure_kills(port, run, kills):
         begin = time.monotonic()
         text = f"killed{time.time_ns()}"
         at = visitor.ask("/v1/events", post(text))["at"]
-        while not visitor.ask(f"/v1/search?q={text}&after={at}")["posts"]:
-            pass
+        until(lambda: visitor.ask(f"/v1/search?q={text}&after={at}")["posts"], 120, "the post is found", every=0)
         longest = max(longest, time.monotonic() - begin)
         # A process that ends again soon after its start is restarted later each time.
         rest(5)
@@ -139,8 +138,9 @@ def measure_catching_up(port, run, group):
     visitor = Visitor(port)
     # Without `after`, counts come from a cache that may be a second old.
     question = {"timeline": f"/v1/users/{READER}/timeline?limit=1", "analytics": "/v1/counts?after=system-events-0@0"}[group]
-    while (visitor.ask(question)["behind_ms"] or 0) > 200:
-        time.sleep(0.02)
+    # A tiny run must also end on a machine that is too busy for the real bound.
+    bound = 10_000 if Pace.is_tiny else 200
+    until(lambda: (visitor.ask(question)["behind_ms"] or 0) <= bound, 300, f"{group} catches up", every=0.02)
     until(lambda: offsets(port, group) > max(first, before), 60, f"{group} continues")
     after, ended = offsets(port, group), time.monotonic()
     arrival = (after - first) / (ended - begin)
