@@ -77,7 +77,14 @@ extension Admin {
     let connection = try await broker.connect(to: address)
     var request = DescribeGroupsRequest()
     request.groups = [name]
-    let response = try await connection.send(request, timeout: timeout)
+    var response = try await connection.send(request, timeout: timeout)
+    // A new coordinator must first learn of its partition, and read it.
+    let early = [ErrorCode.notCoordinator, .coordinatorLoadInProgress].map(\.rawValue)
+    let deadline = ContinuousClock.now + min(timeout / 2, .seconds(5))
+    while early.contains(response.groups.first?.errorCode ?? 0), ContinuousClock.now < deadline {
+      try? await Task.sleep(for: .milliseconds(50))
+      response = try await connection.send(request, timeout: timeout)
+    }
     guard let group = response.groups.first else { throw .refused(code: .groupIdNotFound, message: name) }
     // Newer brokers report a group that has only committed offsets as not found (KIP-1043).
     if group.errorCode != ErrorCode.groupIdNotFound.rawValue {
