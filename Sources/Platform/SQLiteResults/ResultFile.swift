@@ -111,6 +111,7 @@ struct FileRows: SinkRows {
   func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any ResultRow) -> Void)
     throws(DatabaseError)
   {
+    if keys.isEmpty { return }
     var statements = [Statement?](repeating: nil, count: files.count)
     func run(_ number: Int, inFile place: Int) throws(DatabaseError) {
       let statement = if let known = statements[place] { known } else { try files[place].statement(sql) }
@@ -131,7 +132,7 @@ struct FileRows: SinkRows {
   var isRemote: Bool { false }
 
   func run(_ lookUps: [LookUp]) throws(DatabaseError) {
-    for one in lookUps where !one.keys.isEmpty { try lookUp(one.sql, one.keys, isOwn: one.isOwn, one.row) }
+    for one in lookUps { try lookUp(one.sql, one.keys, isOwn: one.isOwn, one.row) }
   }
 
   func scan(_ sql: String, _ row: (any ResultRow) -> Void) throws(DatabaseError) {

@@ -103,7 +103,10 @@ extension TimelineView {
   package func relations(for reactions: [Reaction], deletionsOf posts: [PostID]) throws(DatabaseError) -> Relations {
     if reactions.isEmpty, posts.isEmpty { return Relations() }
     let found = RelationRows()
-    try rows.run([found.blocks(Set(reactions.flatMap(\.blocks))), found.deletions(of: Array(Set(posts)))])
+    try rows.run([
+      found.blocks(Set(reactions.filter { $0.user != $0.recipient }.flatMap(\.blocks))),
+      found.deletions(of: Array(Set(posts))),
+    ])
     return found.relations
   }
 

@@ -51,15 +51,17 @@ package struct TimelineView {
   /// Like `stored`, but for a share it is the shared post.
   package func originals(_ ids: [PostID]) throws(DatabaseError) -> [PostID: PostFacts] {
     var found = try stored(ids)
+    // A page often has a post together with its shares.
+    var known = found
     for _ in 0..<Self.longestChain {
-      let shares = found.filter(\.value.isShare)
+      let shares = found.indices.filter { found.values[$0].isShare }.map { found[$0] }
       if shares.isEmpty { return found }
-      let shared = try stored(shares.values.compactMap(\.about))
+      let more = try stored(shares.compactMap(\.value.about).filter { !known.keys.contains($0) })
+      for (id, post) in more { known[id] = post }
       for (id, share) in shares {
-        var next = share.about.flatMap { shared[$0] }
-        if let post = next?.post {
-          next?.share = Reaction(id.author, to: .post(post), at: share.share?.stamp ?? share.stamp)
-        }
+        var next = share.about.flatMap { known[$0] }
+        let stamp = share.share?.stamp ?? share.stamp
+        if let post = next?.post { next?.share = Reaction(id.author, to: .post(post), at: stamp) }
         found[id] = next
       }
     }
