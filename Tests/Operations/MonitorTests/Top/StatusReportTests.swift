@@ -23,7 +23,9 @@ struct StatusReportTests {
       broker: 1, processID: 100, state: "running", metricsURL: "http://m", address: .init("127.0.0.1:9092"))
     let members = report(local: [first]).members(dashboardURL: nil)
     let names = "verdict reasons sentence failures_tolerated controller dashboard_url brokers topics"
-    let later = " racks rack_failures_tolerated voters controllers moves"
+    let later =
+      " racks rack_failures_tolerated voters controllers moves"
+      + " mirrors lost_replicas topics_without_spare machine_failures_tolerated"
     #expect(members.map(\.0).joined(separator: " ") == names + later)
     let json = JSON.object(members)
     #expect(json["verdict"] == "degraded" && json["sentence"]?.string?.hasPrefix("DEGRADED") == true)
