@@ -6,7 +6,7 @@ import pathlib
 import signal
 import subprocess
 from collections.abc import Iterable, Mapping
-from typing import Self
+from typing import Any, Self
 
 from .frames import Connection
 from .paths import PROGRAM
@@ -135,8 +135,8 @@ class Cluster:
         self.wait_until_healthy()
 
     def wait_until_healthy(self, limit=90):
-        """Waits until every broker runs and every replica is in sync."""
-        return until(lambda: (status := self.status())["verdict"] == "healthy" and status, limit, "the cluster is healthy")
+        """Waits until every broker runs and every replica is in sync. A mirror may still be in trouble."""
+        return until(lambda: is_whole(status := self.status()) and status, limit, "the cluster is healthy")
 
     # The cluster's state
 
@@ -228,6 +228,18 @@ class Cluster:
             )
 
         until(whole, 30, f"topic {name} is whole")
+
+
+def is_whole(status: Mapping[str, Any]) -> bool:
+    """Whether the cluster is healthy, or only a mirror degrades it."""
+    if status["verdict"] != "degraded" or not any(reason.startswith("mirror ") for reason in status["reasons"]):
+        return status["verdict"] == "healthy"
+    partitions = [partition for topic in status["topics"] for partition in topic["partitions"]]
+    return (
+        status["controller"] > 0
+        and all(broker["state"] == "running" for broker in status["brokers"])
+        and all(len(partition["isr"]) == len(partition["replicas"]) for partition in partitions)
+    )
 
 
 def clean_environment(**changes):
