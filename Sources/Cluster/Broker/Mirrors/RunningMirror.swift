@@ -178,7 +178,8 @@ final class RunningMirror {
     details.rightsAge = now.age(of: access.completeAt)
     if !hasWaitedTooLong { details.waits = waits }
     details.notes = offsets.notes + (isSteward ? access.notes : [])
-    if isSteward, !definition.state.isCopying {
+    // Every broker tells it, because a rejoin that misses it would keep withdrawn passwords.
+    if !definition.state.isCopying {
       var legacy = MirrorLegacy()
       (legacy.source, legacy.rights, legacy.users) = (definition.source, definition.rights, definition.users)
       details.legacies = [legacy]
