@@ -14,7 +14,8 @@ def rows(program, *words):
     text = ok(program, *words, "--help").text
     listing = text.partition("\nCommands\n")[2].partition("\n\n")[0]
     for name, summary in re.findall(r"^  (\S+) +(.+)$", listing, re.MULTILINE):
-        yield from list(rows(program, *words, name)) or [f"| `{' '.join([program.name, *words, name])}` | {summary} |\n"]
+        command = " ".join([program.name, *words, name])
+        yield from list(rows(program, *words, name)) or [f"| `{command}` | {summary} |\n"]
 
 
 def test_every_command_is_listed():

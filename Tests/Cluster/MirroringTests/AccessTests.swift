@@ -6,7 +6,8 @@ import Testing
 import Wire
 
 private func right(_ user: String, _ permission: AclPermissionType = .allow) -> AccessControlEntry {
-  AccessControlEntry(ResourcePattern(.topic, "posts"), principal: "User:\(user)", operation: .read, permission: permission)
+  AccessControlEntry(
+    ResourcePattern(.topic, "posts"), principal: "User:\(user)", operation: .read, permission: permission)
 }
 
 @Test func fingerprintsAreThoseOfEarlierReleases() {
@@ -65,7 +66,9 @@ private struct Rounds {
       (response.results[0].user, response.results[0].credentialInfos) = ("app", [info])
     }
     let own: [String: ScramCredential] = local.map { ["app": credential($0)] } ?? [:]
-    let plan = UserPlan(source: Passwords(response), local: Passwords([.sha512: own]), remembered: memory) { _ in mayDelete }
+    let plan = UserPlan(source: Passwords(response), local: Passwords([.sha512: own]), remembered: memory) { _ in
+      mayDelete
+    }
     memory = plan.memory
     return plan
   }

@@ -22,7 +22,9 @@ struct LogReader {
     }
   }
 
-  func compare(_ ranges: [TopicPartition: Range<Int64>], compacted: Set<String>) throws -> [TopicPartition: ContentComparison] {
+  func compare(_ ranges: [TopicPartition: Range<Int64>], compacted: Set<String>) throws -> [TopicPartition:
+    ContentComparison]
+  {
     var all: [TopicPartition: ContentComparison] = [:]
     for (place, range) in ranges { all[place] = ContentComparison(range, isCompacted: compacted.contains(place.topic)) }
     let total = ranges.values.reduce(0) { $0 + Double($1.count) }
