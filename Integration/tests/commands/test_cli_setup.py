@@ -132,7 +132,7 @@ def test_homebrew(machine):
     machine.has("brew", f'[[ $1 == --prefix ]] && echo /opt/homebrew || {{ echo "brew $*"; echo > {mark}; }}')
     ended = machine.setup()
     assert ended.returncode == 0, ended.stderr
-    assert "brew install libuv librdkafka libmicrohttpd sqlite libpq zlib lz4 zstd snappy openssl@3" in ended.stderr
+    assert "brew install libuv librdkafka libmicrohttpd sqlite libpq zlib lz4 zstd snappy re2 openssl@3" in ended.stderr
 
 
 def test_a_system_without_apt_and_homebrew_gets_the_names(machine):

@@ -33,7 +33,8 @@ def test_a_certificate_that_ends_soon_is_announced(start_cluster):
 
     file, short = folder / "broker-1/certificate.pem", folder / "short.pem"
     authority = ["-CA", folder / "authority.pem", "-CAkey", folder / "authority.key"]
-    openssl("x509", "-in", file, *authority, "-days", 10, "-out", short)
+    names = ["-subj", "/CN=node-1", "-addext", "subjectAltName=IP:127.0.0.1"]
+    openssl("req", "-x509", "-new", "-key", file, *names, *authority, "-days", 10, "-out", short)
     short.write_text(short.read_text() + file.read_text().partition("-----END CERTIFICATE-----\n")[2])
     short.rename(file)
 
