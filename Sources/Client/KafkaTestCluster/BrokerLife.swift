@@ -19,6 +19,8 @@ final class BrokerLife: @unchecked Sendable {
   private let threads = Atomic(2)
   private let running = Milestone<Result<Void, TestClusterError>>()
   private let ended = Milestone<Void>()
+  /// The control loop reports that the broker runs, and the data loop opens its port. Either may come first.
+  private let readiness = Mutex((runs: false, listens: false))
 
   private static let patience = Duration.seconds(30)
 
@@ -56,11 +58,18 @@ final class BrokerLife: @unchecked Sendable {
       self?.running.reach(.failure(TestClusterError("the broker has ended: \(end)")))
       self?.kill()
     }
-    let node = try Node(configuration, on: machine) { [running] state, _ in
-      if state == .running { running.reach(.success(())) }
-    }
+    networks[1].opened = { [weak self] in self?.note(listens: true) }
+    let node = try Node(configuration, on: machine) { [weak self] state, _ in self?.note(runs: state == .running) }
     self.node = node
     return node
+  }
+
+  private func note(runs: Bool = false, listens: Bool = false) {
+    let servesClients = readiness.withLock { known in
+      known = (known.runs || runs, known.listens || listens)
+      return known.runs && known.listens
+    }
+    if servesClients { running.reach(.success(())) }
   }
 
   /// The last thread to end cleans up for both, because the remaining work of one loop may refer to objects of the

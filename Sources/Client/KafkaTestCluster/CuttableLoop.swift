@@ -13,6 +13,8 @@ final class CuttableLoop: Loop, @unchecked Sendable {
   private var searchedAt = 32
   /// New connections that were requested while the network was cut.
   private var delayed: [() -> Void] = []
+  /// Called when a port of this loop begins to accept connections.
+  var opened: () -> Void = {}
 
   init(_ base: EventLoop) { self.base = base }
 
@@ -42,10 +44,11 @@ final class CuttableLoop: Loop, @unchecked Sendable {
   func bind(
     _ host: String, _ port: UInt16, accepted: @escaping (any Connection) -> Void
   ) throws(NetworkError) -> any Listener {
-    try base.bind(host, port) { [weak self] connection in
+    let listener = try base.bind(host, port) { [weak self] connection in
       guard let self else { return connection.close() }
       accepted(self.wrap(connection))
     }
+    return WatchedListener(listener, opened: opened)
   }
 
   func connect(_ host: String, _ port: UInt16, done: @escaping (Result<any Connection, NetworkError>) -> Void) {
