@@ -136,7 +136,9 @@ class Cluster:
 
     def wait_until_healthy(self, limit=90):
         """Waits until every broker runs and every replica is in sync. A mirror may still be in trouble."""
-        return until(lambda: is_whole(status := self.status()) and status, limit, "the cluster is healthy")
+        # Each look makes Apache Kafka's JVMs build their metrics pages, which takes the time of one that is starting.
+        pause = {"every": 2} if self.engine == "kafka" else {}
+        return until(lambda: is_whole(status := self.status()) and status, limit, "the cluster is healthy", **pause)
 
     # The cluster's state
 
