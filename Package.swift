@@ -34,7 +34,7 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], resources: [Reso
     ])
 }
 
-func system(_ name: String, pkgConfig: String, apt: String, brew: String) -> Target {
+func system(_ name: String, pkgConfig: String?, apt: String, brew: String) -> Target {
   .systemLibrary(
     name: name, path: "Sources/Host/\(name)", pkgConfig: pkgConfig,
     providers: [.apt([apt]), .brew([brew])])
@@ -57,7 +57,8 @@ let systemLibraries: [Target] = [
   system("CLZ4", pkgConfig: "liblz4", apt: "liblz4-dev", brew: "lz4"),
   system("CZstd", pkgConfig: "libzstd", apt: "libzstd-dev", brew: "zstd"),
   system("CSnappy", pkgConfig: "snappy", apt: "libsnappy-dev", brew: "snappy"),
-  system("CCurl", pkgConfig: "libcurl", apt: "libcurl4-openssl-dev", brew: "curl"),
+  // Not through pkg-config, which would link it. It is loaded at its first use.
+  system("CCurl", pkgConfig: nil, apt: "libcurl4-openssl-dev", brew: "curl"),
   system("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev", brew: "openssl@3"),
   system("CLibSSL", pkgConfig: "libssl", apt: "libssl-dev", brew: "openssl@3"),
 ]

@@ -26,12 +26,15 @@ RUN scripts/package --programs .build/shipped/release --output /packages
 
 FROM ${DEBIAN}
 COPY --from=packages /packages/*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates tini \
+# Kubernetes can only verify that a user is not root by its number. Existing volumes belong to this one.
+RUN groupadd --system --gid 999 streamsocial \
+    && useradd --system --uid 999 --gid 999 --home-dir /var/lib/streamsocial --no-create-home --shell /usr/sbin/nologin streamsocial \
+    && apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates tini \
     && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 COPY deploy/health-check deploy/start-broker /usr/local/bin/
 # Compose files for apache/kafka mount their volume at this folder, and a new volume gets its owner.
 RUN chmod 755 /usr/local/bin/* && install -d -o streamsocial -g streamsocial /var/lib/kafka/data
-USER streamsocial
+USER 999:999
 # Commands keep their data in ./.streamsocial, so it lands in the volume.
 WORKDIR /var/lib/streamsocial
 VOLUME /var/lib/streamsocial

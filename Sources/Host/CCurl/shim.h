@@ -1,33 +1,70 @@
+// libcurl is loaded at its first use. With the libraries that it needs, it would slow down the start of every broker.
 #pragma once
 #include <curl/curl.h>
+#include <dlfcn.h>
+
+typedef struct {
+  CURLcode (*_Nonnull global_init)(long);
+  CURL *_Nullable (*_Nonnull easy_init)(void);
+  void (*_Nonnull easy_reset)(CURL *_Nonnull);
+  void (*_Nonnull easy_cleanup)(CURL *_Nonnull);
+  CURLcode (*_Nonnull easy_perform)(CURL *_Nonnull);
+  CURLcode (*_Nonnull easy_setopt)(CURL *_Nonnull, CURLoption, ...);
+  CURLcode (*_Nonnull easy_getinfo)(CURL *_Nonnull, CURLINFO, ...);
+  const char *_Nonnull (*_Nonnull easy_strerror)(CURLcode);
+  struct curl_slist *_Nullable (*_Nonnull slist_append)(struct curl_slist *_Nullable, const char *_Nonnull);
+  void (*_Nonnull slist_free_all)(struct curl_slist *_Nullable);
+} ccurl;
+
+// Fills in the functions and initializes the library. Returns NULL, or why that failed.
+static inline const char *_Nullable ccurl_load(ccurl *_Nonnull curl) {
+#ifdef __APPLE__
+  void *library = dlopen("libcurl.4.dylib", RTLD_LAZY);
+#else
+  void *library = dlopen("libcurl.so.4", RTLD_LAZY);
+#endif
+  if (!library) return dlerror();
+#define FIND(name) \
+  if (!(*(void **)&curl->name = dlsym(library, "curl_" #name))) return "it lacks curl_" #name
+  FIND(global_init);
+  FIND(easy_init);
+  FIND(easy_reset);
+  FIND(easy_cleanup);
+  FIND(easy_perform);
+  FIND(easy_setopt);
+  FIND(easy_getinfo);
+  FIND(easy_strerror);
+  FIND(slist_append);
+  FIND(slist_free_all);
+#undef FIND
+  CURLcode code = curl->global_init(CURL_GLOBAL_DEFAULT);
+  return code == CURLE_OK ? NULL : curl->easy_strerror(code);
+}
 
 // curl_easy_setopt is variadic, so each kind of value has a function.
-static inline CURLcode ccurl_set_number(CURL *handle, CURLoption option, long value) {
-  return curl_easy_setopt(handle, option, value);
-}
-static inline CURLcode ccurl_set_size(CURL *handle, CURLoption option, long long value) {
-  return curl_easy_setopt(handle, option, (curl_off_t)value);
-}
-static inline CURLcode ccurl_set_text(CURL *handle, CURLoption option, const char *value) {
-  return curl_easy_setopt(handle, option, value);
-}
-static inline CURLcode ccurl_set_pointer(CURL *handle, CURLoption option, void *value) {
-  return curl_easy_setopt(handle, option, value);
-}
-static inline CURLcode ccurl_set_receiver(CURL *handle, size_t (*receive)(char *, size_t, size_t, void *)) {
-  return curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, receive);
-}
+#define SETTER(name, type) \
+  static inline CURLcode ccurl_set_##name(const ccurl *_Nonnull curl, CURL *_Nonnull handle, CURLoption option, type value) { \
+    return curl->easy_setopt(handle, option, value); \
+  }
+typedef size_t (*ccurl_receiver)(char *_Nullable, size_t, size_t, void *_Nullable);
+SETTER(number, long)
+SETTER(size, curl_off_t)
+SETTER(text, const char *_Nonnull)
+SETTER(pointer, const void *_Nullable)
+SETTER(receiver, ccurl_receiver _Nonnull)
+#undef SETTER
+
 // Allows only HTTP and HTTPS.
-static inline CURLcode ccurl_set_web_only(CURL *handle) {
+static inline CURLcode ccurl_set_web_only(const ccurl *_Nonnull curl, CURL *_Nonnull handle) {
 #if LIBCURL_VERSION_NUM >= 0x075500
-  return curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
+  return curl->easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
 #else
-  return curl_easy_setopt(handle, CURLOPT_PROTOCOLS, CURLPROTO_HTTP | CURLPROTO_HTTPS);
+  return curl->easy_setopt(handle, CURLOPT_PROTOCOLS, CURLPROTO_HTTP | CURLPROTO_HTTPS);
 #endif
 }
-static inline long ccurl_status(CURL *handle) {
+
+static inline long ccurl_status(const ccurl *_Nonnull curl, CURL *_Nonnull handle) {
   long status = 0;
-  curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+  curl->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
   return status;
 }
-static inline CURLcode ccurl_global_init(void) { return curl_global_init(CURL_GLOBAL_DEFAULT); }

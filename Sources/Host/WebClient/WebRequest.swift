@@ -1,13 +1,15 @@
 import CCurl
 import Libc
 
-/// One HTTP request with libcurl, on a new connection.
+/// One HTTP request with libcurl.
 ///
 /// With `https://` the certificate must be valid for the name in the URL, and signed by the system's authorities or by
 /// those in `authorities`. This check cannot be turned off. Redirects are not followed.
 package struct WebRequest: Sendable {
   package struct Answer: Equatable, Sendable {
     package var status: Int
+    /// The names are in lower case. Of several headers with one name, the last one counts.
+    package var headers: [String: String] = [:]
     package var body: [UInt8] = []
     /// libcurl's error, if the body is incomplete.
     package var interruption: String?
@@ -24,8 +26,10 @@ package struct WebRequest: Sendable {
   var url: String
   /// The timeout for the whole request.
   var patience: Duration
+  /// Nil means POST if there is a body, and GET otherwise.
+  package var method: String?
+  /// Lines such as `Accept: text/plain`.
   package var headers: [String] = []
-  /// The body of a POST. Nil for a GET.
   package var body: [UInt8]?
   /// A file with trusted certificates (PEM), instead of the system's.
   package var authorities: String?
@@ -40,85 +44,122 @@ package struct WebRequest: Sendable {
   }
 
   private struct Received {
-    var bytes: [UInt8] = []
-    var max: Int
+    var answer = Answer(status: 0)
+    var bytesMax: Int
   }
 
-  /// Blocks the calling thread until the response is complete.
-  package func send() throws(Failure) -> Answer {
-    guard Self.isReady, let handle = curl_easy_init() else { throw Failure(reason: "libcurl cannot start") }
-    defer { curl_easy_cleanup(handle) }
+  /// Blocks the calling thread until the response is complete. Without `connections`, it uses a new connection.
+  package func send(over connections: WebConnections = WebConnections()) throws(Failure) -> Answer {
+    let handle = try connections.take()
+    let curl = handle.curl.pointee
     var list: UnsafeMutablePointer<curl_slist>?
-    defer { curl_slist_free_all(list) }
+    defer {
+      curl.easy_reset(handle.pointer)
+      curl.slist_free_all(list)
+      connections.giveBack(handle)
+    }
     for header in headers + ["Expect:"] {
-      guard let longer = curl_slist_append(list, header) else { throw Failure(reason: "out of memory") }
+      guard let longer = curl.slist_append(list, header) else { throw Failure(reason: "out of memory") }
       list = longer
     }
-    var received = Received(max: answerBytesMax)
+    var received = Received(bytesMax: answerBytesMax)
     var message = [CChar](repeating: 0, count: Int(CURL_ERROR_SIZE))
     let code = (body ?? []).withUnsafeBytes { body in
       withUnsafeMutablePointer(to: &received) { received in
         message.withUnsafeMutableBufferPointer { message in
-          set(up: handle, list, body, received, message.baseAddress) ?? curl_easy_perform(handle)
+          let codes =
+            setUpTransport(handle) + setUpMessage(handle, list, body) + Self.receive(handle, received, message.baseAddress)
+          return codes.first { $0 != CURLE_OK } ?? curl.easy_perform(handle.pointer)
         }
       }
     }
     let words =
       code == CURLE_OK
-      ? nil : message.first == 0 ? String(cString: curl_easy_strerror(code)) : String(nullTerminated: message)
-    let status = ccurl_status(handle)
+      ? nil : message.first == 0 ? String(cString: curl.easy_strerror(code)) : String(nullTerminated: message)
+    received.answer.status = ccurl_status(handle.curl, handle.pointer)
+    received.answer.interruption = words
     // If there is a status, it is valid even if the body is too long or late.
-    guard status >= 200 else {
+    guard received.answer.status >= 200 else {
       throw Failure(
         reason: words ?? "no answer", isTimeout: code == CURLE_OPERATION_TIMEDOUT,
         isRefusal: code == CURLE_COULDNT_CONNECT)
     }
-    return Answer(status: status, body: received.bytes, interruption: words)
+    return received.answer
   }
 
-  /// The first option that libcurl rejected, if any.
-  private func set(
-    up handle: UnsafeMutableRawPointer, _ headers: UnsafeMutablePointer<curl_slist>?, _ body: UnsafeRawBufferPointer,
-    _ received: UnsafeMutablePointer<Received>, _ message: UnsafeMutablePointer<CChar>?
-  ) -> CURLcode? {
+  private func setUpTransport(_ handle: WebConnections.Handle) -> [CURLcode] {
+    let (curl, handle) = (handle.curl, handle.pointer)
     let milliseconds = Int(min(patience / .milliseconds(1), Double(Int32.max)))
     var codes = [
-      ccurl_set_text(handle, CURLOPT_URL, url), ccurl_set_web_only(handle),
-      ccurl_set_pointer(handle, CURLOPT_ERRORBUFFER, message),
-      ccurl_set_pointer(handle, CURLOPT_HTTPHEADER, headers),
-      ccurl_set_text(handle, CURLOPT_USERAGENT, "streamsocial-monitor"),
-      ccurl_set_number(handle, CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1)),
-      ccurl_set_number(handle, CURLOPT_FOLLOWLOCATION, 0),
-      ccurl_set_number(handle, CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2)),
-      ccurl_set_number(handle, CURLOPT_SSL_VERIFYPEER, 1), ccurl_set_number(handle, CURLOPT_SSL_VERIFYHOST, 2),
+      ccurl_set_web_only(curl, handle),
+      ccurl_set_number(curl, handle, CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1)),
+      ccurl_set_number(curl, handle, CURLOPT_FOLLOWLOCATION, 0),
+      ccurl_set_number(curl, handle, CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2)),
+      ccurl_set_number(curl, handle, CURLOPT_SSL_VERIFYPEER, 1),
+      ccurl_set_number(curl, handle, CURLOPT_SSL_VERIFYHOST, 2),
       // Zero would mean no limit.
-      ccurl_set_number(handle, CURLOPT_TIMEOUT_MS, max(1, milliseconds)),
+      ccurl_set_number(curl, handle, CURLOPT_TIMEOUT_MS, max(1, milliseconds)),
       // Signals are not safe in a process with threads, so do not use them to end DNS look-ups.
-      ccurl_set_number(handle, CURLOPT_NOSIGNAL, 1),
-      ccurl_set_pointer(handle, CURLOPT_WRITEDATA, received),
-      ccurl_set_receiver(handle) { bytes, size, count, context in
-        guard let bytes, let received = context?.assumingMemoryBound(to: Received.self) else { return 0 }
-        let length = size * count
-        guard received.pointee.bytes.count + length <= received.pointee.max else { return 0 }
-        received.pointee.bytes.append(contentsOf: UnsafeRawBufferPointer(start: bytes, count: length))
-        return length
-      },
+      ccurl_set_number(curl, handle, CURLOPT_NOSIGNAL, 1),
     ]
-    if self.body != nil {
-      codes += [
-        ccurl_set_number(handle, CURLOPT_POST, 1),
-        ccurl_set_pointer(handle, CURLOPT_POSTFIELDS, UnsafeMutableRawPointer(mutating: body.baseAddress)),
-        ccurl_set_size(handle, CURLOPT_POSTFIELDSIZE_LARGE, Int64(body.count)),
-      ]
-    }
-    if !usesProxies { codes.append(ccurl_set_text(handle, CURLOPT_PROXY, "")) }
+    if !usesProxies { codes.append(ccurl_set_text(curl, handle, CURLOPT_PROXY, "")) }
     if let authorities {
-      codes.append(ccurl_set_text(handle, CURLOPT_CAINFO, authorities))
-      codes.append(ccurl_set_pointer(handle, CURLOPT_CAPATH, nil))
+      codes.append(ccurl_set_text(curl, handle, CURLOPT_CAINFO, authorities))
+      codes.append(ccurl_set_pointer(curl, handle, CURLOPT_CAPATH, nil))
     }
-    return codes.first { $0 != CURLE_OK }
+    return codes
   }
 
-  /// Initializes libcurl once in the process, before any other use.
-  private static let isReady = ccurl_global_init() == CURLE_OK
+  private func setUpMessage(
+    _ handle: WebConnections.Handle, _ headers: UnsafeMutablePointer<curl_slist>?, _ bytes: UnsafeRawBufferPointer
+  ) -> [CURLcode] {
+    let (curl, handle) = (handle.curl, handle.pointer)
+    var codes = [
+      ccurl_set_text(curl, handle, CURLOPT_URL, url), ccurl_set_pointer(curl, handle, CURLOPT_HTTPHEADER, headers),
+      ccurl_set_text(curl, handle, CURLOPT_USERAGENT, "streamsocial-monitor"),
+    ]
+    if body != nil {
+      codes += [
+        ccurl_set_number(curl, handle, CURLOPT_POST, 1),
+        ccurl_set_pointer(curl, handle, CURLOPT_POSTFIELDS, bytes.baseAddress),
+        ccurl_set_size(curl, handle, CURLOPT_POSTFIELDSIZE_LARGE, curl_off_t(bytes.count)),
+      ]
+    }
+    if let method { codes.append(ccurl_set_text(curl, handle, CURLOPT_CUSTOMREQUEST, method)) }
+    if method == "HEAD" { codes.append(ccurl_set_number(curl, handle, CURLOPT_NOBODY, 1)) }
+    return codes
+  }
+
+  private static func receive(
+    _ handle: WebConnections.Handle, _ received: UnsafeMutablePointer<Received>, _ message: UnsafeMutablePointer<CChar>?
+  ) -> [CURLcode] {
+    let (curl, handle) = (handle.curl, handle.pointer)
+    return [
+      ccurl_set_pointer(curl, handle, CURLOPT_ERRORBUFFER, message),
+      ccurl_set_pointer(curl, handle, CURLOPT_WRITEDATA, received),
+      ccurl_set_pointer(curl, handle, CURLOPT_HEADERDATA, received),
+      ccurl_set_receiver(curl, handle, CURLOPT_WRITEFUNCTION) { bytes, _, count, context in
+        guard let received = context?.assumingMemoryBound(to: Received.self),
+          received.pointee.answer.body.count + count <= received.pointee.bytesMax
+        else { return 0 }
+        received.pointee.answer.body.append(contentsOf: UnsafeRawBufferPointer(start: bytes, count: count))
+        return count
+      },
+      ccurl_set_receiver(curl, handle, CURLOPT_HEADERFUNCTION) { bytes, _, count, context in
+        context?.assumingMemoryBound(to: Received.self).pointee.answer.addHeader(.init(start: bytes, count: count))
+        return count
+      },
+    ]
+  }
+}
+
+extension WebRequest.Answer {
+  fileprivate mutating func addHeader(_ line: UnsafeRawBufferPointer) {
+    // A proxy's answer, or an interim one, may have come first.
+    if line.starts(with: "HTTP/".utf8) { return headers.removeAll() }
+    guard let colon = line.firstIndex(of: UInt8(ascii: ":")), headers.count < 200 else { return }
+    var value = line[(colon + 1)...].drop { $0 <= 0x20 }
+    while value.last ?? .max <= 0x20 { value.removeLast() }
+    headers[String(decoding: line[..<colon], as: UTF8.self).lowercased()] = String(decoding: value, as: UTF8.self)
+  }
 }
