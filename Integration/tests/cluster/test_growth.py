@@ -105,7 +105,7 @@ def test_all_founders_are_replaced_and_apache_kafka_starts_on_the_rest(start, ka
     assert read_everything(servers, "load") == written
 
 
-def test_a_machine_joins_comes_back_and_is_removed_for_good(start, port, tmp_path):
+def test_a_machine_joins_comes_back_is_removed_and_its_id_returns_only_if_admitted(start, port, tmp_path):
     cluster = start()
     cluster.create_topic("wide", partitions=9)
     log = tmp_path / "log"
@@ -127,6 +127,12 @@ def test_a_machine_joins_comes_back_and_is_removed_for_good(start, port, tmp_pat
     assert again.code != 0 and "removed" in again.error, again.error
     taken = run(PROGRAM, "join", cluster.servers(1), "--data-dir", tmp_path / "other", "--node-id", 4)
     assert taken.code != 0 and "4" in taken.error and not (tmp_path / "other" / "server.properties").exists()
+
+    assert cluster.ask("nodes", "admit", 1, 4) == {"admitted": [4]}
+    assert cluster.ask("nodes", "admit", 4) == {"admitted": []}
+    # It reads of its id's removal in the metadata, and must stay all the same.
+    with running(log, "join", cluster.servers(1), "--data-dir", tmp_path / "other", "--node-id", 4, "--port", port):
+        assert cluster.await_share(4)["replicas"] >= 7
 
 
 def test_a_machine_joins_as_a_controller_and_votes(start, port, tmp_path):

@@ -8,6 +8,8 @@ import confluent_kafka
 import kafka
 import pytest
 
+from support.commands import ok
+from support.paths import PROGRAM
 from support.secure_brokers import SecureBrokers
 from support.tls import Authority
 from support.waiting import until
@@ -125,6 +127,41 @@ def test_a_certificate_is_replaced_while_the_broker_runs(brokers, authority):
     until(lambda: serial() != before, 30, "broker 2 shows its new certificate")
     producer.produce("replaced", b"after")
     assert producer.flush(30) == 0
+
+
+def test_a_keystore_may_be_the_folder_of_a_kubernetes_secret(scratch, authority):
+    """Kubernetes replaces both files at once, through a link. One secret serves all brokers, and a command."""
+    directory = scratch / "secret"
+    directory.mkdir()
+
+    def issue(name):
+        signed = authority.certificate("127.0.0.1", name=name)
+        (directory / name).mkdir()
+        for kind in ("crt", "key"):
+            (directory / name / f"tls.{kind}").write_text(signed.with_suffix(f".{kind}").read_text().strip())
+        (directory / "link").symlink_to(name)
+        (directory / "link").rename(directory / "tls")
+
+    def name_of_first_broker():
+        context = ssl.create_default_context(cafile=authority.file)
+        with socket.create_connection(("127.0.0.1", brokers.ports["SSL", 1]), timeout=10) as raw:
+            with context.wrap_socket(raw, server_hostname="127.0.0.1") as tls:
+                return tls.getpeercert()["subject"][0][0][1]
+
+    issue("first")
+    keystore = f"ssl.keystore.location={directory / 'tls'}"
+    brokers = SecureBrokers(directory, authority, properties=[keystore])
+    brokers.start()
+    try:
+        brokers.wait(**trusting(authority))
+        assert name_of_first_broker() == "first"
+        issue("second")
+        until(lambda: name_of_first_broker() == "second", 30, "the broker shows the new certificate")
+        client = directory / "client.properties"
+        client.write_text(f"security.protocol=SSL\nssl.truststore.location={authority.file}\n{keystore}\n")
+        ok(PROGRAM, "topics", "list", "-b", brokers.servers(), "--command-config", client)
+    finally:
+        brokers.stop()
 
 
 # Logins

@@ -84,7 +84,9 @@ public final class Node: @unchecked Sendable {
       self?.registrar?.register()
       self?.broker?.lifecycle.controllerChanged()
     }
+    registrar?.refused = { [weak self] in self?.followOrders(isRefused: true) }
     guard let broker else { return }
+    broker.lifecycle.refused = { [weak self] in self?.followOrders(isRefused: true) }
     broker.lifecycle.changed = { [quorum, changed] state, epoch in
       changed(state, epoch)
       quorum.hasCaughtUp = state == .running
@@ -116,7 +118,9 @@ public final class Node: @unchecked Sendable {
   }
 
   /// Restarts or ends the node if the metadata says so.
-  private func followOrders() {
+  ///
+  /// - Parameter isRefused: the active controller has just refused to register this node.
+  private func followOrders(isRefused: Bool = false) {
     let id = configuration.nodeID
     guard !isStopping else { return }
     if broker == nil, !quorum.hasCaughtUp, quorum.image.controllers[id]?.incarnation == incarnation {
@@ -124,7 +128,9 @@ public final class Node: @unchecked Sendable {
       changed(.running, .none)
     }
     let hasLeft = quorum.hasCaughtUp && quorum.image.isDrained(id) && quorum.isObserverForCertain
-    if hasLeft || quorum.image.standings[id] == .removed {
+    // A node whose id was readmitted passes the old removal while it catches up.
+    let isCurrent = quorum.hasCaughtUp || isRefused || flaw("a node obeys an old removal")
+    if hasLeft || (isCurrent && quorum.image.standings[id] == .removed) {
       // If the mark cannot be written, the next start finds the same in the metadata.
       try? files.replace(NodeDirectory.removalMark(in: configuration.logDirectory), with: [], durable: true)
       // Clients should learn from this broker where its work has gone. librdkafka can hang if a coordinator just vanishes.
@@ -170,6 +176,26 @@ public final class Node: @unchecked Sendable {
   }
 
   // MARK: figures
+
+  /// Why no other node should be stopped because of this one. Nil if this one does its part: it runs, votes if it is
+  /// a voter, and is in the ISR of all its partitions. Must be called on the control loop.
+  package var backlog: String? {
+    let id = configuration.nodeID
+    guard isRunning else { return "it is not running" }
+    if flaw("a node is in sync as soon as it runs") { return nil }
+    // Metadata that is cut off from the controller is old, and says that all is well.
+    if quorum.isWithoutLeader { return "it has no contact with an active controller" }
+    if quorum.isVoter(id), quorum.raft.isIncomplete { return "it cannot vote until its metadata is complete" }
+    guard broker != nil else { return nil }
+    guard quorum.image.isActive(id), quorum.image.incarnation(of: id) == incarnation else { return "it is fenced" }
+    let behind = quorum.image.countReplicasBehind(on: id)
+    return behind == 0 ? nil : "\(behind) of its replicas \(behind == 1 ? "is" : "are") not in sync"
+  }
+
+  /// Calls `answer` with `backlog`, on the control loop. From any thread.
+  package func askBacklog(_ answer: @escaping @Sendable (String?) -> Void) {
+    quorum.loop.submit { answer(self.backlog) }
+  }
 
   /// Asks the control loop for its figures. Without `figures`, the answer only shows that the loop is running. Calls
   /// `answer` on that loop. From any thread.

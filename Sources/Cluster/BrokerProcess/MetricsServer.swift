@@ -7,7 +7,7 @@ import PosixFiles
 import Primitives
 import ProcessResources
 
-/// Serves a broker's `/metrics`, `/health/live` and `/health/ready` on a separate port and loop.
+/// Serves a broker's `/metrics` and the probes under `/health` on a separate port and loop.
 ///
 /// This loop writes the page. The two loops that do the broker's work only deliver copies of their counters. If a loop
 /// is too busy to do this in time, its metrics are missing and the page says so.
@@ -46,6 +46,7 @@ final class MetricsServer: @unchecked Sendable {
     server.route(.get, "/metrics") { [weak self] request, responder in self?.scrape(request, responder) }
     server.route(.get, "/health/live") { [weak self] _, responder in self?.liveness(responder) }
     server.route(.get, "/health/ready") { [weak self] _, responder in self?.readiness(responder) }
+    server.route(.get, "/health/in-sync") { [weak self] _, responder in self?.synchrony(responder) }
   }
 
   /// Starts serving on another thread.
@@ -172,15 +173,30 @@ final class MetricsServer: @unchecked Sendable {
 
   /// Whether it serves clients. This is only the case in the state RUNNING, which the controller decides.
   private func readiness(_ responder: HTTPResponder) {
-    let reason =
-      switch state {
-      case .starting: node == nil ? "it is opening and recovering its logs" : "it is searching for the controller"
-      case .recovering: "it is registered, and must catch up with the metadata before the controller unfences it"
-      case .running: ""
-      case .shutdown: "it is handing over its partitions and shutting down"
-      case .failed: "it has failed"
+    respond(responder, key: "ready", state == .running, reason: whyNotReady)
+  }
+
+  /// Whether a rolling update may go on to the next node.
+  private func synchrony(_ responder: HTTPResponder) {
+    guard state == .running, let node else { return respond(responder, key: "in_sync", false, reason: whyNotReady) }
+    guard admit(responder) else { return }
+    // A control loop that is stuck never answers. Its probes then fail by their timeout, and later as too many.
+    node.askBacklog { backlog in
+      self.loop.submit {
+        self.open -= 1
+        self.respond(responder, key: "in_sync", backlog == nil, reason: backlog ?? "")
       }
-    respond(responder, key: "ready", state == .running, reason: reason)
+    }
+  }
+
+  private var whyNotReady: String {
+    switch state {
+    case .starting: node == nil ? "it is opening and recovering its logs" : "it is searching for the controller"
+    case .recovering: "it is registered, and must catch up with the metadata before the controller unfences it"
+    case .running: ""
+    case .shutdown: "it is handing over its partitions and shutting down"
+    case .failed: "it has failed"
+    }
   }
 
   private func respond(_ responder: HTTPResponder, key: String, _ isFine: Bool, reason: String) {

@@ -121,9 +121,12 @@ extension ActiveController {
 
   /// The records for a resource's changes (nil removes a setting). Unchanged settings need none.
   private func records(of changes: [String: String?], _ change: SettingChange) throws(Refusal) -> [MetadataRecord] {
-    let sorted = changes.sorted { $0.key < $1.key }
+    var sorted = changes.sorted { $0.key < $1.key }
     for (name, value) in sorted { try change.check(name, value) }
-    if change.resource == .clusterDefault { try checkOrders(sorted) }
+    if change.resource == .clusterDefault {
+      try checkOrders(sorted)
+      sorted = sorted.map(Self.stored)
+    }
     try checkMirrors(sorted, of: change.resource)
     let before = image.configs[change.resource] ?? [:]
     var after = before

@@ -14,6 +14,15 @@ extension MetadataImage {
   /// Whether the node is draining and has no replica left.
   package func isDrained(_ id: BrokerID) -> Bool { standings[id] == .draining && partitionsByBroker[id] == nil }
 
+  /// The broker's replicas that are missing in an ISR. Writes do not depend on a replica that a move is still adding,
+  /// and a partition without a leader takes none.
+  package func countReplicasBehind(on id: BrokerID) -> Int {
+    partitionsByBroker[id]?.count { place in
+      guard let partition = partition(place) else { return false }
+      return partition.hasLeader && !partition.isr.contains(id) && !partition.addingReplicas.contains(id)
+    } ?? 0
+  }
+
   /// Identifies the node's last start. Nil if it has never registered.
   package func incarnation(of id: BrokerID) -> UUID128? {
     guard let broker = brokers[id], !broker.fenced else {

@@ -22,6 +22,12 @@ extension TLSSettings {
     func store(_ kind: String, unless inline: String) throws(Problem) -> Store? {
       guard text(inline) == nil, let path = text("\(kind).location") else { return nil }
       do { return Store(path: path, bytes: try contents(path), password: text("\(kind).password")) } catch {
+        // Kubernetes mounts a TLS secret as a folder with these two files.
+        if kind == "ssl.keystore", let chain = try? contents("\(path)/tls.crt"),
+          let key = try? contents("\(path)/tls.key")
+        {
+          return Store(path: path, bytes: key + [UInt8(ascii: "\n")] + chain, password: nil)
+        }
         // A stray backslash makes the next line a part of the path, and that line may have a password.
         let reason = path.contains("=") ? " cannot be read; does its line end with a backslash?" : nil
         throw Problem(

@@ -5,7 +5,7 @@ package enum NodeStanding: String, Sendable, CaseIterable {
   case active
   /// It hands over its replicas and its vote, and then stops.
   case draining
-  /// For good: the id is never used again.
+  /// No node may register with this id, until an operator readmits it.
   case removed
 }
 
@@ -29,6 +29,10 @@ package enum NodeSettings {
   /// The name of the setting with a node's `NodeStanding`.
   package static func standing(of node: Int32) -> String { "\(prefix)\(node)" }
 
+  /// An order in the place of a standing: the id of a removed node is reserved again. It is stored as `joining`. With a
+  /// word of its own, a late `joining` cannot undo a removal.
+  package static let readmitted = "readmitted"
+
   /// The node whose standing has this name.
   package static func node(named name: String) -> Int32? {
     guard name.hasPrefix(prefix), let id = Int32(name.dropFirst(prefix.count)), id >= 0 else { return nil }
@@ -38,6 +42,7 @@ package enum NodeSettings {
   package static func setting(_ name: String) -> Setting? {
     if name == restart.name { return restart }
     if name == replicationFactor.name { return replicationFactor }
-    return node(named: name).map { _ in Setting(name, .oneOf(NodeStanding.allCases.map(\.rawValue)), nil, .anyTime) }
+    let orders = NodeStanding.allCases.map(\.rawValue) + [readmitted]
+    return node(named: name).map { _ in Setting(name, .oneOf(orders), nil, .anyTime) }
   }
 }

@@ -50,6 +50,8 @@ final class BrokerLifecycle {
   var loads = UnreportedLoads()
   /// Called with each new state and broker epoch, on the control loop.
   var changed: ((BrokerState, BrokerEpoch) -> Void)?
+  /// Called each time that the active controller does not admit this node.
+  var refused: (() -> Void)?
 
   init(
     _ directory: NodeDirectory, _ controller: ControllerClient, _ metadata: any MetadataSource, incarnation: UUID128,
@@ -117,6 +119,7 @@ final class BrokerLifecycle {
         self.log.info("not registered yet", "reason=\"\(code?.name ?? "no controller")\"\(advice)")
         self.delays.after(self.registrationPause) { if self.epoch == .none { self.register() } }
         self.registrationPause = min(self.registrationPause * 2, .milliseconds(400))
+        if code?.deniesAdmission == true { self.refused?() }
         return
       }
       self.registrationPause = Self.shortestPause

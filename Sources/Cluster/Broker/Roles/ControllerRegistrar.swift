@@ -10,6 +10,8 @@ final class ControllerRegistrar {
   private let delays: Delays
   private var request = ControllerRegistrationRequest()
   private var isWaitingOrDone = false
+  /// Called each time that the active controller does not admit this node.
+  var refused: (() -> Void)?
 
   init(_ configuration: BrokerConfiguration, incarnation: UUID128, _ client: ControllerClient) {
     self.client = client
@@ -38,8 +40,14 @@ final class ControllerRegistrar {
         self.isWaitingOrDone = false
         self.register()
       }
+      if response.flatMap({ ErrorCode(rawValue: $0.errorCode) })?.deniesAdmission == true { self.refused?() }
     }
   }
 
   func release() { delays.release() }
+}
+
+extension ErrorCode {
+  /// What a removed node gets when it registers. With `streamsocial.node.principal`, it has also lost its rights.
+  var deniesAdmission: Bool { self == .invalidRegistration || self == .clusterAuthorizationFailed }
 }

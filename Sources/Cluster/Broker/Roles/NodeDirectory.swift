@@ -29,7 +29,8 @@ struct NodeDirectory {
     guard !machine.files.exists(Self.removalMark(in: path)) else {
       throw ConfigurationError(
         "the node in \(path) was removed from its cluster. To use this machine again, empty that folder, delete the "
-          + "node's settings, and run `streamsocial join`")
+          + "node's settings, and run `streamsocial join`. To keep the id, empty it and run "
+          + "`streamsocial nodes admit \(configuration.nodeID)`")
     }
     let reserve = DiskReserve(machine.files, in: path)
     if let missing = reserve.missingToStart {

@@ -65,7 +65,7 @@ extension ActiveController {
   /// An operator has set one of the settings that concern the balancer.
   mutating func noteOrder(_ name: String, _ value: String?, at now: Instant) {
     let isNode = NodeSettings.node(named: name) != nil
-    if isNode, value == NodeStanding.joining.rawValue {
+    if isNode, value == NodeStanding.joining.rawValue || value == NodeSettings.readmitted {
       balancer.heldUntil = now + Self.patienceForJoiner
     } else if isNode || name.hasPrefix(Setting.streamsocialBalance.name) {
       balancer.planAgain(at: now)

@@ -44,6 +44,7 @@ extension ActiveController {
       func refused(_ reason: String) -> Refusal { Refusal(code: .policyViolation, message: "Node \(id) \(reason).") }
       let before = image.standings[id]
       switch value.flatMap(NodeStanding.init) {
+      case nil where value == NodeSettings.readmitted: if before != .removed { throw refused("is not removed") }
       case .joining:
         if isKnown(id), !flaw("an id is admitted twice") {
           throw Refusal(code: .duplicateResource, message: "The id \(id) is taken, or was used before.")
@@ -57,6 +58,12 @@ extension ActiveController {
       }
     }
     for id in draining { try checkDrain(of: id, with: draining) }
+  }
+
+  /// The change that is stored for a change of the settings for all brokers.
+  static func stored(_ change: (key: String, value: String?)) -> (key: String, value: String?) {
+    let isReadmission = change.value == NodeSettings.readmitted && NodeSettings.node(named: change.key) != nil
+    return isReadmission ? (change.key, NodeStanding.joining.rawValue) : change
   }
 
   // MARK: leaving

@@ -22,7 +22,7 @@ enum Join {
     help: "The first of its ports, which follow one another (default: those of the other brokers, if they are free)")
   static let id = Option.integer(
     "node-id", "ID", in: 0...1_000_000_000, default: 0, showsDefault: false,
-    help: "An id that the cluster never had (default: the next one)")
+    help: "An id that the cluster never had, or one from `nodes admit` (default: the next one)")
   static let certificate = Option.text(
     "certificate", "FILE", kind: .path,
     help: "The node's certificate and key (default: a new one, if authority.key is beside the client's truststore)")

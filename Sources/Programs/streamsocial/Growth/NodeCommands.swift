@@ -21,12 +21,18 @@ struct NodeCommands {
 
   func show(_ json: JSON, or text: @autoclosure () -> String) { Terminal.print(isJSON ? json.text() : text()) }
 
-  /// The nodes that the arguments name, in their order.
-  func named(in report: ClusterReport) throws -> [ClusterReport.Node] {
+  func ids() throws -> [Int32] {
     try arguments.positionals.map { word in
-      guard let id = Int32(word) else {
+      guard let id = Int32(word), id >= 0 else {
         throw UsageError("ID must be a node's number; got “\(word)”", path: arguments.path)
       }
+      return id
+    }
+  }
+
+  /// The nodes that the arguments name, in their order.
+  func named(in report: ClusterReport) throws -> [ClusterReport.Node] {
+    try ids().map { id in
       let node = report.nodes.first { $0.id == id }
       guard let node, !node.isRemoved else {
         let why = node == nil ? "" : ", because it was removed"

@@ -14,7 +14,7 @@ enum Nodes {
       Example("streamsocial nodes list", "roles, racks and loads"),
       Example("streamsocial nodes remove 2", "moves everything off node 2, and ends it"),
     ],
-    subcommands: [list, add, remove, keep, NodeRestart.command, AcceptLoss.command])
+    subcommands: [list, add, remove, keep, admit, NodeRestart.command, AcceptLoss.command])
 
   static let ids = Positional("ID", help: "The nodes", repeats: true)
 
@@ -77,7 +77,7 @@ enum Nodes {
     "remove", summary: "Move everything off nodes, living or dead, and remove them",
     discussion: """
       Checks first that the other brokers can take the replicas. A node then hands over its replicas and its vote, and
-      stops. Its id is never used again. Ctrl-C ends only the waiting; `nodes keep` takes the removal back.
+      stops. Its id stays barred until `nodes admit`. Ctrl-C ends only the waiting; `nodes keep` takes the removal back.
       """,
     positionals: [ids], options: [noWait.spec, fewerRacks.spec] + NodeCommands.options,
     examples: [Example("streamsocial nodes remove 4 5 6", "three nodes together, so that no replica moves twice")]
@@ -158,6 +158,42 @@ enum Nodes {
     let ids = Set(try commands.named(in: try await commands.admin.report()).map(\.id)).sorted()
     try await commands.refusing { () throws(BrokerError) in try await commands.admin.set(.active, of: ids) }
     commands.show(["kept": ids.json], or: "Kept: \(NodeCommands.list(ids)). Next: \(commands.place.command("balance"))")
+    return .success
+  }
+
+  static let admit: Command = Command(
+    "admit", summary: "Let nodes with these ids join, even if they were removed before",
+    discussion: """
+      For ids that come from a pod's index or a disk's number. A removed node's certificate gets its rights back, so do
+      this only if that machine is gone or still yours. Nodes that are members already stay as they are.
+      """,
+    positionals: [ids], options: NodeCommands.options,
+    examples: [Example("streamsocial nodes admit 4", "a new node 4 may start, with an empty log.dirs")]
+  ) { arguments in
+    let commands = try NodeCommands(arguments)
+    let ids = Set(try commands.ids()).sorted()
+    let nodes = try await commands.admin.report().nodes
+    var orders: [Int32: String] = [:]
+    for id in ids {
+      let node = nodes.first { $0.id == id }
+      if node?.standing == NodeStanding.draining.rawValue {
+        throw ClusterError(
+          .refused, "node \(id) is being removed. To keep it: \(commands.place.command("nodes keep \(id)"))")
+      }
+      orders[id] = node.map { $0.isRemoved ? NodeSettings.readmitted : nil } ?? NodeStanding.joining.rawValue
+    }
+    let admitted = orders.keys.sorted()
+    if !admitted.isEmpty {
+      try await commands.refusing { () throws(BrokerError) in
+        try await commands.admin.alter(admitted.map { (NodeSettings.standing(of: $0), orders[$0]) })
+      }
+    }
+    commands.show(
+      ["admitted": admitted.json],
+      or: admitted.isEmpty
+        ? "Nothing changed: the cluster has \(ids.count == 1 ? "this node" : "these nodes") already."
+        : "Admitted: \(NodeCommands.list(admitted)). Next: start each with an empty log.dirs, and run \(commands.place.command("balance --wait"))"
+    )
     return .success
   }
 }

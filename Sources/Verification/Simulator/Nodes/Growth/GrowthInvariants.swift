@@ -4,7 +4,7 @@ import Primitives
 /// Checks the metadata of a cluster that grows and shrinks. `GrowthWorkload` checks the rest.
 ///
 /// - N1: no move lowers the number of a partition's replicas. Only a drain may lower the number of its racks.
-/// - N2: a removed node holds no replica, and never registers again.
+/// - N2: a removed node holds no replica, and does not register again unless it is readmitted.
 /// - N3: without faults, drains finish, a new broker gets replicas, and then nothing moves any more.
 /// - N4: a broker copies no faster than the throttle allows, apart from one transfer for each leader.
 /// - N5: no id is admitted twice.
@@ -13,6 +13,8 @@ import Primitives
 /// - N8: if the product says that N failures are tolerated, any N nodes can be killed (`ToleranceTrial`).
 /// - N9: `ReplicationPlan` ends however often it is interrupted, stops no writes, and leaves three replicas of everything.
 /// - N10: a single founder that loses its disk returns to its cluster.
+/// - N11: a node that has restarted says at some time that it is in sync, and then it is in all its ISRs.
+/// - N12: a removed node whose id is readmitted joins again, and stays.
 struct GrowthInvariants {
   /// The replicas of each partition when it last was not being reassigned, and in how many racks they were.
   private var settled: [TopicIDPartition: (replicas: [BrokerID], racks: Int)] = [:]

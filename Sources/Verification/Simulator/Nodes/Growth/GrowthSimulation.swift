@@ -79,6 +79,8 @@ package struct GrowthSimulation: FlawedSimulation {
     NodeFlaw("a founder does not listen for its cluster", noticedBy: ["N10", "R10", "S1"]) {
       $0.hasSingleFounder = true
     },
+    NodeFlaw("a node is in sync as soon as it runs", noticedBy: ["N11"]),
+    NodeFlaw("a node obeys an old removal", noticedBy: ["N12"]),
   ]
 }
 
@@ -89,6 +91,7 @@ package struct GrowthCounters: SimulationCounters {
   package var removalsOfDead = 0
   package var removalsTakenBack = 0
   package var returnsOfRemoved = 0
+  package var readmissions = 0
   package var votersAdded = 0
   package var votersRemoved = 0
   package var restarts = 0

@@ -194,6 +194,47 @@ final class GrowthWorkload {
         "N7: node \(index + 1) has the voters \(own), the leader \(voters)")
     }
     counters.toleratedKills += ToleranceTrial(storm).run()
+    if storm.invariants.violation == nil { restartUntilInSync(storm.anyPresent()) }
+    if storm.invariants.violation == nil { readmitOne() }
+  }
+
+  /// N11. A rolling update would stop the next node at this moment.
+  private func restartUntilInSync(_ index: Int) {
+    storm.cluster.narrate("node \(index + 1) is updated")
+    storm.cluster.hosts[index].kill()
+    storm.cluster.forget(index)
+    storm.debts[index] = .killed
+    for producer in storm.producers { producer.produce() }
+    storm.run(for: .milliseconds(500))
+    storm.start(index)
+    let passes = storm.run(for: .seconds(60)) { storm.cluster.nodes[index].map { $0.backlog == nil } ?? false }
+    storm.invariants.require(passes, "N11: node \(index + 1) never says that it is in sync; \(storm.state)")
+    for partition in image.partitions(on: id(index)).compactMap(image.partition)
+    where partition.hasLeader && !partition.isReassigning {
+      storm.invariants.require(
+        partition.isr.contains(id(index)),
+        "N11: node \(index + 1) says that it is in sync, and an ISR is \(partition.isr)")
+    }
+    storm.awaitAllInSync("N11")
+  }
+
+  /// N12. A node that was removed while it was dead may still have its old disk.
+  private func readmitOne() {
+    guard let index = gone.sorted().first(where: { image.standings[id($0)] == .removed }) else { return }
+    for _ in 0..<5 where image.standings[id(index)] == .removed {
+      alter(NodeSettings.standing(of: id(index).rawValue), NodeSettings.readmitted) { _ in }
+      storm.run(for: .seconds(4)) { image.standings[id(index)] != .removed }
+    }
+    let host = storm.cluster.hosts[index]
+    if host.disk.exists("/data/removed") { host.replaceDisk() }
+    gone.remove(index)
+    storm.present.append(index)
+    storm.start(index)
+    let isBack = storm.run(for: .seconds(60)) {
+      storm.cluster.nodes[index]?.isRunning == true && image.standings[id(index)] == .active
+    }
+    storm.invariants.require(isBack, "N12: node \(index + 1) is readmitted, and does not return; \(storm.state)")
+    if isBack, comesToRest() { counters.readmissions += 1 }
   }
 
   /// Whether all drains finish, and no replica moves for several of the balancer's intervals.
