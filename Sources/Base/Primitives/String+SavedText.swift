@@ -1,20 +1,11 @@
 extension String {
   /// The text of a file as editors save it, without byte order marks.
   ///
-  /// UTF-16 is recognized by its mark, or by the zeros in its first characters. Otherwise a line is UTF-8 if it is
-  /// valid as such, and else ISO-8859-1, in which Java reads properties.
+  /// Unless the file is in a `WideEncoding`, a line is UTF-8 if it is valid as such, and else ISO-8859-1, in which Java
+  /// reads properties.
   public init(savedText bytes: [UInt8]) {
-    let start = Array(bytes.prefix(4))
-    let zeros = start.map { $0 == 0 }
-    let isBigEndian = start.starts(with: [0xfe, 0xff]) || zeros == [true, false, true, false]
-    var utf8 = bytes
-    if isBigEndian || start.starts(with: [0xff, 0xfe]) || zeros == [false, true, false, true] {
-      let units = stride(from: 1, to: bytes.count, by: 2).map { index in
-        let unit = UInt16(bytes[index - 1]) << 8 | UInt16(bytes[index])
-        return isBigEndian ? unit : unit.byteSwapped
-      }
-      utf8 = Array(String(decoding: units, as: UTF16.self).utf8)
-    }
+    var undecoded = bytes
+    let utf8 = WideEncoding(of: bytes)?.takeText(from: &undecoded).utf8 ?? bytes
     // Files that were joined have marks in the middle.
     self = utf8.split(separator: 0x0a, omittingEmptySubsequences: false).map { whole in
       var line = whole

@@ -1,10 +1,7 @@
+import Primitives
+
 /// Turns the bytes of a file, as editors, spreadsheets and databases save it, into UTF-8.
 struct SavedFile {
-  private enum Encoding {
-    case utf8
-    case utf16(isBigEndian: Bool)
-  }
-
   /// What becomes of carriage returns.
   enum Returns {
     case stay
@@ -18,7 +15,8 @@ struct SavedFile {
 
   private let source: ImportSource
   private let returns: Returns
-  private var encoding: Encoding?
+  /// Nil for UTF-8.
+  private var encoding: WideEncoding?
   /// Bytes that are not decoded yet.
   private var raw: [UInt8] = []
   private var wasReturn = false
@@ -31,42 +29,30 @@ struct SavedFile {
 
   /// Adds the next piece to `text`.
   mutating func advance() throws {
+    let isFirst = offset == 0
     repeat {
       let piece = try source.read(offset)
       raw += piece
       (offset, isAtEnd) = (offset + piece.count, piece.isEmpty)
     } while offset < Self.sampleBytes && !isAtEnd
-    if encoding == nil { encoding = try Self.encoding(of: raw) }
+    if isFirst { encoding = try Self.encoding(of: raw) }
     append(decoded())
   }
 
-  private static func encoding(of start: [UInt8]) throws(Mistake) -> Encoding {
+  private static func encoding(of start: [UInt8]) throws(Mistake) -> WideEncoding? {
     if start.starts(with: [0x1f, 0x8b]) {
       throw Mistake("it is compressed with gzip. Use: gunzip -c FILE | streamsocial import -")
     }
     if start.starts(with: "PK\u{3}\u{4}".utf8) || start.starts(with: [0xd0, 0xcf, 0x11, 0xe0]) {
       throw Mistake("it is a workbook or a ZIP archive. Save it as CSV, or unpack it")
     }
-    let zeros = start.prefix(4).map { $0 == 0 }
-    if zeros.count == 4, zeros[2], zeros[0] == zeros[1], zeros[3] != zeros[0] {
-      throw Mistake("it is in UTF-32. Save it as UTF-8")
-    }
-    if start.starts(with: [0xfe, 0xff]) || zeros == [true, false, true, false] { return .utf16(isBigEndian: true) }
-    return start.starts(with: [0xff, 0xfe]) || zeros == [false, true, false, true] ? .utf16(isBigEndian: false) : .utf8
+    return WideEncoding(of: start)
   }
 
   private mutating func decoded() -> [UInt8] {
-    guard case .utf16(let isBigEndian) = encoding else {
-      defer { raw = [] }
-      return raw
-    }
-    var units = stride(from: 1, to: raw.count, by: 2).map { index in
-      let unit = UInt16(raw[index - 1]) << 8 | UInt16(raw[index])
-      return isBigEndian ? unit : unit.byteSwapped
-    }
-    if let last = units.last, UTF16.isLeadSurrogate(last) { units.removeLast() }
-    raw.removeFirst(2 * units.count)
-    return Array(String(decoding: units, as: UTF16.self).utf8)
+    if let encoding { return encoding.takeText(from: &raw).utf8 }
+    defer { raw = [] }
+    return raw
   }
 
   /// Converts line breaks, and leaves out byte order marks, which joined files have before any line.
