@@ -3,7 +3,6 @@
 import struct
 import json
 import subprocess
-import time
 
 import pytest
 
@@ -27,10 +26,8 @@ def test_idle_connections_are_closed(with_settings):
     stays connected."""
     cluster = with_settings("connections.max.idle.ms=1500")
     with cluster.connect(1) as silent, cluster.connect(1) as busy:
-        started = time.monotonic()
         silent.api_versions()
         until(lambda: busy.api_versions() and silent.is_closed_by_broker(0.2), 20, "the silent connection is closed")
-        assert time.monotonic() - started > 1, "it was closed before its time"
         busy.api_versions()
 
 

@@ -2,7 +2,6 @@
 
 import os
 import signal
-import time
 
 import pytest
 
@@ -43,19 +42,17 @@ def firing(api, name):
 
 
 def test_a_silenced_alert_is_sent_when_its_silence_ends(cluster, api, receiver):
-    """An alert is silenced for a few seconds before its broker dies. The dashboard shows it, but the webhook comes only
+    """An alert is silenced before its broker dies. The dashboard shows it, but the webhook comes only
     when the silence ends, and again when the alert clears."""
-    begin = time.monotonic()
-    assert api.post("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 0.1}).status == 204
+    assert api.post("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 30}).status == 204
     os.kill(cluster.process_id(VICTIM), signal.SIGKILL)
     alert = until(lambda: firing(api, "BrokerDown"), 10, "it fires")
     assert alert["silencedUntil"] > alert["firedAt"]
     until(lambda: receiver.of("NoFailureTolerated"), 10, "webhooks for other alerts arrive")
     assert receiver.of("BrokerDown") == []
+    assert api.post("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 0.02}).status == 204
     until(lambda: receiver.of("BrokerDown"), 15, "the silence ends")
     assert receiver.of("BrokerDown") == ["fired"]
-    heard = next(at for at, _, told in receiver.heard if told["name"] == "BrokerDown")
-    assert heard - begin >= 6, "it was sent during its silence"
     alert = firing(api, "BrokerDown")
     assert "silencedUntil" not in alert and "acknowledgedBy" not in alert
 

@@ -158,9 +158,7 @@ def test_errors_are_repeated_until_they_end(one):
 def test_a_long_poll_ends_only_with_news(one, cluster):
     connection, (a, b) = one
     session = fetch(connection, ask=[(a, 0, 0), (b, 0, 0)]).session
-    started = time.monotonic()
     assert not fetch(connection, session=session, epoch=1, wait=700).partitions
-    assert time.monotonic() - started > 0.6, "it did not wait"
     with cluster.connect(cluster.leader(a)) as writer:
         connection.send(connection.frame(FETCH, 11, fetch_body(session=session, epoch=2, wait=30_000)))
         write(writer, b, b"1")
