@@ -1,4 +1,4 @@
-"""Replaces the dashboard's server: it serves the real page with imaginary clusters (cluster_models.py).
+"""Replaces the dashboard's server: it serves the real page with stored scenes (scenes.py).
 
 To start it by hand: python3 -m support.fake_dashboard --scenario degraded --port 34000
 """
@@ -11,7 +11,7 @@ import queue
 import threading
 import urllib.parse
 
-from .cluster_models import ImaginaryCluster
+from .scenes import Scene
 
 WEB = pathlib.Path(__file__).resolve().parents[2] / "Sources" / "Operations" / "Dashboard" / "Web"
 POLICY = "default-src 'self'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:"
@@ -19,10 +19,10 @@ TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css", ".js": "text/j
 
 
 class FakeDashboard:
-    """Serves one imaginary cluster. It sends a model every second, or at each call of `step` if `paced` is false."""
+    """Serves one scene. It sends a model every second, or at each call of `step` if `paced` is false."""
 
     def __init__(self, scenario="healthy", port=0, paced=True, allow_actions=False):
-        self.cluster = ImaginaryCluster(scenario)
+        self.cluster = Scene(scenario)
         self.allow_actions = allow_actions
         self.posts = []
         self.listeners = []
@@ -65,7 +65,6 @@ class FakeDashboard:
     def switch(self, scenario):
         """The cluster breaks or recovers, and all clients learn it at once."""
         with self.lock:
-            self.cluster.tick()
             self._send("second", self.cluster.switch(scenario))
             self._send("model", self.cluster.model())
             self._send("partitions", self.cluster.partition_map())
@@ -127,7 +126,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             case ["api", "v1", "groups", name]:
                 self.json(cluster.group(name))
             case ["api", "v1", "topics", name, "messages"]:
-                self.json(cluster.messages(name))
+                self.json(cluster.messages())
             case ["api", "v1", "topics", name]:
                 found = next(topic for topic in cluster.partition_map()["topics"] if topic["name"] == name)
                 for partition in found["partitions"]:

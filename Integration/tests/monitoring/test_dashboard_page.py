@@ -1,4 +1,4 @@
-"""The dashboard's page in a real browser, with imaginary clusters: every state, hostile names, a thousand partitions.
+"""The dashboard's page in a real browser, with the monitor's scenes: every state, hostile names, a thousand partitions.
 
 support/fake_dashboard.py replaces the server. test_dashboard.py tests the real one on a real cluster.
 """
@@ -10,10 +10,10 @@ import urllib.parse
 import pytest
 from playwright.sync_api import expect
 
-from support import cluster_models
 from support.browser import Browser, live, screenshot, tile, verdict
 from support.fake_dashboard import FakeDashboard
 from support.paths import ROOT
+from support.scenes import MARKUP
 
 WEB = ROOT / "Sources" / "Operations" / "Dashboard" / "Web"
 STATES = {"healthy": "Healthy", "degraded": "Degraded", "unavailable": "Unavailable", "down": "Unavailable"}
@@ -41,7 +41,7 @@ def dot_is_in(page, broker, state):
 
 
 def altered(fake, part, change):
-    """From now on, `change` modifies this part of the imaginary cluster ("model", "alerts")."""
+    """From now on, `change` modifies this part of the scene ("model", "alerts")."""
     told = getattr(fake.cluster, part)
 
     def say():
@@ -274,11 +274,11 @@ def test_hostile_names_and_values_stay_text(browser):
     with FakeDashboard("hostile", allow_actions=True) as fake, browser.page(fake.address) as page:
         verdict(live(page), "Degraded")
         page.locator("#groups .disclosure", has_text="<img").click()
-        expect(page.locator("#groups .detail tbody tr").first).to_contain_text(cluster_models.MARKUP)
+        expect(page.locator("#groups .detail tbody tr").first).to_contain_text(MARKUP)
         page.locator("#topics .disclosure", has_text="<img").click()
-        expect(page.locator(".messages tbody")).to_contain_text(cluster_models.MARKUP)
+        expect(page.locator(".messages tbody")).to_contain_text(MARKUP)
         page.locator(".messages .disclosure").nth(1).click()
-        expect(page.locator(".messages pre").first).to_have_text(cluster_models.MARKUP)
+        expect(page.locator(".messages pre").first).to_have_text(MARKUP)
         page.locator("#alerts-past summary").click()
         page.hover("#partitions-map", position={"x": 60, "y": 30})
         # The markup has created no element, and characters that change the direction of text are removed.
@@ -937,37 +937,6 @@ def test_a_command_is_copied_unchanged(browser):
             page.locator("#remedy-commands button").first.click()
             expect(page.locator("#notice")).to_have_text("Copied.")
             assert page.evaluate("navigator.clipboard.readText()") == "./streamsocial start 2"
-
-
-def test_the_imaginary_clusters_match_the_monitor():
-    """The imaginary clusters may only use fields and words of the Swift types, which define the API."""
-    contract = "".join(file.read_text() for file in sorted((WEB.parents[1] / "Monitor" / "Model").glob("*.swift")))
-    fields = set(re.findall(r"public var (\w+)", contract))
-    words = set(re.findall(r"case (\w+)$", contract, re.MULTILINE)) | set(re.findall(r'case \w+ = "(\w+)"', contract))
-    words |= {word for line in re.findall(r"case (\w+(?:, \w+)+)$", contract, re.MULTILINE) for word in line.split(", ")}
-    processes = (WEB.parents[1] / "ClusterHost" / "ManagedProcess.swift").read_text()
-    words |= set(re.search(r"enum Activity.* case ([\w, ]+) }", processes)[1].split(", "))
-
-    def check(value, where):
-        if isinstance(value, list):
-            for entry in value:
-                check(entry, where)
-        elif isinstance(value, dict):
-            for name, entry in value.items():
-                assert name in fields, f"{where}: no field {name}"
-                check(entry, f"{where}.{name}")
-                if "consumers" in where and name == "trouble":
-                    continue  # An error message of a consumer, which can be any text.
-                if name in ("word", "verdict", "severity", "trouble", "kind", "progress") or name == "state" and "groups" not in where:
-                    assert isinstance(entry, dict) or entry in words, f"{where}.{name}: no such word as {entry}"
-
-    for scenario in ("healthy", "degraded", "unavailable", "down", "unknown", "hostile", "thousand"):
-        cluster = cluster_models.ImaginaryCluster(scenario)
-        for name, value in {
-            "model": cluster.model(), "partitions": cluster.partition_map(), "alerts": cluster.alerts(),
-            "points": cluster.points, "markers": cluster.markers, "groups": cluster.group("analytics"),
-        }.items():
-            check(value, name)
 
 
 def test_no_source_creates_markup_or_code_from_text():
