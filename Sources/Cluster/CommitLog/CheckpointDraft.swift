@@ -31,6 +31,14 @@ public struct CheckpointDraft: @unchecked Sendable {
   public func publish() throws(LogError) {
     try io { () throws(FileError) in try fileSystem.rename(draft, to: path) }
   }
+
+  /// Lets the published file outlive a power failure. Any thread may call it.
+  public func syncDirectory() -> LogError? {
+    do throws(LogError) {
+      try io { () throws(FileError) in try fileSystem.syncDirectory(fileSystem.parent(of: path)) }
+      return nil
+    } catch { return error }
+  }
 }
 
 extension LogDirectory {

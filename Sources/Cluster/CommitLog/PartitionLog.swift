@@ -17,8 +17,10 @@ public final class PartitionLog {
   /// The first offset that can be read.
   public internal(set) var logStartOffset: Offset {
     get { storedStart }
-    set { storedStart = newValue }
+    set { (storedStart, durableStart) = (newValue, min(durableStart, newValue)) }
   }
+  /// No crash brings back records below this offset. Whoever stores the log's start raises it.
+  package var durableStart = Offset.zero
   /// The offset of the next record.
   public internal(set) var logEndOffset: Offset {
     get { storedEnd }

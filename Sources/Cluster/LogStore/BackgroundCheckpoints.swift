@@ -2,13 +2,14 @@ import CommitLog
 import Machine
 import Primitives
 
-/// Writes checkpoint files on another thread, because the loop may have ten thousand logs. Only for files that save
-/// work at the next start: they may be late or missing.
+/// Writes checkpoint files on another thread, because the loop may have ten thousand logs. A file may be late, and
+/// outlives a power failure only after `sync`.
 final class BackgroundCheckpoints {
   private let directory: LogDirectory
   private let loop: any Loop
   /// The files that are being written. False if a file's contents are outdated.
   private var drafts: [LogDirectory.Checkpoint: Bool] = [:]
+  private var changes = 0
 
   init(_ directory: LogDirectory, _ loop: any Loop) {
     self.directory = directory
@@ -17,6 +18,7 @@ final class BackgroundCheckpoints {
 
   /// A log was truncated or removed. Files that are being written would be wrong after a crash, so they are discarded.
   func logsChanged() {
+    changes += 1
     for kind in drafts.keys { drafts[kind] = false }
   }
 
@@ -38,6 +40,16 @@ final class BackgroundCheckpoints {
         try draft.publish()
         done(.success(true))
       } catch { done(.failure(error)) }
+    }
+  }
+
+  /// Makes a written file durable. `done` gets false if logs changed meanwhile.
+  func sync(_ kind: LogDirectory.Checkpoint, done: @escaping (Result<Bool, LogError>) -> Void) {
+    let (draft, before) = (directory.draft(kind, [:]), changes)
+    loop.offload {
+      draft.syncDirectory()
+    } then: { [weak self] failure in
+      done(failure.map { .failure($0) } ?? .success(self?.changes == before))
     }
   }
 }

@@ -16,6 +16,8 @@ package final class NotedHighWatermark {
 /// They save work at the next start. Old values are usually lower and do no harm, so another thread writes the files
 /// from time to time. But after a truncation, or for a new log with the name of an earlier one, the old value may be
 /// too high. Then the file is replaced at once.
+///
+/// An old log start would bring deleted records back. So DeleteRecords waits for `PartitionLog.durableStart`.
 package final class LogCheckpoints {
   typealias Logs = [TopicPartition: PartitionLog]
   typealias Offsets = [TopicPartition: Offset]
@@ -32,6 +34,10 @@ package final class LogCheckpoints {
   private var hadRecords: Set<TopicPartition>? = []
   /// Writes files on another thread. If nil, they are written on the caller's.
   var background: BackgroundCheckpoints?
+  /// Logs that are not among the open ones now, because another thread syncs them.
+  var beingSynced: Set<TopicPartition> = []
+  /// Called for each log whose `durableStart` has advanced.
+  package var startWasStored: ((TopicPartition) -> Void)?
 
   /// The content of the files.
   private var stored: [LogDirectory.Checkpoint: Offsets] = [:]
@@ -42,6 +48,9 @@ package final class LogCheckpoints {
   private var nextCheckpoint = Instant.zero
   private var nextHighWatermarkCheckpoint = Instant.zero
   private var nextLogStartCheckpoint = Instant.zero
+  private var areStartsWanted = false
+  /// After a failure, wanted starts wait until then.
+  private var nextTryOfStarts = Instant.zero
   private var isClosed = false
   private let directory: LogDirectory
   private let configuration: SettingSources
@@ -112,6 +121,9 @@ package final class LogCheckpoints {
   /// Writes the recovery points and the lost ends at `moment`, if they are not due earlier.
   func write(by moment: Instant) { nextCheckpoint = min(nextCheckpoint, moment) }
 
+  /// Somebody waits for a log's `durableStart`, so the next tick writes the starts.
+  package func storeStartsSoon() { areStartsWanted = true }
+
   /// A new log is about to get this name. After a crash, rows of an earlier log must not be taken for its own.
   func forgetEarlierLog(_ name: TopicPartition, _ logs: Logs) {
     background?.logsChanged()
@@ -127,7 +139,10 @@ package final class LogCheckpoints {
   /// ``writeAfterCut(_:)`` before anything is appended to the log.
   func logWasCut(_ name: TopicPartition, _ logs: Logs) -> Bool {
     background?.logsChanged()
-    guard !mustWriteRecoveryPoints, let log = logs[name] else { return false }
+    guard let log = logs[name] else { return false }
+    // The stored start would hide the next records.
+    if log.logStartOffset < stored[.logStart]?[name] ?? .zero { write(.logStart, offsets(for: .logStart, logs)) }
+    guard !mustWriteRecoveryPoints else { return false }
     mustWriteRecoveryPoints = log.recoveryPoint < stored[.recoveryPoint]?[name] ?? .zero
     return mustWriteRecoveryPoints
   }
@@ -138,26 +153,46 @@ package final class LogCheckpoints {
   // MARK: Writing
 
   /// Writes the files that are due.
-  ///
-  /// - Parameter beingSynced: logs that are not among `logs` now, because another thread syncs them.
-  func tick(at now: Instant, _ logs: Logs, beingSynced: Set<TopicPartition>) {
+  func tick(at now: Instant, _ logs: Logs) {
     writeAfterCut(logs)
     if now >= nextHighWatermarkCheckpoint {
       nextHighWatermarkCheckpoint = now + configuration.span(.replicaHighWatermarkCheckpointIntervalMs)
       if areHighWatermarksDirty {
         areHighWatermarksDirty = false
-        writeElsewhere(.replication, logs) { $0.areHighWatermarksDirty = true }
+        writeElsewhere(.replication, logs, failed: { $0.areHighWatermarksDirty = true })
       }
     }
     if now >= nextCheckpoint {
       nextCheckpoint = now + configuration.span(.logFlushOffsetCheckpointIntervalMs)
-      writeElsewhere(.recoveryPoint, logs) { $0.nextCheckpoint = now }
-      writeLostEnds(logs, beingSynced: beingSynced)
+      writeElsewhere(.recoveryPoint, logs, failed: { $0.nextCheckpoint = now })
+      writeLostEnds(of: logs)
       if logs.values.contains(where: Self.isCleaned) { writeElsewhere(.cleaner, logs) }
     }
-    if now >= nextLogStartCheckpoint {
+    if now >= nextLogStartCheckpoint || areStartsWanted && now >= nextTryOfStarts {
       nextLogStartCheckpoint = now + configuration.span(.logFlushStartOffsetCheckpointIntervalMs)
-      writeElsewhere(.logStart, logs)
+      storeStarts(logs, at: now)
+    }
+  }
+
+  private func storeStarts(_ logs: Logs, at now: Instant) {
+    let moved = logs.filter { $1.logStartOffset > $1.durableStart }.map { ($0, $1, $1.logStartOffset) }
+    let wasWanted = areStartsWanted
+    areStartsWanted = false
+    let failed = { (checkpoints: LogCheckpoints) in
+      if wasWanted { (checkpoints.areStartsWanted, checkpoints.nextTryOfStarts) = (true, now + .milliseconds(500)) }
+    }
+    let synced = { [weak self] (result: Result<Bool, LogError>) in
+      guard let self, !self.isClosed else { return }
+      if case .failure(let error) = result { self.cannotWrite(.logStart, error) }
+      guard case .success(true) = result else { return failed(self) }
+      for (name, log, start) in moved.sorted(by: { $0.0 < $1.0 }) {
+        log.durableStart = max(log.durableStart, min(start, log.logStartOffset))
+        self.startWasStored?(name)
+      }
+    }
+    writeElsewhere(.logStart, logs, failed: failed) { checkpoints in
+      guard let background = checkpoints.background, !moved.isEmpty else { return synced(.success(true)) }
+      background.sync(.logStart, done: synced)
     }
   }
 
@@ -176,7 +211,7 @@ package final class LogCheckpoints {
   }
 
   /// Marks the logs that have lost their end.
-  func writeLostEnds(_ logs: Logs, beingSynced: Set<TopicPartition>) {
+  func writeLostEnds(of logs: Logs) {
     writeLostEnds(lostEnds.intersection(beingSynced).union(logs.filter { $0.value.hasLostItsEnd }.keys))
   }
 
@@ -215,18 +250,20 @@ package final class LogCheckpoints {
 
   /// Writes a file on another thread. Calls `failed` if it was not written, also because a log changed meanwhile.
   private func writeElsewhere(
-    _ kind: LogDirectory.Checkpoint, _ logs: Logs, failed: @escaping (LogCheckpoints) -> Void = { _ in }
+    _ kind: LogDirectory.Checkpoint, _ logs: Logs, failed: @escaping (LogCheckpoints) -> Void = { _ in },
+    written: @escaping (LogCheckpoints) -> Void = { _ in }
   ) {
     guard !isClosed else { return }
     let offsets = offsets(for: kind, logs)
     guard let background else {
-      if !write(kind, offsets) { failed(self) }
-      return
+      return write(kind, offsets) ? written(self) : failed(self)
     }
     background.write(kind, offsets) { [weak self] result in
       guard let self, !self.isClosed else { return }
       switch result {
-      case .success(true): self.stored[kind] = offsets
+      case .success(true):
+        self.stored[kind] = offsets
+        written(self)
       case .success(false): failed(self)
       case .failure(let error):
         self.cannotWrite(kind, error)
@@ -246,8 +283,9 @@ package final class LogCheckpoints {
     switch kind {
     case .recoveryPoint: return logs.mapValues(\.recoveryPoint)
     case .logStart:
-      // As in Kafka, only where records were deleted within the first segment. Otherwise its file name has the offset.
-      return logs.compactMapValues { $0.logStartOffset > $0.firstSegmentOffset ? $0.logStartOffset : nil }
+      // The first segment's name is not enough, because a power failure may bring deleted segments back.
+      let away = (stored[.logStart] ?? [:]).filter { beingSynced.contains($0.key) }
+      return away.merging(logs.compactMapValues { $0.logStartOffset > .zero ? $0.logStartOffset : nil }) { $1 }
     case .replication: return highWatermarksToStore(logs)
     case .cleaner: return logs.compactMapValues { Self.isCleaned($0) ? $0.cleanedUpTo : nil }
     case .lostEnds: return Self.marks(lostEnds)

@@ -28,8 +28,6 @@ package final class LogStore {
   private var lacking: Set<TopicPartition> = []
   /// The next start must count as unclean. Then this broker may no longer lead the partitions whose logs are gone.
   private var mustEndUncleanly = false
-  /// Logs found at the start that another thread syncs before their partitions get them.
-  private var beingSynced: Set<TopicPartition> = []
   /// Limits how many files all logs have open together.
   private let openFiles: OpenFiles
   private var nextRetention = Instant.zero
@@ -138,7 +136,7 @@ package final class LogStore {
         count += 1
       }
     }
-    checkpoints.writeLostEnds(open, beingSynced: [])
+    checkpoints.writeLostEnds(of: open)
     log.info("logs opened", "partitions=\(count) clean=\(wasCleanShutdown) scanned_bytes=\(scanned)")
     if let first = retired.strays.folders.first {
       log.warn("folders are set aside", "folders=\(retired.strays.folders.count) names=\"*-stray\" first=\(first.name)")
@@ -193,6 +191,7 @@ package final class LogStore {
       recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed),
       now: wallClock)
     opened.openFiles = openFiles
+    opened.durableStart = min(opened.logStartOffset, checkpoints.offsets(in: .logStart)[name] ?? .zero)
     open[name] = opened
     return opened
   }
@@ -265,7 +264,7 @@ package final class LogStore {
       // Until `adopt`, the log belongs to another thread.
       open[name] = nil
       found.log.openFiles = OpenFiles(limit: 4)
-      beingSynced.insert(name)
+      checkpoints.beingSynced.insert(name)
       return NewLog(id: id, name: name, config: config, directory: directory, files: files, log: log, found: found.log)
     }
     // Another topic had the same name, and its log is still in the folder.
@@ -286,7 +285,7 @@ package final class LogStore {
   package func adopt(_ log: PartitionLog, name: TopicPartition) {
     log.openFiles = openFiles
     open[name] = log
-    beingSynced.remove(name)
+    checkpoints.beingSynced.remove(name)
     if log.hasLostItsEnd { checkpoints.write(by: now + .seconds(5)) }
   }
 
@@ -385,7 +384,7 @@ package final class LogStore {
       // The next tick goes on if there is more to do.
       if !boundProducers() { nextProducerCount = moment }
     }
-    checkpoints.tick(at: moment, open, beingSynced: beingSynced)
+    checkpoints.tick(at: moment, open)
     retired.removeDeleted(at: moment)
     if let loop { room.tick(at: moment, on: loop) }
     if moment >= nextRetention {
@@ -467,7 +466,7 @@ package final class LogStore {
 
   /// Syncs and closes every log. If none failed, writes the clean-shutdown mark. Then runs `done`.
   package func close(brokerEpoch: BrokerEpoch, done: @escaping () -> Void) {
-    checkpoints.writeLostEnds(open, beingSynced: beingSynced)
+    checkpoints.writeLostEnds(of: open)
     checkpoints.close()
     noteTime()
     isClosed = true
@@ -486,7 +485,7 @@ package final class LogStore {
       try checkpoints.writeAfterClose(open)
       // Only an unclean start looks for missing records again.
       let isSure = open.values.allSatisfy { $0.doubtfulFrom == nil }
-      if failures.isEmpty, beingSynced.isEmpty, isSure, !mustEndUncleanly {
+      if failures.isEmpty, checkpoints.beingSynced.isEmpty, isSure, !mustEndUncleanly {
         try directory.markCleanShutdown(brokerEpoch: brokerEpoch)
       }
     } catch {

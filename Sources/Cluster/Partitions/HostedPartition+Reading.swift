@@ -146,8 +146,19 @@ extension HostedPartition {
     }
   }
 
-  /// No live replica has records below this offset. Nil unless this broker leads.
-  package var lowWatermark: Offset? { replica.lowWatermark(logStart: log.logStartOffset, isLive: data.cluster.isLive) }
+  /// No later leader has records below the returned offset. Nil unless this broker leads.
+  package func promiseLowWatermark() -> Offset? {
+    replica.promiseLowWatermark(logStart: durableStart(), isLive: data.cluster.isLive)
+  }
+
+  /// Where the log would start after a crash. If that is too early, the present start is stored soon.
+  func durableStart() -> Offset {
+    guard log.durableStart < log.logStartOffset, !flaw("a deletion is acknowledged before it is stored") else {
+      return log.logStartOffset
+    }
+    data.storage.checkpoints.storeStartsSoon()
+    return log.durableStart
+  }
 
   /// Raises the log start offset. Followers learn it from their next Fetch.
   package func deleteRecords(before offset: Offset) -> ErrorCode {

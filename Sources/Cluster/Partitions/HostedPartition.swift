@@ -262,7 +262,9 @@ package final class HostedPartition {
 
   /// Nil if this broker does not follow, or if its disk has no space for records.
   func nextFetch() -> NextFetch? {
-    data.storage.room.isFull ? nil : replica.nextFetch(log: ReplicaLogAdapter(log))
+    guard !data.storage.room.isFull, var next = replica.nextFetch(log: ReplicaLogAdapter(log)) else { return nil }
+    next.logStartOffset = durableStart()
+    return next
   }
 
   /// Handles a leader's response. Returns false if it failed and an immediate retry would not help.

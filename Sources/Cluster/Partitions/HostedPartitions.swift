@@ -29,6 +29,9 @@ package final class HostedPartitions {
     data.start { self.tick(at: $0) }
     data.storage.room.hasSpaceAgain = { self.parts.fetchers.resume() }
     data.storage.damageFound = { try? self.find($0.topic, $0.partition.rawValue).get().damageFound(by: .upkeep) }
+    data.storage.checkpoints.startWasStored = {
+      if let partition = try? self.find($0.topic, $0.partition.rawValue).get() { self.parts.fetchers.report(partition) }
+    }
     data.storage.logFailed = { try? self.find($0.topic, $0.partition.rawValue).get().storageFailed($1) }
   }
 
@@ -113,5 +116,6 @@ package final class HostedPartitions {
     data.release()
     metadata.handled = nil
     (data.storage.room.hasSpaceAgain, data.storage.damageFound, data.storage.logFailed) = (nil, nil, nil)
+    data.storage.checkpoints.startWasStored = nil
   }
 }

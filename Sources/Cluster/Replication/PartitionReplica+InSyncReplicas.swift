@@ -13,7 +13,9 @@ extension PartitionReplica {
   mutating func expandISR(with id: BrokerID, at now: Instant, into effects: inout [ReplicationEffect]) {
     guard case .leader(let leader) = role, leader.pending == nil, !leader.isr.contains(id),
       leader.recoveryState == .recovered, let follower = leader.followers.first(where: { $0.id == id }),
-      follower.logEndOffset >= highWatermark, follower.logEndOffset >= leader.epochStartOffset, isEligible(follower)
+      follower.logEndOffset >= highWatermark, follower.logEndOffset >= leader.epochStartOffset, isEligible(follower),
+      // As leader, it would bring deleted records back.
+      max(.zero, follower.logStartOffset) >= leader.promisedStart ?? .zero
     else { return }
     propose(leader.isr + [id], at: now, into: &effects)
   }

@@ -92,6 +92,7 @@ extension PartitionReplica {
     guard brokerEpoch == broker.brokerEpoch else {
       return .read(from: fetchOffset, upTo: end, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
     }
+    let start = log.logStartOffset
     let isInSync = withLeader { leader -> Bool in
       guard let index = leader.followers.firstIndex(where: { $0.id == id }) else { return false }
       var follower = leader.followers[index]
@@ -103,6 +104,7 @@ extension PartitionReplica {
       follower.logStartOffset = logStartOffset
       follower.record(fetchOffset: fetchOffset, leaderEnd: end, now: now)
       leader.followers[index] = follower
+      leader.promisedStart = min(leader.promisedStart ?? start, start)
       return leader.isr.contains(id)
     }
     if isInSync == true {
@@ -115,13 +117,21 @@ extension PartitionReplica {
     return .read(from: fetchOffset, upTo: end, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
   }
 
-  /// The smallest log start offset of this leader, which is `logStart`, and of its live followers. −1 if one of them has
-  /// not fetched yet, nil if this replica is not the leader.
-  public func lowWatermark(logStart: Offset, isLive: (BrokerID) -> Bool) -> Offset? {
-    guard case .leader(let leader) = role else { return nil }
-    var lowest = logStart
-    for follower in leader.followers where isLive(follower.id) { lowest = min(lowest, follower.logStartOffset) }
-    return lowest
+  /// The smallest log start offset of this leader, which is `logStart`, and of the followers that live or could be
+  /// elected. From now on, no follower with an earlier start joins the ISR. −1 if one of them has not fetched yet, nil
+  /// if this replica is not the leader.
+  public mutating func promiseLowWatermark(logStart: Offset, isLive: (BrokerID) -> Bool) -> Offset? {
+    let least = effectiveMinInSyncReplicas
+    return withLeader { leader in
+      var lowest = logStart
+      // With too few in-sync replicas, those that have left stay eligible (KIP-966).
+      for follower in leader.followers
+      where isLive(follower.id) || leader.isInMaximalISR(follower.id) || leader.isr.count < least {
+        lowest = min(lowest, follower.logStartOffset)
+      }
+      leader.promisedStart = max(leader.promisedStart ?? logStart, lowest)
+      return lowest
+    }
   }
 
   /// Sets the high watermark to the smallest log end of all replicas in the maximal ISR and of all eligible replicas

@@ -26,6 +26,8 @@ import Primitives
   /// The other replicas.
   var followers: [FollowerProgress]
   var waiting = WaitingProduces()
+  /// This leader or an earlier one may have told a client that the records below it are gone. Nil until it is needed.
+  var promisedStart: Offset?
 
   /// Whether the replica is in the ISR, or would be after the pending proposal. The controller may have accepted it
   /// already.

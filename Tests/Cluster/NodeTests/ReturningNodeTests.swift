@@ -81,15 +81,7 @@ extension NodeClusters {
     var request = try produceRequest("", to: 0)
     request.topicData[0].partitionData[0].records = .owned(try batch.build())
     #expect(cluster.ask(leader, request, version: 9)?.responses.first?.partitionResponses.first?.errorCode == 0)
-    var deletion = DeleteRecordsRequest()
-    deletion.timeoutMs = 5000
-    var wanted = DeleteRecordsRequest.DeleteRecordsTopic()
-    wanted.name = topic
-    var row = DeleteRecordsRequest.DeleteRecordsPartition()
-    row.offset = 2
-    wanted.partitions = [row]
-    deletion.topics = [wanted]
-    #expect(cluster.ask(leader, deletion, version: 2)?.topics.first?.partitions.first?.errorCode == 0)
+    #expect(cluster.ask(leader, deletion(before: 2), version: 2)?.topics.first?.partitions.first?.errorCode == 0)
     let other = (leader + 1) % 3
     cluster.hosts[other].replaceDisk()
     try cluster.start(other)
@@ -99,6 +91,29 @@ extension NodeClusters {
     let name = TopicPartition(topic, PartitionID(0))
     let copy = cluster.nodes[other]?.broker?.partitions.all.first { $0.name == name }
     #expect(copy?.logStartOffset == Offset(2) && copy?.log.logEndOffset == Offset(3))
+  }
+
+  @Test(arguments: 1...3 as ClosedRange<UInt64>) func deletedRecordsStayAwayAfterALossOfPower(_ seed: UInt64) throws {
+    let cluster = try startCluster(seed: seed, settings: "log.flush.interval.messages=1")
+    defer { cluster.end() }
+    for text in ["a", "b", "c"] { _ = try write(cluster, text, to: 0) }
+    let leader = Int(try #require(partitions(cluster).first { $0.partitionIndex == 0 }).leaderId) - 1
+    #expect(cluster.ask(leader, deletion(before: 2), version: 2)?.topics.first?.partitions.first?.lowWatermark == 2)
+    for host in cluster.hosts { host.losePower() }
+    for index in 0..<3 { try cluster.start(index) }
+    try makeTopic(cluster)
+    let name = TopicPartition(topic, PartitionID(0))
+    let starts = cluster.nodes.map { $0?.broker?.partitions.all.first { $0.name == name }?.logStartOffset }
+    #expect(starts == [Offset(2), Offset(2), Offset(2)])
+  }
+
+  private func deletion(before offset: Int64) -> DeleteRecordsRequest {
+    var (request, wanted) = (DeleteRecordsRequest(), DeleteRecordsRequest.DeleteRecordsTopic())
+    var row = DeleteRecordsRequest.DeleteRecordsPartition()
+    row.offset = offset
+    (wanted.name, wanted.partitions) = (topic, [row])
+    (request.topics, request.timeoutMs) = ([wanted], 5000)
+    return request
   }
 
   /// Goal: with `flush.messages=1`, acknowledged records survive a loss of power everywhere, although other threads do

@@ -5,7 +5,7 @@ import Testing
 /// A leader's ISR proposals, and what it learns from its followers' fetches.
 @Suite struct InSyncReplicaTests {
   private struct EmptyLog: ReplicaLog {
-    var logStartOffset: Offset { .zero }
+    var logStartOffset = Offset.zero
     var logEndOffset = Offset.zero
     var latestEpoch: LeaderEpoch? { nil }
     func endOffset(for epoch: LeaderEpoch) -> (epoch: LeaderEpoch, offset: Offset)? { nil }
@@ -48,12 +48,28 @@ import Testing
     var test = self
     var replica = test.leaderWithProposal()
     let start = Offset(7)
-    #expect(replica.lowWatermark(logStart: start, isLive: { _ in true }) == Offset.zero)
-    #expect(replica.lowWatermark(logStart: start, isLive: { _ in false }) == start)
+    // The controller may have let it into the ISR, so it counts even if it looks dead.
+    let before = [true, false].map { isLive in replica.promiseLowWatermark(logStart: start) { _ in isLive } }
+    #expect(before == [.zero, .zero])
     _ = replica.followerFetch(
       from: BrokerID(2), brokerEpoch: BrokerEpoch(5), currentLeaderEpoch: LeaderEpoch(3), fetchOffset: .zero,
       lastFetchedEpoch: .none, logStartOffset: start, at: test.start, log: test.log, into: &test.effects)
-    #expect(replica.lowWatermark(logStart: start, isLive: { _ in true }) == start)
+    let after = replica.promiseLowWatermark(logStart: start) { _ in true }
+    #expect(after == start)
+  }
+
+  @Test func aFollowerThatHasMissedADeletionJoinsOnlyAfterIt() {
+    var test = self
+    var replica = test.leader(since: start)
+    (test.log.logStartOffset, test.log.logEndOffset) = (Offset(7), Offset(7))
+    let promised = replica.promiseLowWatermark(logStart: Offset(7)) { _ in false }
+    #expect(promised == Offset(7))
+    for own in [Offset.zero, Offset(7)] {
+      _ = replica.followerFetch(
+        from: BrokerID(2), brokerEpoch: BrokerEpoch(5), currentLeaderEpoch: LeaderEpoch(3), fetchOffset: Offset(7),
+        lastFetchedEpoch: .none, logStartOffset: own, at: start, log: test.log, into: &test.effects)
+      #expect((replica.proposalToSend != nil) == (own == Offset(7)))
+    }
   }
 
   /// Goal: no client can speak for a follower by its id alone. Method: fetches from the log's end

@@ -3,9 +3,9 @@ import Partitions
 import Primitives
 import Wire
 
-/// DeleteRecords, versions 0–2: raises the log start offset. As in Kafka, the response waits until all live replicas
-/// have done the same. Otherwise a follower without the new log start would bring the records back if it became leader.
-/// Followers learn it from their next Fetch.
+/// DeleteRecords, versions 0–2: raises the log start offset. The response waits until every replica that lives or could
+/// be elected has the new start on disk. Otherwise a crash or a new leader would bring the records back. Followers learn
+/// it from their next Fetch.
 final class DeleteRecordsHandler {
   private let partitions: HostedPartitions
   private var now: Instant { partitions.data.now }
@@ -35,7 +35,7 @@ final class DeleteRecordsHandler {
         let offset = wanted.offset == -1 ? partition.highWatermark : Offset(wanted.offset)
         answer.errorCode = partition.deleteRecords(before: offset).rawValue
         if answer.errorCode == 0 {
-          deletions.append(RecordDeletion(topic: topic, row: index, partition: partition, offset: offset))
+          deletions.append(RecordDeletion(topic: topic, row: index, partition: partition, offset: partition.logStartOffset))
         }
       }
       response.topics[topic].partitions.append(answer)
@@ -55,7 +55,7 @@ final class DeleteRecordsHandler {
     let isLast = now >= deadline
     for deletion in deletions {
       let code: ErrorCode
-      let lowWatermark = deletion.partition.lowWatermark
+      let lowWatermark = deletion.partition.promiseLowWatermark()
       if let lowWatermark, lowWatermark < deletion.offset {
         guard isLast else {
           waiting.append(deletion)

@@ -38,6 +38,12 @@ final class ReplicaFetchers {
     fetchers[Key(leader: leader, isForMoves: partition.move.isCopying)]?.askBounds(of: partition)
   }
 
+  /// Tells the leader at once where this follower's log starts.
+  func report(_ partition: HostedPartition) {
+    guard let leader = partition.follows else { return }
+    fetchers[Key(leader: leader, isForMoves: partition.move.isCopying)]?.add(partition)
+  }
+
   /// The disk has space for records again.
   func resume() { for fetcher in inOrder { fetcher.resume() } }
 

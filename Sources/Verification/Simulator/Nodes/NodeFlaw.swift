@@ -83,6 +83,10 @@ extension NodeSimulation: FlawedSimulation {
         "log.flush.interval.ms=60000", "broker.heartbeat.interval.ms=50", "broker.session.timeout.ms=300",
       ]
     },
+    NodeFlaw("a deletion is acknowledged before it is stored", noticedBy: ["P23"]) {
+      $0.replace(.deleteRecords, every: 200)
+      $0.replace(.killAll, every: 2000)
+    },
     NodeFlaw("segments overlap after a truncation", noticedBy: ["P4", "P5", "P11", "P14", "P18", "S1"], manyCuts),
     NodeFlaw("high watermarks above a truncation are stored", noticedBy: ["P5", "P6", "P7"]) {
       manyCuts(&$0)

@@ -23,6 +23,7 @@ import Records
 /// - G2: a group gets the last offset whose commit was acknowledged, or one that was sent after it.
 /// - P21: no partition stands still while nothing is wrong (`NodeProgress`).
 /// - P22: if `events` has a `compression.type`, its committed batches have this codec.
+/// - P23: no new leader has records whose deletion was acknowledged.
 /// - At the end, the checker checks the responses that clients got (`checker`).
 final class NodeInvariants {
   private struct Committed {
@@ -68,6 +69,7 @@ final class NodeInvariants {
   private var snapshots: [Offset: LeaderEpoch] = [:]
   private var applied: [Int: (life: Int, end: Offset)] = [:]
   private var leaders: [TopicIDPartition: [LeaderEpoch: Int]] = [:]
+  private var deletedBelow: [TopicPartition: Offset] = [:]
   private var committed: [TopicIDPartition: Committed] = [:]
   private var seen: [Int: [TopicIDPartition: Seen]] = [:]
   /// Partitions that a leader has just given up. The records that it committed in the same turn were not seen. `by` is
@@ -210,6 +212,10 @@ final class NodeInvariants {
     epoch >= image.partition(id)?.leaderEpoch ?? .none
   }
 
+  func deleted(before offset: Offset, of name: TopicPartition) {
+    deletedBelow[name] = max(offset, deletedBelow[name] ?? .zero)
+  }
+
   private func leads(_ replica: Node.Replica, _ index: Int) {
     counters.partitionLeaders += 1
     let other = leaders[replica.id, default: [:]].updateValue(index, forKey: replica.leaderEpoch)
@@ -222,6 +228,9 @@ final class NodeInvariants {
       replica.log.logEndOffset >= known.end,
       "P4: leader \(index + 1) of \(replica.name) has records to \(replica.log.logEndOffset), not \(known.end)"
     )
+    require(
+      replica.log.logStartOffset >= deletedBelow[replica.name] ?? .zero,
+      "P23: leader \(index + 1) of \(replica.name) has deleted records again, from \(replica.log.logStartOffset) on")
     compare(replica, from: .zero, upTo: known.end, "P4: leader \(index + 1) lacks committed records")
     // Otherwise a follower could keep records that were never committed.
     for entry in known.epochs where entry.startOffset > replica.log.logStartOffset {

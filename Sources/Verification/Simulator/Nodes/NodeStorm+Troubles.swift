@@ -393,8 +393,10 @@ extension NodeStorm {
     topic.partitions = [partition]
     request.topics = [topic]
     admin[leader].send(request, version: 2, timeout: .seconds(3)) { [weak self] result in
-      guard case .success(let answer) = result, answer.topics.first?.partitions.first?.errorCode == 0 else { return }
+      guard case .success(let answer) = result, let row = answer.topics.first?.partitions.first, row.errorCode == 0
+      else { return }
       self?.invariants.counters.recordsDeleted += 1
+      self?.invariants.deleted(before: Offset(row.lowWatermark), of: TopicPartition("brief", PartitionID(0)))
     }
   }
 }

@@ -137,9 +137,7 @@ struct RegionInvariants {
     let logs = region.logs
     for (place, log) in before.sorted(by: { $0.key < $1.key }) {
       let files = Set((saved[place] ?? []).map(\.bytes))
-      // After a crash, east may have records again that both regions had deleted. They need no saving.
-      let start = region === east ? west.leader(of: place)?.replica.log.logStartOffset ?? .zero : .zero
-      let gone = log.filter { $0 >= start && !$1.header.isControl && logs[place]?[$0] != $1 }
+      let gone = log.filter { !$1.header.isControl && logs[place]?[$0] != $1 }
       if !gone.isEmpty { pair.counters.forks += 1 }
       try pair.require(gone.values.allSatisfy { files.contains($0.bytes) }, "M6: \(place) has lost records unsaved")
     }
