@@ -43,7 +43,8 @@ groups:
           sum(kafka_cluster_partition_atminisr{job="kafka"} * kafka_cluster_partition_underreplicated{job="kafka"})
           or sum(kafka_server_replicamanager_atminisrpartitioncount{job="kafka"})
       # How many more brokers the cluster can lose: the minimum for the quorum (majority of voters) and for the data.
-      # 1: all is well, 0: the next loss stops writes, -1: writes are stopped.
+      # 1: all is well, 0: the next loss stops writes, -1: writes are stopped. Every partition at its minimum counts,
+      # also one that never had a replica to spare.
       - record: kafka:failures_tolerated
         expr: >-
           clamp_min(min(
@@ -51,7 +52,9 @@ groups:
             or
             label_replace(
               1
-              - clamp_max(kafka:partitions_without_reserve, 1)
+              - clamp_max(
+                sum(kafka_server_replicamanager_atminisrpartitioncount{job="kafka"})
+                or sum(kafka_cluster_partition_atminisr{job="kafka"}), 1)
               - 2 * clamp_max(
                 sum(kafka_server_replicamanager_underminisrpartitioncount{job="kafka"})
                 + max(kafka_controller_kafkacontroller_offlinepartitionscount{job="kafka"}), 1),

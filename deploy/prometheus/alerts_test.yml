@@ -422,7 +422,7 @@ tests:
         exp_samples: []
 
   # Broker 2 is not in the ISR from 1 to 8 minutes. The topic "single" has one copy, and "pair" has two and needs both.
-  # They are always at their minimum, so they do not count.
+  # They are always at their minimum, so they raise no alert. But no failure is tolerated.
   - name: Topics without a replica to spare on a cluster that is well, and no headroom for long
     interval: 10s
     input_series:
@@ -452,7 +452,7 @@ tests:
         exp_samples: [{labels: 'kafka:partitions_without_reserve{}', value: 0}]
       - eval_time: 50s
         expr: 'kafka:failures_tolerated'
-        exp_samples: [{labels: 'kafka:failures_tolerated{}', value: 1}]
+        exp_samples: [{labels: 'kafka:failures_tolerated{}', value: 0}]
       - eval_time: 90s
         expr: 'count by (severity) (ALERTS{alertname="NoFailureTolerated",alertstate="firing"})'
         exp_samples: [{labels: '{severity="warn"}', value: 1}]
@@ -476,7 +476,7 @@ tests:
         exp_samples: []
       - eval_time: 10m
         expr: 'kafka:failures_tolerated'
-        exp_samples: [{labels: 'kafka:failures_tolerated{}', value: 1}]
+        exp_samples: [{labels: 'kafka:failures_tolerated{}', value: 0}]
 
   # Partitions are at their minimum of in-sync replicas from 1 to 8 minutes. They have no series of their own, so only
   # the brokers' totals show it.
