@@ -1,13 +1,18 @@
 """Saving and restoring a topic keeps its settings and all acknowledged records, or fails."""
 
+import collections
+import concurrent.futures
+import itertools
 import json
 import subprocess
+import threading
 
 import pytest
 
 from support.commands import ok, run
 from support.paths import PROGRAM
 from support.transactions import ManualProducer
+from support.waiting import until
 
 OLD = '{"key": "ada", "value": "old", "timestamp": 1000, "partition": 0}\n'
 
@@ -85,6 +90,33 @@ def test_an_open_transaction_fails_the_backup_until_it_ends(cluster, cli, topic,
     assert held in cli("consume", topic, "-e", "--values")
     assert producer.end(False) == 0
     assert "2 records" in cli("topics", "save", topic, file)
+
+
+def test_a_backup_has_only_whole_transactions(cluster, cli, topic, tmp_path):
+    producer = ManualProducer(cluster, topic, topic)
+    producer.init()
+    has_ended = threading.Event()
+
+    def transact():
+        for number in itertools.count():
+            for partition in (0, 1, 2, 0):
+                producer.begin(partition, b"%d" % number)
+            assert producer.end(True) == 0
+            if has_ended.is_set():
+                return
+
+    with concurrent.futures.ThreadPoolExecutor(1) as threads:
+        writer = threads.submit(transact)
+        try:
+            until(lambda: cli("consume", topic, "-e", "--values"), 60, "a transaction is committed")
+            for attempt in range(8):
+                file = tmp_path / f"{attempt}.jsonl"
+                assert "warning" not in cli("topics", "save", topic, file)
+                values = [json.loads(line)["value"] for line in file.read_text().splitlines()[1:-1]]
+                assert set(collections.Counter(values).values()) == {4}
+        finally:
+            has_ended.set()
+        writer.result()
 
 
 def test_a_damaged_file_creates_nothing_and_nothing_is_overwritten(cli, topic, file):

@@ -23,6 +23,8 @@ struct RangeReader {
   private let cluster: ClusterPlace
   /// Whether to go on when records are deleted before they were read.
   private var skipsDeleted = true
+  /// Transactional records outside it are left out.
+  private var cut: TransactionCut?
 
   var topic: TopicDescription { reader.topic }
 
@@ -91,6 +93,13 @@ struct RangeReader {
     }
   }
 
+  /// The same, but only whole transactions.
+  mutating func extend(to cut: TransactionCut, waiting limit: Duration) async throws {
+    self.cut = cut
+    for (index, position) in positions.enumerated() { positions[index].heldEnd = cut.ends[position.partition] }
+    try await waitForTransactions(limit)
+  }
+
   private mutating func place(_ place: OffsetRange.Place, _ partition: Int32) async throws -> Int64 {
     switch place {
     case .start: return try await offset(of: partition, at: .earliest)
@@ -119,7 +128,7 @@ struct RangeReader {
       let wanted = positions.filter { !$0.isDone }.map { FetchPosition(partition: $0.partition, offset: $0.next) }
       var trouble: BrokerError?
       var positions = positions
-      let (name, skipsDeleted) = (topic.name, self.skipsDeleted)
+      let (name, skipsDeleted, cut) = (topic.name, self.skipsDeleted, self.cut)
       do {
         try await reader.read(wanted, wait: .milliseconds(100), within: left()) { answers in
           for answer in answers {
@@ -130,7 +139,7 @@ struct RangeReader {
             } else if let error = answer.error {
               trouble = try Self.handle(error, answer, name, &positions[index])
             } else {
-              try Self.take(answer, name, &positions[index], each)
+              try Self.take(answer, name, cut, &positions[index], each)
             }
           }
         }
@@ -168,12 +177,16 @@ struct RangeReader {
   }
 
   private static func take(
-    _ answer: FetchedPartition, _ topic: String, _ position: inout Position, _ each: ([RecordFields]) throws -> Void
+    _ answer: FetchedPartition, _ topic: String, _ cut: TransactionCut?, _ position: inout Position,
+    _ each: ([RecordFields]) throws -> Void
   ) throws {
     var found: [RecordFields] = []
     let end = position.end ?? .max
     position.next = try answer.records(at: position.next..<max(position.next, end)) { record, header in
-      found.append(fields(record, header, answer, topic))
+      let (offset, producer) = (record.offset.rawValue, header.producerID.rawValue)
+      if !header.isTransactional || cut?.contains(offset: offset, in: answer.partition, ofProducer: producer) != false {
+        found.append(fields(record, header, answer, topic))
+      }
       return true
     }
     if !found.isEmpty { try each(found) }

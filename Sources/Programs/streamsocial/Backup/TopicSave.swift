@@ -12,8 +12,9 @@ enum TopicSave {
     "save", summary: "Save a topic's settings and records in a file",
     discussion: """
       The file has every record that was acknowledged before the command began, except those of aborted transactions.
-      Open transactions hold later records back, so the command waits up to --timeout for them. If it cannot save
-      everything, it fails and leaves no file.
+      Open transactions hold later records back, so the command waits up to --timeout for them. Each transaction is
+      saved whole or not at all, unless the command names its producer. If it cannot save everything,
+      it fails and leaves no file.
       """,
     positionals: [Topics.name, Positional("FILE", help: "The new file", kind: .path)],
     options: SharedOptions.connection + [SharedOptions.output.spec],
@@ -26,22 +27,23 @@ enum TopicSave {
     }
     let partial = "\(path).\(getpid()).partial"
     defer { try? disk.unlink(partial) }
-    let count: Int
+    let (count, caveat): (Int, String?)
     do {
-      count = try await save(arguments, to: try disk.open(partial, create: true))
+      (count, caveat) = try await save(arguments, to: try disk.open(partial, create: true))
       try disk.rename(partial, to: path)
       try disk.syncDirectory(disk.parent(of: path))
     } catch let error as FileError {
       throw ClusterError(.system, "cannot write \(path): \(errorText(error.code))")
     }
+    if let caveat { Terminal.printError("warning: \(caveat)") }
     let restore = SharedOptions.place(arguments).command("topics restore \(Shell.word(name)) \(Shell.word(path))")
     report(
       count, "Saved \(name) in \(path), with its settings and \(records(count)). To restore it: \(restore)", arguments)
     return .success
   }
 
-  /// Returns the number of records.
-  private static func save(_ arguments: Arguments, to file: any StoredFile) async throws -> Int {
+  /// Returns the number of records, and which transactions may not be whole.
+  private static func save(_ arguments: Arguments, to file: any StoredFile) async throws -> (Int, String?) {
     var (seal, size, count, progress) = (SavedTopic.Seal(), 0, 0, ProgressLine())
     defer { progress.clear() }
     func write(_ lines: [String]) throws {
@@ -65,14 +67,27 @@ enum TopicSave {
     try await reader.waitForTransactions(SharedOptions.patience(arguments))
     try await reader.run(take)
     // Meanwhile, compaction may have removed a record in favour of one that was written after the start.
-    try await reader.extendToPresent()
+    let patience = SharedOptions.patience(arguments)
+    let cut = try await SharedOptions.connect(arguments).broker.transactionCut(of: topic.name, patience: patience)
+    if let cut { try await reader.extend(to: cut, waiting: patience) } else { try await reader.extendToPresent() }
     try await reader.run(take)
-    guard try await SharedOptions.reader(arguments).topic.id == topic.id else {
-      throw ClusterError(.notPossible, "\(topic.name) was deleted and created again while it was being saved")
+    let now = try await SharedOptions.reader(arguments).topic
+    guard now.id == topic.id, now.partitions.count == topic.partitions.count else {
+      throw ClusterError(
+        .notPossible, "\(topic.name) was created again, or got more partitions, while it was being saved. Try again")
     }
     try write([seal.text])
     try file.sync()
-    return count
+    return (count, caveat(cut))
+  }
+
+  private static func caveat(_ cut: TransactionCut?) -> String? {
+    guard let cut else {
+      return "these brokers do not tell their producers, so the file may have part of a transaction"
+    }
+    guard !cut.busyProducers.isEmpty else { return nil }
+    return "these producers never paused between two transactions, so the file may have only a part of their last one: "
+      + cut.busyProducers.sorted().map(String.init).joined(separator: ", ") + ". To avoid that, stop them first"
   }
 
   static func records(_ count: Int) -> String { count == 1 ? "1 record" : "\(Text.grouped(count)) records" }
