@@ -2,6 +2,8 @@
 
 import json
 import shutil
+import socket
+import struct
 import subprocess
 
 import pytest
@@ -11,6 +13,8 @@ from support.paths import BROKER, PROGRAM
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only
+CLUSTER = "zs_OPuowQV646xy5vBa1wg"
+NOTE = "server.properties.grown"
 METADATA = "data/__cluster_metadata-0"
 
 
@@ -24,7 +28,7 @@ class Nodes:
         self.path(1).mkdir()
         lines = [
             "node.id=1",
-            "cluster.id=zs_OPuowQV646xy5vBa1wg",
+            f"cluster.id={CLUSTER}",
             f"log.dirs={self.path(1, 'data')}",
             f"controller.quorum.voters=1@127.0.0.1:{self.port + 11}",
             f"listeners=PLAINTEXT://{self.server(1)},CONTROLLER://127.0.0.1:{self.port + 11}",
@@ -125,12 +129,49 @@ def test_one_node_grows_until_its_disk_may_be_lost(nodes):
 
 
 @pytest.mark.long
+def test_a_founder_that_nobody_reaches_waits_for_its_cluster(nodes):
+    settings = nodes.path(1, "server.properties")
+    nodes.join(2)
+    nodes.ask("voters", "add", 2)
+    nodes.ask("replicate")
+    nodes.kill(1, 2)
+    shutil.rmtree(nodes.path(1, "data"))
+    settings.write_text(settings.read_text().replace(f"cluster.id={CLUSTER}", "streamsocial.founding.wait.ms=0"))
+    nodes.start(1, logs="founds no cluster, because its cluster has grown")
+    nodes.start(2)
+    nodes.healthy()
+    assert nodes.posts() == ["a", "b", "c"]
+
+
+def test_a_call_that_names_unknown_voters_does_not_end_a_single_node(nodes):
+    def text(value):
+        return bytes([len(value) + 1]) + value.encode()
+
+    def tags(*fields):
+        return bytes([len(fields)]) + b"".join(tag + bytes([len(value)]) + value for tag, value in fields)
+
+    # Fetch 12 of the metadata. Node 7 is said to be a voter at this node's own address, and node 8 at none.
+    voters = [(7, "127.0.0.1", nodes.port + 11), (8, "", 0)]
+    named = b"\3" + b"".join(struct.pack(">i", id) + text(host) + struct.pack(">HB", at, 0) for id, host, at in voters)
+    partition = struct.pack(">iiqiqiB", 0, 1, 100, 1, -1, 0, 0)
+    body = struct.pack(">iiiibii", -1, 0, 0, 0, 0, 0, -1) + b"\2" + text("__cluster_metadata") + b"\2" + partition
+    body += b"\0\1" + text("") + tags((b"\0", text(CLUSTER)), (b"\x90\x4e", named))
+    frame = struct.pack(">hhihB", 1, 12, 1, -1, 0) + body
+    with socket.create_connection(("127.0.0.1", nodes.port + 11), 30) as connection:
+        connection.sendall(struct.pack(">i", len(frame)) + frame)
+        assert connection.recv(4)
+    nodes.ask("topics", "create", "later")
+    assert nodes.posts() == ["a", "b", "c"] and nodes.processes[1].poll() is None
+
+
+@pytest.mark.long
 def test_a_second_cluster_ends_when_the_first_returns(nodes):
     nodes.join(2)
     nodes.ask("voters", "add", 2)
     nodes.ask("replicate")
     nodes.kill(1, 2)
     shutil.rmtree(nodes.path(1, "data"))
+    nodes.path(1, NOTE).unlink()
     nodes.start(1)
     nodes.start(2, logs="starting")
     nodes.awaits(1, "has founded a second cluster")

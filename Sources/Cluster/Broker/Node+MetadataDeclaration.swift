@@ -46,7 +46,8 @@ extension BrokerConfiguration {
       guard let log, case .malformedFile(let file, let reason) = error else { throw error }
       log.warn("file is damaged, and is written again", "file=\"\(file)\" reason=\"\(reason)\"")
     }
-    if let id = clusterID ?? found?.clusterID ?? newClusterID { return id }
+    if let id = clusterID ?? found?.clusterID { return id }
+    if let id = try FounderNote(at: founderNotePath, files)?.clusterID ?? newClusterID { return id }
     if voters.map(\.id) == [nodeID], bootstrapServers.isEmpty, !files.exists("\(logDirectory)/\(QuorumWire.topic)-0") {
       var random = random.stream("cluster")
       return UUID128.random(using: &random).description

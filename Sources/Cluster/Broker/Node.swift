@@ -57,6 +57,9 @@ public final class Node: @unchecked Sendable {
       loop, members: members, settings: configuration.sources, directoryID: directory.id,
       metadataLog: directory.metadataLog, stateFile: directory.stateFile, random: seed.stream("quorum"), log: log)
     self.quorum = quorum
+    quorum.founderNote = try configuration.founderNotePath.map {
+      try FounderNoteFile(path: $0, machine.files, listener: security.listener.name)
+    }
     controller =
       members.isController ? ControllerRole(configuration, quorum, security, seed: seed.stream("controller").state) : nil
     client = ControllerClient(quorum, local: controller?.host)

@@ -21,6 +21,7 @@ struct SettingArguments {
     surroundings.placeholders = .system
     surroundings.hostName = { ThisMachine.canonicalName }
     surroundings.isFolder = { access("\($0)/.", F_OK) == 0 }
+    surroundings.founderNotePath = founderNotePath
     if usesEnvironment {
       properties.entries += try EnvironmentSettings.entries(ThisMachine.variables) { SmallFile.text(of: $0) }
       surroundings.newClusterID = EnvironmentSettings.defaultClusterID
@@ -28,5 +29,12 @@ struct SettingArguments {
     properties.entries += PropertiesFile(overrides, name: "--override").entries
     if usesEnvironment { properties.entries += EnvironmentSettings.defaults(for: properties) }
     return try BrokerConfiguration(properties, file: file ?? "the KAFKA_* variables", in: surroundings)
+  }
+
+  /// Beside the settings, or in the folder that systemd gives a service. `up` names all controllers in its settings.
+  private var founderNotePath: String? {
+    guard let file, let name = file.split(separator: "/").last, !ThisMachine.isSupervised else { return nil }
+    let folder = ThisMachine.variables["STATE_DIRECTORY"]?.split(separator: ":").first
+    return (folder.map { "\($0)/\(name)" } ?? file) + ".grown"
   }
 }

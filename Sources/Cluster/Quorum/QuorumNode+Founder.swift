@@ -6,27 +6,55 @@ import Wire
 /// Keeps a single founder that has lost its disk from leading a second cluster. `RaftNode+Founding` has the rules.
 ///
 /// The founder's settings name no other node. So the controllers introduce the voters to it: they send an inquiry with
-/// the voters' addresses in a tagged field.
+/// the voters' addresses in a tagged field. If they cannot reach it, it still has its `FounderNote`.
 extension QuorumNode {
   /// Whether the voters are in the log, and may therefore differ from those in a node's settings.
   package var hasStoredVoters: Bool { metadataLog.voters != nil }
 
   func introduceVoters(on channel: PeerChannel) {
     guard members.isController, hasStoredVoters, !raft.isIncomplete else { return }
-    let inquiry = Consensus.FetchRequest(
-      clusterID: members.clusterID, replica: ReplicaKey(id: .none), currentLeaderEpoch: raft.epoch,
-      fetchOffset: metadataLog.endOffset, lastFetchedEpoch: metadataLog.lastEpoch, maxWait: .zero, maxBytes: 0)
-    var request = QuorumWire.wire(inquiry)
+    var request = inquiry(at: metadataLog.endOffset, metadataLog.lastEpoch)
     request.unknownTags[IntroducedVoter.tag] = raft.voterAddresses.map { IntroducedVoter($0) }
     channel.send(request, version: QuorumWire.fetchVersion, timeout: raft.configuration.requestTimeout) { _ in }
+  }
+
+  private func inquiry(at end: Offset, _ lastEpoch: LeaderEpoch) -> Wire.FetchRequest {
+    QuorumWire.wire(
+      Consensus.FetchRequest(
+        clusterID: members.clusterID, replica: ReplicaKey(id: .none), currentLeaderEpoch: raft.epoch, fetchOffset: end,
+        lastFetchedEpoch: lastEpoch, maxWait: .zero, maxBytes: 0))
+  }
+
+  /// Call it whenever `image` has changed.
+  func noteGrowth() {
+    guard let founderNote, image.brokers.count > 1 || image.controllers.count > 1 else { return }
+    founderNote.store(FounderNote(clusterID: members.clusterID, voters: otherVoters(among: raft.voterAddresses)), log)
+  }
+
+  /// Call it at the start.
+  func recallCluster() {
+    guard let file = founderNote, let note = file.note, note.clusterID == members.clusterID, raft.isAboutToFound,
+      metadataLog.endOffset == .zero
+    else { return }
+    log.warn(
+      "founds no cluster, because its cluster has grown",
+      "next=\"it copies the metadata from other voters. If there are none, see guides/repair.md. To begin a new cluster "
+        + "instead, stop it, empty log.dirs, and delete \(file.path)\"")
+    raft.meetCluster(voters: otherVoters(among: note.voters), log: metadataLog)
+  }
+
+  private func otherVoters(among voters: [QuorumVoter]) -> [QuorumVoter] {
+    voters.filter { $0.id.rawValue >= 0 && $0.id != members.nodeID && !$0.host.isEmpty && $0.port > 0 }
   }
 
   /// Call it with each Fetch on the controllers' listener, before it is answered.
   package func noteCall(_ request: Wire.FetchRequest) {
     guard raft.isOnlyVoter, let clusterID = request.clusterId, let fetch = QuorumWire.core(request) else { return }
     let named: [IntroducedVoter] = request.unknownTags[IntroducedVoter.tag]
-    let others = named.prefix(IntroducedVoter.most).filter { $0.id >= 0 && $0.id != members.nodeID.rawValue }
-      .map { QuorumVoter(id: BrokerID($0.id), host: $0.host, port: $0.port, listener: members.listener) }
+    let others = otherVoters(
+      among: named.prefix(IntroducedVoter.most).map {
+        QuorumVoter(id: BrokerID($0.id), host: $0.host, port: $0.port, listener: members.listener)
+      })
     let hasLostAll = metadataLog.endOffset == .zero && fetch.fetchOffset > .zero
     if clusterID != members.clusterID {
       // Without cluster.id in its settings, a founder has made up a new one.
@@ -36,9 +64,25 @@ extension QuorumNode {
       guard hasLostAll || !others.isEmpty else { return }
       waitForCluster(others, next: "it copies the metadata from other voters. If there are none, see guides/repair.md")
     } else if !others.isEmpty, !hasStoredVoters {
-      fail(
-        "this node has founded a second cluster with the id of an existing one, whose voters include "
-          + "\(others.map(\.id)). Move its log.dirs aside, and start it with its old disk or an empty one")
+      endIfConfirmed(by: others)
+    }
+  }
+
+  /// A call alone proves nothing. One of the named nodes must answer that it is a voter of a cluster with this id.
+  private func endIfConfirmed(by others: [QuorumVoter]) {
+    inquirers.close(except: others.map(\.id))
+    let (request, timeout) = (inquiry(at: .zero, .zero), raft.configuration.requestTimeout)
+    for voter in others {
+      inquirers.channel(to: voter)?.send(request, version: QuorumWire.fetchVersion, timeout: timeout) { [weak self] in
+        guard let self, case .success(let wire) = $0, self.raft.isOnlyVoter, !self.hasStoredVoters else { return }
+        let response: Consensus.FetchResponse = QuorumWire.core(wire)
+        guard response.error != .inconsistentClusterId, response.voters.contains(where: { $0.id == voter.id }) else {
+          return
+        }
+        self.fail(
+          "this node has founded a second cluster with the id of an existing one, whose voters include node "
+            + "\(voter.id). Move its log.dirs aside, and start it with its old disk or an empty one")
+      }
     }
   }
 

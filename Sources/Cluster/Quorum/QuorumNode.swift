@@ -34,12 +34,14 @@ package final class QuorumNode {
   package var applied: (() -> Void)?
   /// Ends the process, because it can no longer keep its guarantees.
   package var failed: ((String) -> Void)?
+  /// Nil unless this node is a single founder. Set it before `start`.
+  package var founderNote: FounderNoteFile?
   private let stateFile: QuorumStateFile
   package let loop: any Loop
   package let log: Logger
   private let peers: VoterChannels
   /// For inquiries. Responses arrive in the order of the requests, so inquiries would wait behind long polls.
-  private let inquirers: VoterChannels
+  let inquirers: VoterChannels
   /// `image` has all records below this offset.
   package private(set) var appliedOffset: Offset = .zero
   /// The epoch of the last applied record. The log may also have records of a newer epoch that are not committed.
@@ -137,6 +139,7 @@ package final class QuorumNode {
       log.warn("is a voter, but no controller", "next=\"add controller to process.roles, or remove the vote\"")
     }
     watchVoters()
+    recallCluster()
     step(.timer)
   }
 
@@ -376,6 +379,7 @@ package final class QuorumNode {
       }
     }
     if isNews, !image.leaderless.isEmpty { warnOfLosses(among: records.map(\.record)) }
+    noteGrowth()
     subscriber?.metadataCommitted(records, upTo: end)
     controller?.quorumCommitted(upTo: end)
     applied?()
@@ -445,6 +449,7 @@ package final class QuorumNode {
     appliedEpoch = id.epoch
     log.info("metadata snapshot loaded", "end=\(id.offset) epoch=\(id.epoch) partitions=\(fresh.partitionCount)")
     image = fresh.replacing(image)
+    noteGrowth()
     metrics.counts.snapshotsLoaded += 1
     subscriber?.metadataReplaced(fresh, upTo: id.offset)
     applied?()

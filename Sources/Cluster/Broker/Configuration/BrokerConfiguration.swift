@@ -18,6 +18,8 @@ package struct Surroundings: Sendable {
   package var isFolder: @Sendable (_ path: String) -> Bool = { _ in false }
   /// The cluster's id, if neither the settings nor the node's directory have one.
   package var newClusterID: String?
+  /// Where a single founder keeps its `FounderNote`. Nil if there is no place outside `log.dirs`.
+  package var founderNotePath: String?
 
   package init() {}
 }
@@ -35,6 +37,8 @@ public struct BrokerConfiguration: Sendable {
   /// Where other nodes reach this node's controller.
   let advertisedControllerListener: Endpoint
   let newClusterID: String?
+  /// Nil unless this node is the only voter in its settings.
+  let founderNotePath: String?
   /// Nil if everybody may do everything.
   let authorizer: Authorizer?
   let nodeNames: NodeNames?
@@ -69,6 +73,7 @@ public struct BrokerConfiguration: Sendable {
     advertisedControllerListener = listeners.controllerAddress(
       asVoter: voters.first { $0.id == id }.map { ($0.host, $0.port) }, hostName: surroundings.hostName)
     newClusterID = surroundings.newClusterID
+    founderNotePath = voters.map(\.id) == [id] ? surroundings.founderNotePath : nil
   }
 
   /// The values in the file, by name. All are valid. Settings that are not here have their defaults.
