@@ -51,7 +51,12 @@ class Group:
     def settle(self, topic: str, *shares: int) -> None:
         """Writes records, and waits until the members have such shares and have read each record once."""
         self.write(topic)
-        until(lambda: self.poll() == list(shares) and len(self.read) == len(self.written), 60, f"{shares}", every=0)
+        try:
+            until(lambda: self.poll() == list(shares) and len(self.read) == len(self.written), 60, f"{shares}", every=0)
+        except AssertionError as timeout:
+            unread = sorted(self.written - self.read)
+            timeout.add_note(f"shares: {self.poll()}; unread: {unread}; the coordinator says: {self.described()}")
+            raise
         assert self.read == self.written
 
     def described(self) -> dict[str, Any]:

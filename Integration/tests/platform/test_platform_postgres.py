@@ -383,6 +383,39 @@ def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_pa
     assert "123456789" in commands.ok(*topics, "describe", "c.user-actions", "-b", cluster.bootstrap).text
 
 
+@pytest.mark.embedded_only
+def test_a_rebuild_in_the_database_is_refused_after_compaction(start_cluster):
+    cluster = start_cluster(brokers=1, properties=["log.retention.check.interval.ms=500"])
+    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster.bootstrap})
+    with Site(cluster) as site:
+        machine = site.start(1)
+
+        def is_compacted():
+            post(machine, "later", 3)
+            keys = commands.ok(PROGRAM, "consume", "user-actions", "-e", "-f", "%k,", "-b", cluster.bootstrap).text
+            return keys.split(",").count("9") == 1
+
+        def count():
+            return len(machine.gateway.get("/v1/users/9/posts")["posts"])
+
+        def alter(settings):
+            how = confluent_kafka.admin.AlterConfigOpType.SET
+            entries = [confluent_kafka.admin.ConfigEntry(*pair, incremental_operation=how) for pair in settings.items()]
+            topic = confluent_kafka.admin.ConfigResource("topic", "user-actions", incremental_configs=entries)
+            admin.incremental_alter_configs([topic])[topic].result(30)
+
+        for _ in range(5):
+            post(machine, "keep this", 9)
+        machine.wait_until_current()
+        until(lambda: count() == 5, 60, "the posts are there")
+        alter({"cleanup.policy": "compact", "max.compaction.lag.ms": "500"})
+        until(is_compacted, 60, "the log is compacted")
+        alter({"cleanup.policy": "delete"})
+        refused = machine.command("rebuild", "timeline", "-b", cluster.bootstrap)
+        assert refused.code == 1 and "compaction has removed records" in refused.error
+        assert count() == 5
+
+
 def test_repartition_outlasts_the_broker_that_it_was_given(start_cluster, tmp_path):
     whole = start_cluster()
     for name in ("user-actions", "content-interactions", "system-events"):
