@@ -8,6 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from support.cluster import Cluster
+from support.commands import ok
 from support.regions import mirror, numbered, write
 from support.transactions import ManualProducer, read_committed
 
@@ -100,3 +101,29 @@ def test_what_was_taken_away_stays_away_on_the_way_back(regions: Regions, tmp_pa
     for cluster in regions:
         assert "billing" not in at(cluster, "acls", "list") and "drafts" not in at(cluster, "topics", "list")
         assert read_committed(cluster.bootstrap, "posts", [0]) == numbered("first", 2)
+
+
+def test_what_only_the_old_source_has_taken_away_does_not_return(regions: Regions) -> None:
+    east, west = regions
+    write(east, "posts", numbered("more", 1100))
+    at(east, "acls", "allow", "app", "read", "--group", "billing")
+    ok(east.program, "users", "create", "app", "--password-stdin", "-b", east.bootstrap, given="the-old-password")
+    ok(west.program, "users", "create", "app", "--password-stdin", "-b", west.bootstrap, given="the-old-password")
+    follow(east, west)
+    quick = mirror(west, "switch", "east", "--quick", "--no-reverse")
+    assert "nothing lost" not in quick and "only the newest records of posts-0" in quick
+    mirror(west, "delete", "east")
+    ok(west.program, "users", "create", "app", "--password-stdin", "-b", west.bootstrap, given="the-new-password")
+    at(east, "acls", "remove", "app", "read", "--group", "billing")
+    at(east, "topics", "delete", "drafts")
+
+    rejoin = ["create", "west", "--from", west.bootstrap, "--rejoin"]
+    for _ in range(2):
+        assert "would bring them back: drafts" in mirror(east, *rejoin, code=1)
+    at(west, "topics", "delete", "drafts")
+    assert "they were removed here: app" in mirror(east, *rejoin)
+    assert "stay revoked here" in mirror(east, "status", "west", "--wait")
+    assert "billing" not in at(east, "acls", "list")
+    switched = mirror(east, "switch", "west")
+    assert "nothing lost" in switched and "at 1,102 offsets" in switched
+    assert "billing" not in at(west, "acls", "list")

@@ -3,13 +3,15 @@ import Security
 import Wire
 
 /// The requests that give this cluster the source's access control entries. An entry that the source has revoked is
-/// revoked here, too. Entries that the source never had stay.
+/// revoked here, too. Entries that the source never had stay. So does the absence of a withheld one.
 package struct RightsPlan: Sendable {
   package private(set) var creations = CreateAclsRequest()
   package private(set) var deletions = DeleteAclsRequest()
   /// What the mirror must store before it grants anything, sorted. An entry stays in it until it is gone here, so none
   /// is left behind if a broker dies.
   package let fingerprints: [String]
+  /// The source has them, but this cluster revoked them before it began to follow.
+  package let withheld: [AccessControlEntry]
 
   /// For one request. A later plan has the rest.
   private static let mostChanges = 1000
@@ -18,8 +20,11 @@ package struct RightsPlan: Sendable {
   ///
   /// - Parameter copied: the `fingerprints` of the last plan that was carried out.
   package init(source: [AccessControlEntry], local: [AccessControlEntry], copied: [String]) {
-    let entries = source.withoutFence
-    let (present, wanted, known) = (Set(local), Set(entries), Set(copied))
+    let (present, known) = (Set(local), Set(copied))
+    let absent = source.filter { !present.contains($0) && $0.isWithheld(by: known) }
+    let wanted = Set(source.withoutFence).subtracting(absent)
+    let entries = source.filter(wanted.contains)
+    withheld = absent
     let missing = entries.filter { !present.contains($0) }
     let revoked = local.filter { !wanted.contains($0) && known.contains($0.fingerprint) }
     // Denials come first and go last, so that no step allows more than either end does.
@@ -30,7 +35,7 @@ package struct RightsPlan: Sendable {
     deletions.filters = removed.prefix(Self.mostChanges).map {
       DeleteAclsRequest.DeleteAclsFilter(AccessControlFilter($0))
     }
-    fingerprints = Set((entries + revoked).map(\.fingerprint)).sorted()
+    fingerprints = Set((entries + revoked).map(\.fingerprint) + absent.map(\.withheldFingerprint)).sorted()
   }
 
   package var isEmpty: Bool { creations.creations.isEmpty && deletions.filters.isEmpty }
@@ -48,6 +53,19 @@ extension AccessControlEntry {
   var fingerprint: String {
     let codes = "[\(pattern.type.rawValue), \(pattern.patternType.rawValue), \(operation.rawValue)]"
     return shortHash("\(codes) \(permission.rawValue) \(pattern.name)\n\(principal)\n\(host)".utf8)
+  }
+
+  var withheldFingerprint: String { "-" + fingerprint }
+
+  /// Whether a mirror that has stored these fingerprints must not grant it.
+  package func isWithheld(by fingerprints: Set<String>) -> Bool { fingerprints.contains(withheldFingerprint) }
+
+  /// With `*` after a prefix.
+  package var resourceName: String { pattern.name + (pattern.patternType == .prefixed ? "*" : "") }
+
+  package var summary: String {
+    "\(principal) \(permission == .deny ? "must not" : "may") \(operation) \(pattern.type) \(resourceName)"
+      + (host == Self.everyHost ? "" : " from \(host)")
   }
 }
 

@@ -13,15 +13,20 @@ package struct UserPlan: Sendable {
   /// Users whose password should go, but must be left to the operator.
   package private(set) var outdated: Set<String> = []
 
-  /// Stored as `OWNER:SOURCE:LOCAL:AHEAD`. An empty stamp means no password.
+  /// Stored as `OWNER:SOURCE:LOCAL:STATE`. An empty stamp means no password.
   private struct Entry {
     var source: String
     var local: String
     /// The password was replaced here, and not yet at the source.
     var isAhead = false
+    /// The source may have withdrawn it before the memory began. That holds until either cluster sets a new one.
+    var isDoubtful = false
 
-    func text(for key: String) -> String { "\(key):\(source):\(local):\(isAhead ? "1" : "")" }
+    func text(for key: String) -> String { "\(key):\(source):\(local):\(isDoubtful ? "?" : isAhead ? "1" : "")" }
   }
+
+  /// The first memory of a mirror whose clusters have a common past that nobody remembers.
+  package static let lostMemory = ["?"]
 
   private static let mostDeletions = 1000
 
@@ -30,26 +35,39 @@ package struct UserPlan: Sendable {
     let known = Self.entries(in: remembered)
     let owners = local.stamps.keys.sorted { ($0.user, $0.mechanism) < ($1.user, $1.mechanism) }
     for owner in owners {
-      let key = shortHash("\(owner.mechanism) \(owner.user)".utf8)
+      let key = Self.key(of: owner)
       var next = Entry(source: source.stamps[owner] ?? "", local: local.stamps[owner] ?? "")
-      let last = known[key] ?? next
+      let last = known[key] ?? Entry(source: next.source, local: next.local, isDoubtful: remembered == Self.lostMemory)
       let isNewHere = Self.differ(last.local, next.local)
       if !Self.differ(last.source, next.source) {
-        next.isAhead = last.isAhead || isNewHere
+        next.isAhead = last.isAhead || isNewHere && !last.isDoubtful
+        next.isDoubtful = last.isDoubtful && !isNewHere
       } else if !isNewHere, next.source.isEmpty || !last.isAhead {
         // It is remembered until it is gone.
         next = last
         if mayDelete(owner.user) { delete(owner) } else { outdated.insert(owner.user) }
       }
-      if !next.source.isEmpty { memory.append(next.text(for: key)) }
+      if !next.source.isEmpty || next.isDoubtful { memory.append(next.text(for: key)) }
     }
     memory.sort()
   }
 
+  /// The users whose password here may be one that the source has withdrawn unnoticed.
+  package static func unchecked(_ local: Passwords, remembered: [String]) -> Set<String> {
+    let known = entries(in: remembered)
+    let owners = local.stamps.keys.filter { owner in
+      known[key(of: owner)].map { $0.isDoubtful || $0.source == Passwords.unknownStamp } ?? (remembered == lostMemory)
+    }
+    return Set(owners.map(\.user))
+  }
+
   /// The memory of a mirror in the other direction.
   static func reversed(_ memory: [String]) -> [String] {
-    entries(in: memory).map { Entry(source: $1.local, local: $1.source).text(for: $0) }.sorted()
+    entries(in: memory).map { Entry(source: $1.local, local: $1.source, isDoubtful: $1.isDoubtful).text(for: $0) }
+      .sorted()
   }
+
+  private static func key(of owner: Passwords.Owner) -> String { shortHash("\(owner.mechanism) \(owner.user)".utf8) }
 
   private static func differ(_ old: String, _ new: String) -> Bool {
     old != new && (new.isEmpty || ![old, new].contains(Passwords.unknownStamp))
@@ -67,7 +85,9 @@ package struct UserPlan: Sendable {
     var entries: [String: Entry] = [:]
     for text in memory {
       let words = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-      if words.count == 4 { entries[words[0]] = Entry(source: words[1], local: words[2], isAhead: !words[3].isEmpty) }
+      guard words.count == 4 else { continue }
+      entries[words[0]] = Entry(
+        source: words[1], local: words[2], isAhead: words[3] == "1", isDoubtful: words[3] == "?")
     }
     return entries
   }

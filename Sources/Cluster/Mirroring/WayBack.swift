@@ -11,21 +11,22 @@ package struct WayBack: Sendable {
   /// Entries that only this cluster has. The mirror removes `revoked`. The source never had `kept`.
   package let revoked: [AccessControlEntry]
   package let kept: [AccessControlEntry]
-  /// Rights that this cluster has revoked while the two were apart. The mirror would grant them again.
-  package let returning: [AccessControlEntry]
+  /// Rights that this cluster has revoked while the two were apart. The mirror does not grant them again.
+  package let withheld: [AccessControlEntry]
 
-  /// - Parameter legacy: nil if the ended mirror was deleted. Then every right that the source lacks counts as revoked.
+  /// - Parameter legacy: nil if it is lost or cannot be read. Then every right that the source lacks counts as revoked.
   package init(local: [AccessControlEntry], source: [AccessControlEntry], legacy: MirrorLegacy?) {
     let (here, there, common) = (Set(local), Set(source), legacy.map { Set($0.rights) })
     func wasCommon(_ entry: AccessControlEntry) -> Bool {
-      common?.contains(entry.fingerprint) ?? (entry.permission == .allow)
+      common.map { $0.contains(entry.fingerprint) || entry.isWithheld(by: $0) } ?? (entry.permission == .allow)
     }
     let onlyHere = local.withoutFence.filter { !there.contains($0) }
     revoked = onlyHere.filter(wasCommon)
     kept = onlyHere.filter { !wasCommon($0) }
-    returning = source.filter { common != nil && $0.permission == .allow && !here.contains($0) && wasCommon($0) }
-    let adopted = here.intersection(there).union(revoked)
-    rights = flaw("the way back keeps revoked rights") ? [] : Set(adopted.map(\.fingerprint)).sorted()
+    withheld = source.filter { common != nil && $0.permission == .allow && !here.contains($0) && wasCommon($0) }
+    let adopted = here.intersection(there).union(revoked).map(\.fingerprint)
+    let barred = flaw("the way back grants revoked rights again") ? [] : withheld.map(\.withheldFingerprint)
+    rights = flaw("the way back keeps revoked rights") ? [] : Set(adopted + barred).sorted()
     users = flaw("the way back keeps old passwords") ? [] : UserPlan.reversed(legacy?.users ?? [])
   }
 }

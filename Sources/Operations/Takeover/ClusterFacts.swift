@@ -1,3 +1,4 @@
+import Mirroring
 import Primitives
 import Security
 import Settings
@@ -57,6 +58,8 @@ package struct ClusterFacts {
   /// Nil for Apache Kafka, and if a broker is older than mirrors.
   var statuses: [MirrorStatus]?
   var definitions: [MirrorDefinition] = []
+  /// Those that have ended, also deleted ones. They come with the definitions.
+  var endedMirrors: [MirrorDefinition] = []
   /// The ids of other clusters' topics whose promoted copies were deleted here. It comes with the definitions. Nil if
   /// the login may not read them.
   var deletedOriginals: Set<String>?
@@ -114,14 +117,4 @@ package struct ClusterFacts {
 extension Sequence<AccessControlEntry> {
   /// In an order that is the same in every process.
   var ordered: [AccessControlEntry] { map { ($0.summary, $0) }.sorted { $0.0 < $1.0 }.map(\.1) }
-}
-
-extension AccessControlEntry {
-  /// With `*` after a prefix.
-  var resourceName: String { pattern.name + (pattern.patternType == .prefixed ? "*" : "") }
-
-  package var summary: String {
-    "\(principal) \(permission == .deny ? "must not" : "may") \(operation) \(pattern.type) \(resourceName)"
-      + (host == Self.everyHost ? "" : " from \(host)")
-  }
 }

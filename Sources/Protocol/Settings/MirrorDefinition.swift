@@ -35,7 +35,7 @@ package struct MirrorDefinition: Equatable, Sendable {
   package var groups: [String] = []
   /// The mirror has all records that were acknowledged before this time. Milliseconds since 1970.
   package var completeUntil: Int64?
-  /// Fingerprints of the access control entries that came from the source.
+  /// Fingerprints of the access control entries that came from the source, or that are withheld from this cluster.
   package var rights: [String] = []
   /// The ids of the copies that may have missed tombstones.
   package var stale: [String] = []
@@ -79,6 +79,20 @@ package struct MirrorDefinition: Equatable, Sendable {
     settings.keys.compactMap(field).filter { $0.field == .state }.map(\.mirror).sorted().compactMap {
       MirrorDefinition($0, in: settings)
     }
+  }
+
+  /// The mirrors that have ended, and what is left of deleted ones. Sorted by name.
+  package static func ended(in settings: [String: String]) -> [MirrorDefinition] {
+    let states = settings.keys.compactMap(field).filter { $0.field == .source }.map {
+      (key($0.mirror, .state), MirrorState.promoted.rawValue)
+    }
+    return all(in: settings.merging(states) { stored, _ in stored }).filter { !$0.state.isCopying }
+  }
+
+  /// The changes that delete it. What both clusters had in common stays, because the way back needs it.
+  package var deletion: [(name: String, value: String?)] {
+    let kept: [Field?] = [.source, .complete, .rights, .users]
+    return settings.filter { !kept.contains(Self.field($0.name)?.field) }.map { ($0.name, nil) }
   }
 
   /// The ids of other clusters' topics whose copies were deleted here after a takeover. On the way back, they tell a

@@ -42,16 +42,39 @@ private func right(_ user: String, _ permission: AclPermissionType = .allow) -> 
   let east = [right("both"), right("revoked"), right("late"), right("barred", .deny)]
   let west = ["both", "gone", "new"].map { right($0) }
   let back = WayBack(local: east, source: west, legacy: legacy)
-  #expect(back.revoked == [right("revoked")] && back.kept == Array(east[2...]) && back.returning == [right("gone")])
+  #expect(back.revoked == [right("revoked")] && back.kept == Array(east[2...]) && back.withheld == [right("gone")])
   let plan = RightsPlan(source: west, local: east, copied: back.rights)
   #expect(plan.deletions.filters.map(\.principalFilter) == ["User:revoked"])
   #expect(WayBack(local: east, source: west, legacy: nil).kept == [right("barred", .deny)])
+}
+
+@Test func aRightThatOnlyTheOldSourceHasRevokedStaysAwayUntilItIsGrantedThere() {
+  var legacy = MirrorLegacy()
+  let west = [right("gone")]
+  legacy.rights = RightsPlan(source: west, local: [], copied: []).fingerprints
+  let memory = WayBack(local: [], source: west, legacy: legacy).rights
+  let plan = RightsPlan(source: west, local: [], copied: memory)
+  #expect(plan.isEmpty && plan.withheld == west && plan.fingerprints == memory)
+  #expect(RightsPlan(source: west, local: west, copied: memory).fingerprints == legacy.rights)
+  #expect(RightsPlan(source: [], local: [], copied: memory).fingerprints.isEmpty)
+  legacy.rights = memory
+  #expect(WayBack(local: west, source: [], legacy: legacy).revoked == west)
+}
+
+@Test func aDeletedMirrorLeavesItsMemoryButNoLogin() {
+  var mirror = MirrorDefinition(name: "east")
+  (mirror.state, mirror.source, mirror.login, mirror.rights, mirror.users) = (.promoted, "id", "secret", ["r"], ["u"])
+  var settings: [String: String] = [:]
+  for (name, value) in mirror.settings + mirror.deletion { settings[name] = value }
+  mirror.login = ""
+  #expect(MirrorDefinition.all(in: settings).isEmpty && MirrorDefinition.ended(in: settings) == [mirror])
 }
 
 /// The rounds of a mirror for the user `app`. A number stands for the salt of a password.
 private struct Rounds {
   var memory: [String] = []
   var tellsStamps = true
+  var unchecked: Set<String> = []
 
   mutating func plan(source: UInt8?, local: UInt8?, mayDelete: Bool = true) -> UserPlan {
     func credential(_ salt: UInt8) -> ScramCredential {
@@ -70,6 +93,7 @@ private struct Rounds {
       mayDelete
     }
     memory = plan.memory
+    unchecked = UserPlan.unchecked(Passwords([.sha512: own]), remembered: memory)
     return plan
   }
 
@@ -97,6 +121,15 @@ private func deletions(_ steps: [(source: UInt8?, local: UInt8?)], after earlier
   #expect(before == [false, false] && deletions([(nil, 10)], after: rounds) == [true])
   rounds.tellsStamps = true
   #expect(deletions([(2, 10), (3, 10)], after: rounds) == [false, true])
+}
+
+@Test func aPasswordThatCannotBeCheckedIsNamedInEveryRound() {
+  for var rounds in [Rounds(tellsStamps: false), Rounds(memory: UserPlan.lostMemory)] {
+    let deleted = rounds.run([(1, 10), (1, 10)])
+    #expect(deleted == [false, false] && rounds.unchecked == ["app"])
+    _ = rounds.run([(1, 11)])
+    #expect(rounds.unchecked.isEmpty == rounds.tellsStamps)
+  }
 }
 
 @Test func anAdministratorsOutdatedPasswordIsOnlyNamed() {

@@ -129,6 +129,8 @@ final class AccessCopier {
     }
     let local = data.cluster.image.security.acls.entries.sorted { $0.key < $1.key }.map(\.value)
     let plan = RightsPlan(source: source, local: local, copied: definition.rights)
+    let advice = "these rights stay revoked here, although the source has them. Revoke them there, or grant them here"
+    if let note = sentence(advice, Set(plan.withheld.map(\.summary))) { notes.append(note) }
     if !plan.deletions.filters.isEmpty {
       orders.send(plan.deletions, countdown) { $0.filterResults.map { ("a right", $0.errorCode, $0.errorMessage) } }
     }
@@ -181,6 +183,15 @@ final class AccessCopier {
     }
     orders.send(request, countdown) { $0.results.map { ("the removal of a password", $0.errorCode, $0.errorMessage) } }
     return false
+  }
+
+  /// It needs only what is stored, so it is also told after a restart, and when the source is gone.
+  func noteOnUncheckedPasswords(_ definition: MirrorDefinition) -> String? {
+    guard definition.users.contains(where: { $0.contains("?") }) else { return nil }
+    let local = Passwords(data.cluster.image.security.credentials)
+    return sentence(
+      "the mirror cannot see whether the source has replaced these users' passwords, so old ones may work here",
+      UserPlan.unchecked(local, remembered: definition.users))
   }
 
   /// Without their passwords, the brokers or the operator could be locked out.

@@ -178,6 +178,7 @@ final class RunningMirror {
     details.rightsAge = now.age(of: access.completeAt)
     if !hasWaitedTooLong { details.waits = waits }
     details.notes = offsets.notes + (isSteward ? access.notes : [])
+    if isSteward, let note = access.noteOnUncheckedPasswords(definition) { details.notes.append(note) }
     // Every broker tells it, because a rejoin that misses it would keep withdrawn passwords.
     if !definition.state.isCopying {
       var legacy = MirrorLegacy()

@@ -1,3 +1,4 @@
+import Mirroring
 import Primitives
 import Security
 import Settings
@@ -74,6 +75,14 @@ struct Audit {
     }
   }
 
+  var comparedOffsets: Int64 { survey.comparisons.values.reduce(0) { $0.adding(clamping: Int64($1.range.count)) } }
+
+  /// A sentence about the records that the last comparison could not judge, if there are any.
+  var undecided: [String] {
+    let open = survey.comparisons.filter(\.value.isUndecided).keys.sorted()
+    return open.isEmpty ? [] : ["one cluster has compacted records because of newer ones in \(open.listed)"]
+  }
+
   /// After a takeover: the partitions in which the source has records beyond the copied ones.
   var partitionsLeftBehind: [TopicPartition] {
     let open = topics.filter { name in
@@ -109,11 +118,14 @@ struct Audit {
     Dictionary(groups.map { ($0.id, $0) }) { $1 }
   }
 
-  /// The entries that only one side has, apart from the fence of a switch. Empty unless both show their rights.
+  /// The entries that only one side has, apart from withheld ones and the fence of a switch. Empty unless both show
+  /// their rights.
   func rights(onlyAt side: Side) -> [AccessControlEntry] {
     guard let ours = here.rights.all, let theirs = source.rights.all else { return [] }
     let fence = AccessControlEntry.fencedTopics(in: Array(theirs)).flatMap(AccessControlEntry.fence)
-    return (side == .here ? ours.subtracting(theirs) : theirs.subtracting(ours)).subtracting(fence).ordered
+    let stored = Set(definition.rights)
+    let missing = theirs.subtracting(ours).filter { !$0.isWithheld(by: stored) }
+    return (side == .here ? ours.subtracting(theirs) : missing).subtracting(fence).ordered
   }
 }
 

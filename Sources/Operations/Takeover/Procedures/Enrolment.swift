@@ -17,13 +17,15 @@ package struct Enrolment: Procedure {
   /// Only its topics.
   package private(set) var coverage = Coverage()
   private let rejoins: Bool
+  private let keepsDeleted: Bool
   private var phase = Phase.beginning
 
   private enum Phase { case beginning, looking, checking, storing }
 
   /// - Parameter rejoins: whether topics may exist in both clusters.
-  package init(_ definition: MirrorDefinition, rejoins: Bool = false) {
-    (self.definition, self.rejoins) = (definition, rejoins)
+  /// - Parameter keepsDeleted: whether `returningTopics` may be copied back.
+  package init(_ definition: MirrorDefinition, rejoins: Bool = false, keepsDeleted: Bool = false) {
+    (self.definition, self.rejoins, self.keepsDeleted) = (definition, rejoins, keepsDeleted)
   }
 
   package mutating func handle(_ event: ProcedureEvent, at now: Int64) throws -> [ProcedureEffect] {
@@ -47,7 +49,7 @@ package struct Enrolment: Procedure {
       return [.look(.source, statuses + (rejoins ? [.definitions, .marks] : []))]
     case .checking:
       try check(audit)
-      take(audit)
+      try take(audit)
       phase = .storing
       return [.change(.here, .define(definition))]
     case .storing: return []
@@ -82,27 +84,51 @@ package struct Enrolment: Procedure {
     }
   }
 
-  private mutating func take(_ audit: Audit) {
+  private mutating func take(_ audit: Audit) throws {
     let (here, source) = (audit.here, audit.source)
     definition.source = source.id
     missingUsers = (source.users ?? []).subtracting(here.users ?? []).sorted()
     coverage.topicsLeftOut = Coverage(audit).topicsLeftOut
     coverage.unseen = Coverage.sentences(aboutHidden: source.hiddenTopics)
     guard !here.definitions.contains(where: { $0.name == definition.name && $0.state.isCopying }) else { return }
+    try checkDeletedTopics(audit)
 
     // The cluster that was the copy last has the higher epochs, and its mirror remembers what both had in common.
     let related = audit.topicsInBoth.filter(audit.areRelated)
     let wasCopy = related.contains { here.marks[$0]?.epoch ?? .zero > source.marks[$0]?.epoch ?? .zero }
     let (original, copy) = wasCopy ? (source, here) : (here, source)
-    let legacy = MirrorStatus.legacy(of: original.id, in: copy.statuses ?? [])
+    let legacy = copy.legacy(of: original.id)
     guard legacy != nil || !related.isEmpty else { return }
     let areComparable = here.rights.all != nil && source.rights.all != nil
     let entries = [here, source].map { areComparable ? $0.rights.all?.ordered ?? [] : [] }
     let back = WayBack(local: entries[0], source: entries[1], legacy: legacy)
     (wayBack, definition.rights, definition.users) = (back, back.rights, wasCopy ? legacy?.users ?? [] : back.users)
+    if legacy?.users.isEmpty != false, here.users?.isEmpty != true { definition.users = UserPlan.lostMemory }
+  }
 
-    let ended = Set(source.definitions.filter { $0.source == here.id }.map(\.name))
+  private mutating func checkDeletedTopics(_ audit: Audit) throws {
+    let (here, source) = (audit.here, audit.source)
+    let ended = Set(source.endedMirrors.filter { $0.source == here.id }.map(\.name))
     returningTopics = audit.topics.filter { here.topics[$0] == nil && ended.contains(source.marks[$0]?.mirror ?? "") }
+    guard let first = returningTopics.first, !keepsDeleted, !flaw("the way back brings deleted topics back") else {
+      return
+    }
+    throw TakeoverError(
+      .refused,
+      "this cluster has deleted these topics, and the mirror would bring them back: \(returningTopics.listed). Delete "
+        + "them at the source, too, or leave them out with --exclude, or add --keep-deleted. Nothing was changed",
+      next: (.source, ["topics", "delete", first]))
+  }
+}
+
+extension ClusterFacts {
+  /// What the last ended mirror of this cluster id remembers. Only the settings tell it of a deleted one.
+  fileprivate func legacy(of source: String) -> MirrorLegacy? {
+    let last = endedMirrors.filter { $0.source == source }.max { ($0.completeUntil ?? 0) < ($1.completeUntil ?? 0) }
+    guard let last else { return MirrorStatus.legacy(of: source, in: statuses ?? []) }
+    var legacy = MirrorLegacy()
+    (legacy.source, legacy.rights, legacy.users) = (source, last.rights, last.users)
+    return legacy
   }
 }
 

@@ -53,8 +53,12 @@ package struct Rejoin: Procedure {
   /// The last survey before the comparison.
   private var settled = Survey()
 
-  package init(_ definition: MirrorDefinition, discards: Bool, depth: ComparisonDepth, patienceMilliseconds: Int64) {
-    (enrolment, self.discards, self.depth) = (Enrolment(definition, rejoins: true), discards, depth)
+  package init(
+    _ definition: MirrorDefinition, discards: Bool, keepsDeleted: Bool = false, depth: ComparisonDepth,
+    patienceMilliseconds: Int64
+  ) {
+    enrolment = Enrolment(definition, rejoins: true, keepsDeleted: keepsDeleted)
+    (self.discards, self.depth) = (discards, depth)
     patience = Patience(milliseconds: patienceMilliseconds)
   }
 

@@ -7,6 +7,13 @@ import Wire
 extension Switchover {
   mutating func plan(_ audit: Audit, at now: Int64) throws -> [ProcedureEffect] {
     try checkTopics(audit)
+    guard options.depth == .everything else { return beginCatchingUp(at: now) }
+    // This may take hours. So it comes before the state `switching`, in which the copy of offsets can stand still.
+    phase = .measuring
+    return Self.progress
+  }
+
+  mutating func beginCatchingUp(at now: Int64) -> [ProcedureEffect] {
     phase = .catchingUp(old: nil)
     patience.renew(at: now)
     return [.change(.here, .state(.switching, of: definition.name)), .look(.source, [.groups])] + Self.progress
@@ -72,7 +79,11 @@ extension Switchover {
       return [try patience.wait(reason, at: now, next: advice), .look(.source, [.transactions])] + Self.progress
     }
     phase = .comparing
-    return [.compare(audit.commonRanges(.newest, limits: audit.highWatermarks))]
+    var ranges = audit.commonRanges(options.depth, limits: audit.highWatermarks)
+    let partly = audit.commonRanges(.everything, limits: audit.highWatermarks).filter { ranges[$0] != $1 }.keys.sorted()
+    if !partly.isEmpty { unread = ["--quick has compared only the newest records of \(partly.listed)"] }
+    for (place, end) in comparedUpTo { ranges[place] = ranges[place]?.clamped(to: end..<Int64.max) }
+    return [.compare(ranges)]
   }
 
   private func obstacle(inProgressOf status: MirrorStatus?) -> String? {

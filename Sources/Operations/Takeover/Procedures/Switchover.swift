@@ -8,8 +8,9 @@ import Wire
 /// | phase | it ends when | the source takes writes |
 /// |-|-|-|
 /// | planning | nothing forbids the switch | yes |
+/// | measuring, comparingPast | the records that are here already are equal | yes |
 /// | catchingUp | the mirror is a second behind, and old transactions have ended | yes |
-/// | comparing | the newest records are equal | yes |
+/// | comparing | the later records are equal | yes |
 /// | draining | every broker knows the fence, and the logs have the same ends | no |
 /// | auditing | offsets and rights are equal | no |
 /// | promoting | this cluster's leaders take writes | no |
@@ -21,6 +22,7 @@ package struct Switchover: Procedure {
     package var writersAreStopped = false
     /// Whether copies of topics that the source has deleted may live on.
     package var keepsDeleted = false
+    package var depth = ComparisonDepth.everything
 
     package init() {}
   }
@@ -28,6 +30,8 @@ package struct Switchover: Procedure {
   package struct Outcome {
     /// Nil if an earlier run has switched.
     package var pauseMilliseconds: Int64?
+    /// How many offsets were read in both clusters before the pause. Nil if this run has read none.
+    package var comparedOffsets: Int64?
     package var coverage = Coverage()
     /// The source has taken records there since the switch.
     package var writtenAfterSwitch: [TopicPartition] = []
@@ -43,7 +47,7 @@ package struct Switchover: Procedure {
   }
 
   enum Phase {
-    case beginning, choosingFence, planning
+    case beginning, choosingFence, planning, measuring, comparingPast
     /// `old`: the transactions that were open at every look so far.
     case catchingUp(old: Set<ClusterFacts.OpenProducer>?)
     case comparing, draining
@@ -63,8 +67,10 @@ package struct Switchover: Procedure {
   var patience: Patience
   /// The topics that this run has made read-only.
   var fenced: Set<String> = []
-  /// Why the records were not compared.
-  private var unread: [String] = []
+  /// Where the first comparison has ended.
+  var comparedUpTo: [TopicPartition: Int64] = [:]
+  /// Why records were not compared.
+  var unread: [String] = []
 
   /// - Parameter definition: as it is stored now.
   package init(_ definition: MirrorDefinition, _ options: Options, patienceMilliseconds: Int64) {
@@ -87,9 +93,16 @@ package struct Switchover: Procedure {
       return [.look(.here, [.statuses, .marks]), .look(.source, [.statuses, .rights])]
     case .choosingFence: return try chooseFence(audit, at: now)
     case .planning: return try plan(audit, at: now)
+    case .measuring:
+      phase = .comparingPast
+      return [.compare(audit.commonRanges(.everything, limits: audit.highWatermarks))]
+    case .comparingPast:
+      try takeComparison(audit)
+      comparedUpTo = audit.survey.comparisons.mapValues(\.range.upperBound)
+      return beginCatchingUp(at: now)
     case .catchingUp(let old): return try catchUp(audit, old: old, at: now)
     case .comparing:
-      if let difference = audit.differences.first { throw TakeoverError(.refused, difference, next: rejoin) }
+      try takeComparison(audit)
       return beginDraining(at: now)
     case .draining: return try drain(audit, at: now)
     case .auditing(let since, let ends, let groups):
@@ -104,6 +117,12 @@ package struct Switchover: Procedure {
     case .aborting(let cause): return try liftFence(audit, cause: cause, at: now)
     case .aborted: return []
     }
+  }
+
+  private mutating func takeComparison(_ audit: Audit) throws {
+    if let difference = audit.differences.first { throw TakeoverError(.refused, difference, next: rejoin) }
+    outcome.comparedOffsets = audit.comparedOffsets.adding(clamping: outcome.comparedOffsets ?? 0)
+    outcome.notes += audit.undecided
   }
 
   var rejoin: TakeoverError.Advice {
@@ -162,16 +181,17 @@ package struct Switchover: Procedure {
     outcome.groupsWithMembers = groups.filter(\.hasMembers).map(\.id)
     outcome.localGroups = running.union(audit.status?.localGroups ?? []).sorted()
     (outcome.localTopics, outcome.localRights) = (audit.localTopics, audit.rights(onlyAt: .here))
-    outcome.notes = audit.status?.notes ?? []
+    outcome.notes += audit.status?.notes ?? []
   }
 
   // MARK: failures
 
   private mutating func recover(from error: TakeoverError, at now: Int64) throws -> [ProcedureEffect] {
-    let again = ["mirror", "switch", definition.name]
+    let (again, isUntouched) = (["mirror", "switch", definition.name], definition.state == .following)
     switch phase {
     case .beginning, .choosingFence: throw error
-    case .planning where definition.state == .following:
+    case .comparingPast where error.kind == .denied: return beginCatchingUp(at: now)
+    case .planning where isUntouched, .measuring where isUntouched, .comparingPast where isUntouched:
       throw TakeoverError(error.kind, "not switched: \(error). Nothing was changed", next: error.next)
     case .comparing where error.kind == .denied:
       unread = ["no records were compared, only the ends of the logs: \(error)"]
@@ -180,7 +200,8 @@ package struct Switchover: Procedure {
       // A first entry for a topic ends `allow.everyone.if.no.acl.found` for it, also for reading.
       let hint = "If a topic relies on allow.everyone.if.no.acl.found, give its users their rights there explicitly"
       return beginAborting(cause: TakeoverError(.refused, "\(error). \(hint)"), at: now)
-    case .planning, .catchingUp, .comparing, .draining, .auditing: return beginAborting(cause: error, at: now)
+    case .planning, .measuring, .comparingPast, .catchingUp, .comparing, .draining, .auditing:
+      return beginAborting(cause: error, at: now)
     case .promoting:
       throw TakeoverError(
         error.kind, "it is not known whether this cluster takes writes: \(error)", next: (.here, again))

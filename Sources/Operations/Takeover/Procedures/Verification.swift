@@ -54,12 +54,9 @@ package struct Verification: Procedure {
       return [.look(.source, marks + [.starts, .ends, .rights, .hiddenTopics])] + Self.looks
     case .catchingUp(let groups): return catchUp(audit, groups: groups, at: now)
     case .comparing:
-      let comparisons = audit.survey.comparisons
       outcome.differences = audit.differences + outcome.differences
-      outcome.comparedOffsets = comparisons.values.reduce(0) { $0.adding(clamping: Int64($1.range.count)) }
-      if case let open = comparisons.filter(\.value.isUndecided).keys.sorted(), !open.isEmpty {
-        outcome.coverage.unseen.append("one cluster has compacted records because of newer ones in \(open.listed)")
-      }
+      outcome.comparedOffsets = audit.comparedOffsets
+      outcome.coverage.unseen += audit.undecided
       return []
     }
   }

@@ -108,6 +108,7 @@ package final class ProcedureRunner {
     case .definitions:
       let settings = try TakeoverError.ifVisible { try catalog.clusterSettings() }
       view.definitions = MirrorDefinition.all(in: settings ?? [:])
+      view.endedMirrors = MirrorDefinition.ended(in: settings ?? [:])
       view.deletedOriginals = settings.map(MirrorDefinition.deletedOriginals)
     case .marks, .agreedMarks:
       (view.marks, view.compactedTopics) = try catalog.marks(of: topics, isAgreed: aspect == .agreedMarks)

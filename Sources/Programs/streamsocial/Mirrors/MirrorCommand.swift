@@ -95,7 +95,7 @@ enum MirrorCommand {
         .refused,
         "the mirror still copies. To end that first: \(session.place.command("mirror promote \(session.name)"))")
     }
-    try await session.admin.nodes.alter(definition.settings.map { ($0.name, nil) })
+    try await session.admin.nodes.alter(definition.deletion)
     session.show(["deleted": session.name.json], or: ["Deleted the mirror \(session.name). Its topics stay."])
     return .success
   }

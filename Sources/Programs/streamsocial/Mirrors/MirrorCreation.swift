@@ -18,6 +18,7 @@ enum MirrorCreation {
     "rejoin", help: "Make existing topics read-only, and save the records that only they have")
   static let discards = Option.flag("discard", help: "With --rejoin: give up those records after saving them")
   static let quick = Option.flag("quick", help: "With --rejoin: compare only the newest records of each partition")
+  static let keepsDeleted = Option.flag("keep-deleted", help: "With --rejoin: copy back topics that were deleted here")
   static let file = Option.text(
     "save-to", "FILE", default: "diverged.jsonl", kind: .path, help: "Where --rejoin saves records")
 
@@ -31,7 +32,7 @@ enum MirrorCreation {
     positionals: [MirrorSession.mirror],
     options: [
       from.spec, MirrorSession.sourceConfig.spec, topics.spec, excluded.spec, groups.spec, rejoins.spec, discards.spec,
-      file.spec, quick.spec,
+      file.spec, quick.spec, keepsDeleted.spec,
     ] + MirrorSession.options,
     examples: [
       Example("streamsocial mirror create east --from east-1:9092 --source-config east.properties", "with a login"),
@@ -44,8 +45,11 @@ enum MirrorCreation {
       throw UsageError(
         "--from must have the form HOST:PORT,HOST:PORT,…; got “\(arguments[from])”", path: arguments.path)
     }
-    guard arguments[rejoins] || !arguments[discards] && !arguments.has(file) && !arguments[quick] else {
-      throw UsageError("--quick, --discard and --save-to need --rejoin", path: arguments.path)
+    guard
+      arguments[rejoins]
+        || !arguments[discards] && !arguments.has(file) && !arguments[quick] && !arguments[keepsDeleted]
+    else {
+      throw UsageError("--quick, --keep-deleted, --discard and --save-to need --rejoin", path: arguments.path)
     }
     _ = try await session.admin.statuses()
     let existing = try await session.admin.definitions().first { $0.name == session.name && $0.state.isCopying }
@@ -65,7 +69,8 @@ enum MirrorCreation {
     guard arguments[rejoins] else { return try await report(pair.run(Enrolment(definition)), session) }
     pair.workstation = LocalWorkstation(file: arguments[file])
     let rejoin = try MirrorRejoin(
-      definition, pair, discards: arguments[discards], depth: arguments[quick] ? .newest : .everything)
+      definition, pair, discards: arguments[discards], keepsDeleted: arguments[keepsDeleted],
+      depth: arguments[quick] ? .newest : .everything)
     session.show(rejoin.json, or: rejoin.lines)
     return rejoin.isFollowing ? .success : .unhealthy
   }

@@ -11,9 +11,13 @@ struct MirrorRejoin {
   private let outcome: Rejoin.Outcome
   private let saved: DivergedRecords
 
-  init(_ definition: MirrorDefinition, _ pair: ClusterPair, discards: Bool, depth: ComparisonDepth) throws {
+  init(_ definition: MirrorDefinition, _ pair: ClusterPair, discards: Bool, keepsDeleted: Bool, depth: ComparisonDepth)
+    throws
+  {
     let rejoin = try pair.run(
-      Rejoin(definition, discards: discards, depth: depth, patienceMilliseconds: pair.patienceMilliseconds))
+      Rejoin(
+        definition, discards: discards, keepsDeleted: keepsDeleted, depth: depth,
+        patienceMilliseconds: pair.patienceMilliseconds))
     (enrolment, outcome, saved) = (rejoin.enrolment, rejoin.outcome, pair.workstation.saved)
   }
 
@@ -67,7 +71,7 @@ struct MirrorRejoin {
       "fencedProducers": outcome.fencedProducers.json, "deletedTopics": outcome.deletedTopics.json,
       "topicsCopiedAnew": outcome.topicsCopiedAnew.json, "returningTopics": enrolment.returningTopics.json,
       "runningGroups": outcome.runningGroups.json, "revokedRights": summaries(back?.revoked),
-      "localRights": summaries(back?.kept), "returningRights": summaries(back?.returning),
+      "localRights": summaries(back?.kept), "withheldRights": summaries(back?.withheld),
       "removedUsers": outcome.removedUsers.json, "localUsers": outcome.localUsers.json,
       "unseen": enrolment.coverage.unseen.json, "notes": outcome.notes.json,
     ]
@@ -82,9 +86,7 @@ extension Enrolment {
     if let wayBack {
       lines += naming("The source has revoked these rights, so they are revoked here", wayBack.revoked.map(\.summary))
       lines += naming("The source never had these rights, and they stay", wayBack.kept.map(\.summary))
-      lines += naming(
-        "These rights were revoked here, but return unless you revoke them at the source",
-        wayBack.returning.map(\.summary))
+      lines += naming("These rights were revoked only here, and do not return", wayBack.withheld.map(\.summary))
     }
     return lines
   }

@@ -14,6 +14,7 @@ enum MirrorSwitch {
   static let writersStopped = Option.flag(
     "writers-stopped", help: "For a source that cannot be made read-only: nobody writes to it")
   static let keepsDeleted = Option.flag("keep-deleted", help: "Keep the copies of topics that the source has deleted")
+  static let quick = Option.flag("quick", help: "Compare only the newest records of each partition")
   static let noReverse = Option.flag(
     "no-reverse", help: "Leave the source read-only, and do not let it follow this cluster")
   static let nameThere = Option.text(
@@ -27,15 +28,16 @@ enum MirrorSwitch {
   static let command: Command = Command(
     "switch", summary: "Take over from a running source without losing anything",
     discussion: """
-      Makes the source read-only, waits for its last records, transactions and offsets, and takes writes here. A source of
-      ours then follows this cluster. If the switch cannot be completed within --timeout, the source takes writes again.
+      Compares all records while writers go on. Then it makes the source read-only, waits for its last records,
+      transactions and offsets, and takes writes here. A source of ours then follows this cluster. If a wait takes longer
+      than --timeout, the source takes writes again.
       --source-config needs the right to read and alter the source's topics (Apache Kafka: to alter its rights).
       Exit code 11: the source has taken records since the switch. 10: it does not follow yet.
       """,
     positionals: [MirrorSession.mirror],
     options: [
       MirrorSession.sourceConfig.spec, aborts.spec, writersStopped.spec, noReverse.spec, nameThere.spec,
-      serversThere.spec, configThere.spec, keepsDeleted.spec,
+      serversThere.spec, configThere.spec, keepsDeleted.spec, quick.spec,
     ] + MirrorSession.options,
     examples: [
       Example("streamsocial mirror switch east", "then restart your clients with this cluster's address"),
@@ -55,7 +57,7 @@ enum MirrorSwitch {
     let pair = try await session.pair(with: source)
     var options = Switchover.Options()
     (options.aborts, options.writersAreStopped) = (arguments[aborts], arguments[writersStopped])
-    options.keepsDeleted = arguments[keepsDeleted]
+    (options.keepsDeleted, options.depth) = (arguments[keepsDeleted], arguments[quick] ? .newest : .everything)
     let reverse = options.aborts ? nil : try await reverseDefinition(of: definition, session, source.admin)
     let outcome = try pair.run(Switchover(definition, options, patienceMilliseconds: pair.patienceMilliseconds)).outcome
     guard !options.aborts else {
@@ -73,6 +75,7 @@ enum MirrorSwitch {
         "reversed": .bool(reversal?.follows == true), "writtenAfterSwitch": late.map(\.description).json,
         "coverage": outcome.coverage.json, "localTopics": outcome.localTopics.json,
         "localRights": outcome.localRights.map(\.summary).json, "notes": notes.json,
+        "comparedOffsets": outcome.comparedOffsets.json,
       ], or: [headline(outcome) + (pause.map { " Writes paused for \(Text.fixed($0, 1)) s." } ?? "")] + notes)
     return !late.isEmpty ? .invariantViolated : reversal?.follows == false ? .unhealthy : .success
   }
@@ -87,6 +90,10 @@ enum MirrorSwitch {
   private static func details(_ outcome: Switchover.Outcome) -> [String] {
     let naming = MirrorSession.naming
     var lines = ["The switch covers \(outcome.coverage.contents). Passwords and quotas are not copied."]
+    lines.append(
+      outcome.comparedOffsets.map {
+        "Compared the records at \(MirrorSession.count(Int($0), "offset")) before the pause, and then the logs' ends."
+      } ?? "This run has compared only the logs' ends. `mirror verify` compares the records.")
     lines += outcome.coverage.lines
     lines += naming("These groups still have members at the source", outcome.groupsWithMembers).map {
       $0 + " Stop each, then start it here. Their offsets follow for ten minutes."
@@ -137,7 +144,8 @@ enum MirrorSwitch {
     -> (follows: Bool, lines: [String])
   {
     do {
-      let rejoin = try MirrorRejoin(reverse, pair, discards: false, depth: .newest)
+      let rejoin = try MirrorRejoin(
+        reverse, pair, discards: false, keepsDeleted: session.arguments[keepsDeleted], depth: .newest)
       let lines = rejoin.changes.map { "The old cluster reports: \($0)" }
       if rejoin.isFollowing {
         return (true, lines + ["The source now follows this cluster, as the mirror \(reverse.name)."])

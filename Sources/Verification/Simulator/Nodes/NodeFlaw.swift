@@ -84,8 +84,11 @@ extension NodeSimulation: FlawedSimulation {
       ]
     },
     NodeFlaw("a deletion is acknowledged before it is stored", noticedBy: ["P23"]) {
-      $0.replace(.deleteRecords, every: 200)
-      $0.replace(.killAll, every: 2000)
+      // After most other faults, not all nodes may be killed.
+      $0.disturbances.removeAll { $0.kind != .produce }
+      $0.add(.deleteRecords, every: 200)
+      $0.add(.killAll, every: 2000)
+      $0.settings += ["log.flush.start.offset.checkpoint.interval.ms=60000"]
     },
     NodeFlaw("segments overlap after a truncation", noticedBy: ["P4", "P5", "P11", "P14", "P18", "S1"], manyCuts),
     NodeFlaw("high watermarks above a truncation are stored", noticedBy: ["P5", "P6", "P7"]) {

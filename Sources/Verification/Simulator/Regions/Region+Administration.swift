@@ -27,22 +27,31 @@ extension Region {
     insist(request, version: 2) { $0.topics.first?.partitions.first?.errorCode == 0 }
   }
 
+  func delete(_ mirror: MirrorDefinition) {
+    insist(IncrementalAlterConfigsRequest(type: 4, name: "", mirror.deletion), version: 1) { _ in
+      image?.mirror(mirror.name) == nil
+    }
+  }
+
   func removeMark(of topic: String) {
     insist(IncrementalAlterConfigsRequest(type: 2, name: topic, [(MirrorMark.setting.name, nil)]), version: 1) {
       $0.responses.first?.errorCode == 0
     }
   }
 
-  func grant(_ entry: AccessControlEntry) {
+  /// Returns whether that was acknowledged, as `revoke` does.
+  @discardableResult
+  func grant(_ entry: AccessControlEntry) -> Bool {
     var request = CreateAclsRequest()
     request.creations = [CreateAclsRequest.AclCreation(entry)]
-    insist(request, version: 3) { $0.results.first?.errorCode == 0 }
+    return insist(request, version: 3) { $0.results.first?.errorCode == 0 } != nil
   }
 
-  func revoke(_ entry: AccessControlEntry) {
+  @discardableResult
+  func revoke(_ entry: AccessControlEntry) -> Bool {
     var request = DeleteAclsRequest()
     request.filters = [DeleteAclsRequest.DeleteAclsFilter(AccessControlFilter(entry))]
-    insist(request, version: 3) { $0.filterResults.first?.errorCode == 0 }
+    return insist(request, version: 3) { $0.filterResults.first?.errorCode == 0 } != nil
   }
 
   /// Nil deletes the user.

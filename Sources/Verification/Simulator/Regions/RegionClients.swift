@@ -14,9 +14,10 @@ final class RegionClients {
   struct Right {
     var entry: AccessControlEntry
     var isGranted = true
+    /// When the change was acknowledged. `max` if it never was.
     var changedAt: Int64
-    /// A request about it has timed out, and may still be carried out after a later one.
-    var isInDoubt = false
+    /// False if a request for it has timed out, because that one could still be carried out after a revocation.
+    var mayBeRevoked = false
   }
 
   private(set) var transactions: [Transaction] = []
@@ -68,16 +69,14 @@ final class RegionClients {
 
   /// Grants a new right, or revokes the last one.
   func changeRights() {
-    let began = pair.now
-    defer { rights[rights.count - 1].isInDoubt = pair.now - began >= 1000 }
-    if let last = rights.last, last.isGranted, !last.isInDoubt, pair.random.chance(0.6) {
-      east.revoke(last.entry)
-      rights[rights.count - 1] = Right(entry: last.entry, isGranted: false, changedAt: pair.now)
+    if let last = rights.last, last.mayBeRevoked, pair.random.chance(0.6) {
+      let moment = east.revoke(last.entry) ? pair.now : .max
+      rights[rights.count - 1] = Right(entry: last.entry, isGranted: false, changedAt: moment)
       pair.counters.revocations += 1
     } else {
-      let entry = RegionPair.right(on: ResourcePattern(.group, "team-\(rights.count)"))
-      east.grant(entry)
-      rights.append(Right(entry: entry, changedAt: pair.now))
+      let (entry, began) = (RegionPair.right(on: ResourcePattern(.group, "team-\(rights.count)")), pair.now)
+      let moment = east.grant(entry) ? pair.now : .max
+      rights.append(Right(entry: entry, changedAt: moment, mayBeRevoked: pair.now - began < 1000))
     }
   }
 

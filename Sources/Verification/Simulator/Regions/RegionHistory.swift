@@ -18,8 +18,9 @@ struct RegionHistory {
   private let places = RegionPair.places
   private let patience = RegionOperator.patienceMilliseconds
 
-  /// Both regions have them from the start, and west takes them away after its takeover.
+  /// Both regions have them from the start, and take them away after west's takeover.
   private static let user = "app"
+  private static let eastsRight = RegionPair.right(on: ResourcePattern(.group, "leavers"))
   private static let right = RegionPair.right(on: ResourcePattern(.group, "founders"))
 
   init(_ pair: RegionPair) {
@@ -42,7 +43,7 @@ struct RegionHistory {
     east.create(topic: RegionPair.topic, partitions: 2)
     east.create(topic: RegionPair.notes.topic)
     east.findCoordinator(of: RegionPair.group, type: 0)
-    east.grant(Self.right)
+    for right in [Self.eastsRight, Self.right] { east.grant(right) }
     for region in [east, west] { region.setPassword(1, of: Self.user) }
     if pair.conditions.incident == .hiddenTopic {
       east.create(topic: RegionPair.secret)
@@ -221,6 +222,9 @@ struct RegionHistory {
     let notes = RegionPair.notes.topic
     let deletesNotes = west.image?.topic(named: notes) != nil && pair.random.chance(0.5)
     if deletesNotes { west.delete(topic: notes) }
+    if pair.random.chance(0.3) { west.delete(mirror(in: west)) }
+    let changesEast = pair.random.chance(0.5)
+    if changesEast { try takeAwayInEast() }
     east.hidesTransactions = pair.conditions.hidesTransactions
     try rejoin(east) { effect in
       let mayCommit = effect.step != nil && !east.hidesTransactions
@@ -233,7 +237,27 @@ struct RegionHistory {
     try pair.require(!east.rights.contains(Self.right), "M9: east keeps a revoked right")
     try pair.require(!east.hasPassword(of: Self.user), "M9: east keeps a withdrawn password")
     try pair.require(!deletesNotes || east.image?.topic(named: notes) == nil, "M9: east keeps a deleted topic")
+    try pair.require(east.rights.contains(Self.eastsRight) != changesEast, "M9: east has a right that only it revoked")
+    try invariants.checkRevocationsInEast()
     if pair.random.chance(0.4) { try switchOver(to: east) }
+  }
+
+  /// The operator takes a right and a topic away in the wrong region.
+  private func takeAwayInEast() throws {
+    try pair.calmDown()
+    east.revoke(Self.eastsRight)
+    let notes = RegionPair.notes.topic
+    guard west.image?.topic(named: notes) != nil, pair.random.chance(0.4) else { return }
+    east.delete(topic: notes)
+    clients.notes = []
+    try pair.calmDown()
+    do {
+      let rejoin = Rejoin(mirror(in: east), discards: false, depth: .newest, patienceMilliseconds: patience)
+      _ = try person.run(rejoin, in: east) { effect in
+        try pair.require(effect.step == nil, "M9: a rejoin begins although it would bring a deleted topic back")
+      }
+    } catch is TakeoverError {}
+    west.delete(topic: notes)
   }
 
   func rejoin(_ region: Region, afterEffect: @escaping (ProcedureEffect) -> Void = { _ in }) throws {

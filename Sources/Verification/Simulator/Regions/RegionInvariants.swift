@@ -63,8 +63,11 @@ struct RegionInvariants {
     }
     let returned = Set(ours.keys.map(\.topic)).subtracting(theirs.keys.map(\.topic)).subtracting(outcome.localTopics)
     try pair.require(returned.subtracting([RegionPair.secret]).isEmpty, "M9: the switch has kept a deleted topic")
+    let isNamed = source.rights.subtracting(target.rights).allSatisfy { entry in
+      target === east && outcome.notes.contains { $0.contains(entry.summary) }
+    }
     try pair.require(
-      source.rights.isSubset(of: target.rights) && target.rights.subtracting(source.rights) == Set(outcome.localRights),
+      isNamed && target.rights.subtracting(source.rights) == Set(outcome.localRights),
       "M9: the switch has left other rights, and does not say so")
     if target === west { try checkRights(before: .max) }
   }
@@ -103,7 +106,7 @@ struct RegionInvariants {
 
   private func checkRights(before moment: Int64) throws {
     // The source's own brokers learn of a change a moment after it was acknowledged.
-    for right in clients.rights where !right.isInDoubt && right.changedAt < moment - 100 {
+    for right in clients.rights where right.changedAt < moment - 100 {
       try pair.require(
         west.rights.contains(right.entry) == right.isGranted, "M9: west has missed a change of “\(right.entry.summary)”"
       )
@@ -140,6 +143,12 @@ struct RegionInvariants {
       let gone = log.filter { !$1.header.isControl && logs[place]?[$0] != $1 }
       if !gone.isEmpty { pair.counters.forks += 1 }
       try pair.require(gone.values.allSatisfy { files.contains($0.bytes) }, "M6: \(place) has lost records unsaved")
+    }
+  }
+
+  func checkRevocationsInEast() throws {
+    for right in clients.rights where !right.isGranted && right.changedAt < .max {
+      try pair.require(!east.rights.contains(right.entry), "M9: east has “\(right.entry.summary)” again")
     }
   }
 

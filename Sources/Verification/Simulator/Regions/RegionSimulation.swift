@@ -90,6 +90,8 @@ package struct RegionSimulation: FlawedSimulation {
     RegionFlaw("a rejoin discards without saving", noticedBy: ["M6"]) { $0.ending = .cutOff },
     RegionFlaw("a commit is saved without its records", noticedBy: ["M10"]) { $0.ending = .cutOff },
     RegionFlaw("the way back keeps revoked rights", noticedBy: ["M9"]),
+    RegionFlaw("the way back grants revoked rights again", noticedBy: ["M9"]),
+    RegionFlaw("the way back brings deleted topics back", noticedBy: ["M9"]),
     RegionFlaw("the way back keeps old passwords", noticedBy: ["M9"]),
     RegionFlaw("the way back keeps deleted topics", noticedBy: ["M9"]),
   ]
