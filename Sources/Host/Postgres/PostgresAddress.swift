@@ -43,13 +43,15 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
     guard lists[2].values.allSatisfy({ $0.isEmpty || UInt16($0) != nil }) else {
       throw .refused("a port in the address is not a number below 65536. The address has the form \(Self.form)")
     }
-    servers = (0..<max(1, lists[0].values.count, lists[1].values.count)).map { number in
+    let count = max(1, lists[0].values.count, lists[1].values.count)
+    servers = (0..<count).map { number in
       var options = Self.defaults.merging(given) { $1 }
       for (name, values) in lists {
         let value = values.indices.contains(number) ? values[number] : values.last
         options[name] = value.flatMap { $0.isEmpty ? nil : String($0) }
       }
-      options["target_session_attrs"] = "any"
+      // The pool chooses among the servers. A single name may have several addresses, among which libpq chooses.
+      if count > 1 { options["target_session_attrs"] = "any" }
       options["client_encoding"] = "UTF8"
       return Server(options: options)
     }

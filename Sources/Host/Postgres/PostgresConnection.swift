@@ -41,15 +41,12 @@ public final class PostgresConnection {
   deinit { PQfinish(handle) }
 
   private static func obstacle(_ handle: OpaquePointer, _ server: PostgresAddress.Server) -> DatabaseError? {
-    guard PQstatus(handle) == CONNECTION_OK else {
-      let whole = String(cString: PQerrorMessage(handle))
-      let line = whole.prefix { $0 != "\n" }
-      let reason = line.firstRange(of: "failed: ").map { line[$0.upperBound...] } ?? line
-      let message = "\(server): \(reason.replacing("FATAL:  ", with: ""))"
-      // libpq tells no code here. After any other error, a later attempt may succeed.
-      let isFinal = ["authentication failed", "no password", "does not exist", "pg_hba"].contains { whole.contains($0) }
-      return isFinal ? .refused(message) : .away(message)
+    // Only a second attempt can be verbose. A server that was silent has no code to tell.
+    if PQstatus(handle) != CONNECTION_OK, !String(cString: PQerrorMessage(handle)).contains("timeout expired") {
+      PQsetErrorVerbosity(handle, PQERRORS_VERBOSE)
+      PQreset(handle)
     }
+    guard PQstatus(handle) == CONNECTION_OK else { return DatabaseError(failed: handle, to: server) }
     let version = PQserverVersion(handle) / 10_000
     if version < oldestVersion {
       return .refused("\(server) has version \(version), but \(oldestVersion) or newer is needed")
@@ -57,6 +54,13 @@ public final class PostgresConnection {
     let encoding = PQparameterStatus(handle, "server_encoding").map { String(cString: $0) } ?? "UTF8"
     if encoding == "UTF8" || encoding == "SQL_ASCII" { return nil }
     return .refused("the database on \(server) has the encoding \(encoding). Create one with ENCODING 'UTF8'")
+  }
+
+  /// What the server said last. A proxy may not pass it on.
+  var isReadOnly: Bool {
+    ["in_hot_standby", "default_transaction_read_only"].contains { (name: String) in
+      PQparameterStatus(handle, name).map { String(cString: $0) } == "on"
+    }
   }
 
   /// Runs statements without parameters as one transaction, and ignores their rows.
@@ -70,7 +74,19 @@ public final class PostgresConnection {
     return rows
   }
 
-  /// Runs statements as one transaction, with one round trip. Each is compiled only once for this connection.
+  /// Runs statements that change rows as one transaction, with one round trip. Without `BEGIN`, Citus would commit each
+  /// on its worker.
+  @discardableResult
+  public func commit(_ queries: [PostgresQuery]) throws(DatabaseError) -> [PostgresRows] {
+    do throws(DatabaseError) {
+      return Array(try run([PostgresQuery("BEGIN")] + queries + [PostgresQuery("COMMIT")]).dropFirst().dropLast())
+    } catch {
+      if PQtransactionStatus(handle) != PQTRANS_IDLE { try? execute("ROLLBACK") }
+      throw error
+    }
+  }
+
+  /// Runs statements with one round trip. Each is compiled only once for this connection.
   @discardableResult
   public func run(_ queries: [PostgresQuery]) throws(DatabaseError) -> [PostgresRows] {
     for query in queries where names[query.sql] == nil {

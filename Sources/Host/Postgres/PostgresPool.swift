@@ -5,7 +5,8 @@ import Synchronization
 /// Connections to the best server of a database: the primary, or a standby while there is none.
 ///
 /// A thread for each server asks for its role all the time. So a call never waits for a dead server to time out, and
-/// fails at once if none answers. Promoting a standby is not its job.
+/// fails at once if none answers. Promoting a standby is not its job. If a server allows no further connection, calls wait
+/// for those that are open.
 public final class PostgresPool: Sendable {
   public enum Role: Sendable, Equatable {
     /// Each promotion begins a higher timeline.
@@ -31,7 +32,10 @@ public final class PostgresPool: Sendable {
   private struct Idle: @unchecked Sendable {
     var connection: PostgresConnection
     var plans: Int
+    var since = ContinuousClock.now
   }
+
+  private typealias Choice = (server: Int, epoch: Int, isPrimary: Bool)
 
   private struct State {
     /// Nil until a server has answered or failed for the first time.
@@ -40,9 +44,15 @@ public final class PostgresPool: Sendable {
     var epoch = 0
     /// Increases when the plans of queries must be made again.
     var plans = 0
+    /// The one that was used last is at the end.
     var idle: [Idle] = []
+    /// With those that are being opened.
+    var lentCount = 0
+    /// When the server last refused a further connection.
+    var refusedAt: ContinuousClock.Instant?
 
-    var isKnown: Bool { !roles.contains(nil) || roles.contains { $0?.isPrimary == true } }
+    var hasPrimary: Bool { roles.contains { $0?.isPrimary == true } }
+    var isKnown: Bool { !roles.contains(nil) || hasPrimary }
   }
 
   public let address: PostgresAddress
@@ -51,7 +61,10 @@ public final class PostgresPool: Sendable {
   private let state: Mutex<State>
   private let createdAt = ContinuousClock.now
 
-  private static let silenceMilliseconds = 1500
+  /// How long a call waits for the connection of another one.
+  private static let patience = Duration.seconds(10)
+  /// After this time all unused connections but one are closed, because other processes may need their places.
+  private static let longestIdle = Duration.seconds(5)
 
   /// `settings` are statements that each connection runs first.
   public init(_ address: PostgresAddress, name: String, settings: String) {
@@ -61,16 +74,18 @@ public final class PostgresPool: Sendable {
     state = Mutex(State(roles: address.servers.map { _ in nil }))
     for (number, server) in address.servers.enumerated() {
       let failure = startThread { [weak self] in
-        var connection: PostgresConnection?
-        while case let role = Self.ask(server, name, &connection), self?.note(role, of: number) != nil {
-          usleep(connection == nil ? 500_000 : 300_000)
+        var watch = ServerWatch(server, name: name, hasRivals: address.servers.count > 1)
+        while let hasPrimary = self?.state.withLock({ $0.hasPrimary }) {
+          let role = watch.ask(seeksPrimary: !hasPrimary)
+          self?.note(role, of: number)
+          usleep(watch.isConnected ? 300_000 : 500_000)
         }
       }
       if failure != 0 { note(.away(.away(errorText(failure))), of: number) }
     }
   }
 
-  /// Increases when another server is chosen, or none. What was read before may be lost then.
+  /// Increases when another server is chosen, or none, and when the chosen one becomes the primary. What was read before may be lost then.
   public var epoch: Int { state.withLock { $0.epoch } }
 
   /// Makes each lent connection plan its queries again.
@@ -101,11 +116,15 @@ public final class PostgresPool: Sendable {
   public func with<Result>(
     primary needsPrimary: Bool = false, _ body: (PostgresConnection) throws(DatabaseError) -> Result
   ) throws(DatabaseError) -> Result {
+    let start = ContinuousClock.now
     while true {
       let choice = try choice(needsPrimary: needsPrimary)
-      let (old, plans) = state.withLock { ($0.epoch == choice.epoch ? $0.idle.popLast() : nil, $0.plans) }
-      var lent = if let old { old } else { Idle(connection: try connect(to: choice, name: name), plans: plans) }
-      defer { state.withLock { if $0.epoch == choice.epoch, !lent.connection.isLost { $0.idle.append(lent) } } }
+      guard case (var lent, let isOld)? = try borrow(choice, waited: .now - start) else {
+        usleep(1000)
+        continue
+      }
+      defer { giveBack(lent, choice) }
+      let plans = state.withLock { $0.plans }
       do throws(DatabaseError) {
         if lent.plans != plans {
           lent.plans = plans
@@ -113,56 +132,82 @@ public final class PostgresPool: Sendable {
         }
         return try body(lent.connection)
       } catch {
-        guard old != nil, lent.connection.isLost else { throw error }
+        guard isOld, lent.connection.isLost else { throw error }
         state.withLock { $0.idle = [] }
       }
     }
   }
 
-  private func connect(to choice: (server: Int, epoch: Int), name: String) throws(DatabaseError) -> PostgresConnection {
-    let connection = try PostgresConnection(address.servers[choice.server], name: name)
+  /// Nil if the caller should wait for a connection that is lent now.
+  private func borrow(_ choice: Choice, waited: Duration) throws(DatabaseError) -> (Idle, isOld: Bool)? {
+    let mayWait = waited < Self.patience
+    let taken = state.withLock { state -> (old: Idle?, plans: Int)? in
+      let old = state.epoch == choice.epoch ? state.idle.popLast() : nil
+      let wasRefused = state.refusedAt.map { .now - $0 < .seconds(1) } ?? false
+      if old == nil, mayWait, wasRefused, state.lentCount > 0 { return nil }
+      state.lentCount += 1
+      return (old, state.plans)
+    }
+    guard let (old, plans) = taken else { return nil }
+    if let old { return (old, true) }
+    do throws(DatabaseError) {
+      return (Idle(connection: try connect(to: choice, name: name), plans: plans), false)
+    } catch {
+      let hasOthers = state.withLock { state in
+        (state.lentCount, state.refusedAt) = (state.lentCount - 1, .now)
+        return state.lentCount + state.idle.count > 0
+      }
+      if mayWait, hasOthers { return nil }
+      // A server can refuse all who ask for its last place at once.
+      guard error.isFull, waited < .seconds(1) else { throw error }
+      usleep(.random(in: 20_000...100_000))
+      return nil
+    }
+  }
+
+  private func giveBack(_ lent: Idle, _ choice: Choice) {
+    state.withLock { state in
+      state.lentCount -= 1
+      guard state.epoch == choice.epoch, !lent.connection.isLost else { return }
+      state.idle.append(Idle(connection: lent.connection, plans: lent.plans))
+    }
+  }
+
+  private func connect(to choice: Choice, name: String) throws(DatabaseError) -> PostgresConnection {
+    let server = address.servers[choice.server]
+    let connection = try PostgresConnection(server, name: name)
+    // While an address moves, it may lead to both servers.
+    if choice.isPrimary, connection.isReadOnly { throw Self.takesNoWrites(server) }
     connection.isAbandoned = { [weak self] in self?.epoch != choice.epoch }
     try connection.execute(settings)
     return connection
   }
 
-  private func choice(needsPrimary: Bool) throws(DatabaseError) -> (server: Int, epoch: Int) {
-    wait { $0.isKnown }
-    let (roles, chosen, epoch) = state.withLock { ($0.roles, $0.chosen, $0.epoch) }
-    if let chosen, !needsPrimary || roles[chosen]?.isPrimary == true { return (chosen, epoch) }
-    let errors = zip(address.servers, roles).map { server, role -> DatabaseError in
-      if case .away(let error) = role { return error }
-      return .away("\(server) \(role == nil ? "does not answer" : "is a standby")")
-    }
-    let message = errors.map(\.message).joined(separator: "; ")
-    throw chosen == nil && errors.contains(where: \.isRefused) ? .refused(message) : .away(message)
+  private static func takesNoWrites(_ server: PostgresAddress.Server) -> DatabaseError {
+    .away("\(server) is a standby, or read-only")
   }
 
-  // MARK: - Watching
-
-  private static func ask(
-    _ server: PostgresAddress.Server, _ name: String, _ connection: inout PostgresConnection?
-  ) -> Role {
-    do throws(DatabaseError) {
-      let open = if let connection { connection } else { try PostgresConnection(server, name: name) }
-      open.patienceMilliseconds = silenceMilliseconds
-      let row = try open.run(
-        """
-        SELECT standby, CASE WHEN standby THEN (pg_last_wal_replay_lsn() - '0/0')::bigint
-          ELSE ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint END
-        FROM pg_is_in_recovery() AS standby
-        """)
-      connection = open
-      return row.integer(0) == 1 ? .standby(replayed: row.integer(1)) : .primary(timeline: row.integer(1))
-    } catch {
-      connection = nil
-      return .away(error)
+  private func choice(needsPrimary: Bool) throws(DatabaseError) -> Choice {
+    wait { $0.isKnown }
+    let (roles, chosen, epoch) = state.withLock { ($0.roles, $0.chosen, $0.epoch) }
+    if let chosen, case let isPrimary = roles[chosen]?.isPrimary == true, isPrimary || !needsPrimary {
+      return (chosen, epoch, isPrimary)
     }
+    let errors = zip(address.servers, roles).map { server, role -> DatabaseError in
+      if case .away(let error) = role { return error }
+      return role == nil ? .away("\(server) does not answer") : Self.takesNoWrites(server)
+    }
+    let message = errors.map(\.message).joined(separator: "; ")
+    if chosen == nil, errors.contains(where: \.isRefused) { throw .refused(message) }
+    throw errors.allSatisfy(\.isFull) ? .full(message) : .away(message)
   }
 
   private func note(_ role: Role, of server: Int) {
     state.withLock { state in
+      // The address may have moved, so that the open connections still lead to a standby.
+      if state.chosen == server, role.isPrimary, state.roles[server]?.isPrimary == false { state.chosen = nil }
       state.roles[server] = role
+      state.idle.removeFirst(state.idle.dropLast().count { .now - $0.since > Self.longestIdle })
       let ranks = state.roles.map { $0?.rank ?? (-1, 0) }
       guard let best = ranks.indices.max(by: { ranks[$0] < ranks[$1] }) else { return }
       // Standbys overtake each other all the time, which is no reason to change.

@@ -93,6 +93,7 @@ final class GenerationConsumers {
       let others = members.filter { $0.part == process.sink.rawValue && $0.name != name }
       silent.remove(among: others, from: all.inUse.map(\.group), listened: .now - reachedSince)
       await follow(all.inUse)
+      if let trouble = all.spellingTrouble { report(trouble) }
       return .milliseconds(all.last?.isReady == true ? 1000 : 250)
     } catch {
       switch error {
@@ -127,6 +128,15 @@ final class GenerationConsumers {
   private func complain(_ text: String) {
     if complaint != text { say("\(text); retrying") }
     complaint = text
+  }
+
+  /// For a process without workers. The next worker ends it.
+  private func report(_ trouble: String) {
+    let errors = SinkErrors(of: process.sink, instance: process.instance, in: process.directory)
+    guard errors.present != trouble else { return }
+    say(trouble)
+    SinkErrors(count: errors.count + 1, present: trouble).note(
+      for: process.sink, instance: process.instance, in: process.directory)
   }
 
   private func follow(_ generations: [PostgresGeneration]) async {

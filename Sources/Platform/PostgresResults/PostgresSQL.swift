@@ -7,11 +7,14 @@ import Synchronization
 /// Builds statements for PostgreSQL.
 enum PostgresSQL {
   /// For every connection. All statements are look-ups by keys, and a plan that reads whole tables while they are small
-  /// would stay in use when they are large. The log can restore lost commits, so none waits for the disk.
+  /// would stay in use when they are large. The log can restore lost commits, so none waits for the disk. Citus
+  /// cannot plan without the parameters, and its workers plan each statement again.
   static let settings = """
     SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off;
     SET enable_material = off; SET enable_memoize = off; SET jit = off; SET max_parallel_workers_per_gather = 0;
-    SET plan_cache_mode = force_generic_plan; SET synchronous_commit = off; SET lock_timeout = '3s';
+    SELECT set_config('plan_cache_mode', CASE WHEN EXISTS (SELECT FROM pg_extension WHERE extname = 'citus')
+      THEN 'force_custom_plan' ELSE 'force_generic_plan' END, false);
+    SET synchronous_commit = off; SET lock_timeout = '3s';
     SET statement_timeout = '10s'; SET idle_in_transaction_session_timeout = '5s';
     SET default_transaction_isolation = 'read committed'; SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1;
     SET tcp_keepalives_count = 3; SET tcp_user_timeout = 5000
@@ -39,11 +42,24 @@ enum PostgresSQL {
     return String(decoding: out + rest, as: UTF8.self)
   }
 
+  /// Makes a statement that ends with an `INSERT` fit for Citus, which sends a wrong text to its worker if the `WITH`
+  /// names a table. `sql` follows the first table of a `WITH`.
+  static func insertingWithin(_ sql: String) -> String {
+    guard sql.hasPrefix(",") else { return sql }
+    var depth = 0
+    for place in sql.indices {
+      depth += sql[place] == "(" ? 1 : sql[place] == ")" ? -1 : 0
+      if depth == 0, sql[place...].hasPrefix("INSERT") {
+        return "\(sql[..<place]), inserted AS (\(sql[place...])) SELECT 1"
+      }
+    }
+    return sql
+  }
+
   /// A table with a column for each array parameter.
   static func unnest(_ types: [PostgresType]) -> String {
     "unnest(\(types.enumerated().map { "$\($0 + 1)::\($1.name)[]" }.joined(separator: ", ")))"
   }
-
 }
 
 /// Collects parameters: each becomes an array, with an element for each time that it is set.

@@ -8,6 +8,9 @@ import Social
 /// GIN cannot return the newest first, so the index is cut into slices of posts that arrived together, and each entry of
 /// `words` begins with its slice. A search reads the slices with the newest posts until its page is full. GIN only
 /// proposes posts; `terms` decides, because PostgreSQL forgets the positions of words in long texts.
+///
+/// Each entry costs an insertion, and a post of varied letters could have 35,000. So a post with too many has a sign in
+/// place of its pairs, or of all its entries, and every search that needs those also proposes the posts with the sign.
 struct PostgresSearch: SearchTables {
   static let schema = """
     CREATE TABLE doc(
@@ -24,6 +27,12 @@ struct PostgresSearch: SearchTables {
   /// Frequent words are found sooner by reading so many posts than by the index.
   private static let recentCount: Int64 = 1000
 
+  /// The most entries of a post. Natural texts of the greatest length have fewer different words.
+  private static let mostEntries = 4096
+  /// The signs. No term has an exclamation mark.
+  private static let withoutPairs = "!pairs"
+  static let withoutTerms = "!terms"
+
   private let partitions: Int32
   private let insert: any RowWrite
   private let update: any RowWrite
@@ -31,12 +40,13 @@ struct PostgresSearch: SearchTables {
 
   init(_ rounds: Rounds, partitions: Int32) {
     self.partitions = partitions
+    // Citus needs the `MATERIALIZED`.
     let words = "array_to_tsvector(string_to_array(replace(g.words, '%', slice || ':'), ' '))"
     insert = rounds.prepare(
       columns:
         "user bytea, id uuid, text text, terms text, words text, time bigint, offset bigint, partition bigint, about bytea",
       """
-      , open AS (
+      , open AS MATERIALIZED (
         SELECT coalesce((SELECT number + (docs >= \(Self.sliceCount))::int FROM slice ORDER BY number DESC LIMIT 1), 0) AS slice),
       added AS (
         INSERT INTO doc SELECT user, id, time, offset, partition, about, text, terms, slice, \(words) FROM given g, open
@@ -68,16 +78,25 @@ struct PostgresSearch: SearchTables {
     write.bind(keyOf: document.post)
     write.bind(3, document.text)
     write.bind(4, terms)
-    Array(Self.words(terms.utf8.split(separator: 32)).joined(separator: [32])).withUnsafeBytes { write.bind(5, $0) }
+    Array(Self.entries(ofPost: terms.utf8.split(separator: 32)).joined(separator: [32])).withUnsafeBytes {
+      write.bind(5, $0)
+    }
   }
 
-  /// The entries of the index for these terms, with `%` in the place of the slice. In scripts without spaces, single
-  /// letters are in nearly every post, so pairs of them are added.
-  private static func words(_ terms: [Substring.UTF8View]) -> [[UInt8]] {
+  private static func entries(ofPost terms: [Substring.UTF8View]) -> [[UInt8]] {
+    let singles = terms.map(entry)
+    let all = singles + pairs(terms)
+    if all.count <= mostEntries || Set(all).count <= mostEntries { return all }
+    return Set(singles).count < mostEntries ? singles + [entry(withoutPairs.utf8)] : [entry(withoutTerms.utf8)]
+  }
+
+  /// An entry of the index, with `%` in the place of the slice.
+  private static func entry(_ term: some Sequence<UInt8>) -> [UInt8] { [UInt8(ascii: "%")] + term }
+
+  /// In scripts without spaces, single letters are in nearly every post, so pairs of them have entries, too.
+  private static func pairs(_ terms: [Substring.UTF8View]) -> [[UInt8]] {
     func isLetter(_ term: Substring.UTF8View) -> Bool { term.first ?? 0 >= 0xe0 && term.count <= 9 }
-    let slice = [UInt8(ascii: "%")]
-    let pairs = zip(terms, terms.dropFirst()).filter { isLetter($0) && isLetter($1) }
-    return terms.map { slice + $0 } + pairs.map { slice + $0 + "+".utf8 + $1 }
+    return zip(terms, terms.dropFirst()).filter { isLetter($0) && isLetter($1) }.map { entry($0) + "+".utf8 + $1 }
   }
 
   // MARK: - Reading
@@ -131,11 +150,16 @@ struct PostgresSearch: SearchTables {
   /// The search in GIN's syntax. Terms have no quotes or backslashes.
   private static func query(_ search: Search) -> [UInt8] {
     func quoted(_ word: [UInt8]) -> [UInt8] { [39] + word + [39] }
-    let parts = search.phrases.flatMap { phrase -> [[UInt8]] in
-      let terms = phrase.terms.utf8.split(separator: 32)
-      guard phrase.isOpen else { return words(terms).map(quoted) }
-      return words(terms.dropLast()).map(quoted) + words(terms.suffix(1)).map { quoted($0) + ":*".utf8 }
+    func all(_ parts: [[UInt8]], or sign: String) -> [UInt8] {
+      Array("(".utf8) + parts.joined(separator: "&".utf8) + "|".utf8 + quoted(entry(sign.utf8)) + ")".utf8
     }
-    return Array(parts.joined(separator: "&".utf8))
+    var parts: [[UInt8]] = []
+    for phrase in search.phrases {
+      var terms = phrase.terms.utf8.split(separator: 32)
+      if phrase.isOpen, let last = terms.popLast() { parts.append(quoted(entry(last)) + ":*".utf8) }
+      parts += terms.map { quoted(entry($0)) }
+      if case let pairs = pairs(terms), !pairs.isEmpty { parts.append(all(pairs.map(quoted), or: withoutPairs)) }
+    }
+    return all(parts, or: withoutTerms)
   }
 }

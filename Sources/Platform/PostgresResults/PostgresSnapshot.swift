@@ -23,7 +23,8 @@ public final class PostgresSnapshot: Sendable {
   /// A post that a search would not find counts as missing. `@>` is quick for short lists, but quadratic.
   private static let isIndexed = """
     WHERE EXISTS (SELECT 1 FROM slice s WHERE s.number = doc.slice AND doc.time BETWEEN s.oldest AND s.newest)
-      AND CASE WHEN length(words) < 300 THEN tsvector_to_array(words) @> \(wanted)
+      AND CASE WHEN tsvector_to_array(words) = ARRAY[slice || ':\(PostgresSearch.withoutTerms)'] THEN TRUE
+        WHEN length(words) < 300 THEN tsvector_to_array(words) @> \(wanted)
         ELSE NOT EXISTS (SELECT unnest(\(wanted)) EXCEPT SELECT unnest(tsvector_to_array(words))) END
     """
   private static let wanted = "string_to_array(slice || ':' || replace(ltrim(terms), ' ', ' ' || slice || ':'), ' ')"

@@ -38,11 +38,21 @@ extension [PostgresGeneration] {
 
   /// Whether `PostgresStore.prepare` would begin a generation.
   public var needsAnother: Bool { last?.isOutdated ?? true }
+
+  /// Why this process can keep none of a sink's generations up to date, if the reason is their terms.
+  public var spellingTrouble: String? {
+    guard inUse.isEmpty, let last, last.version == last.sink.version else { return nil }
+    return
+      "generation \(last.number) was made with a newer ICU or release than this process has, so it writes nothing. "
+      + "If no newer one runs, use `streamsocial rebuild \(last.sink.rawValue)` on this machine"
+  }
 }
 
 extension PostgresStore {
+  /// With Citus it stays on the coordinator, so that the loss of a worker stops only the sinks on that worker.
   private var catalogSchema: String {
     """
+    SET LOCAL citus.enable_schema_based_sharding = off;
     CREATE SCHEMA \(catalog); SET LOCAL search_path = \(catalog);
     CREATE TABLE platform(
       id text PRIMARY KEY DEFAULT left(gen_random_uuid()::text, 8), cluster text NOT NULL, partitions int[] NOT NULL);
@@ -53,7 +63,7 @@ extension PostgresStore {
       part text, name text, version int NOT NULL, errors bigint NOT NULL, trouble text, seen timestamptz NOT NULL,
       PRIMARY KEY (part, name)) WITH (fillfactor = 20);
     CREATE TABLE model(author bytea NOT NULL, weights bytea NOT NULL, place int PRIMARY KEY);
-    ALTER TABLE model ALTER weights SET STORAGE EXTERNAL;
+    SET LOCAL citus.enable_schema_based_sharding TO DEFAULT;
     """
   }
 
@@ -170,6 +180,18 @@ extension PostgresStore {
       guard try isNeeded(server) else { return }
       let table = PostgresSQL.dialect(TimelineTables.barriers.postgresSchema + TimelineTables.barrierIndex)
       try server.execute("SET LOCAL search_path = \(generation.schema); \(table)")
+    }
+  }
+
+  /// Logical replication refuses to change a table without a key or a replica identity. Earlier releases made two.
+  func addReplicaIdentities(to generation: PostgresGeneration, _ server: PostgresConnection) throws(DatabaseError) {
+    try server.transaction { () throws(DatabaseError) in
+      for table in ["turn", "seen"].map({ "\(generation.schema).\($0)" }) {
+        let sql = "SELECT FROM pg_class WHERE oid = to_regclass($1::text) AND relreplident = 'd'"
+        guard try server.run(sql, table.parameter).count == 1 else { continue }
+        // Readers queue behind a change that waits.
+        try server.execute("SET LOCAL lock_timeout = '500ms'; ALTER TABLE \(table) REPLICA IDENTITY FULL")
+      }
     }
   }
 

@@ -27,7 +27,7 @@ extension PostgresStore {
         """
         INSERT INTO \(catalog).member VALUES ($1::text, $2::text, $3::bigint, $4::bigint, nullif($5::text, ''), now())
         ON CONFLICT (part, name) DO UPDATE
-        SET version = excluded.version, errors = excluded.errors, trouble = excluded.trouble, seen = now()
+        SET version = excluded.version, errors = excluded.errors, trouble = excluded.trouble, seen = excluded.seen
         """, part.parameter, name.parameter, Sink.timeline.version.parameter, Int64(errors.count).parameter,
         (errors.present ?? "").parameter.filter { $0 != 0 })
     }
@@ -113,19 +113,22 @@ extension PostgresStore {
     try change { server throws(DatabaseError) in
       let old = try old.flatMap { old throws(DatabaseError) in try hasTables(old, server) ? old : nil }
       let isClose = old == nil ? "TRUE" : "raised > now() - interval '1.5s'"
-      let switched = try server.run(
+      // The schemas may be on different servers, so no statement names two.
+      if try server.run("SELECT 1 FROM \(new.schema).cursor WHERE next < target LIMIT 1").count == 0 {
+        let switched = try server.run(
+          "UPDATE \(catalog).generation SET ready = coalesce(ready, now()) WHERE \(new.condition) AND \(isClose) RETURNING 1"
+        )
+        if switched.count > 0 { return }
+      }
+      guard let old else { return }
+      let reached = try server.run("SELECT partition, next FROM \(old.schema).cursor WHERE NOT stopped")
+      try server.execute("UPDATE \(new.schema).turn SET n = n + 1")
+      try server.run(
         """
-        UPDATE \(catalog).generation SET ready = coalesce(ready, now()) WHERE \(new.condition) AND \(isClose)
-          AND NOT EXISTS (SELECT FROM \(new.schema).cursor WHERE next < target) RETURNING 1
-        """)
-      guard let old, switched.count == 0 else { return }
-      try server.execute(
-        """
-        UPDATE \(new.schema).turn SET n = n + 1;
-        UPDATE \(new.schema).cursor c SET target = o.next FROM \(old.schema).cursor o
-        WHERE c.partition = o.partition AND NOT o.stopped AND c.target < o.next;
-        UPDATE \(catalog).generation SET raised = now() WHERE \(new.condition)
-        """)
+        UPDATE \(new.schema).cursor c SET target = o.next FROM unnest($1::bigint[], $2::bigint[]) AS o(partition, next)
+        WHERE c.partition = o.partition AND c.target < o.next
+        """, PostgresArray(reached.all { $0.integer(0) }).bytes, PostgresArray(reached.all { $0.integer(1) }).bytes)
+      try server.execute("UPDATE \(catalog).generation SET raised = now() WHERE \(new.condition)")
     }
   }
 
@@ -136,14 +139,18 @@ extension PostgresStore {
   public func expire(_ generation: PostgresGeneration) throws(DatabaseError) {
     let schema = generation.schema
     let moved = try pool.with(primary: true) { server throws(DatabaseError) in
-      try server.run(
+      let time = try server.run(
         """
-        UPDATE \(catalog).generation SET expired = log.time FROM (
-          SELECT least(max(clock), min(time) FILTER (
-            WHERE target IS NULL OR next < target OR tail IS NOT NULL AND partition < \(generation.counts[.userActions]))) AS time
-          FROM \(schema).cursor) AS log
-        WHERE \(generation.condition) AND log.time >= expired + 60000 RETURNING expired
-        """)
+        SELECT least(max(clock), min(time) FILTER (
+          WHERE target IS NULL OR next < target OR tail IS NOT NULL AND partition < \(generation.counts[.userActions])))
+        FROM \(schema).cursor
+        """
+      ).integer(0)
+      return try server.run(
+        """
+        UPDATE \(catalog).generation SET expired = $1::bigint
+        WHERE \(generation.condition) AND $1::bigint >= expired + 60000 RETURNING expired
+        """, time.parameter)
     }
     guard moved.count == 1 else { return }
     let now = moved.integer(0)

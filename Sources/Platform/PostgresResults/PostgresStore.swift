@@ -143,20 +143,30 @@ extension PostgresStore: ResultStore {
     let (sink, schema, epoch) = (generation.sink, generation.schema, pool.epoch)
     var copy = cursors.withLock { $0[sink] } ?? Cursors()
     if copy.schema != schema || copy.epoch != epoch { copy = Cursors(schema: schema, epoch: epoch) }
-    let changed = try pool.with { server throws(DatabaseError) in
-      try server.run(
-        """
-        SELECT partition, next, time, asides, turn FROM \(schema).cursor
-        WHERE (SELECT n FROM \(schema).turn) > $1::bigint AND turn > $1::bigint
-        """, copy.turn.parameter)
+    let changed: PostgresRows
+    do throws(DatabaseError) {
+      changed = try pool.with { server throws(DatabaseError) in
+        try server.run(
+          """
+          SELECT c.partition, c.next, c.time, c.asides, t.n FROM \(schema).turn t LEFT JOIN \(schema).cursor c
+            ON c.turn > CASE WHEN t.n > $1::bigint THEN $1::bigint ELSE 0 END
+          WHERE t.n <> $1::bigint
+          """, copy.turn.parameter)
+      }
+    } catch {
+      // A worker of Citus can fail over, and lose commits, while the epoch stays.
+      cursors.withLock { $0[sink] = nil }
+      throw error
     }
     guard changed.count > 0 else { return copy.progress }
+    if changed.integer(4) < copy.turn { copy.progress = [:] }
+    copy.turn = changed.integer(4)
     changed.eachRow { row in
+      guard !row.isNull(0) else { return }
       let name = generation.counts.partition(numbered: row.integer(0))
       copy.progress[name] = SocialReader.Progress(
         next: row.integer(1), time: row.integer(2), asides: row.integer(3),
         partitions: Int64(generation.counts[name.topic]))
-      copy.turn = max(copy.turn, row.integer(4))
     }
     // A plan that was made for nearly empty tables is bad for full ones.
     if case let events = copy.progress.values.reduce(0, { $0 &+ $1.next }), events / 2 > copy.plannedFor {
@@ -206,7 +216,7 @@ extension PostgresStore: ResultStore {
     }
     let insert = "INSERT INTO \(catalog).model SELECT * FROM unnest($1::bytea[], $2::bytea[]) WITH ORDINALITY"
     try pool.with(primary: true) { server throws(DatabaseError) in
-      _ = try server.run([
+      _ = try server.commit([
         PostgresQuery("DELETE FROM \(catalog).model"), PostgresQuery(insert, rows.arrays.map(\.bytes)),
       ])
     }

@@ -27,6 +27,7 @@ public final class PostgresWriter: ResultWriter {
   /// `stopped` if its log is not the one from which the results were made. See also `Cursor`.
   static let schema = """
     CREATE TABLE turn(n bigint NOT NULL);
+    ALTER TABLE turn REPLICA IDENTITY FULL;
     INSERT INTO turn VALUES (0);
     CREATE TABLE cursor(
       partition int PRIMARY KEY, owner bigint, next bigint NOT NULL DEFAULT 0, tail bigint, time bigint NOT NULL DEFAULT 0,
@@ -49,6 +50,7 @@ public final class PostgresWriter: ResultWriter {
   private var ahead: [PartitionName: Int64] = [:]
   /// Whether the last write waited in vain for a lock. No record is to blame for that.
   private var wasLockedOut = false
+  private var hasIdentities = false
   /// The number of records that were written, and that at which the statements are planned again.
   private var (written, plannedUntil) = (0, 0)
   public var compactedTopics: Set<SocialTopic> = []
@@ -96,6 +98,8 @@ public final class PostgresWriter: ResultWriter {
       WHERE datname = current_database() AND usename = current_user AND application_name = $1::text
         AND xact_start IS NOT NULL AND wait_event = 'ClientRead' AND query_start < now() - interval '2s'
       """, sessionName.parameter)
+    // A backup may lock the tables for long. Without a publication that is no obstacle, and with one the claim is repeated.
+    hasIdentities = hasIdentities || (try? store.addReplicaIdentities(to: generation, connection)) != nil
     let columns = [
       logs.map { Int64(numbers.number(of: $0.key)) }, logs.map(\.value.lowerBound), logs.map(\.value.upperBound),
     ]
@@ -109,7 +113,9 @@ public final class PostgresWriter: ResultWriter {
       FROM unnest($1::bigint[], $2::bigint[], $3::bigint[]) AS g(partition, start, stop) WHERE c.partition = g.partition
       RETURNING c.partition, c.next, c.tail, c.clock, c.asides, c.tries, c.stopped, c.next > g.stop
       """, columns.map { PostgresArray($0).bytes } + [owner.parameter, Int64(wasLockedOut ? 0 : 1).parameter])
-    let answers = try connection.run([Self.takeTurn, update, PostgresQuery("SELECT partition, \"offset\" FROM skip")])
+    let answers = try connection.commit([
+      Self.takeTurn, update, PostgresQuery("SELECT partition, \"offset\" FROM skip"),
+    ])
     let skipped = Dictionary(answers[2].all { ($0.integer(0), Set([$0.integer(1)])) }) { $0.union($1) }
     var failures: [PartitionName: DatabaseError] = [:]
     try answers[1].eachRow { row throws(DatabaseError) in
@@ -226,11 +232,11 @@ public final class PostgresWriter: ResultWriter {
     var queries = [Self.takeTurn, PostgresQuery(Self.move, cursors.arrays.map(\.bytes))] + results
     do throws(DatabaseError) {
       if flaw("an offset is committed before its results") {
-        try connection.run(Array(queries.prefix(2)))
+        try connection.commit(Array(queries.prefix(2)))
         queries = results
       }
       onSend?(&queries)
-      try connection.run(queries)
+      try connection.commit(queries)
     } catch {
       guard error.isForbiddenNull, case let lost = try moved(), !lost.isEmpty else { throw error }
       return lost

@@ -26,7 +26,8 @@ final class Rounds {
       let pairs = columns.split(separator: ",").map { $0.split(separator: " ") }
       types = pairs.compactMap { pair in PostgresType.allCases.first { $0.name == pair[1] } }
       let names = pairs.map { $0[0] }.joined(separator: ", ")
-      self.sql = PostgresSQL.dialect("WITH given(\(names)) AS (SELECT * FROM \(PostgresSQL.unnest(types))) \(sql)")
+      let given = "given(\(names)) AS (SELECT * FROM \(PostgresSQL.unnest(types)))"
+      self.sql = PostgresSQL.dialect("WITH \(given) \(PostgresSQL.insertingWithin(sql))")
       self.owner = owner
     }
 

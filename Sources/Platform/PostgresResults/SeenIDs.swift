@@ -18,7 +18,7 @@ struct SeenIDs {
   /// `key` is the smallest id of a tenth of a second, or a single id.
   static let schema = """
     CREATE TABLE seen(key uuid NOT NULL, ids bytea NOT NULL) WITH (toast_tuple_target = 8160);
-    ALTER TABLE seen ALTER ids SET STORAGE EXTERNAL;
+    ALTER TABLE seen REPLICA IDENTITY FULL;
     CREATE INDEX seen_key ON seen(key);
     """
 

@@ -111,6 +111,9 @@ package struct WriteSQL: Sendable {
   /// The names and types of the parameters, in their order. Each must be set before each run.
   package var columns: String
   /// Changes many rows and their counts. It follows `WITH given AS (…)`, a table with these columns and a row for each run.
+  ///
+  /// In PostgreSQL all its parts see the tables as they were before it. Citus may run them one after the other. It must
+  /// give the same result in both cases.
   package var postgres: String
 
   /// The end of a statement that subtracts the table `lost` from the counts `n`, and deletes those that become 0.

@@ -65,7 +65,7 @@ final class SimulatedDatabase: SimulatedStore {
     if hasCrashed || !losesCommits { endProcesses() }
     (fuse, hasCrashed) = (nil, false)
     guard losesCommits else { return }
-    try connection.run(
+    try connection.commit(
       standby.flatMap { table, rows in
         [
           PostgresQuery("DELETE FROM \(table)"),

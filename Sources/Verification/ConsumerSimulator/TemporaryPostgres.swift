@@ -4,7 +4,8 @@ import Sinks
 import Synchronization
 
 /// A PostgreSQL server for this process, which listens only on a socket in its own folder. It starts when it is first
-/// needed, and ends with the process.
+/// needed, and ends with the process. If `STREAMSOCIAL_TEST_DATABASE` has an address, as of Citus, that database is used
+/// instead. The schemas stay in it.
 package enum TemporaryPostgres {
   package struct Missing: Error, CustomStringConvertible {
     package let description = "PostgreSQL did not start. To install it: scripts/setup --tests"
@@ -49,14 +50,16 @@ package enum TemporaryPostgres {
   }()
 
   private static let stores = Atomic(0)
+  private static let run = String(UInt32.random(in: 0 ... .max), radix: 36)
 
   package static func address() throws -> String {
+    if let given = environmentVariable("STREAMSOCIAL_TEST_DATABASE") { return given }
     guard let folder else { throw Missing() }
     return "postgresql://social@/postgres?host=\(folder)"
   }
 
   /// A platform without results.
   package static func newStore() throws -> PostgresStore {
-    try PostgresStore(address: address(), prefix: "p\(stores.add(1, ordering: .relaxed).newValue).")
+    try PostgresStore(address: address(), prefix: "p\(run).\(stores.add(1, ordering: .relaxed).newValue).")
   }
 }

@@ -49,17 +49,19 @@ extension NotificationTables {
     CREATE INDEX mention_key ON mention(key, id);
     """
 
-  /// The rows of `told` that the user in the row `r` has in its group, as they were before the statement.
-  fileprivate static let sameGroup =
-    "told t WHERE t.user = r.user AND t.kind = r.kind AND t.about = r.about AND t.slot = r.slot"
+  /// Whether the user in the row `r` has no other rows of `told` in its group than those with its `ids`.
+  fileprivate static let hasNoOthers = """
+    NOT EXISTS (SELECT FROM told t
+      WHERE t.user = r.user AND t.kind = r.kind AND t.about = r.about AND t.slot = r.slot AND t.id <> ALL (r.ids) OFFSET 0)
+    """
 
   fileprivate static func remove(_ condition: String) -> String {
     let key = "c.recipient = l.recipient AND c.slot = l.slot AND c.kind = l.kind AND c.about = l.about"
     return """
       , removed AS (DELETE FROM told t USING given g WHERE t.user = g.user AND \(condition) RETURNING t.*),
-      people AS (SELECT recipient, slot, kind, about, user, count(*) AS n FROM removed GROUP BY 1, 2, 3, 4, 5),
+      people AS (SELECT recipient, slot, kind, about, user, array_agg(id) AS ids FROM removed GROUP BY 1, 2, 3, 4, 5),
       lost AS (
-        SELECT recipient, slot, kind, about, count(*) FILTER (WHERE n = (SELECT count(*) FROM \(sameGroup))) AS n
+        SELECT recipient, slot, kind, about, count(*) FILTER (WHERE \(hasNoOthers)) AS n
         FROM people r GROUP BY 1, 2, 3, 4),
       emptied AS (DELETE FROM notice c USING lost l WHERE \(key) AND c.people = l.n)
       UPDATE notice c SET people = c.people - l.n, newest = (
@@ -77,9 +79,10 @@ extension WriteSQL {
     columns: "user bytea, kind bigint, about bytea, id uuid, recipient bytea, slot bigint, stamp bigint",
     postgres: """
       , added AS (INSERT INTO told SELECT * FROM given ON CONFLICT DO NOTHING RETURNING *),
-      people AS (SELECT recipient, slot, kind, about, user, max(id::text COLLATE "C") AS id FROM added GROUP BY 1, 2, 3, 4, 5)
+      people AS (SELECT recipient, slot, kind, about, user, max(id::text COLLATE "C") AS id, array_agg(id) AS ids
+        FROM added GROUP BY 1, 2, 3, 4, 5)
       INSERT INTO notice AS c SELECT recipient, slot, kind, about,
-        count(*) FILTER (WHERE NOT EXISTS (SELECT FROM \(NotificationTables.sameGroup) OFFSET 0)), max(id)::uuid
+        count(*) FILTER (WHERE \(NotificationTables.hasNoOthers)), max(id)::uuid
       FROM people r GROUP BY 1, 2, 3, 4 ON CONFLICT (recipient, slot, kind, about)
       DO UPDATE SET people = c.people + excluded.people, newest = greatest(c.newest, excluded.newest)
       """)

@@ -91,14 +91,15 @@ extension TimelineTables {
     \(barrierIndex)
     """
 
-  /// All parts of a statement see the tables as they were before it. So a user's last share is gone if all were removed.
+  /// A user no longer counts as one who shared if all the user's shares of that post were removed.
   fileprivate static func removePosts(_ condition: String) -> String {
     """
-    , removed AS (DELETE FROM post p USING given g WHERE p.user = g.user AND \(condition) RETURNING p.user, p.kind, p.about),
-    people AS (SELECT user, kind, about, count(*) AS n FROM removed WHERE kind <> \(post: .post) GROUP BY 1, 2, 3),
+    , removed AS (DELETE FROM post p USING given g WHERE p.user = g.user AND \(condition) RETURNING p.user, p.id, p.kind, p.about),
+    people AS (SELECT user, kind, about, count(*) AS n, array_agg(id) AS ids FROM removed WHERE kind <> \(post: .post) GROUP BY 1, 2, 3),
     lost AS (
-      SELECT about AS target, kind + \(tallyStep) AS kind, sum(CASE WHEN kind = \(post: .comment) THEN n ELSE (n = (
-        SELECT count(*) FROM post p WHERE p.kind = \(post: .share) AND p.about = e.about AND p.user = e.user))::int END)::bigint AS n
+      SELECT about AS target, kind + \(tallyStep) AS kind, sum(CASE WHEN kind = \(post: .comment) THEN n WHEN EXISTS (
+        SELECT FROM post p WHERE p.kind = \(post: .share) AND p.about = e.about AND p.user = e.user AND p.id <> ALL (e.ids) OFFSET 0)
+        THEN 0 ELSE 1 END)::bigint AS n
       FROM people e GROUP BY 1, 2)
     \(WriteSQL.subtract(from: "tally", key: "target", "kind"))
     """
@@ -119,10 +120,10 @@ extension WriteSQL {
     columns: "user bytea, id uuid, kind bigint, about bytea, text text, stamp bigint, edited bigint, attachments text, "
       + "app_id bytea",
     postgres: """
-      , added AS (INSERT INTO post SELECT * FROM given ON CONFLICT DO NOTHING RETURNING user, kind, about)
+      , added AS (INSERT INTO post SELECT * FROM given ON CONFLICT DO NOTHING RETURNING user, id, kind, about)
       INSERT INTO tally AS t SELECT about, kind + \(tallyStep), count(*) FROM added a
       WHERE kind = \(post: .comment) OR kind = \(post: .share) AND NOT EXISTS (
-        SELECT FROM post p WHERE p.kind = \(post: .share) AND p.about = a.about AND p.user = a.user OFFSET 0)
+        SELECT FROM post p WHERE p.kind = \(post: .share) AND p.about = a.about AND p.user = a.user AND p.id <> a.id OFFSET 0)
       GROUP BY 1, 2 ON CONFLICT (target, kind) DO UPDATE SET n = t.n + excluded.n
       """)
 
@@ -190,13 +191,13 @@ extension WriteSQL {
     sqlite: "INSERT INTO bond VALUES (?, ?, ?, ?4, ?5) ON CONFLICT DO UPDATE SET id = ?4, stamp = ?5 WHERE stamp <= ?5",
     columns: "user bytea, kind bigint, target bytea, id uuid, stamp bigint",
     postgres: """
-      , stored AS (
-        INSERT INTO bond AS b SELECT * FROM given ON CONFLICT (user, kind, target)
-        DO UPDATE SET id = excluded.id, stamp = excluded.stamp WHERE b.stamp <= excluded.stamp)
-      INSERT INTO tally AS t SELECT target, kind, count(*) FROM given g
-      WHERE kind IN (\(bond: .like), \(bond: .follow)) AND NOT EXISTS (
-        SELECT FROM bond b WHERE b.user = g.user AND b.kind = g.kind AND b.target = g.target OFFSET 0)
-      GROUP BY 1, 2 ON CONFLICT (target, kind) DO UPDATE SET n = t.n + excluded.n
+      , counted AS (
+        INSERT INTO tally AS t SELECT target, kind, count(*) FROM given g
+        WHERE kind IN (\(bond: .like), \(bond: .follow)) AND NOT EXISTS (
+          SELECT FROM bond b WHERE b.user = g.user AND b.kind = g.kind AND b.target = g.target OFFSET 0)
+        GROUP BY 1, 2 ON CONFLICT (target, kind) DO UPDATE SET n = t.n + excluded.n)
+      INSERT INTO bond AS b SELECT * FROM given ON CONFLICT (user, kind, target)
+      DO UPDATE SET id = excluded.id, stamp = excluded.stamp WHERE b.stamp <= excluded.stamp
       """)
 
   static let deleteBond = WriteSQL(

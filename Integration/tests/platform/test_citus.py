@@ -1,0 +1,86 @@
+"""The platform with each sink on a worker of Citus. These tests need a running one with two workers:
+
+STREAMSOCIAL_TEST_DATABASE  the coordinator's address, for a user with `citus.enable_schema_based_sharding`
+STREAMSOCIAL_TEST_WORKERS   a program that takes `kill` or `start`, and a worker's port
+"""
+
+import os
+import secrets
+import subprocess
+
+import pytest
+
+from support import society
+from support.ports import free_port
+from support.postgres import Machine
+from support.waiting import until
+
+DATABASE, WORKERS = os.environ.get("STREAMSOCIAL_TEST_DATABASE"), os.environ.get("STREAMSOCIAL_TEST_WORKERS")
+pytestmark = [pytest.mark.long, pytest.mark.may_skip, pytest.mark.skipif(not DATABASE, reason="no Citus is named")]
+PREFIX = f"t{secrets.token_hex(3)}."
+
+
+def sql(statement):
+    return subprocess.check_output(["psql", "-XAt", DATABASE, "-c", statement], text=True).split()
+
+
+def workers(schema=""):
+    """The ports of the servers that have the schemas with this beginning."""
+    pattern = f'"streamsocial_{PREFIX}{schema}%'
+    return sql(f"SELECT DISTINCT nodeport FROM citus_shards WHERE table_name::text LIKE '{pattern}'")
+
+
+@pytest.fixture(scope="module")
+def machines(cluster, scratch):
+    """A platform with SQLite, and one with Citus."""
+    both = [
+        Machine(scratch / name, free_port(), cluster.bootstrap, database, PREFIX)
+        for name, database in [("files", ""), ("citus", DATABASE)]
+    ]
+    try:
+        for machine in both:
+            machine.up()
+        both[0].posts = society.live(both[0].gateway, 600, seed=1)
+        yield both
+    finally:
+        for machine in both:
+            machine.down()
+
+
+def test_citus_gives_the_answers_of_sqlite(machines):
+    files, citus = machines
+    assert len(workers()) >= 2 and workers("platform") == []
+    citus.gateway.post({"type": "account_deleted", "user_id": 12})
+    for machine in machines:
+        machine.verify()
+    for question in society.questions(files.posts):
+        assert society.pages(citus.gateway, question) == society.pages(files.gateway, question), question
+    assert all(member["errors_total"] == 0 for member in citus.results()["members"])
+
+
+def test_a_sink_is_rebuilt_on_a_worker(machines):
+    _, citus = machines
+    citus.verify()
+    before = society.pages(citus.gateway, "/v1/users/7/timeline?")
+    sql(f'UPDATE "streamsocial_{PREFIX}timeline_1".tally SET n = n + 1')
+    assert citus.command("verify", "-b", citus.brokers).code == 11
+    citus.ok("rebuild", "timeline", "-b", citus.brokers)
+    until(lambda: workers("timeline_2") and not workers("timeline_1"), 120, "the old tables are deleted", every=0.5)
+    citus.verify()
+    assert society.pages(citus.gateway, "/v1/users/7/timeline?") == before
+
+
+@pytest.mark.skipif(not WORKERS, reason="no program can kill a worker")
+def test_a_killed_worker_loses_nothing_and_no_answer_hides_it(machines):
+    _, citus = machines
+    citus.wait_until_current()
+    (port,) = workers("search_index")
+    subprocess.run([WORKERS, "kill", port], check=True)
+    try:
+        written = citus.gateway.post({"type": "post", "user_id": 7, "text": "meanwhile"})
+        citus.gateway.get(f"/v1/search?q=meanwhile&after={written['at']}", 503)
+        until(lambda: citus.gateway.ask("GET", "/health/readable")[0] == 503, 60, "the health says so")
+    finally:
+        subprocess.run([WORKERS, "start", port], check=True)
+    until(lambda: citus.gateway.ask("GET", "/v1/search?q=meanwhile")[2].get("posts"), 120, "the post is found", every=0.3)
+    citus.verify()

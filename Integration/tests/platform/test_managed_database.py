@@ -1,0 +1,94 @@
+"""The platform on a database that others run: its address moves, and its server speaks another language."""
+
+import contextlib
+import socket
+import threading
+
+import pytest
+
+from support import commands
+from support.paths import PROGRAM
+from support.ports import free_port
+from support.postgres import Machine, Postgres, address
+from support.waiting import until
+
+pytestmark = pytest.mark.long
+
+
+class MovingAddress:
+    """Passes each new connection to the port in `target`. Old connections stay, as with a name in DNS."""
+
+    def __init__(self, target):
+        self.target, self.port = target, free_port()
+        self.listener = socket.create_server(("127.0.0.1", self.port))
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while client := self.listener.accept()[0]:
+                threading.Thread(target=self.serve, args=[client], daemon=True).start()
+
+    def serve(self, client):
+        with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.target)) as server:
+            threading.Thread(target=self.copy, args=[server, client], daemon=True).start()
+            self.copy(client, server)
+
+    @staticmethod
+    def copy(source, sink):
+        with contextlib.suppress(OSError):
+            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            while data := source.recv(65536):
+                sink.sendall(data)
+        with contextlib.suppress(OSError):
+            sink.shutdown(socket.SHUT_RDWR)
+
+    def close(self):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()
+
+
+@pytest.fixture
+def stack():
+    with contextlib.ExitStack() as stack:
+        yield lambda thing: stack.enter_context(contextlib.closing(thing))
+
+
+def appears(machine, text):
+    machine.gateway.post({"type": "post", "user_id": 7, "text": text})
+    until(lambda: machine.gateway.ask("GET", f"/v1/search?q={text}")[2].get("posts"), 90, f"{text} appears", every=0.2)
+
+
+def test_the_platform_follows_an_address_that_moves_late(start_cluster, stack, tmp_path):
+    cluster = start_cluster(brokers=1)
+    old = stack(Postgres(free_port()))
+    old.sql("REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_walfile_name, pg_last_wal_replay_lsn FROM PUBLIC")
+    old.sql("CREATE PUBLICATION everything FOR ALL TABLES")
+    new, name = stack(Postgres(free_port(), old)), stack(MovingAddress(old.port))
+    machine = Machine(tmp_path, free_port(), cluster.bootstrap, address(name.port))
+    try:
+        machine.up()
+        appears(machine, "before")
+        old.kill()
+        new.promote()
+        (old.folder / "data" / "standby.signal").touch(0o666)
+        old.start()
+        log = tmp_path / "platform" / "search-index.log"
+        until(lambda: "is a standby" in log.read_text(), 60, "the consumer has found the standby")
+        name.target = new.port
+        appears(machine, "after")
+        machine.verify()
+    finally:
+        machine.down()
+
+
+def test_a_wrong_password_is_final_in_any_language(cluster, stack, tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("LANGUAGE", "de")
+        server = stack(Postgres(free_port(), settings="-F -c lc_messages=C.UTF-8"))
+    url = address(server.port).replace("social:", "social:wrong-")
+    # A database that has answered before may be away at the start, but it must not refuse.
+    (tmp_path / "platform").mkdir()
+    (tmp_path / "platform" / "database").write_text(f"the database 127.0.0.1:{server.port}/social")
+    ended = commands.run(PROGRAM, "platform", "-b", cluster.bootstrap, "--data-dir", tmp_path, "--database", url)
+    assert ended.code == 1 and "social" in ended.error and "28P01" not in ended.error, ended.error
+    print(ended.error)
