@@ -32,6 +32,20 @@ package struct TopicReader {
     }
   }
 
+  /// The high watermarks. Partitions whose leader does not answer are missing, and their leaders are searched.
+  package mutating func ends() async -> [Int32: Int64] {
+    var ends: [Int32: Int64] = [:]
+    let (name, limit) = (topic.name, leaders.patience.silence)
+    try? await leaders.withLeaders(of: topic.partitions.map(\.id), within: limit) {
+      connection, led async throws(BrokerError) in
+      try await connection.offsets(of: [(name, led)], at: .latest, timeout: limit)
+    } each: { result in
+      for row in (try? result.get()) ?? [] where row.error == nil { ends[row.partition] = row.offset }
+    }
+    if ends.count < topic.partitions.count { await recover(within: limit) }
+    return ends
+  }
+
   /// Reads one partition from an offset on.
   package mutating func read(
     _ partition: Int32, from offset: Int64, maxBytes: Int

@@ -21,6 +21,10 @@ public enum GatewayAccess {
   public static let visitors = Option.flag(
     "visitors", help: "Let people without a token read public posts and profiles; all other requests need a token")
 
+  public static let streams = Option.choice(
+    "streams", ["on", "off"], default: "on",
+    help: "With off, the gateway serves no live streams, and reads no events from the log")
+
   public static let jwtKeys = Option.repeated(
     "jwt-key", "FILE|URL", kind: .path,
     help: "Accept your app's JWTs: its public keys for RS256 or ES256, as PEM or JWKS. Every request then needs a token"
@@ -36,7 +40,7 @@ public enum GatewayAccess {
 
   public static let options = [
     address.spec, hosts.spec, origins.spec, tokens.spec, keyFile.spec, jwtKeys.spec, jwtSecrets.spec, jwtIssuer.spec,
-    jwtAudiences.spec, jwtUserClaim.spec, visitors.spec,
+    jwtAudiences.spec, jwtUserClaim.spec, visitors.spec, streams.spec,
   ]
 
   /// Whether the app's JWTs are accepted. Throws if only some of the necessary options are given.
@@ -58,7 +62,7 @@ public enum GatewayAccess {
 
   /// The options that were given, as arguments for another process.
   public static func words(_ arguments: Arguments) -> [String] {
-    let single = [address, tokens, keyFile, jwtIssuer, jwtUserClaim].filter(arguments.has)
+    let single = [address, tokens, keyFile, jwtIssuer, jwtUserClaim, streams].filter(arguments.has)
     let repeated = [hosts, origins, jwtKeys, jwtSecrets, jwtAudiences]
     let flags = arguments[visitors] ? ["--visitors"] : []
     return flags + single.flatMap { ["--\($0.spec.name)", arguments[$0]] }

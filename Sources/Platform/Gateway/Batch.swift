@@ -89,6 +89,8 @@ struct Batch {
     }
   }
 
+  var accepted: [Event] { entries.compactMap { try? $0.result.get().event } }
+
   /// Asks about each accepted event, in their order.
   mutating func refuse(_ refusal: (Event) -> Refusal?) {
     for number in entries.indices {

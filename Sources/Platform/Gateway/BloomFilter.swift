@@ -10,6 +10,13 @@ struct BloomFilter<Element: Hashable>: Sendable {
   /// `bitCount` must be a power of two.
   init(bitCount: Int = 1 << 26) { words = [UInt64](repeating: 0, count: bitCount / 64) }
 
+  /// Lets everything pass.
+  static var full: BloomFilter {
+    var filter = BloomFilter(bitCount: 64)
+    filter.words = [.max]
+    return filter
+  }
+
   mutating func insert(_ element: Element) {
     let hash = element.hashValue
     for round in 0..<4 {

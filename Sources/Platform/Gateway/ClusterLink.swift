@@ -9,10 +9,13 @@ struct ClusterLink: Sendable {
     case found(PartitionCounts, Producer, next: GatewayProducer.Source)
     case delivered([DeliveryReport])
     case read([LogTail.Event])
+    case asked(LogEnds.Event)
   }
 
   var bootstrapServers: String
   var reader: SocialReader
+  /// Otherwise it only asks where the partitions end.
+  var readsLog: Bool
   var topics: @Sendable () async throws -> PartitionCounts
   var say: @Sendable (String) -> Void
   var failed: @Sendable (GatewayError) -> Void
@@ -27,11 +30,24 @@ struct ClusterLink: Sendable {
   func run(_ tell: @escaping @Sendable (State) -> Void) async {
     guard let (counts, producer) = await find(tell) else { return }
     tell(.found(counts, producer, next: { () throws(ClientError) in try makeProducer(counts) { tell(.delivered($0)) } }))
+    guard readsLog else { return await watchEnds(counts, tell) }
     do throws(ClientError) {
       let tail = try LogTail(bootstrapServers: bootstrapServers, reader, PartitionNumbers(counts)) { tell(.read($0)) }
       defer { tail.stop() }
       await watch(counts)
     } catch { failed(.kafka(error)) }
+  }
+
+  private func watchEnds(_ counts: PartitionCounts, _ tell: @escaping @Sendable (State) -> Void) async {
+    await withTaskGroup(of: Void.self) { group in
+      for topic in SocialTopic.allCases {
+        let ends = LogEnds(topic: topic, counts: counts, bootstrapServers: bootstrapServers, results: reader) { tell(.asked($0)) }
+        group.addTask { await ends.askForEnds() }
+        group.addTask { await ends.findBlanks() }
+      }
+      await watch(counts)
+      group.cancelAll()
+    }
   }
 
   /// Returns when a topic gets more partitions, because users and posts then move.
@@ -72,7 +88,7 @@ struct ClusterLink: Sendable {
       bootstrapServers: bootstrapServers, topics: SocialTopic.allCases.map(\.nameInCluster), capacity: 0,
       settings: [
         ClientSetting("message.timeout.ms", "\(Self.patience)"), ClientSetting("client.id", "streamsocial-gateway"),
-        ClientSetting("linger.ms", "\(Self.linger)"),
+        ClientSetting("linger.ms", "\(Self.linger)"), ClientSetting("compression.codec", "lz4"),
         // A deleted topic would come back with the brokers' retention, and lose its events after a week.
         ClientSetting("allow.auto.create.topics", "false"),
         ClientSetting("topic.metadata.refresh.interval.ms", counts.areMany ? "3000" : "100"),

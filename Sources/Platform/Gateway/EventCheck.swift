@@ -34,7 +34,7 @@ struct EventCheck {
       return .failure(Refusal(403, "forbidden", "only a server's token may import events", field: "imported"))
     }
     if gone.contains(event.user), event.type != .accountDeleted {
-      return .failure(Refusal(403, "account_deleted", "this user has deleted the account", field: "user_id"))
+      return .failure(.accountDeleted)
     }
     let time = event.id.milliseconds
     // Consumers may have forgotten an older id, and then a retry would count twice.

@@ -1,7 +1,8 @@
 import Sinks
 import Social
 
-/// Remembers when records were read from each partition, to compute how old an answer is.
+/// Remembers when records were read from each partition, to compute how old an answer is. A gateway that does not read
+/// the log asks for the partitions' ends, and takes each record to be as old as it can be.
 struct Freshness {
   private struct Mark {
     var offset: Int64
@@ -14,6 +15,25 @@ struct Freshness {
     var end: Int64
     /// Some records with their arrival times, with at most 20 ms between two of them, unless there were no records.
     var marks: [Mark] = []
+    /// When the brokers were last asked for the end. Nil if the log is read.
+    var askedAt: Int64?
+    /// When the gateway last stored a record here.
+    var storedAt = Int64.min
+    /// Offsets without records, before which results stand still.
+    var blanks: [Range<Int64>] = []
+
+    /// The offset of the first record that results lack, or the end.
+    func firstMissing(_ next: Int64) -> Int64 { blanks.last { $0.contains(next) }?.upperBound ?? next }
+
+    /// When that record arrived at the earliest. Nil if it was there before the gateway.
+    func arrival(of offset: Int64) -> Int64? { marks.last { $0.offset <= offset }?.time }
+
+    /// The records up to this end have arrived since the last question.
+    mutating func grow(to newEnd: Int64) {
+      guard newEnd > end, let askedAt else { return }
+      saw(end, at: askedAt)
+      end = newEnd
+    }
 
     mutating func saw(_ offset: Int64, at time: Int64) {
       end = offset + 1
@@ -29,6 +49,8 @@ struct Freshness {
   private var answers: [Sink: (progress: [PartitionName: SocialReader.Progress], version: Int, at: Int64, behind: Int64)] = [:]
   private static let interval: Int64 = 20
   private static let maximumMarks = 1024
+  /// An end that was not confirmed for so many milliseconds is unknown.
+  private static let longestSilence: Int64 = 2000
 
   mutating func began(_ partition: PartitionName, at offset: Int64) {
     logs[partition, default: Log(end: offset)].end = offset
@@ -41,8 +63,39 @@ struct Freshness {
     logs[partition]?.saw(offset, at: time)
   }
 
+  /// The brokers' answer to a question for a partition's end. Returns whether the log has lost records.
+  mutating func learn(end: Int64, of partition: PartitionName, askedAt: Int64) -> Bool {
+    var log = logs.removeValue(forKey: partition) ?? Log(end: end)
+    let isTruncated = end < log.end && askedAt > log.storedAt
+    if isTruncated { (log.end, log.marks, log.blanks) = (end, log.marks.filter { $0.offset < end }, []) }
+    log.grow(to: end)
+    log.askedAt = askedAt
+    logs[partition] = log
+    return isTruncated
+  }
+
+  /// A record that the gateway has written, of which the next question would only tell later.
+  mutating func stored(_ partition: PartitionName, _ offset: Int64, at time: Int64) {
+    logs[partition]?.grow(to: offset + 1)
+    logs[partition]?.storedAt = time
+  }
+
+  mutating func learn(blank: Range<Int64>, of partition: PartitionName) {
+    guard let blanks = logs[partition]?.blanks else { return }
+    logs[partition]?.blanks = blanks.suffix(Sink.allCases.count) + [blank]
+  }
+
+  /// Whether results that have reached `next` have all records that a partition had at this time.
+  func isComplete(_ partition: PartitionName, next: Int64, at time: Int64) -> Bool {
+    guard let log = logs[partition], log.askedAt ?? .max > time else { return false }
+    let missing = log.firstMissing(next)
+    return missing >= log.end || log.arrival(of: missing) ?? .min > time
+  }
+
   /// The offset after the last record of each partition.
-  var ends: [PartitionName: Int64] { logs.mapValues(\.end) }
+  var ends: [PartitionName: Int64] {
+    logs.mapValues { log in log.blanks.last { $0.upperBound == log.end }?.lowerBound ?? log.end }
+  }
 
   /// Whether this event has been read from the log.
   func hasSeen(_ place: LogPlace) -> Bool { logs[place.partition].map { place.offset < $0.end } ?? false }
@@ -73,18 +126,14 @@ struct Freshness {
     for topic in sink.topics {
       for number in 0..<counts[topic] {
         let partition = PartitionName(topic, number)
-        guard let log = logs[partition] else { return nil }
+        guard let log = logs[partition], now - (log.askedAt ?? now) < Self.longestSilence else { return nil }
         guard let results = progress[partition] else {
           if log.end > 0 { return nil }
           continue
         }
-        guard results.next < log.end else { continue }
-        // The first missing event arrived at or after this mark.
-        if let mark = log.marks.last(where: { $0.offset <= results.next }) {
-          oldest = max(oldest, now - mark.time)
-        } else {
-          oldest = max(oldest, wall - results.time)
-        }
+        let missing = log.firstMissing(results.next)
+        guard missing < log.end else { continue }
+        oldest = max(oldest, log.arrival(of: missing).map { now - $0 } ?? wall - results.time)
       }
     }
     return oldest

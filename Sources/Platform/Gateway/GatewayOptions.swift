@@ -22,6 +22,8 @@ public struct GatewayOptions: Sendable {
   public var tokenRule: TokenRule?
   /// Whether public posts and profiles can be read without a token.
   public var admitsVisitors = false
+  /// A gateway without streams does not read the log.
+  public var servesStreams = true
   public var bootstrapServers: String
   public var results: ResultPlace
   /// Tells this gateway from the others that use the database.

@@ -35,7 +35,7 @@ public final class GatewayServer: Sendable {
       loop: loop, address: options.address, port: options.port, limits: Self.limits, access: Self.access(options))
     let service = GatewayService(options, loop, server, answers, reader, say: say, failed: failed)
     let link = ClusterLink(
-      bootstrapServers: options.bootstrapServers, reader: reader, topics: topics, say: say, failed: failed)
+      bootstrapServers: options.bootstrapServers, reader: reader, readsLog: options.servesStreams, topics: topics, say: say, failed: failed)
     self.loop = loop
     self.service = service
     url = server.url

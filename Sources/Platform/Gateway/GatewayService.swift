@@ -18,6 +18,7 @@ final class GatewayService: @unchecked Sendable {
   private let probe: Probe
   private let facts: KnownFacts
   private let bootstrapServers: String
+  private let servesStreams: Bool
   private let say: @Sendable (String) -> Void
   private let failed: @Sendable (GatewayError) -> Void
 
@@ -43,7 +44,8 @@ final class GatewayService: @unchecked Sendable {
     self.say = say
     self.failed = failed
     bootstrapServers = options.bootstrapServers
-    facts = KnownFacts(loop, options.results)
+    servesStreams = options.servesStreams
+    facts = KnownFacts(loop, options.results, readsLog: servesStreams)
     probe = Probe(loop, reader, answers, name: options.name, say: say)
     probe.eachSecond = { [unowned self] in
       replaceProducer()
@@ -69,7 +71,13 @@ final class GatewayService: @unchecked Sendable {
       answers.counts = counts
       probe.cluster = (producer, counts)
       intake = Intake(loop, producer, counts, facts)
+      guard servesStreams else { return doWithoutLog(counts) }
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
+    case .asked(.ends(let ends, let askedAt)):
+      for (partition, end) in ends where answers.freshness.learn(end: end, of: partition, askedAt: askedAt) {
+        facts.asked?.truncated(partition, at: end)
+      }
+    case .asked(.blank(let partition, let offsets)): answers.freshness.learn(blank: offsets, of: partition)
     case .delivered(let reports):
       producer?.take(reports)
       intake?.take(reports)
@@ -99,6 +107,15 @@ final class GatewayService: @unchecked Sendable {
     }
   }
 
+  private func doWithoutLog(_ counts: PartitionCounts) {
+    facts.asked = AskedFacts(loop, SocialReader(reader.place), counts) { [answers] partition, progress, time in
+      answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)
+    }
+    intake?.onStored = { [answers] partition, offset in
+      answers.freshness.stored(partition, offset, at: MonotonicClock.nanoseconds / 1_000_000)
+    }
+  }
+
   private func replaceProducer() {
     do {
       guard let error = try producer?.replace() else { return }
@@ -110,6 +127,7 @@ final class GatewayService: @unchecked Sendable {
   func finish(then done: @escaping @Sendable () -> Void) {
     server.finish { [self] in
       intake?.close()
+      facts.asked?.close()
       probe.close()
       answers.close()
       loop.stop()
@@ -141,7 +159,8 @@ final class GatewayService: @unchecked Sendable {
       Route(method: .get, path: "/health/ready") { service, _, responder in service.tellReadiness(responder) },
       Route(method: .get, path: "/health/readable") { service, _, responder in
         let isReadable = service.probe.isReadable
-        responder.respond(.json(Array(#"{"readable":\#(isReadable)}"#.utf8), status: isReadable ? 200 : 503))
+        let streams = service.servesStreams ? "" : #","streams":false"#
+        responder.respond(.json(Array(#"{"readable":\#(isReadable)\#(streams)}"#.utf8), status: isReadable ? 200 : 503))
       },
       Route(method: .get, path: "/metrics") { service, _, responder in service.tellMetrics(responder) },
     ]
@@ -157,6 +176,10 @@ final class GatewayService: @unchecked Sendable {
   }
 
   private func stream(_ request: HTTPRequest, _ responder: HTTPResponder) {
+    guard servesStreams else {
+      let message = "this gateway runs with --streams off; the load balancer must send /v1/stream to another one"
+      return responder.respond(Refusal(503, "streams_off", message).response)
+    }
     guard let streams, streams.isReady else {
       guard early.count < Self.maximumEarly else { return responder.respond(Refusal.notReady(trouble).response) }
       return early.append((request, responder))

@@ -4,6 +4,7 @@ import HTTPServer
 import KafkaClient
 import Machine
 import Primitives
+import Sinks
 import Social
 import Visibility
 
@@ -36,6 +37,9 @@ final class Intake {
     var body: [UInt8]
     var events: [(place: Int, range: Range<Int>, event: EventCheck.Accepted)]
     var timestamp: Int64
+
+    /// Whether a user may wait for one of them.
+    var isUrgent: Bool { events.isEmpty || events.contains { $0.event.route.topic == .userActions } }
   }
 
   private let producer: GatewayProducer
@@ -51,10 +55,12 @@ final class Intake {
   private var free: [Int] = []
   private var serial = 0
   private var queue = SendQueue<(slot: Int, accepted: Accepted)>()
+  private var views: ViewQueue<(slot: Int, accepted: Accepted)>
   /// The events that wait for the next producer.
   private var stranded: [(serial: Int, place: Int, slot: Int)] = []
-  /// Ends the queue's pauses.
+  /// They end the queues' pauses.
   private var timer: (any Timer)?
+  private var viewTimer: (any Timer)?
   private(set) var eventsUnderWay = 0
   private(set) var bytesUnderWay = 0
   /// The numbers of stored events, and of rejections by code, since the start.
@@ -63,9 +69,11 @@ final class Intake {
   /// The times from a request's arrival to its answer, in microseconds.
   private(set) var times = WindowedHistogram()
   private var rates = RateLimit()
+  /// Gets the partition and offset of each stored event, before its request is answered.
+  var onStored: ((PartitionName, Int64) -> Void)?
 
   private static let placeBits = 10
-  /// The longest time that an event waits for others.
+  /// The longest time that an urgent event waits for others.
   private static let pause = TimeSpan.milliseconds(20)
   private static let source = Array("/streamsocial/gateway".utf8)
 
@@ -79,13 +87,24 @@ final class Intake {
     self.facts = facts
     var system = SystemRandomNumberGenerator()
     ids = AscendingIDs(seed: system.next())
+    views = ViewQueue(partitions: Int(counts[.contentInteractions]))
+    viewTimer = loop.timer { [weak self] in
+      self?.views.tick()
+      self?.send()
+      if self?.views.isPausing == true { self?.startViewTimer() }
+    }
     timer = loop.timer { [weak self] in
       self?.queue.endPause()
       self?.send()
     }
   }
 
-  func close() { timer?.close() }
+  func close() {
+    timer?.close()
+    viewTimer?.close()
+  }
+
+  private func startViewTimer() { viewTimer?.start(after: .milliseconds(ViewQueue<Never>.tickMilliseconds)) }
 
   func take(_ body: [UInt8], from caller: Caller, _ responder: HTTPResponder) {
     do throws(Refusal) {
@@ -131,7 +150,7 @@ final class Intake {
   /// Looks up the posts that the events name, if that is needed, and accepts them.
   private func resolve(_ batch: Batch, from caller: Caller, began: Instant, _ responder: HTTPResponder) {
     guard !batch.references.isEmpty else { return admit(batch, began: began, responder) }
-    facts.findOriginals(Set(batch.references.values)) { [self] originals, areWhole in
+    facts.findOriginals(for: batch) { [self] originals, areWhole in
       var batch = batch
       if !areWhole { batch.putOffReferences(besides: originals, shares: facts.shares) }
       batch.resolve(originals, check(caller, at: batch.timestamp))
@@ -156,7 +175,7 @@ final class Intake {
       case .success(let event):
         accepted.append((place, entry.range, event))
         submission.add(event.event, to: event.route.topic)
-        if case .share(let post) = event.event.action { facts.noteShare(event.event.postID, of: post) }
+        facts.noteAccepted(event.event)
       case .failure(let refusal):
         eventsUnderWay -= 1
         refused[refusal.code, default: 0] += 1
@@ -168,7 +187,11 @@ final class Intake {
     let slot = open(
       Request(submission: submission, responder: responder, began: began, accepted: events, serial: serial))
     guard !accepted.isEmpty else { return answer(slot) }
-    queue.append((slot, events), events: accepted.count)
+    if events.isUrgent {
+      queue.append((slot, events), events: accepted.count)
+    } else {
+      views.append((slot, events), events: accepted.count)
+    }
     send()
   }
 
@@ -185,9 +208,11 @@ final class Intake {
 
   /// Gives the next group of events to the producer, unless they must wait.
   private func send() {
-    let group = queue.next()
-    guard !group.isEmpty else { return }
-    timer?.start(after: Self.pause)
+    let (urgent, patient) = (queue.next(), views.next())
+    guard !urgent.isEmpty || !patient.isEmpty else { return }
+    if !urgent.isEmpty { timer?.start(after: Self.pause) }
+    if !patient.isEmpty { startViewTimer() }
+    let group = urgent + patient
     var order: [(partition: Int, request: Int, event: Int)] = []
     for (number, request) in group.enumerated() {
       for (index, (_, _, event)) in request.accepted.events.enumerated() {
@@ -267,6 +292,7 @@ final class Intake {
       if report.error == 0 {
         if let (event, arrival) = decisive { facts.note(event, arrival: arrival, partition: report.partition, offset: report.offset) }
         kept += 1
+        onStored?(PartitionName(submission.topic(at: place), report.partition), report.offset)
         submission.ended(place, .kept(partition: report.partition, offset: report.offset))
       } else {
         fail(place, slot: slot, Self.refusal(report, isRepeated: requests[slot]?.isRepeated == true))
@@ -307,7 +333,11 @@ final class Intake {
     let now = Instant(nanoseconds: MonotonicClock.nanoseconds)
     times.record(UInt64(max(0, (now - request.began).nanoseconds / 1000)), at: now)
     request.responder.respond(request.submission.response)
-    queue.ended(events: request.accepted.events.count)
+    if request.accepted.isUrgent {
+      queue.ended(events: request.accepted.events.count)
+    } else {
+      views.ended(events: request.accepted.events.count)
+    }
     send()
   }
 }

@@ -5,7 +5,8 @@ import Social
 import Visibility
 
 /// What the gateway must know before it writes an event. It comes from the timeline's results, and from recent events,
-/// which these may not have yet. It runs on the loop's thread.
+/// which these may not have yet. A gateway that does not read the log has `AskedFacts` for this. It runs on the loop's
+/// thread.
 final class KnownFacts: @unchecked Sendable {
   private struct Stored: Sendable {
     var progress: [PartitionName: SocialReader.Progress]
@@ -21,11 +22,15 @@ final class KnownFacts: @unchecked Sendable {
   private let reader: SocialReader
   private(set) var gone = DeletedAccounts()
   /// All shares, so that only a reaction to one needs a look-up.
-  private(set) var shares = ShareFilter()
-  /// The posts of the last shares that any gateway has accepted, in two generations.
+  private(set) var shares: ShareFilter
+  /// The posts of the last shares that any gateway has accepted, in two generations. Without the log they are the
+  /// gateway's own, and its posts stand for themselves.
   private var shared: [PostID: PostID] = [:]
   private var sharedBefore: [PostID: PostID] = [:]
 
+  /// Nil if the gateway reads the log, and until the topics are found.
+  var asked: AskedFacts?
+  private let readsLog: Bool
   private var writeGuard = WriteGuard()
   private var starts: [PartitionName: Int64] = [:]
   /// How far the results were at the last load.
@@ -34,8 +39,10 @@ final class KnownFacts: @unchecked Sendable {
   /// Whether the last load has all records that the gateway did not read itself.
   private var hasLoadedAll = false
 
-  init(_ loop: EventLoop, _ results: ResultPlace) {
+  init(_ loop: EventLoop, _ results: ResultPlace, readsLog: Bool) {
     self.loop = loop
+    self.readsLog = readsLog
+    shares = readsLog ? ShareFilter() : .full
     reader = SocialReader(results)
     load()
   }
@@ -44,7 +51,7 @@ final class KnownFacts: @unchecked Sendable {
   /// regularly, because they may be unreadable or behind.
   func load() {
     hasLoadedAll = loaded.map { Self.reach($0, starts) } ?? false
-    guard !isLoading, !hasLoadedAll else { return }
+    guard readsLog, !isLoading, !hasLoadedAll else { return }
     isLoading = true
     loop.offload { [reader, starts, isFirst = loaded == nil] () -> Stored? in
       guard let progress = try? reader.progress(of: .timeline), isFirst || Self.reach(progress, starts) else {
@@ -81,6 +88,9 @@ final class KnownFacts: @unchecked Sendable {
 
   /// For an event that is in the log. It may come twice.
   func note(_ event: Event, arrival: Int64, partition: Int32, offset: Int64) {
+    if let asked {
+      return asked.note(event, arrival: arrival, at: LogPlace(PartitionName(event.topic, partition), offset: offset))
+    }
     if event.type == .accountDeleted { gone.add(event.user, partition: partition, offset: offset) }
     if case .share(let post) = event.action { noteShare(event.postID, of: post) }
     writeGuard.note(event, arrival: arrival)
@@ -88,6 +98,7 @@ final class KnownFacts: @unchecked Sendable {
 
   /// Refuses the events that the rules are known to forbid. Any others of this kind count for nobody.
   func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {
+    if let asked { return asked.applyRules(to: batch, then: done) }
     let suspects = writeGuard.suspects(in: batch)
     guard !suspects.isEmpty else { return done(batch) }
     loop.offload { [reader, missed = hasLoadedAll ? [:] : starts] () -> WriteFacts? in
@@ -111,22 +122,39 @@ final class KnownFacts: @unchecked Sendable {
     }
   }
 
-  func noteShare(_ share: PostID, of post: PostID) {
+  /// For an event that this gateway will write.
+  func noteAccepted(_ event: Event) {
+    switch event.action {
+    case .share(let post): noteShare(event.postID, of: post)
+    case .post, .comment: if !readsLog { noteShare(event.postID, of: event.postID) }
+    default: break
+    }
+  }
+
+  private func noteShare(_ share: PostID, of post: PostID) {
     if shared.count == Self.recentCount { (sharedBefore, shared) = (shared, [:]) }
     shared[share] = post
     shares.insert(share)
   }
 
-  /// Finds the posts that references stand for. `done` also learns whether the results could be read.
-  func findOriginals(_ references: Set<PostReference>, then done: @escaping ([PostReference: PostID], Bool) -> Void) {
-    loop.offload { [reader] in
-      try? reader.originals(references)
-    } then: { [self] found in
-      var originals = found ?? [:]
+  /// Finds the posts that a request's references stand for. `done` also learns whether the results could tell.
+  func findOriginals(for batch: Batch, then done: @escaping ([PostReference: PostID], Bool) -> Void) {
+    let references = Set(batch.references.values)
+    func addRecent(to found: [PostReference: PostID]) -> [PostReference: PostID] {
+      var originals = found
       for case .id(let id) in references {
         if let post = shared[id] ?? sharedBefore[id] { originals[.id(id)] = post }
       }
-      done(originals, found != nil)
+      return originals
     }
+    guard let asked else {
+      return loop.offload { [reader] in
+        try? reader.originals(references)
+      } then: {
+        done(addRecent(to: $0 ?? [:]), $0 != nil)
+      }
+    }
+    let open = references.subtracting(addRecent(to: [:]).keys)
+    asked.findOriginals(open, own: Set(batch.accepted.map(\.postID))) { done(addRecent(to: $0), $1) }
   }
 }

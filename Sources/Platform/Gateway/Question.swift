@@ -57,7 +57,7 @@ extension Question {
 }
 
 /// The position of an event in the log: `user-actions-1@1204`.
-struct LogPlace: Equatable, Sendable {
+struct LogPlace: Hashable, Sendable {
   var partition: PartitionName
   var offset: Int64
 

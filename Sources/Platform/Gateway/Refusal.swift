@@ -46,6 +46,8 @@ struct Refusal: Error, Equatable {
     }
   }
 
+  static let accountDeleted = Refusal(403, "account_deleted", "this user has deleted the account", field: "user_id")
+
   static func invalid(_ field: String, _ problem: String) -> Refusal { Refusal(400, "invalid", problem, field: field) }
 
   static func forbidden(_ field: String, to caller: Caller) -> Refusal {

@@ -43,6 +43,8 @@ final class Submission {
   /// Adds the next event, which was rejected.
   func add(_ refusal: Refusal) { entries.append(Entry(outcome: .refused(refusal))) }
 
+  func topic(at place: Int) -> SocialTopic { entries[place].topic }
+
   func ended(_ place: Int, _ outcome: Outcome) {
     guard entries.indices.contains(place), entries[place].outcome == .underWay else { return }
     if case .refused(var refusal) = outcome {

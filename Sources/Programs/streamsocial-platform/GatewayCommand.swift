@@ -72,6 +72,7 @@ enum GatewayCommand {
         rules, keys: arguments[GatewayAccess.jwtKeys], secretFiles: arguments[GatewayAccess.jwtSecrets]
       ) { ServiceLog.say("gateway", $0) }
     }
+    options.servesStreams = arguments[GatewayAccess.streams] == "on"
     options.admitsVisitors = arguments[GatewayAccess.visitors]
     let hasKeys = arguments.has(GatewayAccess.keyFile) || options.login != nil || options.admitsVisitors
     options.tokenRule = .init(rawValue: arguments[GatewayAccess.tokens]) ?? (hasKeys ? .always : nil)

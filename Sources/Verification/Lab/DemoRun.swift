@@ -125,7 +125,7 @@ public final class DemoRun: Sendable {
       seed: options.seed, run: UInt64(clamping: wall), startMilliseconds: wall, rate: options.rate, counts: counts)
     let producer = try Producer(
       bootstrapServers: options.cluster.servers, topics: SocialTopic.allCases.map(\.name),
-      capacity: options.eventCount, settings: [ClientSetting("linger.ms", "1")])
+      capacity: options.eventCount, settings: [ClientSetting("linger.ms", "1"), ClientSetting("compression.codec", "lz4")])
     defer { producer.close() }
     try await WorkerThread.run { () throws(ClientError) in
       // Consumers ignore an unknown type.

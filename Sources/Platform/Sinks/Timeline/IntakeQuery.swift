@@ -37,6 +37,33 @@ extension SocialReader {
     }
   }
 
+  /// What references stand for.
+  public struct Originals: Sendable {
+    /// For a share it is the shared post. Ids of which the results know nothing are missing.
+    public var posts: [PostReference: PostID]
+    /// How far the partitions of their authors were before.
+    public var progress: [UserID: Progress]
+  }
+
+  /// Like `originals`, but it tells which ids are unknown, and reads no texts for those that are no shares.
+  public func originals(forWriting references: Set<PostReference>) throws(DatabaseError) -> Originals {
+    let ids = references.compactMap { if case .id(let id) = $0 { id } else { nil } }
+    let (progress, kinds) = try view { view throws(DatabaseError) in
+      let progress = try view.rows.progress(around: Set(ids.map(\.author)))
+      let kinds = try view.rows.own(
+        """
+        SELECT kind FROM post WHERE user = ?1 AND id = ?2
+        UNION ALL SELECT 0 FROM amend WHERE user = ?1 AND id = ?2 AND text IS NULL UNION ALL SELECT 0 FROM gone WHERE user = ?1
+        """, each: ids, { [$0.author, $0.id] },
+        read: { id, row in (id: id, isShare: row.integer(0) == TimelineTables.PostKind.share.rawValue) })
+      return (progress, kinds)
+    }
+    let rest = references.subtracting(ids.map(PostReference.id)).union(kinds.filter(\.isShare).map { .id($0.id) })
+    var posts = rest.isEmpty ? [:] : try originals(rest)
+    for (id, isShare) in kinds where !isShare { posts[.id(id)] = id }
+    return Originals(posts: posts, progress: progress)
+  }
+
   public func facts(forWriting events: [Event]) throws(DatabaseError) -> WriteFacts {
     try view { view throws(DatabaseError) in try view.facts(forWriting: events) }
   }

@@ -1,0 +1,130 @@
+"""A gateway with `--streams off` beside one that reads the log, and what a gateway's records take in the log."""
+
+import contextlib
+import json
+
+import confluent_kafka
+import pytest
+
+from support import metrics
+from support.gateway import new_id
+from support.waiting import until
+from test_gateway import Gateway, post
+from test_platform import Consumer
+
+
+@pytest.fixture(scope="module")
+def timeline(cluster, scratch):
+    consumer = Consumer("timeline", cluster, scratch)
+    yield consumer
+    consumer.kill()
+
+
+@pytest.fixture(scope="module")
+def gateways(cluster, scratch, timeline):
+    both = [Gateway(cluster.bootstrap, scratch, "--create-topics", *words) for words in ([], ["--streams", "off"])]
+    yield both
+    for gateway in both:
+        assert gateway.end() == 0, gateway.log.read_text()
+
+
+@contextlib.contextmanager
+def stopped(consumer):
+    assert consumer.end() == 0
+    try:
+        yield
+    finally:
+        consumer.start()
+
+
+def behind(gateway):
+    return gateway.get("/v1/users/1/posts")["behind_ms"]
+
+
+def applied(gateway, *events):
+    """Writes events, and waits until the timeline has them."""
+    answers = [gateway.post(event) for event in events]
+    until(lambda: gateway.get(f"/v1/users/1/posts?after={answers[-1]['at']}")["behind_ms"] == 0, 60, "all is applied")
+    return answers
+
+
+def like(user, target):
+    return {"type": "like", "user_id": user, "post_id": target["post_id"]}
+
+
+def code(gateway, event):
+    return gateway.ask("POST", "/v1/events", json.dumps(event))[2].get("error", {}).get("code")
+
+
+def test_it_enforces_what_another_gateway_has_written(gateways):
+    other, lean = gateways
+    kept, deleted = applied(other, post(10, "kept"), post(10, "deleted"))
+    assert code(lean, post(12, "still here")) is None
+    applied(
+        other,
+        {"type": "block", "user_id": 10, "target_id": 11},
+        {"type": "delete", "user_id": 10, "post_id": deleted["post_id"]},
+        {"type": "account_deleted", "user_id": 12},
+        {"type": "profile", "user_id": 10, "handle": "ten"},
+    )
+    events = [like(11, kept), like(13, deleted), post(12, "back"), {"type": "profile", "user_id": 13, "handle": "TEN"}]
+    assert [code(lean, event) for event in events] == ["blocked", "post_deleted", "account_deleted", "handle_taken"]
+    assert code(lean, like(13, kept)) is None
+
+
+def test_its_own_block_holds_at_once_and_another_gateway_can_end_it(gateways, timeline):
+    other, lean = gateways
+    with stopped(timeline):
+        target = lean.post(post(20, "mine"))
+        lean.post({"type": "block", "user_id": 20, "target_id": 21})
+        assert code(lean, like(21, target)) == "blocked"
+    applied(other, {"type": "unblock", "user_id": 20, "target_id": 21})
+    assert code(lean, like(21, target)) is None
+
+
+def test_a_reaction_to_a_share_that_the_results_lack_is_not_lost(gateways, timeline):
+    other, lean = gateways
+    (original,) = applied(other, post(30, "passed on"))
+    with stopped(timeline):
+        share = other.post({"type": "share", "user_id": 31, "post_id": original["post_id"]})
+        assert code(lean, like(32, share)) == "not_ready"
+    until(lambda: code(lean, like(32, share)) is None, 60, "the like is accepted")
+    until(lambda: lean.get(f"/v1/posts/{original['post_id']}")["post"]["likes"] == 1, 60, "the post has the like")
+
+
+def test_it_knows_how_old_the_results_are(gateways, timeline, cluster):
+    other, lean = gateways
+    until(lambda: behind(lean) == 0, 60, "the results are current")
+    with stopped(timeline):
+        lean.post(post(40, "own"))
+        assert behind(lean) != 0
+    until(lambda: behind(lean) == 0, 60, "the results are current")
+    with stopped(timeline):
+        other.post(post(41, "from next door"))
+        until(lambda: (behind(lean) or 0) > 500, 60, "the age grows")
+
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "app"})
+    producer.init_transactions(60)
+    producer.begin_transaction()
+    producer.produce("user-actions", json.dumps(post(42, "in a transaction", id=new_id())), partition=0)
+    producer.commit_transaction(60)
+    until(lambda: lean.get("/v1/users/42/posts")["posts"], 60, "the post appears")
+    # The next probe would move the results past the marker.
+    until(lambda: behind(lean) == 0, 60, "the marker does not count as missing")
+
+
+def test_alone_it_fetches_nothing_and_its_batches_are_compressed(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+    gateway = Gateway(cluster.bootstrap, tmp_path, "--create-topics", "--streams", "off")
+    try:
+        views = [{"type": "view", "user_id": n, "post_id": f"7-{new_id()}", "millis": n} for n in range(1, 601)]
+        gateway.post(*views)
+        assert gateway.get("/v1/stream", 503)["error"]["code"] == "streams_off"
+        assert gateway.get("/health/readable") == {"readable": True, "streams": False}
+    finally:
+        assert gateway.end() == 0
+    page = metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(1)}")
+    assert page.sum("kafka_network_requestmetrics_requests_total", request="Produce") > 0
+    assert page.sum("kafka_network_requestmetrics_requests_total", request="FetchConsumer") == 0
+    size = sum(cluster.log_size(1, "content-interactions", partition) for partition in range(3))
+    assert 0 < size < len(json.dumps(views)) * 1.5
