@@ -82,5 +82,7 @@ def test_a_killed_worker_loses_nothing_and_no_answer_hides_it(machines):
         until(lambda: citus.gateway.ask("GET", "/health/readable")[0] == 503, 60, "the health says so")
     finally:
         subprocess.run([WORKERS, "start", port], check=True)
-    until(lambda: citus.gateway.ask("GET", "/v1/search?q=meanwhile")[2].get("posts"), 120, "the post is found", every=0.3)
+    until(
+        lambda: citus.gateway.ask("GET", "/v1/search?q=meanwhile")[2].get("posts"), 120, "the post is found", every=0.3
+    )
     citus.verify()

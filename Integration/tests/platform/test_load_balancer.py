@@ -37,7 +37,9 @@ def test_apps_get_the_gateways_own_answers_also_without_brokers(start_cluster, t
             stack.callback(gateway.kill)
         variables = {f"GATEWAY_{n + 1}": f"127.0.0.1:{gateways[n % 2].port}" for n in range(3)}
         variables |= {"LISTEN": f"127.0.0.1:{port}", "SITE": "127.0.0.1"}
-        stack.callback(stack.enter_context(subprocess.Popen([HAPROXY, "-f", tmp_path / "haproxy.cfg"], env=variables)).kill)
+        stack.callback(
+            stack.enter_context(subprocess.Popen([HAPROXY, "-f", tmp_path / "haproxy.cfg"], env=variables)).kill
+        )
         token = ok(PLATFORM, "token", "--user", 7, "--data-dir", tmp_path).text.strip()
 
         def ask(method, target, **headers):
