@@ -38,6 +38,8 @@ package struct RightsPlan: Sendable {
     fingerprints = Set((entries + revoked).map(\.fingerprint) + absent.map(\.withheldFingerprint)).sorted()
   }
 
+  package static func grantedCount(of fingerprints: [String]) -> Int { fingerprints.count { !$0.hasPrefix("-") } }
+
   package var isEmpty: Bool { creations.creations.isEmpty && deletions.filters.isEmpty }
 }
 

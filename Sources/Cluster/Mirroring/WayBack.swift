@@ -15,7 +15,8 @@ package struct WayBack: Sendable {
   package let withheld: [AccessControlEntry]
 
   /// - Parameter legacy: nil if it is lost or cannot be read. Then every right that the source lacks counts as revoked.
-  package init(local: [AccessControlEntry], source: [AccessControlEntry], legacy: MirrorLegacy?) {
+  /// - Parameter isNew: whether this cluster has only its id from the past. Then it has revoked nothing.
+  package init(local: [AccessControlEntry], source: [AccessControlEntry], legacy: MirrorLegacy?, isNew: Bool = false) {
     let (here, there, common) = (Set(local), Set(source), legacy.map { Set($0.rights) })
     func wasCommon(_ entry: AccessControlEntry) -> Bool {
       common.map { $0.contains(entry.fingerprint) || entry.isWithheld(by: $0) } ?? (entry.permission == .allow)
@@ -23,7 +24,8 @@ package struct WayBack: Sendable {
     let onlyHere = local.withoutFence.filter { !there.contains($0) }
     revoked = onlyHere.filter(wasCommon)
     kept = onlyHere.filter { !wasCommon($0) }
-    withheld = source.filter { common != nil && $0.permission == .allow && !here.contains($0) && wasCommon($0) }
+    let remembers = common != nil && !isNew
+    withheld = source.filter { remembers && $0.permission == .allow && !here.contains($0) && wasCommon($0) }
     let adopted = here.intersection(there).union(revoked).map(\.fingerprint)
     let barred = flaw("the way back grants revoked rights again") ? [] : withheld.map(\.withheldFingerprint)
     rights = flaw("the way back keeps revoked rights") ? [] : Set(adopted + barred).sorted()

@@ -57,6 +57,7 @@ private func right(_ user: String, _ permission: AclPermissionType = .allow) -> 
   #expect(plan.isEmpty && plan.withheld == west && plan.fingerprints == memory)
   #expect(RightsPlan(source: west, local: west, copied: memory).fingerprints == legacy.rights)
   #expect(RightsPlan(source: [], local: [], copied: memory).fingerprints.isEmpty)
+  #expect(WayBack(local: [], source: west, legacy: legacy, isNew: true).withheld.isEmpty)
   legacy.rights = memory
   #expect(WayBack(local: west, source: [], legacy: legacy).revoked == west)
 }

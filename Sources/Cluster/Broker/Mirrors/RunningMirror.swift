@@ -133,7 +133,7 @@ final class RunningMirror {
     let now = data.now
     (report.name, report.state, report.servers) = (definition.name, definition.state.rawValue, definition.servers)
     (report.completeUntil, report.rightCount) = (
-      definition.completeUntil ?? -1, Int32(clamping: definition.rights.count)
+      definition.completeUntil ?? -1, Int32(clamping: RightsPlan.grantedCount(of: definition.rights))
     )
     (report.topicCount, report.partitionCount) = (Int32(clamping: topicIDs.count), Int32(clamping: partitionCount))
     (report.contactAge, report.topicsAge) = (now.age(of: link.lastContact), now.age(of: catalog.completeAt))

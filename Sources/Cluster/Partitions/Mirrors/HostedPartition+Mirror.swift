@@ -76,6 +76,7 @@ extension HostedPartition {
   package func followStart(ofSource start: Offset) {
     guard min(start, highWatermark) > logStartOffset else { return }
     do throws(LogError) { try log.advanceLogStart(to: min(start, highWatermark)) } catch { storageFailed(error) }
+    data.storage.checkpoints.storeStartsSoon()
     data.endOfTurn.partitionMoved(self)
   }
 

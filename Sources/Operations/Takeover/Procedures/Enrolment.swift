@@ -14,6 +14,8 @@ package struct Enrolment: Procedure {
   package private(set) var missingUsers: [String] = []
   /// Whether the brokers remove the passwords that the source withdraws.
   package private(set) var followsUsers = true
+  /// Brokers of release 0.3 grant withheld rights all the same.
+  package internal(set) var withholdsRights = true
   /// Only its topics.
   package private(set) var coverage = Coverage()
   private let rejoins: Bool
@@ -101,7 +103,8 @@ package struct Enrolment: Procedure {
     guard legacy != nil || !related.isEmpty else { return }
     let areComparable = here.rights.all != nil && source.rights.all != nil
     let entries = [here, source].map { areComparable ? $0.rights.all?.ordered ?? [] : [] }
-    let back = WayBack(local: entries[0], source: entries[1], legacy: legacy)
+    let back = WayBack(
+      local: entries[0], source: entries[1], legacy: legacy, isNew: related.isEmpty && entries[0].isEmpty)
     (wayBack, definition.rights, definition.users) = (back, back.rights, wasCopy ? legacy?.users ?? [] : back.users)
     if legacy?.users.isEmpty != false, here.users?.isEmpty != true { definition.users = UserPlan.lostMemory }
   }

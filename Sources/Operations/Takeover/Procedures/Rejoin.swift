@@ -155,6 +155,7 @@ package struct Rejoin: Procedure {
       let reason = "this cluster's brokers have not taken over the source's rights and users yet"
       return [try patience.wait(reason, at: now, next: (.here, ["mirror", "status", definition.name])), again]
     }
+    enrolment.withholdsRights = audit.status?.reportsRights != false
     phase = .settling
     patience.renew(at: now)
     let marks: [(topic: String, mark: MirrorMark?)] = joining.compactMap { name in

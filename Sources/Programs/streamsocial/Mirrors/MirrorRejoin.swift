@@ -86,7 +86,9 @@ extension Enrolment {
     if let wayBack {
       lines += naming("The source has revoked these rights, so they are revoked here", wayBack.revoked.map(\.summary))
       lines += naming("The source never had these rights, and they stay", wayBack.kept.map(\.summary))
-      lines += naming("These rights were revoked only here, and do not return", wayBack.withheld.map(\.summary))
+      let fate =
+        withholdsRights ? "and do not return" : "but these old brokers grant them again. Revoke them at the source"
+      lines += naming("These rights were revoked only here, \(fate)", wayBack.withheld.map(\.summary))
     }
     return lines
   }
