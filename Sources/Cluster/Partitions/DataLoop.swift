@@ -1,6 +1,7 @@
 import LogStore
 import Machine
 import Primitives
+import Records
 
 /// The loop of a broker's clients and partitions, with what all its parts share: clock, timer, metadata, logs and
 /// counters. It knows none of these parts.
@@ -13,6 +14,7 @@ package final class DataLoop {
   package let metrics = DataMetrics()
   let endOfTurn: EndOfTurn
   let disk: DiskReader
+  let codecs = SpareCodecs()
   // Each write changes it, and nothing else runs meanwhile.
   @exclusivity(unchecked) var pace = ReadPace()
   /// Fetches that wait until `pace` lets them go on.

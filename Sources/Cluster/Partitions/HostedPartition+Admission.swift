@@ -96,7 +96,7 @@ extension HostedPartition {
       guard checked != nil || rules.isQuick(bytes) else { return .answer(.needsCheck(rules.all)) }
       do throws(RecordError) {
         if let checked { return admit(batch, try checked.get(), mayTransact: isTransactional) }
-        let good = try CheckedBatch(bytes, rules: rules.quick, now: data.wallClock)
+        let good = try CheckedBatch(bytes, rules: rules.quick, now: data.wallClock, reusing: data.codecs)
         return admit(batch, good, mayTransact: isTransactional)
       } catch {
         if checked == nil, case .decompressedTooLarge(let limit) = error, limit < rules.all.maxDecompressedBytes {

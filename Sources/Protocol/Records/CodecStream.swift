@@ -9,6 +9,11 @@ protocol CodecStream: AnyObject {
   func roomForNext() throws(RecordError) -> Int
   /// Writes the next bytes into `room`. May write none. Returns nil after the complete end of the input.
   func read(into room: UnsafeMutableRawBufferPointer) throws(RecordError) -> Int?
+  /// Whether it has a context, and one that needs little memory.
+  var isWorthKeeping: Bool { get }
+  /// After the complete end of an input, begins another one that may decompress to `limit` bytes. Returns false if that
+  /// needs a new stream.
+  func restart(_ input: UnsafeRawBufferPointer, limit: Int) -> Bool
 }
 
 /// Decompresses one or more gzip members (RFC 1952, section 2.2).
@@ -17,14 +22,22 @@ final class GzipStream: CodecStream {
   private var hasEnded = false
 
   init(_ input: UnsafeRawBufferPointer) throws(RecordError) {
-    guard let length = UInt32(exactly: input.count),
-      inflateInit2_(&stream, 15 + 16, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK
+    guard inflateInit2_(&stream, 15 + 16, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK,
+      restart(input, limit: .max)
     else { throw .damagedCompression(.gzip) }
-    stream.next_in = UnsafeMutablePointer(mutating: input.assumingMemoryBound(to: UInt8.self).baseAddress)
-    stream.avail_in = length
   }
 
   deinit { inflateEnd(&stream) }
+
+  var isWorthKeeping: Bool { true }
+
+  func restart(_ input: UnsafeRawBufferPointer, limit: Int) -> Bool {
+    guard let length = UInt32(exactly: input.count), inflateReset(&stream) == Z_OK else { return false }
+    stream.next_in = UnsafeMutablePointer(mutating: input.assumingMemoryBound(to: UInt8.self).baseAddress)
+    stream.avail_in = length
+    hasEnded = false
+    return true
+  }
 
   func roomForNext() -> Int { 1 }
 
@@ -60,6 +73,9 @@ final class SnappyStream: CodecStream {
     isFramed = input.count >= 16 && input.prefix(8).elementsEqual(magic)
     position = isFramed ? 16 : 0
   }
+
+  var isWorthKeeping: Bool { false }
+  func restart(_ input: UnsafeRawBufferPointer, limit: Int) -> Bool { false }
 
   /// The next block, and its declared decompressed size. Nil at the end.
   private func block() throws(RecordError) -> (bytes: UnsafeRawBufferPointer, length: Int)? {
@@ -100,7 +116,7 @@ final class SnappyStream: CodecStream {
 
 /// Decompresses one LZ4 frame.
 final class LZ4Stream: CodecStream {
-  private let input: UnsafeRawBufferPointer
+  private var input: UnsafeRawBufferPointer
   private var context: OpaquePointer?
   private var position = 0
   private var hasEnded = false
@@ -113,6 +129,15 @@ final class LZ4Stream: CodecStream {
   }
 
   deinit { LZ4F_freeDecompressionContext(context) }
+
+  /// A context has room for two blocks, and the largest have 4 MiB.
+  var isWorthKeeping: Bool { true }
+
+  /// At the end of a frame, the library has reset the context itself.
+  func restart(_ input: UnsafeRawBufferPointer, limit: Int) -> Bool {
+    (self.input, position, hasEnded) = (input, 0, false)
+    return true
+  }
 
   func roomForNext() -> Int { 1 }
 
@@ -147,6 +172,23 @@ final class ZstdStream: CodecStream {
   }
 
   deinit { ZSTD_freeDStream(context) }
+
+  /// A frame may ask for a window of 128 MiB. Clients use 2 MiB.
+  var isWorthKeeping: Bool { ZSTD_sizeof_DStream(context) <= 4 << 20 }
+
+  /// A used context may have a larger window than a frame declares. It would then accept references beyond the declared
+  /// one, which other readers reject. So it takes only a single frame whose window holds all its content.
+  func restart(_ input: UnsafeRawBufferPointer, limit: Int) -> Bool {
+    guard input.count > 5, ZSTD_findFrameCompressedSize(input.baseAddress, input.count) == input.count else {
+      return false
+    }
+    // RFC 8878, section 3.1.1.1.
+    let (isSingleSegment, windowLog) = (input[4] & 0x20 != 0, 10 + Int(input[5] >> 3))
+    guard isSingleSegment || 1 << windowLog >= limit, ZSTD_isError(ZSTD_initDStream(context)) == 0 else { return false }
+    source = ZSTD_inBuffer(src: input.baseAddress, size: input.count, pos: 0)
+    hasEnded = false
+    return true
+  }
 
   func roomForNext() -> Int { 1 }
 

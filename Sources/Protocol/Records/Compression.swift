@@ -20,7 +20,7 @@ package enum Compression {
     let result: Result<[UInt8], RecordError> = input.withUnsafeBytes { bytes in
       do throws(RecordError) {
         let records = try UnfoldedRecords(bytes, codec: codec, limit: limit)
-        let all = try records.peek(.max)
+        let all = try records.peek(atLeast: .max)
         return .success(withExtendedLifetime(records) { Array(all) })
       } catch { return .failure(error) }
     }

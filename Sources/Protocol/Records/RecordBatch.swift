@@ -48,11 +48,12 @@ public enum RecordBatch {
   /// - Parameters:
   ///   - bytes: all bytes of the request's `records` field.
   ///   - now: the wall clock in milliseconds since 1970, for the limits on timestamps.
+  ///   - spare: makes the check of a compressed batch cheaper, with the same result.
   /// - Returns: the batch's header. If the records were checked, `maxTimestamp` is computed from them and may differ
   ///   from the batch's: see ``setMaxTimestamp(_:to:)``.
   /// - Throws: the broken rule. Its `errorCode`, `message` and `recordErrors` go to the client.
   public static func validate(
-    _ bytes: UnsafeRawBufferPointer, rules: RecordBatchRules, now: Int64
+    _ bytes: UnsafeRawBufferPointer, rules: RecordBatchRules, now: Int64, reusing spare: SpareCodecs? = nil
   ) throws(RecordError) -> RecordBatchHeader {
     var header = try checkedHeader(bytes)
     guard header.totalSize == bytes.count else {
@@ -86,7 +87,7 @@ public enum RecordBatch {
       throw .rejected(.invalidRecord, "A transactional batch must have a producer id")
     }
     if rules.requiresKeys || rules.decodesRecords {
-      header.maxTimestamp = try RecordValidation.check(bytes, rules: rules, now: now)
+      header.maxTimestamp = try RecordValidation.check(bytes, rules: rules, now: now, reusing: spare)
     } else {
       try checkTimestamps(header, rules: rules, now: now)
     }

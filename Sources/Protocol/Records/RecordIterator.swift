@@ -16,18 +16,15 @@ public struct Record {
   /// Keeps the decompressed records in memory. The iterator itself may be released earlier.
   private let memory: AnyObject?
 
-  init(
-    _ header: RecordBatchHeader, attributes: Int8, offsetDelta: Int32, timestamp: Int64, key: UnsafeRawBufferPointer?,
-    value: UnsafeRawBufferPointer?, headerCount: Int, headerBytes: UnsafeRawBufferPointer, memory: AnyObject?
-  ) {
-    self.attributes = attributes
-    self.offsetDelta = offsetDelta
-    offset = header.baseOffset + Int64(offsetDelta)
-    self.timestamp = header.isLogAppendTime ? header.maxTimestamp : timestamp
-    self.key = key
-    self.value = value
-    self.headerCount = headerCount
-    self.headerBytes = headerBytes
+  init(_ fields: RecordFields, in header: RecordBatchHeader, memory: AnyObject?) {
+    attributes = fields.attributes
+    offsetDelta = fields.offsetDelta
+    offset = header.baseOffset + Int64(fields.offsetDelta)
+    timestamp = header.isLogAppendTime ? header.maxTimestamp : fields.timestamp
+    key = fields.key
+    value = fields.value
+    headerCount = fields.headerCount
+    headerBytes = fields.headerBytes
     self.memory = memory
   }
 
@@ -51,7 +48,7 @@ public struct Record {
 public struct RecordIterator {
   public let header: RecordBatchHeader
   private let unfolded: UnfoldedRecords?
-  /// The records, if the batch is not compressed.
+  /// All records if the batch is not compressed, otherwise the bytes that `unfolded` has ready.
   private var reader: VarintReader
   private var remaining: Int32
 
@@ -61,125 +58,55 @@ public struct RecordIterator {
   public init(
     batch: UnsafeRawBufferPointer, maxDecompressedBytes: Int = RecordBatch.maxUnfoldedBytes
   ) throws(RecordError) {
+    try self.init(batch: batch, maxDecompressedBytes: maxDecompressedBytes, reusing: nil)
+  }
+
+  init(batch: UnsafeRawBufferPointer, maxDecompressedBytes: Int, reusing spare: SpareCodecs?) throws(RecordError) {
     header = try RecordBatch.checkedHeader(batch)
     guard header.recordCount >= 0 else { throw .invalidRecordCount(header.recordCount) }
     guard let codec = header.codec else { throw .unknownCodec(Int(header.attributes & 7)) }
     let body = UnsafeRawBufferPointer(rebasing: batch[RecordBatchHeader.size..<header.totalSize])
     remaining = header.recordCount
-    if codec == .none || header.recordCount == 0 {
-      unfolded = nil
-      reader = VarintReader(codec == .none ? body : .init(rebasing: body[..<0]))
-    } else {
-      unfolded = try UnfoldedRecords(body, codec: codec, limit: maxDecompressedBytes)
-      reader = VarintReader(.init(rebasing: body[..<0]))
-    }
+    reader = VarintReader(codec == .none ? body : .init(rebasing: body[..<0]))
+    let isPlain = codec == .none || header.recordCount == 0
+    unfolded = isPlain ? nil : try UnfoldedRecords(body, codec: codec, limit: maxDecompressedBytes, reusing: spare)
   }
 
   /// Whether there are no more bytes, and the compressed data, if any, is complete.
-  func isAtEnd() throws(RecordError) -> Bool {
-    if let unfolded { try unfolded.peek(1).isEmpty } else { reader.remaining == 0 }
+  mutating func isAtEnd() throws(RecordError) -> Bool {
+    if reader.remaining == 0 { try unfold(1) }
+    return reader.remaining == 0
   }
 
   /// The next record. Nil after the last one.
   public mutating func next() throws(RecordError) -> Record? {
     if isDone { return nil }
-    return try takeNext()
+    return Record(try nextFields(), in: header, memory: unfolded)
   }
 
   /// Whether all records were read.
   var isDone: Bool { remaining == 0 }
 
-  /// The next record. Call it only if `isDone` is false. For loops over very many records, because optional ones are
-  /// slow to copy.
-  mutating func takeNext() throws(RecordError) -> Record {
-    var fields = VarintReader(try nextBody())
-    remaining -= 1
-    guard let attributes = fields.take(1) else { throw .invalidRecord(.length) }
-    let timestampDelta = try fields.varlong()
-    let offsetDelta = try fields.varint()
-    let key = try fields.bytes(.key)
-    let value = try fields.bytes(.value)
-    let headerCount = try fields.varint()
-    guard headerCount >= 0, Int(headerCount) <= fields.remaining else { throw .invalidRecord(.headerCount) }
-    let headerBytes = fields.rest
-    for _ in 0..<headerCount {
-      guard try fields.bytes(.header) != nil else { throw .invalidRecord(.header) }
-      _ = try fields.bytes(.header)
-    }
-    guard fields.remaining == 0 else { throw .invalidRecord(.trailing) }
-    let (timestamp, overflow) = header.baseTimestamp.addingReportingOverflow(timestampDelta)
-    guard !overflow else { throw .invalidRecord(.timestamp) }
-    return Record(
-      header, attributes: Int8(bitPattern: attributes[0]), offsetDelta: offsetDelta, timestamp: timestamp, key: key,
-      value: value, headerCount: Int(headerCount), headerBytes: headerBytes, memory: unfolded)
-  }
-
-  /// The next record's bytes, without its length.
-  private mutating func nextBody() throws(RecordError) -> UnsafeRawBufferPointer {
-    guard let unfolded else {
-      guard reader.remaining > 0 else { throw .invalidRecord(.count) }
-      let length = try reader.varint()
-      guard length >= 0, let body = reader.take(Int(length)) else { throw .invalidRecord(.length) }
-      return body
-    }
-    var start = VarintReader(try unfolded.peek(5))
-    guard start.remaining > 0 else { throw .invalidRecord(.count) }
+  /// Reads the next record where it lies. Call it only if `isDone` is false.
+  @inline(__always) mutating func nextFields() throws(RecordError) -> RecordFields {
+    if reader.remaining < VarintReader.longestVarint { try unfold(VarintReader.longestVarint) }
+    guard reader.remaining > 0 else { throw .invalidRecord(.count) }
+    var start = reader
     let length = Int(try start.varint())
     guard length >= 0 else { throw .invalidRecord(.length) }
-    let whole = try unfolded.peek(start.position + length)
-    guard whole.count == start.position + length else { throw .invalidRecord(.length) }
-    unfolded.skip(whole.count)
-    return UnsafeRawBufferPointer(rebasing: whole[start.position...])
-  }
-}
-
-/// Reads zigzag varints (as in Protocol Buffers) and length-prefixed bytes.
-struct VarintReader {
-  private let buffer: UnsafeRawBufferPointer
-  private(set) var position = 0
-
-  init(_ buffer: UnsafeRawBufferPointer) { self.buffer = buffer }
-
-  var remaining: Int { buffer.count - position }
-  var rest: UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: buffer[position...]) }
-
-  mutating func take(_ count: Int) -> UnsafeRawBufferPointer? {
-    guard count <= remaining else { return nil }
-    defer { position += count }
-    return UnsafeRawBufferPointer(rebasing: buffer[position..<position + count])
+    let lengthBytes = start.position - reader.position
+    if start.remaining < length { try unfold(lengthBytes + length) }
+    guard reader.take(lengthBytes) != nil, let body = reader.take(length) else { throw .invalidRecord(.length) }
+    remaining -= 1
+    return try RecordFields(body, baseTimestamp: header.baseTimestamp)
   }
 
-  /// Reads at most five bytes, like Kafka.
-  mutating func varint() throws(RecordError) -> Int32 {
-    var value: UInt32 = 0
-    for shift in stride(from: UInt32(0), through: 28, by: 7) {
-      guard position < buffer.count else { throw .invalidRecord(.varint) }
-      let byte = buffer[position]
-      position += 1
-      value |= UInt32(byte & 0x7f) << shift
-      if byte & 0x80 == 0 { return Int32(bitPattern: value >> 1) ^ -Int32(bitPattern: value & 1) }
-    }
-    throw .invalidRecord(.varint)
-  }
-
-  /// Reads at most ten bytes.
-  mutating func varlong() throws(RecordError) -> Int64 {
-    var value: UInt64 = 0
-    for shift in stride(from: UInt64(0), through: 63, by: 7) {
-      guard position < buffer.count else { throw .invalidRecord(.varint) }
-      let byte = buffer[position]
-      position += 1
-      value |= UInt64(byte & 0x7f) << shift
-      if byte & 0x80 == 0 { return Int64(bitPattern: value >> 1) ^ -Int64(bitPattern: value & 1) }
-    }
-    throw .invalidRecord(.varint)
-  }
-
-  /// Reads a length and then that many bytes. Nil if the length is −1.
-  mutating func bytes(_ reason: RecordError.StaticReason) throws(RecordError) -> UnsafeRawBufferPointer? {
-    let length = try varint()
-    if length == -1 { return nil }
-    guard length >= 0, let bytes = take(Int(length)) else { throw .invalidRecord(reason) }
-    return bytes
+  /// Decompresses until `reader` has this many bytes, or all that there are.
+  private mutating func unfold(_ count: Int) throws(RecordError) {
+    guard let unfolded else { return }
+    unfolded.skip(reader.position)
+    // After an error, the old bytes may be gone.
+    reader = VarintReader(UnsafeRawBufferPointer(start: nil, count: 0))
+    reader = VarintReader(try unfolded.peek(atLeast: count))
   }
 }

@@ -5,6 +5,8 @@ public struct RecordRejection: Equatable, Sendable {
   /// The record's index in the batch, from 0.
   public var index: Int32
   public var message: String
+
+  package init(index: Int32, message: String) { (self.index, self.message) = (index, message) }
 }
 
 /// Checks the records of a batch like Kafka's `LogValidator`.
@@ -15,8 +17,10 @@ enum RecordValidation {
   private static let maxRejections = 100
 
   /// Checks every record. Returns their largest timestamp, or −1 if there is none.
-  static func check(_ batch: UnsafeRawBufferPointer, rules: RecordBatchRules, now: Int64) throws(RecordError) -> Int64 {
-    var records = try RecordIterator(batch: batch, maxDecompressedBytes: rules.maxDecompressedBytes)
+  static func check(
+    _ batch: UnsafeRawBufferPointer, rules: RecordBatchRules, now: Int64, reusing spare: SpareCodecs?
+  ) throws(RecordError) -> Int64 {
+    var records = try RecordIterator(batch: batch, maxDecompressedBytes: rules.maxDecompressedBytes, reusing: spare)
     let earliest = rules.stampsAppendTime ? nil : rules.timestampBeforeMax.map { max(0, now.subtracting(clamping: $0)) }
     let latest = rules.stampsAppendTime ? nil : rules.timestampAfterMax.map { now.adding(clamping: $0) }
     var rejections: [RecordRejection] = []
@@ -24,7 +28,7 @@ enum RecordValidation {
     var largest: Int64 = -1
     var index: Int32 = 0
     while !records.isDone {
-      let record = try records.takeNext()
+      let record = try records.nextFields()
       guard record.offsetDelta == index else { throw .invalidRecord(.offset) }
       largest = max(largest, record.timestamp)
       if rules.requiresKeys, record.key == nil {
@@ -94,11 +98,11 @@ public struct CheckedBatch: Sendable {
   /// The batch with the topic's codec, or with independent lz4 blocks. Nil if the client's batch is appended unchanged.
   public var recompressed: [UInt8]?
 
-  /// Checks what a producer sent for one partition. See ``RecordBatch/validate(_:rules:now:)``.
+  /// Checks what a producer sent for one partition. See ``RecordBatch/validate(_:rules:now:reusing:)``.
   public init(
-    _ bytes: UnsafeRawBufferPointer, rules: RecordBatchRules, now: Int64
+    _ bytes: UnsafeRawBufferPointer, rules: RecordBatchRules, now: Int64, reusing spare: SpareCodecs? = nil
   ) throws(RecordError) {
-    header = try RecordBatch.validate(bytes, rules: rules, now: now)
+    header = try RecordBatch.validate(bytes, rules: rules, now: now, reusing: spare)
     if let codec = rules.codecToRecompress(bytes) {
       recompressed = try RecordBatch.recompressed(bytes, to: codec, rules: rules)
     }
