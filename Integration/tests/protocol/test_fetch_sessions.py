@@ -210,3 +210,20 @@ def test_repeated_requests_without_a_session_get_every_row_and_all_news(cluster)
         offsets[first] = 2
         assert rows()[first][0] == rows()[first][0] == OFFSET_OUT_OF_RANGE
         assert rows([*own[1:], own[1]]) == rows(own[1:]) == dict.fromkeys(own[1:], (NONE, 0, False))
+
+
+def test_a_trickle_over_many_partitions_reaches_a_client_that_rotates_them(start_cluster):
+    """Between such responses the broker rests. No record may wait for the end of the long poll because of that."""
+    cluster = start_cluster(brokers=1)
+    cluster.create_topic("trickle", partitions=150, replication_factor=1)
+    offsets = dict.fromkeys(range(150), 0)
+    with cluster.connect() as reader, cluster.connect() as writer:
+        for number in range(40):
+            order, written = [(number + step) % 150 for step in range(150)], number * 37 % 150
+            ask = [("trickle", index, offsets[index]) for index in order]
+            reader.send(reader.frame(FETCH, 11, fetch_body(epoch=FINAL_EPOCH, ask=ask, wait=600_000)))
+            assert writer.produce("trickle", written, record_batch([b"a"], timestamp=int(time.time() * 1000)))[0] == NONE
+            offsets[written] += 1
+            rows = {index: row for (_, index), row in Fetched(reader.reply()).partitions.items()}
+            assert {index: row["high_watermark"] for index, row in rows.items()} == offsets
+            assert [index for index, row in rows.items() if row["bytes"] > 0] == [written]

@@ -73,13 +73,12 @@ extension HostedPartition {
 
   /// The bytes of a slice. Nil if there are none, and an empty buffer if they are damaged.
   ///
-  /// Committed batches that another thread has just verified stay unread, if the response `isSentAtOnce`. Then all their
-  /// offsets are below `bound`.
+  /// Batches that need no check stay unread, if the response `isSentAtOnce`. Then all their offsets are below `bound`.
   package func read(
     _ slice: LogSlice, forFollower: Bool, isSentAtOnce: @autoclosure () -> Bool
   ) -> (payload: OutputBuffer, bound: Offset?)? {
     let payload = data.loop.buffer(slice.length)
-    if let bound = data.disk.verifiedBound(of: slice, in: log), bound <= highWatermark, isSentAtOnce() {
+    if let bound = boundOfUnread(slice, forFollower: forFollower), isSentAtOnce() {
       (payload.unread, payload.count) = ((slice.file, slice.position), slice.length)
       countSent(slice.length, forFollower: forFollower)
       return (payload, bound)
@@ -102,6 +101,18 @@ extension HostedPartition {
       payload.count = sendable(bytes, of: slice, to: forFollower ? .follower : .consumer)
     }
     return (payload, nil)
+  }
+
+  /// Nil unless the slice can go from its file to the socket: it is large and was written a moment ago, or another
+  /// thread has just verified it.
+  ///
+  /// The socket may read the file later, even after a truncation. So a consumer gets only committed batches. A follower
+  /// verifies what it gets, and the place of truncated batches is never used again.
+  private func boundOfUnread(_ slice: LogSlice, forFollower: Bool) -> Offset? {
+    if slice.length >= 32 << 10, !log.config.compacts, slice.baseOffset >= log.freshFrom(at: data.wallClock) {
+      return forFollower ? log.logEndOffset : highWatermark
+    }
+    return data.disk.verifiedBound(of: slice, in: log).flatMap { $0 <= highWatermark ? $0 : nil }
   }
 
   private func countSent(_ bytes: Int, forFollower: Bool) {

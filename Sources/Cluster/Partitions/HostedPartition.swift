@@ -2,6 +2,7 @@ import CommitLog
 import LogStore
 import Metadata
 import Primitives
+import Records
 import Replication
 import Wire
 
@@ -171,8 +172,10 @@ package final class HostedPartition {
   private func write(_ batch: UnsafeMutableRawBufferPointer, records: Int) -> AppendOutcome {
     if data.storage.room.isFull { return refuseForLackOfSpace() }
     do throws(LogError) {
-      let result = try log.append(batch, leaderEpoch: leaderEpoch, now: data.wallClock)
-      appended(bytes: batch.count, records: records)
+      let wallClock = data.wallClock
+      let result = try log.append(batch, leaderEpoch: leaderEpoch, now: wallClock)
+      let hasLingered = batch.baseAddress.map { ReplicationPace.hasLingeredInVain(.read(at: $0), wallClock: wallClock) }
+      appended(bytes: batch.count, records: records, hasLingered: hasLingered == true && hasOtherReplicas)
       return .appended(base: result.baseOffset, end: result.lastOffset + 1, appendTime: result.appendTime)
     } catch {
       storageFailed(error)
@@ -181,10 +184,9 @@ package final class HostedPartition {
   }
 
   /// The leader has written to its log.
-  @inline(__always) func appended(bytes: Int, records: Int) {
+  @inline(__always) func appended(bytes: Int, records: Int, hasLingered: Bool = false) {
     let now = data.turnBegan
     parts.busy.note(id, last: &lastWritten)
-    data.endOfTurn.recordsAppended(bytes)
     meter.written += bytes
     if !move.throttledFollowers.isEmpty { move.written(bytes * move.throttledFollowers.count) }
     data.metrics.counts.all.messagesIn += records
@@ -193,8 +195,7 @@ package final class HostedPartition {
     topicMetrics.counters.bytesIn += bytes
     parts.flusher.appended(self, at: now)
     replica.appended(logEndOffset: log.logEndOffset, at: now, into: &effects)
-    // Followers' long polls have something to read.
-    data.endOfTurn.partitionMoved(self)
+    data.endOfTurn.recordsAppended(bytes, to: self, hasLingered: hasLingered, at: now)
   }
 
   /// Runs `work` once the records so far are as durable as the topic requires. If they already are, it returns false
@@ -269,12 +270,12 @@ package final class HostedPartition {
 
   /// Handles a leader's response. Returns false if it failed and an immediate retry would not help.
   func take(
-    _ row: FetchResponse.PartitionData, records: UnsafeMutableRawBufferPointer, asked: NextFetch, at now: Instant
+    _ row: LeanFetchResponse.Row, records: UnsafeMutableRawBufferPointer, asked: NextFetch, at now: Instant
   ) -> Bool {
     defer { performEffects() }
     let answer = FetchAnswer(
       error: ErrorCode(rawValue: row.errorCode) ?? .unknownServerError,
-      divergingEpoch: LeaderEpoch(row.divergingEpoch.epoch), divergingEndOffset: Offset(row.divergingEpoch.endOffset),
+      divergingEpoch: LeaderEpoch(row.divergingEpoch), divergingEndOffset: Offset(row.divergingEndOffset),
       highWatermark: Offset(row.highWatermark), logStartOffset: Offset(row.logStartOffset))
     var adapter = ReplicaLogAdapter(log)
     switch replica.fetchResponse(answer, to: asked, log: &adapter, into: &effects) {

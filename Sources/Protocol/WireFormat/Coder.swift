@@ -272,6 +272,19 @@ public struct Coder {
     }
   }
 
+  /// Records that are never copied: a range of the frame when reading, and a gap of that length when writing.
+  @inline(__always) mutating func records(range: inout Range<Int>) throws(DecodeError) {
+    if isReading {
+      let count = try readLength(wide: true) ?? 0
+      range = position..<(position + count)
+      position += count
+      return
+    }
+    var count = range.count
+    try length(&count, wide: true)
+    if count > 0 { gaps.append(Gap(position: output.count, count: count)) }
+  }
+
   // MARK: arrays and structures
 
   public mutating func structure<T: WireStruct>(_ value: inout T) throws(DecodeError) { try value.code(&self) }

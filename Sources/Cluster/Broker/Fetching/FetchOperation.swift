@@ -62,6 +62,8 @@ final class FetchOperation {
   /// Loads from the disk that it waits for, and how often it has waited for some.
   private var (loads, waitsForDisk) = (0, 0)
   private var isWaitingForThrottle = false
+  /// It is not looked at yet; see `LastFetch.restsUntil`.
+  private var isResting = false
   /// When its time is up.
   @exclusivity(unchecked) private(set) var deadline = Instant.distantFuture
 
@@ -98,6 +100,13 @@ final class FetchOperation {
   /// Answers at once, or starts a long poll. That ends when there is enough data, or when the time is up.
   func begin(at now: Instant) {
     isDue = maxWait == .zero
+    if kind == .repeated, let end = context.session.lastFetch?.restsUntil, now < end, end < now + maxWait {
+      isResting = true
+      data.deadlines.add(end) {
+        self.isResting = false
+        _ = self.tryToComplete(isLast: false)
+      }
+    }
     guard !tryToComplete(isLast: false) else { return }
     session.operation = self
     context.session.waitingFetch = self
@@ -144,7 +153,7 @@ final class FetchOperation {
 
   /// One of the partitions has changed.
   func partitionChanged(_ part: FetchedPartition) {
-    guard !isDone else { return }
+    guard !isDone, !isResting else { return }
     if case .something(let decision) = probe(part), isEnough(with: part),
       tryToComplete(isLast: false, after: decision, about: part)
     {
@@ -180,7 +189,7 @@ final class FetchOperation {
       end()
       return true
     }
-    if loads > 0, !isLast, !session.isFollower { return false }
+    if !isLast, isResting || (loads > 0 && !session.isFollower) { return false }
     let now = data.turnBegan
     var slow = ReadBudget(passedOver: context.session.passedOver)
     let parts = continuesSession ? session.takePending() : session.takeNamed()
@@ -218,12 +227,14 @@ final class FetchOperation {
   }
 
   private func finish(_ parts: [FetchedPartition], _ answers: [Answer]) {
-    let others = kind == .repeated ? session.others(than: parts) : []
-    reply(others.isEmpty ? parts : parts + others, answers)
+    reply(parts, answers, unchanged: kind == .repeated ? session.others(than: parts) : [])
+    if kind == .repeated { context.session.lastFetch?.answered(bytes: bytes(of: answers), at: data.turnBegan) }
     let isKept = session.id != 0 || context.session.lastFetch?.session === session
     if isKept { settle(parts, answers, areTold: true) }
     end(keepsSession: isKept)
   }
+
+  private func bytes(of answers: [Answer]) -> Int { answers.reduce(0) { $0 + ($1.slice?.length ?? 0) } }
 
   private func end(keepsSession: Bool = false) {
     isDone = true
@@ -388,29 +399,19 @@ final class FetchOperation {
 
   // MARK: the answer
 
-  /// Partitions beyond the `answers` have not changed since their last rows.
-  private func reply(_ parts: [FetchedPartition], _ answers: [Answer]) {
-    var response = FetchResponse()
-    if kind == .full, sessions.keep(session, at: data.now) { response.sessionId = session.id }
-    if kind == .incremental { response.sessionId = session.id }
-    // Topics are in the order of their first rows, and payloads in the order of the rows. The rows of a topic usually
-    // follow one another. So the places of the others are stored only when the topic changes.
-    var last: FetchedPartition?
-    var place = 0
-    var places: [FetchedPartitionKey: Int] = [:]
-    var payloads: [[OutputBuffer]] = []
-    for (index, part) in parts.enumerated() {
+  /// The `unchanged` partitions get their last rows again.
+  private func reply(_ parts: [FetchedPartition], _ answers: [Answer], unchanged: [FetchedPartition]) {
+    let isLarge = parts.count + unchanged.count > FetchHandler.manyPartitions
+    var rows = FetchRows(expecting: parts.count + unchanged.count)
+    if kind == .full, sessions.keep(session, at: data.now) { rows.response.sessionId = session.id }
+    if kind == .incremental { rows.response.sessionId = session.id }
+    for (part, var answer) in zip(parts, answers) {
       let partition = part.partition(in: partitions)
-      var answer =
-        index < answers.count
-        ? answers[index]
-        : Answer(highWatermark: part.toldHighWatermark, lastStableOffset: part.toldLastStable, logStartOffset: part.toldLogStart)
       var payload: OutputBuffer?
       var aborted: [FetchResponse.AbortedTransaction]? = []
       if let slice = answer.slice, slice.length > 0,
         let (found, end) = partition?.read(
-          slice, forFollower: session.isFollower,
-          isSentAtOnce: parts.count <= FetchHandler.manyPartitions && context.isInTurn)
+          slice, forFollower: session.isFollower, isSentAtOnce: !isLarge && context.isInTurn)
       {
         if answer.isThrottled { partition?.sentUnderThrottle(found.count) }
         if isReadCommitted { aborted = partition?.abortedTransactions(in: found, of: slice, below: end) }
@@ -422,65 +423,29 @@ final class FetchOperation {
         }
       }
       if payload == nil, kind == .incremental, !isNews(answer, to: part) { continue }
-      data.metrics.counts.all.fetchRequests += 1
       partition?.topicMetrics.counters.fetchRequests += 1
+      (part.toldHighWatermark, part.toldLogStart) = (answer.highWatermark, answer.logStartOffset)
+      part.toldLastStable = answer.lastStableOffset
+      if answer.leader.rawValue >= 0, let leader = partition?.knownLeader(for: context.listener.name) { rows.add(leader) }
+      var row = part.lastRow
+      (row.errorCode, row.preferredReadReplica) = (answer.errorCode, answer.preferredReplica.rawValue)
+      (row.divergingEpoch, row.divergingEndOffset) = (answer.divergingEpoch.rawValue, answer.divergingEndOffset.rawValue)
+      (row.leaderId, row.leaderEpoch) = (answer.leader.rawValue, answer.leaderEpoch.rawValue)
+      if let aborted, !aborted.isEmpty { row.abortedTransactions = aborted }
+      rows.add(row, payload, of: part)
       // After an error, the client must get the high watermark again.
-      part.toldHighWatermark = answer.errorCode == 0 ? answer.highWatermark : -1
-      (part.toldLogStart, part.toldLastStable) = (answer.logStartOffset, answer.lastStableOffset)
-      if answer.leader.rawValue >= 0, let leader = partition?.knownLeader(for: context.listener.name) {
-        addNode(leader, &response)
-      }
-      if last?.key.hasSameTopic(as: part.key) != true {
-        if let last { places[last.key.topicOnly] = place }
-        place = (places.isEmpty ? nil : places[part.key.topicOnly]) ?? response.responses.count
-        last = part
-      }
-      if place == response.responses.count {
-        var entry = FetchResponse.FetchableTopicResponse()
-        entry.topic = part.key.topic
-        entry.topicId = part.key.topicID
-        response.responses.append(entry)
-        payloads.append([])
-      }
-      if let payload { payloads[place].append(payload) }
-      // The row is filled in its place, because it is large and slow to copy.
-      let row = response.responses[place].partitions.count
-      response.responses[place].partitions.append(FetchResponse.PartitionData())
-      fill(&response.responses[place].partitions[row], answer, payload, of: part)
-      if let aborted, !aborted.isEmpty { response.responses[place].partitions[row].abortedTransactions = aborted }
+      if answer.errorCode != 0 { part.toldHighWatermark = -1 }
     }
-    let inOrder = payloads.count == 1 ? payloads[0] : payloads.flatMap { $0 }
-    if parts.count > FetchHandler.manyPartitions {
-      context.reply(large: response, payloads: inOrder)
+    for part in unchanged {
+      part.partition(in: partitions)?.topicMetrics.counters.fetchRequests += 1
+      rows.add(part.lastRow, nil, of: part)
+    }
+    data.metrics.counts.all.fetchRequests += rows.count
+    if isLarge {
+      context.reply(large: rows.response, payloads: rows.payloads)
     } else {
-      context.reply(response, payloads: inOrder)
+      context.reply(rows.response, payloads: rows.payloads)
     }
-  }
-
-  private func fill(
-    _ row: inout FetchResponse.PartitionData, _ answer: Answer, _ payload: OutputBuffer?, of part: FetchedPartition
-  ) {
-    row.partitionIndex = part.key.partition
-    row.errorCode = answer.errorCode
-    row.highWatermark = answer.highWatermark
-    row.lastStableOffset = answer.lastStableOffset
-    row.logStartOffset = answer.logStartOffset
-    row.divergingEpoch.epoch = answer.divergingEpoch.rawValue
-    row.divergingEpoch.endOffset = answer.divergingEndOffset.rawValue
-    row.currentLeader.leaderId = answer.leader.rawValue
-    row.currentLeader.leaderEpoch = answer.leaderEpoch.rawValue
-    row.preferredReadReplica = answer.preferredReplica.rawValue
-    row.records = payload.map { RecordBytes.gap($0.count) } ?? .owned([])
-  }
-
-  private func addNode(_ leader: KnownLeader, _ response: inout FetchResponse) {
-    guard !response.nodeEndpoints.contains(where: { $0.nodeId == leader.id.rawValue }) else { return }
-    var node = FetchResponse.NodeEndpoint()
-    node.nodeId = leader.id.rawValue
-    node.host = leader.host
-    node.port = Int32(leader.port)
-    node.rack = leader.rack
-    response.nodeEndpoints.append(node)
   }
 }
 

@@ -43,6 +43,8 @@ final class FetchedPartition {
   @exclusivity(unchecked) var toldHighWatermark: Int64 = -1
   @exclusivity(unchecked) var toldLogStart: Int64 = -1
   @exclusivity(unchecked) var toldLastStable: Int64 = -1
+  /// Its index in `FetchSession.named`.
+  fileprivate var place = 0
   /// See `FetchSession.repeats`.
   @exclusivity(unchecked) fileprivate var isMarked = false
   /// How many bytes of this partition the waiting request could get so far.
@@ -125,6 +127,7 @@ final class FetchSession {
     pending.reserveCapacity(count)
     add(request.topics)
     named = pending
+    for (place, part) in named.enumerated() { part.place = place }
   }
 
   /// Applies the session's next request. It names new and changed partitions, and those to forget.
@@ -140,12 +143,16 @@ final class FetchSession {
   /// something new become pending. After false, the session must be closed.
   func repeats(_ request: FetchRequest, version: Int16) -> Bool {
     guard usesTopicIDs == (version >= 13), reading == (request.isolationLevel, request.rackId) else { return false }
-    var count = 0
+    var (count, next) = (0, 0)
     for topic in request.topics {
+      var key = key(topic.topic, topic.topicId, 0)
       for wanted in topic.partitions {
-        guard let part = partitions[key(topic.topic, topic.topicId, wanted.partition)], !part.isMarked else { return false }
+        key.partition = wanted.partition
+        // librdkafka keeps the order, but begins with another partition each time. That saves nearly all look-ups.
+        guard let part = next < named.count && named[next].key == key ? named[next] : partitions[key], !part.isMarked
+        else { return false }
         part.isMarked = true
-        count += 1
+        (count, next) = (count + 1, part.place + 1)
         // Watchers hear of new records a little later, and this client may not wait.
         guard !part.isWatching || part.wanted != wanted || request.maxWaitMs <= 0 else { continue }
         part.wanted = wanted

@@ -290,9 +290,9 @@ final class ReplicaFetcher {
   private func received(
     _ frame: UnsafeMutableRawBufferPointer, _ asked: FetchSessionClient<TopicIDPartition, NextFetch>.Request
   ) {
-    let response: FetchResponse
+    let response: LeanFetchResponse
     do throws(DecodeError) {
-      response = try FetchResponse.decodeFrame(UnsafeRawBufferPointer(frame), version: 17).response
+      response = try LeanFetchResponse.decodeFrame(UnsafeRawBufferPointer(frame), version: 17).response
     } catch {
       data.log.error("fetch response cannot be read", "leader=\(leader) reason=\"\(error)\"")
       return failed()
@@ -311,15 +311,14 @@ final class ReplicaFetcher {
       mustNameAll = false
     }
     let now = data.turnBegan
-    for topic in response.responses {
-      for row in topic.partitions {
+    for topic in response.topics {
+      for row in topic.rows {
         let id = TopicIDPartition(topic.topicId, PartitionID(row.partitionIndex))
         guard let partition = partitions[id] else { continue }
         // If another offset was requested meanwhile, a later response will answer that.
         guard let question = session.question(id, asOf: asked.number) else { continue }
         changed.append(id)
-        var records = UnsafeMutableRawBufferPointer(start: nil, count: 0)
-        if case .slice(let range) = row.records { records = UnsafeMutableRawBufferPointer(rebasing: frame[range]) }
+        let records = UnsafeMutableRawBufferPointer(rebasing: frame[row.records])
         if !partition.take(row, records: records, asked: question, at: now) { delay(id) }
       }
     }
