@@ -154,15 +154,23 @@ let platform: [Target] = part(
     library("Language", ["ICU"]),
     library("Sinks", ["Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
     library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
+    library("Erasure", ["Sinks", "SQLiteResults", "Database", "Social", "Language", "JSON", "Primitives"]),
+    library("BrokerLogs", ["Erasure", "Sinks", "Social", "KafkaClient", "Records", "Primitives"]),
+    library(
+      "Eraser",
+      [
+        "Erasure", "BrokerLogs", "Consumers", "Importer", "Results", "SQLiteResults", "PostgresResults", "Sinks", "Social",
+        "KafkaClient", "Records", "Settings", "Wire", "CommandLineTool", "Primitives",
+      ]),
     library(
       "Consumers",
-      ["SQLiteResults", "PostgresResults", "Results", "Sinks", "Database", "Postgres", "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives"]),
+      ["Erasure", "BrokerLogs", "SQLiteResults", "PostgresResults", "Results", "Sinks", "Database", "Postgres", "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives"]),
     library(
       "Gateway",
       [
         "WebTokens", "WebClient", "PostgresResults",
         "Results",
-        "Feeds", "Visibility",
+        "Feeds", "Visibility", "BrokerLogs",
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
         "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb", "Language", "Records", "Postgres",
       ],
@@ -209,6 +217,7 @@ let verification: [Target] = part(
     library(
       "Lab",
       [
+        "Erasure", "BrokerLogs",
         "PostgresResults",
         "SQLiteResults",
         "Results",
@@ -224,7 +233,7 @@ let verification: [Target] = part(
       ]),
     library(
       "ConsumerSimulator",
-      ["Results", "PostgresResults", "SQLiteResults", "Feeds", "Visibility", "Simulator", "Sinks", "Database", "Postgres", "Social", "Checker", "CheckerInput", "Primitives"]),
+      ["Erasure", "Results", "PostgresResults", "SQLiteResults", "Feeds", "Visibility", "Simulator", "Sinks", "Database", "Postgres", "Social", "Checker", "CheckerInput", "Primitives"]),
   ])
 
 /// The operating system and C libraries, each behind a thin Swift face.
@@ -256,7 +265,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial",
       dependencies: [
-        "WebClient", "CRelease",
+        "WebClient", "CRelease", "Eraser", "Erasure",
         "PostgresResults",
         "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
@@ -268,7 +277,7 @@ let programs: [Target] = part(
       name: "streamsocial-platform",
       dependencies: [
         "WebTokens", "PostgresResults",
-        "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
+        "Eraser", "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
         "Primitives", "Social", "CRelease",
       ],
       swiftSettings: strict),

@@ -19,5 +19,6 @@ BENCHMARKS = {
     "latency": ("latency", "how long the platform's users wait under load"),
     "database": ("database", "the platform on PostgreSQL"),
     "import": ("importing", "the time and memory of an import"),
+    "erasure": ("erasure", "the time and memory of an erasure"),
     "recommendations": ("recommendations", "the quality of the recommendations"),
 }

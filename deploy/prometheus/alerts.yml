@@ -521,6 +521,15 @@ groups:
             A producer writes records that are not valid events, or writes them to the wrong partition. streamsocial
             status has the reason, and the command that shows the last of these records.
 
+      - alert: ErasureOverdue
+        expr: max(streamsocial_erasure_pending_seconds * streamsocial_erasure_in_use) > 27 * 86400
+        labels: {severity: warn}
+        annotations:
+          summary: 'A deletion is not erased after {{ $value | humanizeDuration }}'
+          description: >-
+            streamsocial erase --now erases it, or says what prevents that. The eraser's own reasons are in
+            platform/eraser.log in the data directory.
+
   # These rules cover long periods, so they are evaluated only once a minute.
   - name: topics
     interval: 1m

@@ -860,6 +860,23 @@ tests:
         expr: 'count by (group, severity) (ALERTS{alertname="ResultsStale",alertstate="firing"})'
         exp_samples: []
 
+  # A deletion is 28 days old. Erasure is in use from 30 s on, and erases it at 60 s.
+  - name: An erasure is overdue
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_erasure_pending_seconds{job="gateway"}', values: '2419200x11 0x10'}
+      - {series: 'streamsocial_erasure_in_use{job="gateway"}', values: '0x5 1x16'}
+    promql_expr_test:
+      - eval_time: 25s
+        expr: 'count by (severity) (ALERTS{alertname="ErasureOverdue",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (severity) (ALERTS{alertname="ErasureOverdue",alertstate="firing"})'
+        exp_samples: [{labels: '{severity="warn"}', value: 1}]
+      - eval_time: 90s
+        expr: 'count by (severity) (ALERTS{alertname="ErasureOverdue",alertstate="firing"})'
+        exp_samples: []
+
   # Four records were set aside long ago, which causes no alert. Two more follow at 30 s.
   - name: Events are set aside
     interval: 5s

@@ -37,25 +37,36 @@ extension Admin {
   private func sizes(of topics: [TopicDescription], timeout: Duration) async throws(BrokerError)
     -> [TopicPartition: Int64]
   {
-    var leaders: [TopicPartition: Int32] = [:]
+    let sizes = try await replicaSizes(of: topics, timeout: timeout)
+    var result: [TopicPartition: Int64] = [:]
+    for topic in topics {
+      for partition in topic.partitions {
+        let place = TopicPartition(topic.name, PartitionID(partition.id))
+        result[place] = sizes[place]?[partition.leader]
+      }
+    }
+    return result
+  }
+
+  /// The bytes of each partition on each broker that answers.
+  package func replicaSizes(of topics: [TopicDescription], timeout: Duration) async throws(BrokerError)
+    -> [TopicPartition: [Int32: Int64]]
+  {
     var request = DescribeLogDirsRequest()
     request.topics = topics.map { topic in
       var entry = DescribeLogDirsRequest.DescribableLogDirTopic()
       entry.topic = topic.name
       entry.partitions = topic.partitions.map(\.id)
-      for partition in topic.partitions {
-        leaders[TopicPartition(topic.name, PartitionID(partition.id))] = partition.leader
-      }
       return entry
     }
     let members = try await broker.clusterState(ofTopics: [], timeout: timeout).brokers
-    var result: [TopicPartition: Int64] = [:]
+    var result: [TopicPartition: [Int32: Int64]] = [:]
     for (member, answer) in await broker.ask(members, request, timeout: timeout) {
       guard let response = try? answer.get() else { continue }
       for topic in response.results.flatMap(\.topics) {
         for partition in topic.partitions where !partition.isFutureKey {
           let place = TopicPartition(topic.name, PartitionID(partition.partitionIndex))
-          if leaders[place] == member.id { result[place] = partition.partitionSize }
+          result[place, default: [:]][member.id] = partition.partitionSize
         }
       }
     }

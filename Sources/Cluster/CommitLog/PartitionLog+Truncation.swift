@@ -133,6 +133,11 @@ extension PartitionLog {
     if epochs.advanceStart(to: offset) { areEpochsUnwritten = true }
   }
 
+  /// Whether retention would remove a segment because it has only hidden records.
+  public var hasSegmentBelowStart: Bool {
+    config.deletes && !hasFailed && segments.count > 1 && segments[1].baseOffset <= logStartOffset
+  }
+
   /// Applies retention: removes segments from the log's front if they are too old, exceed the size limit, or are below
   /// the log's start. Only removes segments below the high watermark. Returns how many it removed. If this is `limit`,
   /// there may be more.

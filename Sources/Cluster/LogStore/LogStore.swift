@@ -362,6 +362,7 @@ package final class LogStore {
 
   private var now: Instant = .zero
   private var wallClock: Int64 = 0
+  private var nextStartCheck = Instant.zero
   @exclusivity(unchecked) private(set) var retentionClock = RetentionClock()
   /// The time that decides what has expired; see `RetentionClock`.
   package var retentionTime: Int64 { retentionClock.now }
@@ -387,6 +388,10 @@ package final class LogStore {
     checkpoints.tick(at: moment, open)
     retired.removeDeleted(at: moment)
     if let loop { room.tick(at: moment, on: loop) }
+    if moment >= nextStartCheck {
+      nextStartCheck = moment + .seconds(1)
+      upkeep?.lookSoon(at: open.compactMap { $0.value.hasSegmentBelowStart ? $0.key : nil }.sorted())
+    }
     if moment >= nextRetention {
       let interval = configuration.span(.logRetentionCheckIntervalMs)
       let isFirst = nextRetention == .zero

@@ -44,6 +44,13 @@ final class LogUpkeep: @unchecked Sendable {
     lookOn()
   }
 
+  /// A round for some logs, so that deleted records leave the disks of followers and mirrors soon.
+  func lookSoon(at names: [TopicPartition]) {
+    guard waiting.isEmpty, !names.isEmpty else { return }
+    waiting = names
+    lookOn()
+  }
+
   private func lookOn() {
     let end = loop.now + Self.turn
     while let name = waiting.last, !store.isClosed {

@@ -7,6 +7,8 @@ public final class Connection {
     case write
     /// Reads only. The file must exist.
     case read
+    /// Reads and writes. The file must exist.
+    case update
   }
 
   let handle: OpaquePointer
@@ -24,6 +26,7 @@ public final class Connection {
       switch mode {
       case .write: SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
       case .read: SQLITE_OPEN_READONLY
+      case .update: SQLITE_OPEN_READWRITE
       }
     var opened: OpaquePointer?
     let code = sqlite3_open_v2(path, &opened, flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, nil)
@@ -53,6 +56,17 @@ public final class Connection {
   public func useLog() throws(DatabaseError) {
     let mode = try prepare("PRAGMA journal_mode = WAL")
     try mode.eachRow { hasLog = mode.text(0) == "wal" }
+  }
+
+  /// Rewrites the file and empties its log, so that neither has bytes of deleted rows. Writers wait meanwhile.
+  public func removeDeletedBytes() throws(DatabaseError) {
+    try execute("PRAGMA secure_delete = ON; VACUUM")
+    // It does not wait for another connection's checkpoint.
+    for _ in 0..<200 {
+      if try integer("PRAGMA wal_checkpoint(TRUNCATE)") == 0 { return }
+      sqlite3_sleep(50)
+    }
+    throw DatabaseError(code: SQLITE_BUSY, message: "a reader keeps the log from being emptied", context: path)
   }
 
   public func prepare(_ sql: String) throws(DatabaseError) -> Statement { try Statement(self, sql) }

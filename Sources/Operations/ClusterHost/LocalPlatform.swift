@@ -15,6 +15,8 @@ public struct PlatformOptions: Sendable, Equatable {
   public var gatewayAddress = "127.0.0.1"
   /// More arguments for the gateway: `GatewayAccess.words`.
   public var gatewayWords: [String] = []
+  /// The eraser's options. Nil for a platform without one.
+  public var eraserWords: [String]?
   /// The consumer groups.
   public var groups: [String]
 
@@ -51,6 +53,7 @@ public struct PlatformOptions: Sendable, Equatable {
 /// group.
 public final class LocalPlatform: LocalService {
   public static let gateway = "gateway"
+  public static let eraser = "eraser"
 
   public let options: PlatformOptions
   public var directory: SupervisorDirectory { options.directory }
@@ -100,8 +103,11 @@ public final class LocalPlatform: LocalService {
     let consumers = options.groups.map {
       PlatformProgram(name: $0, arguments: ["consumer", $0], options: options, servers: servers)
     }
+    let eraser = options.eraserWords.map {
+      PlatformProgram(name: Self.eraser, arguments: [Self.eraser] + $0, options: options, servers: servers)
+    }
     let care = state.withLock { $0.care }
-    let processes = ((gateway.map { [$0] } ?? []) + consumers).map { ManagedProcess($0, care: care) }
+    let processes = ([gateway] + consumers + [eraser]).compactMap(\.self).map { ManagedProcess($0, care: care) }
     state.withLock {
       $0.lock = lock
       $0.processes = processes

@@ -1,3 +1,4 @@
+import BrokerLogs
 import KafkaClient
 import PostgresResults
 import Results
@@ -128,8 +129,11 @@ public struct ConsumerProcess: Sendable {
       // When processors are short, as during an import, searches come first and recommendations last.
       _ = nice(sink == .searchIndex ? 2 : sink == .recommendations ? 8 : 5)
     #endif
+    // A broker that does not answer must not hold up the other partitions.
+    let logs = BrokerLogs(servers: bootstrapServers, patience: .init(recovery: .seconds(2)))
+    let source = HistorySource(member, topics: sink.topics, logs: logs)
     let consumer = SinkConsumer(
-      sink, counts: membership.counts, directory: directory, instance: instance, source: member, writer: writer,
+      sink, counts: membership.counts, directory: directory, instance: instance, source: source, writer: writer,
       now: { MonotonicClock.nanoseconds }, say: say,
       eachSecond: { hasFirstPartition in if hasFirstPartition { training?.startIfDue() } })
     defer { consumer.finish() }

@@ -1,3 +1,5 @@
+import BrokerLogs
+import Erasure
 import KafkaClient
 import Primitives
 import Records
@@ -31,12 +33,13 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     in topics: [SocialTopic], on servers: String, reading report: (PartitionName) -> Void = { _ in }
   ) async throws -> [LogLoss] {
     var losses: [LogLoss] = []
+    let histories = Histories(servers: servers)
     for topic in topics {
       var reader = try await TopicReader(topic.nameInCluster, servers: servers)
       for number in reader.topic.partitions.map(\.id).sorted() {
         let partition = PartitionName(topic, number)
         report(partition)
-        if let loss = try await loss(in: partition, &reader) { losses.append(loss) }
+        if let loss = try await loss(in: partition, &reader, histories) { losses.append(loss) }
       }
       if await isCompacting(topic, on: servers) { losses.append(.compacting(topic)) }
     }
@@ -55,17 +58,21 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
   }
 
   /// Transactions' markers and aborted records are batches, too. So only compaction leaves an offset without a record.
-  private static func loss(in partition: PartitionName, _ reader: inout TopicReader) async throws -> LogLoss? {
+  private static func loss(in partition: PartitionName, _ reader: inout TopicReader, _ histories: Histories)
+    async throws -> LogLoss?
+  {
     let start = try await reader.offset(of: partition.partition, at: .earliest) ?? 0
     let end = try await reader.offset(of: partition.partition, at: .latest) ?? 0
-    if start > 0, partition.topic == .userActions || start >= end { return .cut(partition) }
     // The results of the other topics expire, so their older records are not needed.
     let oldestNeeded = WallClock.milliseconds - partition.topic.retentionMilliseconds
+    let since = start > 0 ? try await histories.beginning(of: partition).edition?.completeSince : 0
+    if let since, since > (partition.topic == .userActions ? 0 : oldestNeeded) { return .cut(partition) }
+    if since == nil, partition.topic == .userActions || start >= end { return .cut(partition) }
     var next = start
     while next < end {
       let headers = try headers(in: await reader.read(partition.partition, from: next, maxBytes: 4 << 20).batches)
       guard let first = headers.first else { return .compacted(partition) }
-      if next == start, start > 0, first.baseTimestamp > oldestNeeded { return .cut(partition) }
+      if next == start, since == nil, first.baseTimestamp > oldestNeeded { return .cut(partition) }
       for header in headers {
         let hasNext = header.baseOffset.rawValue <= next && next < header.nextOffset.rawValue
         guard hasNext, header.recordCount > header.lastOffsetDelta else { return .compacted(partition) }

@@ -1,3 +1,4 @@
+import BrokerLogs
 import KafkaClient
 import Primitives
 import Sinks
@@ -39,7 +40,14 @@ public enum PlatformTopics {
       let admin = try await Admin.connect(to: bootstrapServers)
       let starts = try await admin.offsets(of: places, at: .earliest, timeout: .seconds(2))
       let isCompacting = await LogLoss.isCompacting(.userActions, on: bootstrapServers)
-      let isWhole = starts.values.allSatisfy { $0 == 0 } && !isCompacting
+      var isWhole = !isCompacting
+      let histories = Histories(servers: bootstrapServers)
+      for (place, start) in starts where start > 0 && isWhole {
+        do {
+          let beginning = try await histories.beginning(of: PartitionName(.userActions, place.partition.rawValue))
+          isWhole = beginning.isWhole || beginning.awaitsHistory
+        } catch { throw error as? BrokerError ?? .timedOut(address: bootstrapServers) }
+      }
       return (try await admin.broker.clusterState(ofTopics: []).clusterID ?? "", isWhole)
     } catch {
       throw .unreachable(error)

@@ -1,3 +1,5 @@
+import BrokerLogs
+import Erasure
 import KafkaClient
 import Primitives
 import Records
@@ -21,6 +23,8 @@ public struct TopicCopy {
     var range: Range<Int64>
     /// Where the log ended when the round began.
     var end: Int64 = 0
+    /// Where it began. Erasure has moved the earlier records to the history.
+    var start: Int64 = 0
     var records: ArraySlice<TopicWriter.Record> = []
   }
 
@@ -31,6 +35,7 @@ public struct TopicCopy {
   private let counts: PartitionCounts
   private let servers: String
   private var reader: TopicReader
+  private let histories: Histories
   private var writer: TopicWriter
   private var sources: [Source] = []
   /// For each source and new partition, the last offset that an earlier run has copied there.
@@ -47,6 +52,7 @@ public struct TopicCopy {
   /// Reads the whole new topic. `counts` are those of the new topics.
   public init(_ topic: SocialTopic, to prefix: String, _ counts: PartitionCounts, servers: String) async throws {
     (self.topic, self.counts, self.servers) = (topic, counts, servers)
+    histories = Histories(servers: servers)
     reader = try await TopicReader(topic.nameInCluster, servers: servers, clientID: "streamsocial-repartition")
     writer = try await TopicWriter(
       prefix + topic.name, servers: servers, clientID: "streamsocial-repartition", codec: .lz4)
@@ -58,7 +64,7 @@ public struct TopicCopy {
       var (stalls, stranger): (Int, Substring?) = (0, nil)
       while !range.isEmpty {
         try await Self.read(&target, partition, &range) { record in
-          guard let value = Self.headers(of: record).last(where: { $0.name == Self.header })?.value else { return }
+          guard let value = record.headers.last(where: { $0.name == Self.header })?.value else { return }
           let parts = String(decoding: value, as: UTF8.self).split(separator: "@")
           guard parts.count == 3, parts[0] == topic.nameInCluster, let source = Int(parts[1]),
             copied.indices.contains(source)
@@ -93,7 +99,9 @@ public struct TopicCopy {
   public mutating func copyToTheEnd(_ report: (TopicCopy) -> Void) async throws {
     var order = Heap<Waiting>()
     for (number, log) in try await logs(of: reader.topic).enumerated() {
-      let start = max(sources[number].range.lowerBound, log.lowerBound)
+      var start = sources[number].range.lowerBound
+      if start < log.lowerBound { start = max(start, try await histories.beginning(of: name(number)).first) }
+      sources[number].start = log.lowerBound
       sources[number].range = start..<max(start, log.upperBound)
       sources[number].end = log.upperBound
       if let next = try await next(of: number) { order.insert(next) }
@@ -116,26 +124,35 @@ public struct TopicCopy {
       var (records, count) = ([TopicWriter.Record](), 0)
       let (topic, counts, copied) = (topic, counts, copied[number])
       let name = topic.nameInCluster
-      try await Self.read(&reader, number, &sources[number].range) { record in
+      func take(_ record: StoredRecord) {
         count += 1
-        let (value, offset) = (record.value.map { Array($0) }, record.offset.rawValue)
+        let (value, offset) = (record.value, record.offset)
         guard let partition = Self.partition(of: value ?? [], from: number, in: topic, counts),
           offset > copied[partition] ?? -1
         else { return }
         let headers =
-          Self.headers(of: record).filter { $0.name != Self.header } + [
+          record.headers.filter { $0.name != Self.header } + [
             (Self.header, Array("\(name)@\(number)@\(offset)".utf8))
           ]
         records.append(
           .init(
-            partition: partition, key: record.key.map { Array($0) }, value: value, headers: headers,
+            partition: partition, key: record.key, value: value, headers: headers,
             timestamp: record.timestamp))
+      }
+      if case let range = sources[number].range, range.lowerBound < sources[number].start {
+        let piece = try await histories.read(self.name(number), from: range.lowerBound)
+        piece.records.filter { range.contains($0.offset) }.forEach(take)
+        sources[number].range = min(piece.next, range.upperBound)..<range.upperBound
+      } else {
+        try await Self.read(&reader, number, &sources[number].range, take)
       }
       sources[number].records = records[...]
       read += count
     }
     return sources[number].records.first.map { Waiting(timestamp: $0.timestamp ?? 0, source: number) }
   }
+
+  private func name(_ number: Int) -> PartitionName { PartitionName(topic, Int32(number)) }
 
   /// Nil for the gateways' own records, which mean nothing in another topic. Invalid ones are kept, too. An event in a
   /// wrong partition gets its right one, because somebody may have added partitions to the old topic.
@@ -146,23 +163,19 @@ public struct TopicCopy {
       let event = try Event(json: value)
       if event.topic == topic { return event.partition(counts) }
     } catch {
-      if error == .unknownType("probe") || error == .unknownType("stream_mark") { return nil }
+      if error.isOfProbe { return nil }
     }
     return Int32(old) % counts[topic]
   }
 
-  private static func headers(of record: Record) -> [(name: String, value: [UInt8]?)] {
-    ((try? record.headers()) ?? []).map { (String(decoding: $0.key, as: UTF8.self), $0.value.map { Array($0) }) }
-  }
-
   private static func read(
-    _ reader: inout TopicReader, _ partition: Int, _ range: inout Range<Int64>, _ take: (Record) -> Void
+    _ reader: inout TopicReader, _ partition: Int, _ range: inout Range<Int64>, _ take: (StoredRecord) -> Void
   )
     async throws
   {
     let fetched = try await reader.read(Int32(partition), from: range.lowerBound, maxBytes: 256 << 10)
     let next = try fetched.records(at: range) { record, _ in
-      take(record)
+      take(StoredRecord(record))
       return true
     }
     // Without progress, an open transaction holds back the rest. The next round tries again.

@@ -36,6 +36,8 @@ struct GatewayMetrics: Sendable {
   var ends: [PartitionName: Int64] = [:]
   /// Errors that the consumers reported.
   var errors: [Sink: Int] = [:]
+  /// The age of the oldest deletion that is not erased, in milliseconds. Nil while it is unknown.
+  var erasure: (age: Int64, isInUse: Bool)?
 
   func page(process: ProcessFigures, now: Instant) -> [UInt8] {
     var page = PrometheusWriter(reserving: 16 << 10)
@@ -50,6 +52,11 @@ struct GatewayMetrics: Sendable {
     page.metric("streamsocial_gateway_failures_total", .counter, "Requests for which a consumer's results could not be read.")
     for (sink, count) in failures.sorted(by: Self.byName) { page.sample(count, Self.label(sink)) }
     writeProgress(to: &page)
+    page.metric(
+      "streamsocial_erasure_pending_seconds", .gauge, "The age of the oldest deletion that is not erased; 0 if there is none.")
+    if let erasure { page.sample(Double(erasure.age) / 1000) }
+    page.metric("streamsocial_erasure_in_use", .gauge, "1 once an erasure was begun on this platform.")
+    if let erasure { page.sample(erasure.isInUse ? 1 : 0) }
     page.write(process)
     return page.bytes
   }

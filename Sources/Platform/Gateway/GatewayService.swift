@@ -1,3 +1,4 @@
+import BrokerLogs
 import BrokerMetrics
 import EventLoop
 import Feeds
@@ -26,6 +27,9 @@ final class GatewayService: @unchecked Sendable {
   private var producer: GatewayProducer?
   private var intake: Intake?
   private var streams: Streams?
+  private var copies: UserCopies?
+  private let deletions = DeletionWatch()
+  private var deletionSearch: Task<Void, Never>?
   /// Stream requests that arrived before the log was read. They wait, because after an error browsers do not reconnect.
   private var early: [(HTTPRequest, HTTPResponder)] = []
   /// The reason why there is no intake yet.
@@ -70,6 +74,8 @@ final class GatewayService: @unchecked Sendable {
       self.producer = producer
       answers.counts = counts
       probe.cluster = (producer, counts)
+      copies = UserCopies(servers: bootstrapServers, counts, reader) { [loop] in loop.submit($0) }
+      deletionSearch = Task.detached { [deletions, bootstrapServers] in await deletions.run(servers: bootstrapServers, counts: counts) }
       intake = Intake(loop, producer, counts, facts)
       guard servesStreams else { return doWithoutLog(counts) }
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
@@ -129,6 +135,7 @@ final class GatewayService: @unchecked Sendable {
       intake?.close()
       facts.asked?.close()
       probe.close()
+      deletionSearch?.cancel()
       answers.close()
       loop.stop()
       done()
@@ -153,6 +160,10 @@ final class GatewayService: @unchecked Sendable {
     [
       Route(method: .post, path: "/v1/events") { $0.write($1, $2) },
       Route(method: .get, path: "/v1/stream", parameters: ["home", "user", "type", "as"]) { $0.stream($1, $2) },
+      Route(method: .get, path: "/v1/users/{user}/export") { service, request, responder in
+        guard let copies = service.copies else { return responder.respond(Refusal.notReady(service.trouble).response) }
+        copies.answer(request, responder)
+      },
       Route(method: .get, path: "/health/live") { _, _, responder in
         responder.respond(.json(Array(#"{"live":true}"#.utf8)))
       },
@@ -208,6 +219,7 @@ final class GatewayService: @unchecked Sendable {
     json.member("starting", intake == nil && probe.core.isStarting)
     json.member("standby", probe.core.isStandby)
     probe.report(to: &json)
+    json.member("erasure", deletions.finding.map { ["oldest_deletion": $0.oldest.json, "in_use": $0.isInUse.json] as JSON })
     json.close("}")
     responder.respond(.json(json.bytes, status: writeTrouble == nil ? 200 : 503))
   }
@@ -244,6 +256,9 @@ final class GatewayService: @unchecked Sendable {
     metrics.answers = answers.answered
     metrics.failures = answers.failures
     metrics.progress = progress
+    metrics.erasure = deletions.finding.map { finding in
+      (finding.oldest.map { max(0, WallClock.milliseconds - $0) } ?? 0, finding.isInUse)
+    }
     metrics.ends = answers.freshness.ends
     for (sink, partitions) in progress { metrics.behind[sink] = answers.behind(sink, partitions) }
     return metrics

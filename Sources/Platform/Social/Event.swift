@@ -130,6 +130,9 @@ public enum EventError: Error, Equatable, CustomStringConvertible {
   /// The value has an id and a type, but the type is not in the catalogue. A newer version may know it.
   case unknownType(String)
 
+  /// Whether the record is one that a gateway or an eraser has written for itself.
+  package var isOfProbe: Bool { self == .unknownType("probe") || self == .unknownType("stream_mark") }
+
   public var description: String {
     switch self {
     case .invalid("", let problem): problem

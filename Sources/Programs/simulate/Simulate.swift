@@ -18,6 +18,7 @@ struct Simulate {
   static let consumers = Option<Bool>.flag(
     "consumers", help: "Simulate only the platform's consumers and their result files")
   static let database = Option<Bool>.flag("postgres", help: "The same with a PostgreSQL server, which it starts")
+  static let erasure = Option<Bool>.flag("erasure", help: "Simulate erasures that are killed or overtake each other")
   static let growth = Option<Bool>.flag("growth", help: "Simulate up to nine nodes that join, leave and change votes")
   static let regions = Option<Bool>.flag("regions", help: "Simulate two clusters, a mirror, and a link that fails")
   static let flaw = Option<String>.text(
@@ -41,7 +42,7 @@ struct Simulate {
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
       seeds.spec, from.spec, seed.spec, trace.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
-      regions.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
+      regions.spec, erasure.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
     ],
     examples: [
       Example("simulate --seeds 1000", "a thousand histories"),
@@ -72,10 +73,11 @@ struct Simulate {
   }
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
-    guard [quorum, consumers, database, growth, regions].count(where: { arguments[$0] }) < 2 else {
-      throw UsageError("use only one of --quorum, --consumers, --postgres, --growth and --regions")
+    guard [quorum, consumers, database, growth, regions, erasure].count(where: { arguments[$0] }) < 2 else {
+      throw UsageError("use only one of --quorum, --consumers, --postgres, --erasure, --growth and --regions")
     }
     if arguments[regions] { return try run(RegionSimulation.self, arguments) }
+    if arguments[erasure] { return try run(ErasureSimulation.self, arguments) }
     if arguments[growth] { return try run(GrowthSimulation.self, arguments) }
     if arguments[database] { return try run(DatabaseSimulation.self, arguments) }
     if arguments[quorum] { return try run(RaftSimulation.self, arguments) }
@@ -105,7 +107,7 @@ struct Simulate {
     }
     if arguments[flaws], !Share.canPlant { throw Unbuilt() }
     let options =
-      [flaws, quorum, consumers, database, growth, regions].filter { arguments[$0] }.map { "--\($0.spec.name)" }
+      [flaws, quorum, consumers, database, growth, regions, erasure].filter { arguments[$0] }.map { "--\($0.spec.name)" }
       + (arguments.has(troubles) ? ["--troubles-of", arguments[troubles]] : [])
     if arguments[renew] {
       remembered.forgetFlaws(notIn: allSimulations)
@@ -131,6 +133,7 @@ struct Simulate {
     if arguments[quorum] { return [RaftSimulation.self] }
     if arguments[consumers] { return [ConsumerSimulation.self] }
     if arguments[database] { return [DatabaseSimulation.self] }
+    if arguments[erasure] { return [ErasureSimulation.self] }
     if arguments[growth] { return [GrowthSimulation.self] }
     if arguments[regions] { return [RegionSimulation.self] }
     return allSimulations
@@ -139,6 +142,7 @@ struct Simulate {
   private static var allSimulations: [any FlawedSimulation.Type] {
     [
       RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, RegionSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self,
+      ErasureSimulation.self,
     ]
   }
 
@@ -156,6 +160,7 @@ struct Simulate {
           + "with --quorum:\(list(RaftSimulation.flaws.map(\.name)))\n"
           + "with --growth:\(list(GrowthSimulation.flaws.map(\.name)))\n"
           + "with --regions:\(list(RegionSimulation.flaws.map(\.name)))\n"
+          + "with --erasure:\(list(ErasureSimulation.flaws.map(\.name)))\n"
           + "with --consumers:\(list(ConsumerSimulation.flaws.map(\.name)))\n"
           + "and with --postgres:\(list(DatabaseSimulation.flaws.map(\.name)))")
     }

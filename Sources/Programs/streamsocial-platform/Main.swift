@@ -11,7 +11,7 @@ struct StreamSocialPlatform {
   static let root = Command(
     "streamsocial-platform", summary: "The social platform's processes, on any Kafka cluster",
     examples: GatewayCommand.command.examples + ConsumerCommand.command.examples,
-    subcommands: [GatewayCommand.command, ConsumerCommand.command, TokenCommand.command])
+    subcommands: [GatewayCommand.command, ConsumerCommand.command, EraserCommand.command, TokenCommand.command])
 
   static func main() async {
     let code = await Program.run(

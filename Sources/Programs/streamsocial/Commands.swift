@@ -14,7 +14,7 @@ enum Commands {
     subcommands: [
       Demo.command, Up.command, Operate.down, Status.command, DashboardCommand.command, Top.command,
       PlatformCommand.command, TrafficCommand.command, ConsumerRepair.rebuild, ConsumerRepair.skip, Verify.command,
-      ImportCommand.command, AsideCommand.command, ResultsCommand.command, Repartition.command,
+      ImportCommand.command, AsideCommand.command, ResultsCommand.command, Repartition.command, EraseCommand.command,
       Operate.kill, Operate.pause, Operate.resume, Operate.start,
       Join.command, Nodes.command, Voters.command, Balance.command, Replicate.command, Topics.command,
       MirrorCommand.command,

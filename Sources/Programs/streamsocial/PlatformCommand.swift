@@ -21,7 +21,7 @@ enum PlatformCommand {
     "gateway-port", in: 1...65535, default: 8081, help: "The social platform's port")
 
   /// The names of its processes for `kill`, `pause`, `resume` and `start`.
-  static let processes = [LocalPlatform.gateway] + Sink.allCases.map(\.rawValue)
+  static let processes = [LocalPlatform.gateway] + Sink.allCases.map(\.rawValue) + [LocalPlatform.eraser]
 
   static let command: Command = Command(
     "platform", summary: "Start the social platform on any Kafka cluster",
@@ -33,7 +33,7 @@ enum PlatformCommand {
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.dataDirectory.spec, ownPort.spec, Up.detach.spec,
       Up.restart.spec, ResultOptions.partialLog.spec,
-    ] + ResultOptions.options + GatewayAccess.options,
+    ] + ResultOptions.options + GatewayAccess.options + EraseCommand.platformOptions,
     examples: [
       Example("streamsocial platform -b kafka-1:9092,kafka-2:9092", "the page is on http://127.0.0.1:8081"),
       Example("streamsocial platform", "for the cluster in ./.streamsocial, if it runs without a platform"),
@@ -45,12 +45,13 @@ enum PlatformCommand {
     let results = try SharedOptions.results(arguments)
     let servers = try SharedOptions.servers(arguments)
     let port = arguments[ownPort]
-    let options = options(arguments, servers: servers, port: port)
+    let options = try options(arguments, servers: servers, port: port)
     if arguments[Up.detach] {
-      let words = [
+      var words = [
         "platform", "-b", servers, "--data-dir", options.dataDirectory, "--gateway-port", "\(port)",
         "--restart", arguments[Up.restart],
       ] + options.gatewayWords + (arguments[ResultOptions.partialLog] ? ["--partial-log"] : [])
+      words += try EraseCommand.passedOn(arguments)
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
       announce(options)
       return .success
@@ -96,12 +97,13 @@ enum PlatformCommand {
     }
   }
 
-  static func options(_ arguments: Arguments, servers: String, port: Int) -> PlatformOptions {
+  static func options(_ arguments: Arguments, servers: String, port: Int) throws -> PlatformOptions {
     var options = PlatformOptions(
       bootstrapServers: servers, dataDirectory: arguments[SharedOptions.dataDirectory], gatewayPort: port,
       groups: Sink.allCases.map(\.rawValue))
     options.gatewayAddress = arguments[GatewayAccess.address]
     options.gatewayWords = GatewayAccess.words(arguments)
+    options.eraserWords = try EraseCommand.eraserWords(arguments)
     return options
   }
 
@@ -131,8 +133,10 @@ enum PlatformCommand {
   static func port(beside arguments: Arguments) throws -> Int {
     try GatewayAccess.checkLogin(arguments)
     let port = arguments[port]
+    let erases = try EraseCommand.eraserWords(arguments) != nil
+    if erases, port == 0 { throw UsageError("--erase needs the platform, but --gateway-port is 0", path: arguments.path) }
     guard port > 0, let obstacle = LocalPlatform.obstacle(gatewayPort: port) else { return port }
-    guard !arguments.has(Self.port), GatewayAccess.words(arguments).isEmpty else { throw obstacle }
+    guard !arguments.has(Self.port), !erases, GatewayAccess.words(arguments).isEmpty else { throw obstacle }
     Up.say("no platform: \(obstacle)")
     return 0
   }

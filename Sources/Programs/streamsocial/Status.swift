@@ -36,6 +36,8 @@ enum Status {
       isJSON
         ? json(status, target, look, platform).text()
         : text(status, look.alerts, platform, SharedOptions.place(arguments)))
+    let erase = SharedOptions.place(arguments).command("erase --now")
+    if !isJSON, let line = look.model.platform?.erasure?.text(at: look.model.at, command: erase) { Terminal.print("\n\(line)") }
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")
     }
@@ -89,6 +91,7 @@ enum Status {
       status.members(dashboardURL: running.flatMap { ClusterDirectory($0).dashboardURL }) + [
         ("platform", platform?.json ?? .null), ("produce_p99_ms", .null),
         ("gateways", .array((look.model.platform?.gateways ?? []).map(json))),
+        ("erasure", look.model.platform?.erasure.map { ["oldest_deletion": $0.oldestDeletion.json, "in_use": $0.isInUse.json] } ?? .null),
         ("alerts", .array(look.alerts.firing.map(json))),
       ])
   }

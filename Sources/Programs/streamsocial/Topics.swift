@@ -199,9 +199,10 @@ enum Topics {
   /// A topic is a platform's if the platform's other topics exist with the same prefix.
   private static func refuseCompaction(of name: String, _ admin: Admin, _ arguments: Arguments) async throws {
     guard arguments[config].compactMap(pair).contains(where: { LogLoss.compacts(name: $0.name, value: $0.value) }),
-      let own = SocialTopic.allCases.first(where: { name.hasSuffix($0.name) })
+      case let events = name.hasSuffix("-history") ? name.dropLast("-history".count) : name[...],
+      let own = SocialTopic.allCases.first(where: { events.hasSuffix($0.name) })
     else { return }
-    let prefix = String(name.dropLast(own.name.count))
+    let prefix = String(events.dropLast(own.name.count))
     let existing = try await admin.topics(timeout: SharedOptions.patience(arguments)).map(\.name)
     guard SocialTopic.allCases.allSatisfy({ $0 == own || existing.contains(prefix + $0.name) }) else { return }
     throw ClusterError(

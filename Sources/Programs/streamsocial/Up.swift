@@ -22,7 +22,7 @@ enum Up {
       returns when the cluster and the platform are ready; `streamsocial down` stops them.
       """,
     options: SharedOptions.cluster + [detach.spec, restart.spec, PlatformCommand.port.spec] + GatewayAccess.options
-      + DashboardHost.local,
+      + DashboardHost.local + EraseCommand.platformOptions,
     examples: [
       Example("streamsocial up", "three brokers on 9092, 9093, 9094 and the platform on http://127.0.0.1:8081"),
       Example("streamsocial up --brokers 6", "six brokers; a cluster that is running grows to six"),
@@ -78,7 +78,7 @@ enum Up {
       }
     ]
     if gatewayPort > 0 {
-      let options = PlatformCommand.options(arguments, servers: cluster.bootstrapServers, port: gatewayPort)
+      let options = try PlatformCommand.options(arguments, servers: cluster.bootstrapServers, port: gatewayPort)
       let platform = try PlatformCommand.platform(options)
       platform.supervise(policy(arguments), say: say)
       steps.append(
@@ -108,7 +108,7 @@ enum Up {
     try Alerting.check(arguments)
     let gatewayPort = try PlatformCommand.port(beside: arguments)
     words += ["--gateway-port", "\(gatewayPort)"] + GatewayAccess.words(arguments)
-    words += Alerting.words(arguments)
+    words += try Alerting.words(arguments) + EraseCommand.passedOn(arguments)
     for property in options.brokerProperties { words += ["--broker-property", property.line] }
     try await DetachedSupervisor.start(words, dataDirectory: options.dataDirectory)
     try CommandConfig.useFile(ofClusterIn: options.dataDirectory)
@@ -117,7 +117,7 @@ enum Up {
       do throws(ClusterError) { _ = try await SupervisorDirectory(options.dataDirectory).ask("wait") } catch {
         throw ClusterError(error.kind, "the cluster runs, but the platform does not accept posts: \(error)")
       }
-      PlatformCommand.announce(PlatformCommand.options(arguments, servers: "", port: gatewayPort))
+      PlatformCommand.announce(try PlatformCommand.options(arguments, servers: "", port: gatewayPort))
     }
     return .success
   }

@@ -39,6 +39,10 @@ struct CheckedEvent {
   var isImported = false
   var appID: String?
   var profile: [String: String] = [:]
+  /// The type that an event of an erased account had.
+  private var was: String?
+
+  var countedType: String { was ?? type }
 
   /// Unix milliseconds, from the id.
   var time: Int64 { Self.time(of: id) }
@@ -66,6 +70,11 @@ struct CheckedEvent {
     ]
     return Dictionary(uniqueKeysWithValues: all.flatMap { row in row.types.map { ($0, (row.topic, row.fields)) } })
   }()
+
+  /// It has no user, and only counts.
+  init(offset: Int64, erased was: String, id: String) {
+    (self.offset, arrival, type, self.id, self.was) = (offset, 0, "erased", id, was)
+  }
 
   /// Nil if a field is missing or does not match the catalogue.
   init?(offset: Int64, arrival: Int64, type: String, id: String, _ fields: [String: Expected.Value]) {

@@ -1,3 +1,5 @@
+import Primitives
+
 extension Expected {
   /// The first difference between a sink's tables and the log. Nil if there is none.
   ///
@@ -30,15 +32,49 @@ extension Expected {
     found["unknown"] = found["unknown"].map { rows in
       Set(rows.map { "\(Self.columns($0, 0...0))|\(Self.columns($0, 2...2))" })
     }
-    return Self.difference(wanted, found: found, clock: clock)
+    if let expected = wanted["former"], let rows = found["former"] {
+      let marked = expected.union(rows).filter { $0.utf8.contains(UInt8(ascii: "~")) }
+      let erased = Set(marked.compactMap(Self.formerHandle).filter(\.isPseudonym).map(\.user))
+        .intersection(wanted["gone"] ?? [])
+      (wanted["former"], found["former"]) = (Self.pseudonyms(expected, of: erased), Self.pseudonyms(rows, of: erased))
+    }
+    return Self.difference(wanted, found: found, clock: clock, erasedUntil: erasedUntil)
   }
 
-  static func difference(_ wanted: [String: Set<String>], found: [String: Set<String>], clock: Int64) -> String? {
+  /// A user's id may have the separator, too.
+  private static func formerHandle(_ row: String) -> (user: String, key: String, isPseudonym: Bool)? {
+    let columns = row.split(separator: "|", omittingEmptySubsequences: false)
+    let isTime = { (place: Int) in columns.indices.contains(place + 1) && Int64(columns[place]) != nil }
+    guard let until = columns.indices.dropFirst(2).last(where: { isTime($0) && isTime($0 + 1) }) else { return nil }
+    let key = String(columns[until - 1])
+    let isPseudonym = key.count == 17 && key.hasPrefix("~") && key.dropFirst().allSatisfy(\.isHexDigit)
+    return (columns[..<(until - 1)].joined(separator: "|"), key, isPseudonym)
+  }
+
+  /// Erasure replaces the handles of a deleted account in the log, and then in the results. A consumer that reads
+  /// meanwhile takes that for another handle. So only the names of these users' handles are compared.
+  private static func pseudonyms(_ rows: Set<String>, of users: Set<String>) -> Set<String> {
+    guard !users.isEmpty else { return rows }
+    return Set(
+      rows.map { row in
+        guard let (user, key, isPseudonym) = formerHandle(row), users.contains(user) else { return row }
+        var hash = ContentHash()
+        hash.add(key.utf8)
+        return "\(user)|" + (isPseudonym ? key : "~" + String(hash.value | 1 << 63, radix: 16))
+      })
+  }
+
+  static func difference(_ wanted: [String: Set<String>], found: [String: Set<String>], clock: Int64, erasedUntil: Int64?)
+    -> String?
+  {
     for table in Set(wanted.keys).union(found.keys).sorted() {
       guard let rows = found[table] else { return "\(table): the table is missing" }
       guard let expected = wanted[table] else { return "\(table): the checker does not know this table" }
       // Rows that are about to expire may already be missing.
-      let oldest = Self.expiry(of: table, clock: clock)
+      var oldest = Self.expiry(of: table, clock: clock)
+      if table == "tag_hour", let erasedUntil, let time = oldest?.time {
+        oldest?.time = max(time, (erasedUntil + 600_000) / 3_600_000)
+      }
       let isKept = { (row: String) -> Bool in
         guard let oldest else { return true }
         let columns = row.split(separator: "|")

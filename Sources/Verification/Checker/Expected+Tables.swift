@@ -114,7 +114,7 @@ extension Expected {
 
   func analytics(_ outcomes: Outcomes) -> [String: Set<String>] {
     let counted = events.filter { !$0.isImported }
-    let days = Set(counted.filter { !gone.contains($0.user) && topic == "user-actions" }.map { [$0.user: $0.time / 86_400_000] })
+    let days = Set(counted.filter { !gone.contains($0.user) && topic == "user-actions" && $0.type != "erased" }.map { [$0.user: $0.time / 86_400_000] })
     var uses: Set<String> = []
     for (post, versions) in versions(outcomes) {
       guard let last = versions.last else { continue }
@@ -127,7 +127,7 @@ extension Expected {
       grammar.tags(all.firstText(of: event) ?? "").prefix(10).map { "\(event.time / 3_600_000)|\($0.key)" }
     }
     return [
-      "amount": Self.counted(counted.map { "\($0.time / 60_000)|\($0.type)" }),
+      "amount": Self.counted(counted.map { "\($0.time / 60_000)|\($0.countedType)" }),
       "active": Set(days.joined().map { "\($0.key)|\($0.value)" }),
       "crowd": Self.counted(days.joined().map { "\($0.value)" }),
       "tag_use": uses,

@@ -41,6 +41,9 @@ public struct Expected {
   /// Types that are not in the catalogue, with their number of events.
   public private(set) var unknown: [String: Int] = [:]
 
+  /// The time of the last erasure. Until then, the counts of tags may or may not include those of erased texts.
+  public var erasedUntil: Int64?
+
   public init(topic: String, partition: Int32, partitions: Int32, grammar: Grammar) {
     self.topic = topic
     self.partition = partition
@@ -55,6 +58,10 @@ public struct Expected {
     else {
       asides.append(offset)
       return
+    }
+    if type == "erased" {
+      guard case .text(let was) = fields["was"], CheckedEvent.needs[was] != nil else { return }
+      return events.append(CheckedEvent(offset: offset, erased: was, id: id))
     }
     guard let need = CheckedEvent.needs[type] else {
       unknown[type, default: 0] += 1
@@ -90,7 +97,7 @@ public struct Expected {
     var ids: Set<String> = []
     for event in events where !seen.gone.contains(event.user) {
       let used = (event.isImported ? Self.usedOfThePast[sink] : nil) ?? Self.used[sink]
-      guard event.type == "account_deleted" || used?.contains(event.type) ?? true else { continue }
+      guard event.type == "account_deleted" || used?.contains(event.countedType) ?? true else { continue }
       guard event.isImported || ids.insert(event.id).inserted else { continue }
       if event.type == "account_deleted" { seen.gone.insert(event.user) }
       seen.events.append(event)

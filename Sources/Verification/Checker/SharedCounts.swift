@@ -22,13 +22,13 @@ public struct SharedCounts: Sendable {
   }
 
   /// The first difference from these tables. Nil if there is none.
-  public func difference(from tables: [String: Set<String>], clock: Int64) -> String? {
+  public func difference(from tables: [String: Set<String>], clock: Int64, erasedUntil: Int64? = nil) -> String? {
     let wanted = sums.mapValues { rows in
       Set(
         rows.map {
           "\(String(decoding: $0.key, as: UTF8.self))|\($0.value.count)" + ($0.value.newest.map { "|" + $0 } ?? "")
         })
     }
-    return Expected.difference(wanted, found: tables, clock: clock)
+    return Expected.difference(wanted, found: tables, clock: clock, erasedUntil: erasedUntil)
   }
 }

@@ -19,6 +19,7 @@ package enum RecordFields {
       if depth(of: value) > deepest { return nil }
       var field = Expected.Value.json(String(decoding: text, as: UTF8.self))
       if case .string(let text) = value, name != "attachments" { field = .text(text) }
+      if name == "was" { fields[name] = fields[name] ?? field }
       if names.contains(name), fields.updateValue(field, forKey: name) != nil { return nil }
     }
     return fields

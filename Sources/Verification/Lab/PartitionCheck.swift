@@ -21,7 +21,7 @@ final class PartitionCheck {
 
   init(
     _ partition: PartitionName, _ counts: PartitionCounts, log: Range<Int64>, _ contents: [(Sink, PartitionContents?)],
-    sharesCounts: Bool
+    sharesCounts: Bool, erasedUntil: Int64? = nil
   ) {
     self.sharesCounts = sharesCounts
     for (sink, contents) in contents {
@@ -36,12 +36,15 @@ final class PartitionCheck {
       folds[contents.skipped] = Expected(
         topic: partition.topic.name, partition: partition.partition, partitions: counts[partition.topic],
         grammar: .platform)
+      folds[contents.skipped]?.erasedUntil = erasedUntil
     }
     waiting.sort { $0.contents.next < $1.contents.next }
   }
 
   /// False if no more records are needed.
   func read(_ record: ConsumedRecord) -> Bool {
+    // The history may have given it already.
+    guard record.offset > lastRecord else { return !waiting.isEmpty }
     lastRecord = record.offset
     compare(upTo: record.offset)
     if waiting.isEmpty { return false }

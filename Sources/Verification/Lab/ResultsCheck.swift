@@ -1,5 +1,7 @@
+import BrokerLogs
 import Checker
 import Database
+import Erasure
 import KafkaClient
 import PostgresResults
 import Results
@@ -78,7 +80,8 @@ public struct ResultsCheck: Sendable {
     _ counts: PartitionCounts, report: @Sendable (_ done: Int, _ all: Int) -> Void = { _, _ in }
   ) async throws -> [Finding] {
     let partitions = PartitionNumbers(counts).names
-    let logs = try await ranges(of: partitions)
+    let present = try await ranges(of: partitions)
+    let (logs, erasedUntil) = try await withHistories(present)
     var snapshots: [Sink: PostgresSnapshot] = [:]
     if let store = results.database {
       for sink in sinks { snapshots[sink] = try await WorkerThread.run { try PostgresSnapshot(sink, in: store) } }
@@ -88,7 +91,7 @@ public struct ResultsCheck: Sendable {
       var rest = Self.groups(partitions, logs)[...]
       func startNext() {
         guard let some = rest.popFirst() else { return }
-        group.addTask { try await WorkerThread.run { try check(some, counts, logs, snapshots) } }
+        group.addTask { try await WorkerThread.run { try check(some, counts, logs, snapshots, erasedUntil) } }
       }
       for _ in 0..<2 { startNext() }
       var done = 0
@@ -103,10 +106,30 @@ public struct ResultsCheck: Sendable {
     findings.sort { ($0.sink.place, $0.partition) < ($1.sink.place, $1.partition) }
     for (sink, snapshot) in snapshots where findings.allSatisfy({ $0.sink != sink || $0.isChecked }) {
       guard let first = findings.firstIndex(where: { $0.sink == sink }), findings[first].difference == nil else { continue }
-      findings[first].difference = sums[sink]?.difference(from: snapshot.counts, clock: snapshot.clock)
+      findings[first].difference = sums[sink]?.difference(from: snapshot.counts, clock: snapshot.clock, erasedUntil: erasedUntil)
         .map { "the counts of all partitions, \($0)" }
     }
+    if findings.contains(where: { $0.difference != nil }) {
+      for (partition, log) in try await ranges(of: partitions)
+      where partition.topic == .userActions && log.lowerBound != present[partition]?.lowerBound {
+        throw LabError("the start of \(partition) has moved during the check, as in an erasure. Check again")
+      }
+    }
     return findings
+  }
+
+  /// The logs together with what erasure has moved to their histories, and the time of the last erasure.
+  private func withHistories(_ present: [PartitionName: Range<Int64>]) async throws
+    -> ([PartitionName: Range<Int64>], erasedUntil: Int64?)
+  {
+    let histories = Histories(servers: bootstrapServers)
+    var (logs, times) = (present, [Int64]())
+    for (partition, log) in present where log.lowerBound > 0 {
+      let beginning = try await histories.beginning(of: partition)
+      if beginning.isWhole { logs[partition] = 0..<log.upperBound }
+      if let edition = beginning.edition { times.append(edition.cut.id.milliseconds) }
+    }
+    return (logs, times.max())
   }
 
   /// Small partitions are read together, because a client takes longer to start than to read one.
@@ -146,7 +169,7 @@ public struct ResultsCheck: Sendable {
   /// Reads the log once. Blocks the thread.
   private func check(
     _ partitions: [PartitionName], _ counts: PartitionCounts, _ logs: [PartitionName: Range<Int64>],
-    _ snapshots: [Sink: PostgresSnapshot]
+    _ snapshots: [Sink: PostgresSnapshot], _ erasedUntil: Int64?
   ) throws -> [PartitionCheck.Result] {
     var checks: [PartitionName: PartitionCheck] = [:]
     for partition in partitions {
@@ -155,7 +178,16 @@ public struct ResultsCheck: Sendable {
         return (sink, try PartitionContents(sink, partition, in: directory))
       }
       checks[partition] = PartitionCheck(
-        partition, counts, log: logs[partition] ?? 0..<0, contents, sharesCounts: results.database != nil)
+        partition, counts, log: logs[partition] ?? 0..<0, contents, sharesCounts: results.database != nil,
+        erasedUntil: erasedUntil)
+    }
+    let brokers = BrokerLogs(servers: bootstrapServers)
+    for partition in partitions where erasedUntil != nil && logs[partition]?.lowerBound == 0 {
+      var log = try EventLog(partition, in: brokers)
+      try log.each(in: log.first..<log.start) {
+        _ = checks[partition]?.read(
+          ConsumedRecord(topic: "", partition: partition.partition, offset: $0.offset, timestamp: $0.timestamp, value: $0.value))
+      }
     }
     let topics = Dictionary(uniqueKeysWithValues: SocialTopic.allCases.map { ($0.nameInCluster, $0) })
     var open = Set(partitions)

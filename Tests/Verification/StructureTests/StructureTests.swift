@@ -103,7 +103,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
     "Date", "SystemRandomNumberGenerator", "Task", "async", "await", "actor", "ContinuousClock", "SuspendingClock",
     "DispatchQueue", "Thread", "print", "getenv", "fatalError", "try!", "as!",
   ]
-  for core in cores.sorted() + composition.sorted() + ["Machine", "Settings", "Security", "Metadata", "WebTokens"] {
+  for core in cores.sorted() + composition.sorted() + ["Machine", "Settings", "Security", "Metadata", "WebTokens", "Erasure"] {
     for file in try SourceText.files(of: core) {
       for word in banned {
         let lines = file.lines(with: word)
@@ -236,7 +236,7 @@ private func unseeded(_ file: SourceText) -> [Int] {
         }
       })
   }
-  for (modules, simulator) in [(reached + ["Takeover", "Redundancy"], "Simulator"), (["Sinks", "SQLiteResults", "PostgresResults", "Visibility"], "ConsumerSimulator")] {
+  for (modules, simulator) in [(reached + ["Takeover", "Redundancy"], "Simulator"), (["Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Erasure"], "ConsumerSimulator")] {
     let planted = try modules.reduce(into: Set<String>()) { all, module in
       all.formUnion(try names(after: "flaw(", in: module))
     }

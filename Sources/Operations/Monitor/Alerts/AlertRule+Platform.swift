@@ -8,6 +8,20 @@ extension AlertRule {
 
   static func eventsSetAside(_ context: Context) -> [Finding]? { fromProbe(.setAside, context) }
 
+  /// Only where erasure is used. The law usually allows 30 days.
+  static func erasureOverdue(_ context: Context) -> [Finding]? {
+    guard let platform = context.model.platform else { return [] }
+    guard let erasure = platform.erasure else { return platform.gateways.contains(where: \.answers) ? [] : nil }
+    guard erasure.isInUse, let age = erasure.oldestDeletion.map({ context.model.at - $0 }), age > 27 * 86_400_000 else {
+      return []
+    }
+    return [
+      .bad(
+        nil, "a deletion is not erased after \(age / 86_400_000) days",
+        "this erases it, or says what prevents that: `\(context.commands.onPlatform("erase --now"))`")
+    ]
+  }
+
   /// A gateway that is starting is neither well nor in trouble.
   private static func gateways(_ kind: PlatformProblem.Kind, _ context: Context) -> [Finding] {
     PlatformProblem.all(in: context.model, context.commands).compactMap {

@@ -74,6 +74,7 @@ struct AlertRule: Sendable {
     AlertRule("ErrorRate", .warning, firesAfter: 10_000, clearsAfter: 10_000, errorRate),
     AlertRule("ResultsStale", .warning, firesAfter: 0, clearsAfter: 5_000, resultsStale),
     AlertRule("EventsSetAside", .warning, firesAfter: 0, clearsAfter: 5_000, eventsSetAside),
+    AlertRule("ErasureOverdue", .warning, firesAfter: 0, clearsAfter: 5_000, erasureOverdue),
     AlertRule("GroupStopped", .warning, firesAfter: 0, clearsAfter: 5_000, groupStopped),
     AlertRule("GroupStalled", .warning, firesAfter: 0, clearsAfter: 5_000, groupStalled),
     AlertRule("GroupLagGrowing", .warning, firesAfter: 30_000, clearsAfter: 15_000, groupLagGrowing),

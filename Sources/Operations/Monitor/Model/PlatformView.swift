@@ -6,6 +6,22 @@ public struct PlatformView: Codable, Sendable, Equatable {
 
   /// Absent if the results are in SQLite files.
   public var database: Database?
+  /// Absent until a gateway has found it out.
+  public var erasure: Erasure?
+
+  public struct Erasure: Codable, Sendable, Equatable {
+    /// The time of the oldest deletion or edit that is not erased, in Unix milliseconds. Absent if there is none.
+    public var oldestDeletion: Int64?
+    /// Whether an erasure was ever begun.
+    public var isInUse: Bool
+
+    /// For `status`. Nil if there is nothing to say.
+    public func text(at now: Int64, command: String) -> String? {
+      guard let oldestDeletion else { return isInUse ? "Erasure: every deletion is erased." : nil }
+      let age = "Erasure: the oldest deletion that is not erased is \(Phrase.time(Double(max(0, now - oldestDeletion)))) old."
+      return isInUse ? age : "\(age) To erase it: \(command)"
+    }
+  }
 
   /// PostgreSQL and the processes that use it, as one gateway sees them.
   public struct Database: Codable, Sendable, Equatable {

@@ -12,6 +12,7 @@ struct GatewayReport: Sendable, Equatable {
   var consumers: [ConsumerView] = []
   var setAside: PlatformView.SetAside?
   var database: PlatformView.Database?
+  var erasure: PlatformView.Erasure?
   /// Nothing listens at its address.
   var wasRefused = false
 
@@ -47,6 +48,9 @@ struct GatewayReport: Sendable, Equatable {
     if json["standby"]?.bool == true { gateway.isStandby = true }
     consumers = (json["results"]?.array ?? []).map(Self.consumer)
     database = json["database"].map(Self.database)
+    if let isInUse = json["erasure"]?["in_use"]?.bool {
+      erasure = .init(oldestDeletion: json["erasure"]?["oldest_deletion"]?.integer.map { Int64(max(0, $0)) }, isInUse: isInUse)
+    }
     if let aside = json["set_aside"], let count = aside["count"]?.integer, let partition = aside["partition"]?.integer,
       let offset = aside["offset"]?.integer, (0..<Int.max).contains(offset)
     {

@@ -29,7 +29,8 @@ public struct PlatformObservation: Sendable, Equatable {
     // A gateway that is cut off knows less than the others.
     let database = gateways.compactMap(\.database).max { $0.members.count < $1.members.count }
     return PlatformView(
-      gateways: gateways.map(\.gateway), setAside: gateways.compactMap(\.setAside).first, database: database)
+      gateways: gateways.map(\.gateway), setAside: gateways.compactMap(\.setAside).first, database: database,
+      erasure: gateways.compactMap(\.erasure).first)
   }
 
   /// The local consumers and those that gateways report. Of several reports about a consumer, the worst counts.

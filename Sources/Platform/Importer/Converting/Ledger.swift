@@ -95,7 +95,8 @@ final class Ledger {
         isUnnamed || UserID(handle)?.isNumber != true
       else { continue }
       for name in Self.names(of: handle) {
-        guard let user = try file.run("SELECT id FROM user WHERE handle = ?", name) else { continue }
+        let sql: StaticString = "SELECT id FROM user WHERE handle = ?"
+        guard let user = try file.run(sql, name) ?? file.run(sql, Pseudonym.of(key: name)) else { continue }
         row.set((column, 0), to: user)
         break
       }

@@ -55,6 +55,8 @@ final class LedgerFile {
 
   var changes: Int { connection.changes }
 
+  func removeDeletedBytes() throws { try connection.removeDeletedBytes() }
+
   /// Keeps the changes if `body` returns true.
   func transaction(_ body: () throws -> Bool) throws {
     try connection.execute("BEGIN IMMEDIATE")

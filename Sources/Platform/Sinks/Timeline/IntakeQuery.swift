@@ -64,6 +64,10 @@ extension SocialReader {
     return Originals(posts: posts, progress: progress)
   }
 
+  package func eachDeletedAccount(_ take: (UserID) -> Void) throws(DatabaseError) {
+    try view { view throws(DatabaseError) in try view.rows.scan("SELECT user FROM gone") { take($0.user(0)) } }
+  }
+
   public func facts(forWriting events: [Event]) throws(DatabaseError) -> WriteFacts {
     try view { view throws(DatabaseError) in try view.facts(forWriting: events) }
   }

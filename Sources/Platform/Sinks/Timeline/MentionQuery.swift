@@ -43,18 +43,20 @@ extension TimelineView {
 
   /// Of the users who have a handle at a mention's time or later, it is the first who took it. Nobody can take a number,
   /// which is a user's id. `rene` and `rené` have one key. With `bySpelling`, a user with the exact spelling comes before
-  /// the first.
+  /// the first. An erased handle has only a pseudonym, which counts as every spelling.
   private func claims(to mentions: some Sequence<Mention>, bySpelling: Bool = true) throws(DatabaseError)
     -> [Mention: (since: Int64, user: UserID)]
   {
     let claims = try rows.all(
       """
       SELECT since, user, value FROM profile WHERE key = ?1
-      UNION ALL SELECT since, user, value FROM former WHERE key = ?1 AND until > ?2 ORDER BY since, user LIMIT 8
+      UNION ALL SELECT since, user, value FROM former WHERE key = ?1 AND until > ?2
+      UNION ALL SELECT since, user, '' FROM former WHERE key = ?3 AND until > ?2 AND user IN (SELECT user FROM gone)
+      ORDER BY since, user LIMIT 8
       """, each: mentions.map { ($0, Entity.key(of: $0.text)) }.filter { UserID($1)?.isNumber != true },
-      { [$0.1, $0.0.time] },
+      { [$0.1, $0.0.time, Pseudonym.of(key: $0.1)] },
       read: { key, row in
-        let isExact = bySpelling && key.0.text.lowercased() == row.text(2).lowercased()
+        let isExact = bySpelling && ["", key.0.text.lowercased()].contains(row.text(2).lowercased())
         return (key.0, (isExact ? 0 : 1, row.integer(0), row.user(1)))
       })
     return Dictionary(claims) { $0 < $1 ? $0 : $1 }.mapValues { ($0.1, $0.2) }

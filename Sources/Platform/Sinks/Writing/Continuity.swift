@@ -1,4 +1,5 @@
 import Primitives
+import Social
 
 /// Decides which of the records that were read from a partition continue its results.
 package struct Continuity {
@@ -35,7 +36,8 @@ package struct Continuity {
     var rest = records.drop { $0.offset < position }
     if !isProven, let first = rest.first {
       if first.offset != position, !isMissingAgain(position..<first.offset) { return .write([], then: .readAgain) }
-      guard first.offset == position ? first.fingerprint == tail : isCompacted else { return .otherLog }
+      let isSame = first.fingerprint == tail || Blank.isMarked(first.value)
+      guard first.offset == position ? isSame : isCompacted else { return .otherLog }
       if first.offset == position { rest.removeFirst() }
       isProven = true
     }

@@ -13,6 +13,15 @@ package struct RecordCheck {
     case unused
   }
 
+  /// What a record is for all sinks.
+  package enum Content {
+    case event(Event)
+    case aside(String)
+    case unknown(String)
+    /// What erasure has left of an event. Nil if it does not count.
+    case stub(Event?)
+  }
+
   /// How much the clocks of those who write records may differ.
   package static let clockTolerance: Int64 = 10 * 60_000
 
@@ -25,24 +34,35 @@ package struct RecordCheck {
   package init(sink: Sink, partition: PartitionName, counts: PartitionCounts) {
     (self.sink, self.partition, self.counts) = (sink, partition, counts)
   }
+
   package func check(_ record: LogRecord) -> Finding {
     if !skipped.isEmpty, skipped.contains(record.offset) { return .aside("skipped by an operator") }
+    switch Self.content(of: record, in: partition, counts) {
+    case .event(let event), .stub(let event?):
+      guard sink.uses(event) else { return .unused }
+      return .event(Change(event: event, offset: record.offset, arrival: LogClock.possible(record.timestamp)))
+    case .stub(nil): return .unused
+    case .aside(let reason): return .aside(reason)
+    case .unknown(let type): return .unknown(type)
+    }
+  }
+
+  @inline(__always)
+  package static func content(of record: LogRecord, in partition: PartitionName, _ counts: PartitionCounts) -> Content {
     let event: Event
     do throws(EventError) {
       event = try Event(json: record.value)
     } catch {
-      if case .unknownType(let type) = error { return .unknown(type) }
-      return .aside(error.description)
+      guard case .unknownType(let type) = error else { return .aside(error.description) }
+      return type == Blank.type ? .stub(Blank.event(ofStub: record.value)) : .unknown(type)
     }
-    let timestamp = LogClock.possible(record.timestamp)
-    let delay = timestamp - event.id.milliseconds
+    let delay = LogClock.possible(record.timestamp) - event.id.milliseconds
     if delay < -Self.clockTolerance { return .aside("id: its time is more than 10 minutes after the record's") }
     if delay > Event.longestDelay + Self.clockTolerance, !event.isImported {
       return .aside("id: its time is more than 7 days before the record's")
     }
     let place = PartitionName(event.topic, event.partition(counts))
-    if place != partition { return .aside("belongs to \(place)") }
-    return sink.uses(event) ? .event(Change(event: event, offset: record.offset, arrival: timestamp)) : .unused
+    return place == partition ? .event(event) : .aside("belongs to \(place)")
   }
 }
 

@@ -5,6 +5,7 @@ import KafkaClient
 import Libc
 import Machine
 import PosixFiles
+import Social
 
 /// `streamsocial topics save`: writes a topic to a file, whole or not at all.
 enum TopicSave {
@@ -36,6 +37,13 @@ enum TopicSave {
       throw ClusterError(.system, "cannot write \(path): \(errorText(error.code))")
     }
     if let caveat { Terminal.printError("warning: \(caveat)") }
+    if name.hasSuffix(SocialTopic.userActions.name),
+      (try? await SharedOptions.connect(arguments).topics(named: [name + "-history"])) != nil
+    {
+      Terminal.printError(
+        "warning: erasure has moved the older events to \(name)-history, so this file is no backup of the platform. "
+          + "See docs/guides/erasure.md#your-own-readers")
+    }
     let restore = SharedOptions.place(arguments).command("topics restore \(Shell.word(name)) \(Shell.word(path))")
     report(
       count, "Saved \(name) in \(path), with its settings and \(records(count)). To restore it: \(restore)", arguments)

@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import Eraser
 import JSON
 import KafkaClient
 import Primitives
@@ -65,14 +66,31 @@ enum MirrorCreation {
     if arguments.has(MirrorSession.sourceConfig) {
       definition.login = try ClientSecurity.portable(file: arguments[MirrorSession.sourceConfig])
     }
-    var pair = try await session.pair(with: session.source(at: definition.servers))
-    guard arguments[rejoins] else { return try await report(pair.run(Enrolment(definition)), session) }
+    let source = try await session.source(at: definition.servers)
+    var pair = try await session.pair(with: source)
+    guard arguments[rejoins] else {
+      let enrolment = try pair.run(Enrolment(definition))
+      await leaveNote(at: source.admin, session)
+      return try await report(enrolment, session)
+    }
     pair.workstation = LocalWorkstation(file: arguments[file])
     let rejoin = try MirrorRejoin(
       definition, pair, discards: arguments[discards], keepsDeleted: arguments[keepsDeleted],
       depth: arguments[quick] ? .newest : .everything)
+    if rejoin.isFollowing { await leaveNote(at: source.admin, session) }
     session.show(rejoin.json, or: rejoin.lines)
     return rejoin.isFollowing ? .success : .unhealthy
+  }
+
+  /// So that an erasure at the source waits for this cluster.
+  private static func leaveNote(at source: MirrorAdmin, _ session: MirrorSession) async {
+    guard let brokers = try? await session.admin.state(ofTopics: []).brokers else { return }
+    let servers = brokers.sorted { $0.id < $1.id }.prefix(3).map { "\($0.address)" }.joined(separator: ",")
+    do throws(BrokerError) {
+      try await source.nodes.call { broker throws(BrokerError) in try await KnownMirrors.note(servers, at: Admin(broker)) }
+    } catch {
+      Terminal.printError("The source has no note of this mirror (\(error)). If you erase there, add: --mirror \(servers)")
+    }
   }
 
   /// Waits until the brokers have reached the source themselves.

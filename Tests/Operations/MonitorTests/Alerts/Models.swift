@@ -96,6 +96,12 @@ enum Models {
     } unknown: {
       $0.platform = platform(.starting)
     },
+    Trouble("ErasureOverdue", says: "not erased after 28 days") {
+      $0.platform = platform(.ready)
+      $0.platform?.erasure = .init(oldestDeletion: $0.at - 28 * 86_400_000, isInUse: true)
+    } unknown: {
+      $0.platform = platform(.starting)
+    },
     Trouble("EventsSetAside", says: "6 events, which users will not see (user-actions-1@7: text: is missing)") {
       $0.platform = platform(.ready)
       $0.platform?.setAside = .init(count: 6, topic: "user-actions", partition: 1, offset: 7, reason: "text: is missing")

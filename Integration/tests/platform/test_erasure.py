@@ -1,0 +1,277 @@
+"""What users delete leaves every file, and nothing else does."""
+
+import contextlib
+import json
+import os
+import shutil
+import tarfile
+
+import confluent_kafka
+import pytest
+
+from releases.build import Build
+from releases.stored import wrong_answers
+from support import commands, society
+from support.api import API
+from support.disk_search import places
+from support.gateway import GatewayClient, new_id
+from support.paths import PLATFORM, RELEASE, ROOT
+from support.ports import free_port
+from support.postgres import Machine, Postgres, address
+from support.regions import mirror
+from support.waiting import until
+
+DELETED = ["quincelane", "olivetag", "firsttext", "secondtext", "firstpicture", "oldbiography"]
+DELETED += ["leaverpost", "leavercomment", "leavername", "leaverhandle", "leaverreaction", "leaverrubbish", "ownfield"]
+DELETED += ["importedtext", "importedhandle"]
+LIVING = ["livingpost", "thirdtext", "newbiography", "livingrubbish", "importedliving"]
+
+
+def machine_of(cluster):
+    return Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
+
+
+def plant(machine):
+    """Writes every word of both lists. Returns questions whose answers erasure must not change."""
+
+    def send(kind, user, **fields):
+        return machine.gateway.post({"type": kind, "user_id": user, **fields}).get("post_id")
+
+    past = [
+        {"type": "user", "id": "u1", "handle": "importedhandle"},
+        {"type": "post", "id": 1, "user_id": "u1", "text": "importedtext", "created_at": 1_600_000_000},
+        {"type": "post", "id": 2, "user_id": "u2", "text": "importedliving", "created_at": 1_600_000_000},
+    ]
+    file = machine.directory.with_name("past.jsonl")
+    file.write_text("".join(json.dumps(row) + "\n" for row in past))
+    machine.ok("import", file, "-b", machine.brokers)
+    living = send("post", 21, text="livingpost #stays")
+    deleted = send("post", 22, text="I live in quincelane #olivetag", place="ownfield")
+    edited = send("post", 23, text="firsttext @21", attachments=["firstpicture"])
+    send("edit", 23, post_id=edited, text="secondtext @21")
+    send("edit", 23, post_id=edited, text="thirdtext @21", attachments=[])
+    for bio in ("oldbiography", "newbiography"):
+        send("profile", 21, bio=bio)
+    send("profile", 24, name="leavername", handle="leaverhandle")
+    send("post", 24, text="leaverpost")
+    send("comment", 24, post_id=living, text="leavercomment")
+    send("like", 24, post_id=living)
+    send("react", 24, post_id=living, reaction="leaverreaction")
+    producer = confluent_kafka.Producer({"bootstrap.servers": machine.brokers, "compression.type": "gzip"})
+    producer.produce("user-actions", '{"user_id": 24, "text": "leaverrubbish', partition=1)
+    producer.produce("user-actions", '{"user_id": 21, "text": "livingrubbish', partition=1)
+    assert producer.flush(60) == 0
+    send("delete", 22, post_id=deleted)
+    for user in (24, "u1"):
+        send("account_deleted", user)
+    machine.verify()
+    return [f"/v1/posts/{post}?" for post in (living, deleted, edited, 1, 2)] + ["/v1/users/21/notifications?"]
+
+
+def answers(machine, questions):
+    """Trends compare with the tags of the last day, and erased ones no longer count."""
+    return {question: society.pages(machine.gateway, question) for question in questions if "trends" not in question}
+
+
+def erase(machine, *words):
+    return json.loads(machine.ok("erase", "--now", "-b", machine.brokers, "-o", "json", *words))
+
+
+def assert_erased(*folders):
+    assert places(DELETED, *folders) == {}
+    assert set(places(LIVING, *folders)) == set(LIVING)
+
+
+def rebuild(machine, sinks=("timeline", "notifications", "search-index", "analytics", "recommendations")):
+    def generations():
+        if machine.environment["STREAMSOCIAL_DATABASE"]:
+            return {one["group"] for one in machine.results()["generations"] if one["consumer"] in sinks}
+        return {path for sink in sinks for path in (machine.directory / "platform" / sink).glob("*.*.db")}
+
+    old = generations()
+    for sink in sinks:
+        machine.ok("rebuild", sink, "-b", machine.brokers)
+    until(lambda: not generations() & old, 120, "the old results are gone", every=0.3)
+    machine.verify()
+
+
+def pending(cluster):
+    """What `status` says of erasure."""
+    return cluster.status()["erasure"] or {}
+
+
+@pytest.mark.long
+@pytest.mark.embedded_only
+def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
+    cluster = start_cluster(platform=True)
+    machine = machine_of(cluster)
+    questions = list(society.questions(society.live(machine.gateway, 200, seed=5)))[::3] + plant(machine)
+    before = answers(machine, questions)
+    assert set(places(DELETED, cluster.directory)) == set(DELETED)
+    until(lambda: pending(cluster).get("oldest_deletion"), 60, "status shows a deletion")
+
+    assert erase(machine)["blanked_records"] > 10
+    assert_erased(cluster.directory)
+    assert answers(machine, questions) == before
+    machine.verify()
+    until(lambda: pending(cluster) == {"oldest_deletion": None, "in_use": True}, 60, "status shows none")
+    assert b"\nstreamsocial_erasure_pending_seconds 0" in API(machine.gateway.port).ask("GET", "/metrics").body
+    rebuild(machine)
+    assert answers(machine, questions) == before
+
+    # The import brings a text back, and the second erasure must also remove the first edition.
+    machine.ok("import", cluster.directory.with_name("past.jsonl"))
+    post = machine.gateway.get("/v1/users/23/posts")["posts"][0]["post_id"]
+    machine.gateway.post({"type": "delete", "user_id": 23, "post_id": post})
+    erase(machine)
+    assert places([*DELETED, "thirdtext"], cluster.directory) == {}
+
+    machine.verify()
+    before = answers(machine, [question for question in questions if "search" not in question])
+    machine.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once")
+    with contextlib.ExitStack() as stack:
+        new = Machine(cluster.directory.with_name("new"), free_port(), cluster.bootstrap, "", "v2.")
+        stack.callback(new.down)
+        new.up()
+        until(lambda: new.command("verify", "-b", new.brokers).code == 0, 60, "there are results")
+        new.verify()
+        assert answers(new, before) == before
+
+
+@pytest.mark.long
+@pytest.mark.embedded_only
+def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluster):
+    source, standby = start_cluster("source", brokers=1, platform=True), start_cluster("standby", brokers=1)
+    machine = machine_of(source)
+    mirror(standby, "create", "east", "--from", source.bootstrap)
+    copy = Machine(standby.directory, free_port(), standby.bootstrap, "")
+    questions = plant(machine)
+    before = answers(machine, questions)
+
+    def refusal(*words):
+        ended = machine.command("erase", "--now", *words)
+        assert ended.code == 1 and "quincelane" in machine.ok("consume", "user-actions", "-e")
+        return ended.error
+
+    group = confluent_kafka.Consumer({"bootstrap.servers": source.bootstrap, "group.id": "slow"})
+    group.commit(offsets=[confluent_kafka.TopicPartition("user-actions", 1, 1)], asynchronous=False)
+    group.close()
+    assert "--ignore-group slow" in refusal()
+    standby.down()
+    assert f"--forget-mirror {standby.bootstrap}" in refusal("--ignore-group", "slow")
+
+    standby.up()
+    with contextlib.ExitStack() as stack:
+        copy.up()
+        stack.callback(copy.down)
+        until(lambda: copy.command("verify").code == 0, 60, "the standby has results")
+        copy.verify()
+        erase(machine, "--ignore-group", "slow")
+        assert_erased(source.directory)
+        until(lambda: erase(copy)["erased_until"], 60, "the standby knows of the erasure")
+        assert_erased(standby.directory)
+
+        source.down()
+        mirror(standby, "promote", "east")
+        rebuild(copy, ["timeline"])
+        assert answers(copy, questions) == before
+
+
+@pytest.mark.long
+def test_the_platform_erases_postgres_by_itself(start_cluster):
+    cluster = start_cluster(brokers=1, properties=["log.retention.check.interval.ms=1000"])
+    for topic in ("user-actions", "content-interactions"):
+        cluster.create_topic(topic, 2, 1, [("retention.ms", "-1")])
+    with contextlib.closing(Postgres(free_port())) as database, contextlib.ExitStack() as stack:
+        machine = Machine(cluster.directory.with_name("machine"), free_port(), cluster.bootstrap, address(database.port))
+        stack.callback(machine.down)
+        machine.up()
+        machine.wait_until_current()
+        questions = plant(machine)
+        before = answers(machine, questions)
+        database.sql("ANALYZE")
+        database.sql("CHECKPOINT")
+        tables = database.folder / "data" / "base"
+        assert "quincelane" in places(DELETED, tables)
+        machine.down()
+        words = ["--erase", "--erase-within", 5 / 86_400, "--gateway-port", machine.gateway.port]
+        machine.ok("platform", "--detach", "-b", cluster.bootstrap, *words)
+        log = machine.directory / "platform" / "eraser.log"
+        until(lambda: "is erased" in log.read_text(), 120, "the eraser has ended an erasure")
+        database.sql("CHECKPOINT")
+        assert_erased(cluster.directory, machine.directory, tables)
+        machine.verify()
+        rebuild(machine, ["timeline"])
+        assert answers(machine, questions) == before
+
+
+@pytest.mark.long
+@pytest.mark.kafka_tools
+@pytest.mark.skipif(not os.environ.get("KAFKA_HOME"), reason="skipped: KAFKA_HOME is not set")
+def test_deleted_words_leave_apache_kafka(start_cluster):
+    quick = ["log.retention.check.interval.ms=1000", "log.initial.task.delay.ms=1000"]
+    cluster = start_cluster(engine="kafka", brokers=1, platform=True, properties=quick)
+    machine = machine_of(cluster)
+    questions = plant(machine)
+    before = answers(machine, questions)
+    erase(machine)
+    assert_erased(cluster.directory)
+    rebuild(machine, ["timeline"])
+    assert answers(machine, questions) == before
+
+
+@pytest.mark.long
+@pytest.mark.embedded_only
+def test_a_log_of_the_last_release_is_erased(tmp_path, port):
+    with tarfile.open(ROOT / "Integration/recorded/f8ff0084/data.tar.xz") as files:
+        files.extractall(tmp_path, filter="data")
+    build = Build(RELEASE, tmp_path / "cluster", port)
+    expected = json.loads((tmp_path / "expected.json").read_text())
+    with build.cluster("--dashboard-port", 0):
+        machine = Machine(build.directory, build.gateway_port, f"127.0.0.1:{build.port}", "")
+        machine.verify()
+        assert places(["harbour"], build.directory)
+        machine.gateway.post({"type": "account_deleted", "user_id": "grace"})
+        erase(machine, "--ignore-group", "readers")
+        assert places(["harbour"], build.directory) == {}
+        machine.down()
+    # A new consumer reads the history.
+    shutil.rmtree(build.directory / "platform" / "timeline")
+    with build.cluster("--dashboard-port", 0):
+        machine.verify()
+        own = {target: answer for target, answer in expected["answers"].items() if "grace" not in json.dumps(answer)}
+        assert wrong_answers(build, {"answers": own}) == {}
+
+
+def test_a_user_gets_everything_about_themselves_and_nobody_else_does(start_cluster):
+    cluster = start_cluster(brokers=1, platform=True)
+    gateway, api = GatewayClient(cluster.ports.gateway), API(cluster.ports.gateway)
+
+    def send(kind, user, **fields):
+        return gateway.post({"type": kind, "user_id": user, **fields}).get("post_id")
+
+    def export(*whose):
+        token = commands.ok(PLATFORM, "token", *whose, "--data-dir", cluster.directory).text.strip()
+        return api.ask("GET", "/v1/users/z%C3%A9/export", Authorization=f"Bearer {token}")
+
+    theirs = send("post", 8, text="not hers")
+    send("post", "zé", text="two\nlines", mood="calm")
+    send("delete", "zé", post_id=send("post", "zé", text="regretted"))
+    send("save", "zé", post_id=theirs)
+    send("follow", 8, target_id="zé")
+    send("mute", 9, target_id="zé")
+    pretty = json.dumps({"id": new_id(), "type": "like", "user_id": "zé", "post_id": theirs}, indent=1)
+    assert gateway.ask("POST", "/v1/events", pretty)[0] == 200
+    until(lambda: gateway.ask("GET", "/v1/users/z%C3%A9/followers")[2].get("followers") == [8], 60, "she has a follower")
+
+    answer = export("--user", "zé")
+    assert answer.status == 200 and answer.headers["Content-Type"] == "application/x-ndjson"
+    head, *lines = map(json.loads, answer.body.splitlines())
+    events = [line for line in lines if "type" in line]
+    assert head["export_of"] == "zé" and head["complete"]
+    assert [event["type"] for event in events] == ["post", "post", "delete", "like", "save"]
+    assert (events[0]["text"], events[0]["mood"]) == ("two\nlines", "calm")
+    assert [line["followers"] for line in lines if line.get("result") == "followers"] == [[8]]
+    assert b"regretted" not in answer.body and b"not hers" not in answer.body
+    assert export("--user", 8).status == 403
+    assert export("--user", "any").status == 200

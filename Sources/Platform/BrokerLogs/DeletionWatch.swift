@@ -1,0 +1,156 @@
+import Erasure
+import KafkaClient
+import Libc
+import Primitives
+import Records
+import Sinks
+import Social
+import Synchronization
+
+/// Finds the oldest deletion or edit that is not erased.
+///
+/// It reads each partition of `user-actions` from where erasure has come to, up to its first deletion. Once it knows one
+/// and has seen every partition, it reads no more until the next erasure.
+package final class DeletionWatch: Sendable {
+  package struct Finding: Sendable, Equatable {
+    /// Unix milliseconds. Nil if everything is erased.
+    package var oldest: Int64?
+    /// Whether an erasure was ever begun on this platform.
+    package var isInUse: Bool
+  }
+
+  private let latest = Mutex<Finding?>(nil)
+
+  /// Nil until it is known.
+  package var finding: Finding? { latest.withLock { $0 } }
+
+  package init() {}
+
+  /// Runs until the task is cancelled.
+  package func run(servers: String, counts: PartitionCounts) async {
+    var search = Search(servers: servers, counts: counts)
+    while !Task.isCancelled {
+      do {
+        guard let found = try await search.step() else { continue }
+        latest.withLock { $0 = found }
+      } catch {
+        search.reader = nil
+        try? await Task.sleep(for: .seconds(2))
+      }
+      try? await Task.sleep(for: .seconds(1))
+    }
+  }
+}
+
+private struct Search {
+  private let servers: String
+  private let counts: PartitionCounts
+  private let journals: BrokerLogs
+  private let histories: Histories
+  var reader: TopicReader?
+  private var journal = Journal()
+  private var journalIsDue = ContinuousClock.now
+  /// The next offset of each partition that may have an older deletion than the known ones.
+  private var open: [Int32: Int64] = [:]
+  private var oldest: Int64?
+  private var hasBegun = false
+  /// The partition with that deletion.
+  private var place: Int32?
+
+  init(servers: String, counts: PartitionCounts) {
+    (self.servers, self.counts) = (servers, counts)
+    histories = Histories(servers: servers)
+    journals = BrokerLogs(servers: servers, clientID: "streamsocial-deletions")
+  }
+
+  /// Nil if there is more to read.
+  mutating func step() async throws -> DeletionWatch.Finding? {
+    var topic = if let reader { reader } else {
+      try await TopicReader(SocialTopic.userActions.nameInCluster, servers: servers, clientID: "streamsocial-deletions")
+    }
+    defer { reader = topic }
+    var isCut = false
+    if journal == Journal(), let place { isCut = try await topic.offset(of: place, at: .earliest) ?? 0 > 0 }
+    if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal() }
+    if !hasBegun {
+      for number in 0..<counts[.userActions] { open[number] = journal.erasedBelow[PartitionName(.userActions, number)] ?? 0 }
+      (oldest, hasBegun) = (nil, true)
+    }
+    var (answers, hasMore) = ([FetchedPartition](), false)
+    let positions = open.map { FetchPosition(partition: $0.key, offset: $0.value, maxBytes: 256 << 10) }
+    try await topic.read(positions, wait: .zero, within: .seconds(10)) { answers += $0 }
+    for answer in answers {
+      guard let next = open[answer.partition] else { continue }
+      if answer.error == .offsetOutOfRange {
+        let start = try await topic.offset(of: answer.partition, at: .earliest) ?? 0
+        var piece = LogPiece(next: start)
+        if next < start { piece = try await histories.read(PartitionName(.userActions, answer.partition), from: next) }
+        let found = piece.records.first { isDeletion($0.forSinks, in: answer.partition) }
+        note(found?.timestamp, in: answer.partition, next: piece.next)
+        hasMore = true
+      } else if let error = answer.error {
+        throw BrokerError.refused(code: error, message: "")
+      } else {
+        try take(answer, from: next)
+        hasMore = hasMore || open[answer.partition] ?? .max < answer.lastStableOffset
+      }
+    }
+    if hasMore { return nil }
+    if oldest != nil { open = [:] }
+    return .init(oldest: oldest, isInUse: journal != Journal())
+  }
+
+  private mutating func take(_ answer: FetchedPartition, from offset: Int64) throws {
+    var found: Int64?
+    let next = try answer.records(at: offset..<Int64.max) { record, _ in
+      guard let value = record.value, value.has("delete") || value.has("edit") else { return true }
+      let copy = LogRecord(offset: record.offset.rawValue, timestamp: record.timestamp, value: Array(value))
+      if isDeletion(copy, in: answer.partition) { found = record.timestamp }
+      return found == nil
+    }
+    note(found, in: answer.partition, next: next)
+  }
+
+  private func isDeletion(_ record: LogRecord, in partition: Int32) -> Bool {
+    guard case .event(let event) = RecordCheck.content(of: record, in: PartitionName(.userActions, partition), counts)
+    else { return false }
+    return event.needsErasure
+  }
+
+  private mutating func note(_ found: Int64?, in partition: Int32, next: Int64) {
+    open[partition] = found == nil ? next : nil
+    if let found, found < oldest ?? .max { (oldest, place) = (LogClock.possible(found), partition) }
+  }
+
+  /// A topic that does not exist, or may not be read, counts as a broker's error. So that is asked seldom.
+  private mutating func readJournal() async throws {
+    journalIsDue = .now + .seconds(60)
+    let present: Journal
+    do { present = try await WorkerThread.run { [journals] in try Journal(in: journals) } } catch BrokerError.refused(
+      code: .topicAuthorizationFailed, _)
+    {
+      (journalIsDue, place) = (.now + .seconds(600), nil)
+      return
+    }
+    if present.erasedBelow != journal.erasedBelow { hasBegun = false }
+    journal = present
+  }
+}
+
+extension UnsafeRawBufferPointer {
+  /// Whether these bytes occur in it.
+  package func has(_ word: String) -> Bool {
+    var word = word
+    return word.withUTF8 { word in
+      guard let first = word.first, let wanted = word.baseAddress, var place = baseAddress, count >= word.count else {
+        return word.isEmpty
+      }
+      let last = place + (count - word.count)
+      while place <= last, let found = memchr(place, Int32(first), last - place + 1) {
+        if memcmp(found, wanted, word.count) == 0 { return true }
+        place = UnsafeRawPointer(found) + 1
+      }
+      return false
+    }
+  }
+}

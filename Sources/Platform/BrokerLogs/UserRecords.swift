@@ -1,0 +1,52 @@
+import Erasure
+import Sinks
+import Social
+
+/// A user's records in the platform's topics, as the next erasure will leave them. Calls block.
+///
+/// It reads the log and not the results, so it has every type of event, and the app's own fields.
+package struct UserRecords {
+  package struct TooLarge: Error {}
+
+  private var records: [(partition: PartitionName, record: StoredRecord)] = []
+  /// False if `user-actions` has lost its first records.
+  package private(set) var isComplete = true
+
+  package init(of user: UserID, in logs: any Logs, counts: PartitionCounts, maximumBytes: Int) throws {
+    let deletions = try Deletions(counts: counts)
+    let own = PartitionName(.userActions, user.partition(of: counts[.userActions]))
+    // Views and clicks are in the partitions of their posts.
+    let others = (0..<counts[.contentInteractions]).map { PartitionName(.contentInteractions, $0) }
+    let name = user.description
+    var bytes = 0
+    for partition in [own] + others {
+      var log = try EventLog(partition, in: logs)
+      let end = max(log.start, try logs.offset(of: .events(partition), at: .stable))
+      let isWhole = try log.each(in: log.first..<end) { record in
+        guard Self.mayHave(name, record), Self.isOwn(record, user) else { return }
+        bytes += record.value?.count ?? 0
+        guard bytes <= maximumBytes else { throw TooLarge() }
+        if partition == own { try deletions.note(record, of: own) }
+        records.append((partition, StoredRecord(offset: record.offset, timestamp: record.timestamp, value: record.value)))
+      }
+      if partition == own { isComplete = isWhole && log.isWhole }
+    }
+    let blanking = Blanking(deletions)
+    records = try records.map { ($0, try blanking.blank($1, of: $0) ?? $1) }.filter { Self.isOwn($1, user) }
+  }
+
+  /// Each is a JSON object.
+  package var values: [[UInt8]] { records.compactMap(\.record.value) }
+
+  /// It spares most records the parser. JSON can also write a name with escapes.
+  private static func mayHave(_ name: String, _ record: StoredRecord) -> Bool {
+    record.value?.withUnsafeBytes { $0.has(name) || $0.has("\\") } ?? false
+  }
+
+  /// Invalid records count, too, if they are JSON objects that name the user.
+  private static func isOwn(_ record: StoredRecord, _ user: UserID) -> Bool {
+    guard let value = record.value else { return false }
+    if let event = try? Event(json: value) { return event.user == user && event.isInCopy }
+    return Blank.isObject(value) && Blank.subjects(of: value, key: nil)?.user == user
+  }
+}

@@ -1,0 +1,123 @@
+import BrokerLogs
+import Consumers
+import Erasure
+import Importer
+import KafkaClient
+import Libc
+import Results
+import Settings
+import Sinks
+import Social
+
+/// Carries out erasures on a platform, once or continuously.
+package struct Eraser: Sendable {
+  /// Why nothing was erased.
+  package struct Refusal: Error, CustomStringConvertible {
+    package var description: String
+  }
+
+  package struct Report: Sendable {
+    package var outcome: ErasurePass.Outcome
+    package var blankedRecords = 0
+    /// Only the results and `import.db` were cleaned, because the logs follow their source.
+    package var isStandby = false
+  }
+
+  private var options: EraserOptions
+  private let isStopped: @Sendable () -> Bool
+  /// On a standby, up to which time its results were cleaned.
+  private var cleanedUntil: Int64?
+
+  package init(_ options: EraserOptions, isStopped: @escaping @Sendable () -> Bool) {
+    (self.options, self.isStopped) = (options, isStopped)
+  }
+
+  /// Does what is due, or everything with `isImmediate`. Blocks.
+  package mutating func run(progress: @escaping (String) -> Void) throws -> Report {
+    let servers = options.servers
+    let counts = try WorkerThread.wait { try await PlatformTopics.counts(on: servers, creating: false) }
+    try checkPlatform(counts)
+    let site = ClusterSite(options, counts: counts, progress: progress, isStopped: isStopped)
+    var pass = ErasurePass(site, counts: counts, periods: options.periods)
+    var report = Report(outcome: .waiting(until: site.now), isStandby: options.isStandby)
+    if options.isStandby {
+      if let until = try Journal(in: site).erasedUntil, until != cleanedUntil {
+        try pass.cleanResults()
+        (report.outcome, cleanedUntil) = (.erased(until: until), until)
+      }
+    } else {
+      report.outcome = try advance(&pass, site)
+      report.blankedRecords = pass.blanked
+    }
+    // Also between erasures, because the file is on one machine only, whose eraser may never have the turn.
+    try ImportErasure.run(ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
+    if case .erased = report.outcome { try site.waitForDeletedFiles() }
+    return report
+  }
+
+  private func advance(_ pass: inout ErasurePass, _ site: ClusterSite) throws -> ErasurePass.Outcome {
+    let deadline = site.now + options.periods.forDisks
+    while true {
+      do { return try pass.advance(anew: options.isImmediate) } catch ErasureError.contested
+        where options.isImmediate && site.now < deadline
+      {
+        site.report("waiting for another erasure")
+        try site.pause(milliseconds: .random(in: 1000...5000))
+      }
+    }
+  }
+
+  private mutating func checkPlatform(_ counts: PartitionCounts) throws {
+    let cluster = ClusterView(servers: options.servers, security: .ofThisProcess)
+    for topic in SocialTopic.allCases {
+      let name = topic.nameInCluster
+      let settings = try cluster.settings(of: name)
+      if LogLoss.compacts(name: "cleanup.policy", value: settings["cleanup.policy"] ?? "") {
+        throw Refusal(description: "\(LogLoss.compacting(topic)). Set cleanup.policy=delete first")
+      }
+      guard topic == .userActions else { continue }
+      guard settings["retention.ms"] == "-1", settings["retention.bytes"] ?? "-1" == "-1" else {
+        throw Refusal(description: "\(name) loses old events by its retention. Set retention.ms=-1 and retention.bytes=-1 first")
+      }
+      options.isStandby = ["following", "fenced"].contains { settings[MirrorMark.setting.name]?.hasPrefix($0) == true }
+    }
+    let reader = SocialReader(options.results)
+    let progress = try Sink.allCases.flatMap { try reader.progress(of: $0) }
+    guard !progress.isEmpty else {
+      throw Refusal(description: "there are no results in \(options.results). Name the platform with --data-dir or --database")
+    }
+    // Deletions would seem to be in the wrong partitions.
+    for (partition, made) in progress where made.partitions != Int64(counts[partition.topic]) {
+      throw SinkError.partitionsChanged(topic: partition.topic.name, was: made.partitions, now: Int64(counts[partition.topic]))
+    }
+  }
+
+  /// Erases until it is stopped. Blocks.
+  package mutating func runContinuously(say: @escaping (String) -> Void) {
+    // Erasers on several machines look at different moments.
+    let longest = min(600_000, max(1000, options.periods.beforeDeletion / 2))
+    var (last, failures) = ("", 0)
+    func tell(_ text: String) {
+      if text != last { say(text) }
+      last = text
+    }
+    while !isStopped() {
+      var wait = Int64.random(in: longest / 2...longest)
+      do {
+        switch try run(progress: { _ in }).outcome {
+        case .erased(let until): tell("everything that was deleted before \(EraserOptions.text(time: until)) is erased")
+        case .waiting(let until): if !options.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
+        }
+        failures = 0
+      } catch is CancellationError {
+        return
+      } catch {
+        tell("erasure waits: \(error)\(options.advice(for: error))")
+        // The platform may only be starting.
+        (wait, failures) = (min(wait, 1000 << min(failures, 10)), failures + 1)
+      }
+      let end = ContinuousClock.now + .milliseconds(wait)
+      while .now < end, !isStopped() { usleep(200_000) }
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import CommandLineTool
+import Erasure
+import KafkaClient
+import Primitives
+import Results
+
+/// The options of `erase` and of the platform's eraser.
+package struct EraserOptions: Sendable {
+  let servers: String
+  let results: ResultPlace
+  /// The platform's folder.
+  let directory: String
+  let mirrors: [String]
+  let mirrorSecurity: ClientSecurity
+  let ignoredGroups: [String]
+  package var periods: ErasurePass.Periods
+  /// Whether to skip the waiting periods.
+  package var isImmediate = false
+  var isStandby = false
+
+  private static let day = 86_400.0
+
+  private static let days = Option.text(
+    "erase-within", "DAYS", default: "23", help: "The time from a deletion until it is erased, at most; fractions are allowed")
+  private static let mirror = Option.repeated(
+    "mirror", "HOST:PORT,…", help: "Erasure also waits for this mirror, if `mirror create` could leave no note of it")
+  private static let mirrorConfig = Option.text(
+    "mirror-config", "FILE", kind: .path, help: "Client properties for the mirrors (default: those for this cluster)")
+  private static let ignoredGroup = Option.repeated(
+    "ignore-group", "NAME", help: "Erasure does not wait for this group, which may then lose records")
+
+  package static let specs = [days.spec, mirror.spec, mirrorConfig.spec, ignoredGroup.spec]
+
+  /// The options that were given, for another process. Throws if one is wrong.
+  package static func words(_ arguments: Arguments) throws -> [String] {
+    _ = try periods(arguments)
+    let single = [days, mirrorConfig].filter { arguments.has($0) }.flatMap { ["--\($0.spec.name)", arguments[$0]] }
+    return single + [mirror, ignoredGroup].flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
+  }
+
+  package init(_ arguments: Arguments, servers: String, results: ResultPlace, dataDirectory: String) throws {
+    (self.servers, self.results, directory) = (servers, results, dataDirectory + "/platform")
+    (mirrors, ignoredGroups) = (arguments[Self.mirror], arguments[Self.ignoredGroup])
+    mirrorSecurity = arguments.has(Self.mirrorConfig) ? try ClientSecurity(file: arguments[Self.mirrorConfig]) : .ofThisProcess
+    periods = try Self.periods(arguments)
+  }
+
+  private static func periods(_ arguments: Arguments) throws -> ErasurePass.Periods {
+    guard let count = Double(arguments[days]), count > 0, count <= 365 else {
+      throw UsageError("--erase-within must be a number of days above 0, up to 365; got “\(arguments[days])”", path: arguments.path)
+    }
+    return ErasurePass.Periods(within: Int64(count * day * 1000))
+  }
+
+  package static func text(time: Int64) -> String { String(decoding: Timestamp.text(milliseconds: time), as: UTF8.self) }
+
+  /// What an operator can do about an error, to append to it.
+  package func advice(for error: any Error) -> String {
+    switch error {
+    case ErasureError.readerBehind(.group(let name), _):
+      ". Let it catch up, or delete it. To erase nevertheless: --ignore-group \(Shell.word(name))"
+    case ErasureError.readerBehind(.mirror, _):
+      ". Let it catch up; `streamsocial mirror status` there says why it is behind. It must also copy the topics *-history"
+    case ErasureError.readerBehind(.results, _): ". Start the platform, and let it catch up"
+    case ErasureError.readerBehind(.replicas, _), ErasureError.stillOnDisk:
+      ". Erase again when `streamsocial status` shows all replicas in sync"
+    case ErasureError.openTransaction: ". `streamsocial transactions list` shows it"
+    case let error as KnownMirrors.Unreachable:
+      ". If it needs a login: --mirror-config FILE. If it is gone for good: streamsocial erase --forget-mirror \(Shell.word(error.servers))"
+    default: ""
+    }
+  }
+}

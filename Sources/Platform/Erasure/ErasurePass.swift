@@ -1,0 +1,185 @@
+import Primitives
+import Sinks
+import Social
+
+/// Erases what users have deleted or replaced. It may be killed at any step, and run beside other erasers.
+///
+/// 1. It writes a `Cut` into every partition.
+/// 2. It copies each partition that has something to erase, up to its cut, into a new `Edition`.
+/// 3. It reads the editions back, and waits for all who read the log.
+/// 4. It deletes the log below the cuts, and the older editions.
+/// 5. It cleans the results, and waits until no replica has the old segments.
+package struct ErasurePass {
+  /// In milliseconds.
+  package struct Periods: Sendable {
+    /// From one cut to the next.
+    package var interval: Int64
+    /// From a cut to its editions. Streams resume from the log, and retries arrive within 7 days.
+    package var beforeCopy: Int64
+    /// From the editions to the deletion, for mirrors that the eraser does not know.
+    package var beforeDeletion: Int64
+    /// How long to wait for a reader that does not move.
+    package var forReaders: Int64 = 10_000
+    /// How long to wait until the brokers have removed the segments. Apache Kafka looks for them every 5 minutes.
+    package var forDisks: Int64
+
+    /// Everything is erased within this time, if nothing holds the eraser up. The usual time is 23 days.
+    package init(within time: Int64) {
+      (interval, beforeCopy, beforeDeletion, forDisks) = (time * 14 / 23, time * 8 / 23, time / 23, 3_600_000)
+    }
+  }
+
+  package enum Outcome: Equatable, Sendable {
+    /// All deletions before this time are erased now.
+    case erased(until: Int64)
+    case waiting(until: Int64)
+  }
+
+  /// The `segment.ms` while the cuts are written.
+  package static let shortSegment: Int64 = 1000
+
+  let site: any ErasureSite
+  let counts: PartitionCounts
+  let periods: Periods
+  let partitions: [PartitionName]
+  /// The records that this pass has blanked.
+  package private(set) var blanked = 0
+
+  package init(_ site: any ErasureSite, counts: PartitionCounts, periods: Periods) {
+    (self.site, self.counts, self.periods) = (site, counts, periods)
+    partitions = PartitionNumbers(counts).names
+  }
+
+  /// Does everything that is due. `anew` makes new cuts, so that the newest deletions are erased, too.
+  package mutating func advance(anew: Bool) throws -> Outcome {
+    var journal = try Journal(in: site)
+    if !anew, journal.plan == nil, !journal.isOverdue, let last = journal.erasedUntil,
+      site.now < last + periods.interval
+    {
+      return .waiting(until: last + periods.interval)
+    }
+    for partition in partitions { try EditionWriter.requireQuiet(partition, site) }
+    var plan = try (anew ? nil : usablePlan(journal)) ?? writeCuts(&journal)
+    if plan.copiedAt == nil {
+      guard site.now >= plan.time + periods.beforeCopy || anew else { return .waiting(until: plan.time + periods.beforeCopy) }
+      try writeEditions(plan, journal)
+      plan.copiedAt = site.now
+      try change(&journal) { $0.plan = plan }
+    }
+    let due = (plan.copiedAt ?? 0) + periods.beforeDeletion
+    guard site.now >= due || anew else { return .waiting(until: due) }
+    do { try remove(upTo: plan, after: anew ? [:] : journal.erasedBelow) } catch let error as ErasureError
+      where error.needsNewCuts
+    {
+      try change(&journal) { journal in
+        if journal.plan == plan { (journal.plan, journal.isOverdue) = (nil, true) }
+      }
+      throw error
+    }
+    try change(&journal) { journal in
+      guard plan.time >= journal.erasedUntil ?? 0 else { return }
+      (journal.erasedUntil, journal.erasedBelow) = (plan.time, plan.cuts.mapValues(\.horizon))
+      if journal.plan?.time ?? 0 <= plan.time { (journal.plan, journal.isOverdue) = (nil, false) }
+    }
+    return .erased(until: plan.time)
+  }
+
+  /// Another eraser may have written meanwhile.
+  private func change(_ journal: inout Journal, _ body: (inout Journal) -> Void) throws {
+    journal = try Journal(in: site)
+    body(&journal)
+    if let plan = journal.plan, plan.time < journal.erasedUntil ?? 0 { journal.plan = nil }
+    _ = try site.append([StoredRecord(timestamp: site.now, value: journal.value)], to: .journal)
+  }
+
+  // MARK: - Cuts
+
+  /// Nil if the plan was made for other logs, as after the promotion of a standby.
+  private func usablePlan(_ journal: Journal) throws -> Journal.Plan? {
+    guard let plan = journal.plan, Set(plan.cuts.keys) == Set(partitions) else { return nil }
+    for partition in partitions {
+      guard let cut = plan.cuts[partition], try cut.offset < site.offset(of: .events(partition), at: .end) else { return nil }
+      try waitForTransactions(in: partition, below: cut)
+      guard try cut.belongs(to: partition, in: site) else { return nil }
+    }
+    return plan
+  }
+
+  private func writeCuts(_ journal: inout Journal) throws -> Journal.Plan {
+    site.report("ending the present segments")
+    var plan = Journal.Plan(time: site.now, cuts: [:])
+    let histories = try partitions.map(LogName.history).filter { try site.offset(of: $0, at: .end) > 0 }
+    try site.withShortSegments {
+      plan.time = site.now
+      // A broker may need a moment for the setting, or for a flush before it begins a segment.
+      for round in 0..<3 {
+        if round > 0, !flaw("segments do not end at the cut") { try site.pause(milliseconds: Self.shortSegment + 100) }
+        let id = site.newID()
+        for partition in partitions {
+          let probe = StoredRecord(timestamp: site.now, key: Array("probe".utf8), value: Cut.probe(id, isCut: round == 2))
+          let offset = try site.append([probe], to: .events(partition))
+          plan.cuts[partition] = Cut(horizon: plan.cuts[partition]?.horizon ?? offset, offset: offset, id: id)
+        }
+        for log in histories { _ = try site.append([HistoryRecord.mark(HistoryRecord.padding, at: site.now)], to: log) }
+      }
+    }
+    try change(&journal) { $0.plan = plan }
+    return plan
+  }
+
+  private func waitForTransactions(in partition: PartitionName, below cut: Cut) throws {
+    let deadline = site.now + periods.forReaders
+    while try site.offset(of: .events(partition), at: .stable) <= cut.offset, !flaw("an edition ends at an open transaction") {
+      guard site.now < deadline else { throw ErasureError.openTransaction(.events(partition)) }
+      try site.pause(milliseconds: 200)
+    }
+  }
+
+  // MARK: - Editions
+
+  private mutating func writeEditions(_ plan: Journal.Plan, _ journal: Journal) throws {
+    let cuts = plan.cuts.sorted { $0.key < $1.key }
+    let deletions = try Deletions(counts: counts)
+    var withDeletions: Set<PartitionName> = []
+    for (partition, cut) in cuts { try waitForTransactions(in: partition, below: cut) }
+    // A view or a misplaced record is not in the partition of its user. So all deletions must be known first.
+    for (partition, cut) in cuts where partition.topic == .userActions {
+      site.report("looking for deletions in \(partition)")
+      var log = try EventLog(forErasing: partition, in: site)
+      let erased = journal.erasedBelow[partition] ?? 0
+      try deletions.beginPartition()
+      try log.each(in: min(log.first, cut.horizon)..<cut.horizon) { record in
+        guard try deletions.note(record, of: partition)?.needsErasure == true, record.offset >= erased else { return }
+        withDeletions.insert(partition)
+      }
+    }
+    let blanking = Blanking(deletions)
+    for (partition, cut) in cuts {
+      let log = try EventLog(forErasing: partition, in: site)
+      guard log.edition?.cut.offset ?? 0 < cut.offset || flaw("an older cut replaces a newer one") else { continue }
+      let isUnfinished = log.edition.map { $0.cut.horizon > journal.erasedBelow[partition] ?? 0 } ?? false
+      guard try isUnfinished || withDeletions.contains(partition) || hasContent(log, below: cut, blanking) else { continue }
+      site.report("copying \(partition) to its history")
+      blanked += try EditionWriter.write(partition, upTo: cut, blanking, site)
+    }
+  }
+
+  /// Whether it has anything to blank. A repeated import can bring a deleted text back.
+  private func hasContent(_ log: EventLog, below cut: Cut, _ blanking: Blanking) throws -> Bool {
+    struct Found: Error {}
+    guard !blanking.deletions.isEmpty else { return false }
+    var log = log
+    let partition = log.partition
+    do {
+      try log.each(in: min(log.first, cut.horizon)..<cut.horizon) {
+        if try blanking.blank($0, of: partition) != nil { throw Found() }
+      }
+    } catch is Found { return true }
+    return false
+  }
+}
+
+extension ErasureError {
+  /// A replica did not end its segment at the cut, or another erasure has passed the cut.
+  fileprivate var needsNewCuts: Bool { if case .stillOnDisk = self { true } else { self == .contested } }
+}

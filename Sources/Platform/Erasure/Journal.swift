@@ -1,0 +1,55 @@
+import JSON
+import Sinks
+import Social
+
+/// How far erasure has come. The last record of the topic `erasures` has it.
+///
+/// It says when work is due, and what `status` shows. What may be deleted depends only on the editions.
+package struct Journal: Sendable, Equatable {
+  /// An erasure that has begun.
+  package struct Plan: Sendable, Equatable {
+    package var time: Int64
+    package var cuts: [PartitionName: Cut]
+    /// When its editions were complete.
+    package var copiedAt: Int64?
+  }
+
+  package var plan: Plan?
+  /// Every deletion before this time is erased. Nil before the first erasure has ended.
+  package var erasedUntil: Int64?
+  /// The same as offsets.
+  package var erasedBelow: [PartitionName: Int64] = [:]
+  /// The last plan had to be given up, so the next one is due at once.
+  package var isOverdue = false
+
+  package init() {}
+
+  /// Empty if there was never an erasure.
+  package init(in logs: any Logs) throws { self.init(try logs.lastRecord(of: .journal)?.value ?? []) }
+
+  package init(_ value: [UInt8]) {
+    guard let json = try? JSON(parsing: String(decoding: value, as: UTF8.self)) else { return }
+    (erasedUntil, isOverdue) = (json.number("erased_until"), json["overdue"]?.bool == true)
+    erasedBelow = Self.partitions(json["erased_below"]) { $0.integer.map { Int64(max(0, $0)) } }
+    guard let plan = json["plan"], let time = plan.number("time") else { return }
+    self.plan = Plan(time: time, cuts: Self.partitions(plan["cuts"], Cut.init), copiedAt: plan.number("copied_at"))
+  }
+
+  var value: [UInt8] {
+    let plan = plan.map { ["time": $0.time.json, "copied_at": $0.copiedAt.json, "cuts": Self.json($0.cuts)] as JSON }
+    let json: JSON = [
+      "erased_until": erasedUntil.json, "erased_below": Self.json(erasedBelow), "overdue": isOverdue.json,
+      "plan": plan ?? .null,
+    ]
+    return Array(json.text().utf8)
+  }
+
+  private static func json(_ values: [PartitionName: some JSONConvertible]) -> JSON {
+    .object(values.sorted { $0.key < $1.key }.map { ("\($0.key)", $0.value.json) })
+  }
+
+  private static func partitions<Value>(_ json: JSON?, _ read: (JSON) -> Value?) -> [PartitionName: Value] {
+    guard case .object(let members) = json else { return [:] }
+    return Dictionary(members.compactMap { name, value in PartitionName(name).flatMap { key in read(value).map { (key, $0) } } }) { $1 }
+  }
+}

@@ -1,0 +1,120 @@
+import Database
+import Postgres
+import Sinks
+import Social
+
+/// Erasure in the database. It runs beside the consumers.
+extension PostgresStore {
+  /// The offset that every generation of a sink has reached in each partition.
+  package func positions(of sink: Sink) throws(DatabaseError) -> [PartitionName: Int64] {
+    var positions: [PartitionName: Int64] = [:]
+    try eachGeneration(of: sink, try pool.connect(primary: true)) { generation, server throws(DatabaseError) in
+      try server.run("SELECT partition, next FROM cursor").eachRow { row in
+        let partition = generation.counts.partition(numbered: row.integer(0))
+        positions[partition] = min(row.integer(1), positions[partition] ?? .max)
+      }
+    }
+    return positions
+  }
+
+  /// Rewrites the tables up to this size, which holds up their readers and writers. Larger ones are only vacuumed, and
+  /// may keep deleted bytes in their free space.
+  package func clean(_ cleaning: ResultCleaning, rewritingUpTo bytes: Int64, pause: () throws -> Void) throws {
+    guard !cleaning.horizons.isEmpty else { return }
+    let server = try pool.connect(primary: true)
+    server.patienceMilliseconds = .max
+    try server.execute("SET statement_timeout = 0; SET lock_timeout = '60s'; RESET enable_seqscan")
+    try eachGeneration(of: nil, server) { generation, server throws(DatabaseError) in
+      try Self.changeRows(of: generation, cleaning, server)
+      // The statistics have samples of the rows.
+      for (table, _) in try Self.tables(server) { try server.execute("ANALYZE \(table)") }
+    }
+    try Self.waitForOldSnapshots(server, pause)
+    try eachGeneration(of: nil, server) { _, server throws(DatabaseError) in
+      for (table, size) in try Self.tables(server) {
+        let steps = size <= bytes ? ["VACUUM FULL"] : ["VACUUM", "REINDEX TABLE CONCURRENTLY"]
+        for step in steps { try server.execute("\(step) \(table)") }
+      }
+    }
+    // Unless this user owns the database, the server only warns.
+    try? server.execute("VACUUM FULL pg_catalog.pg_statistic")
+  }
+
+  private func eachGeneration(
+    of sink: Sink?, _ server: PostgresConnection, _ body: (PostgresGeneration, PostgresConnection) throws(DatabaseError) -> Void
+  ) throws(DatabaseError) {
+    for generation in try generations(of: sink) {
+      try server.execute("SET search_path = \(generation.schema)")
+      do throws(DatabaseError) { try body(generation, server) } catch {
+        // A consumer may have dropped it.
+        guard error.isMissingTable else { throw error }
+      }
+    }
+  }
+
+  /// Those of the present schema that can have users' data.
+  private static func tables(_ server: PostgresConnection) throws(DatabaseError) -> [(name: String, bytes: Int64)] {
+    try server.run(
+      """
+      SELECT quote_ident(c.relname)::text, pg_total_relation_size(c.oid) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+      WHERE n.nspname = current_schema() AND c.relkind = 'r' AND c.relname NOT IN ('turn', 'cursor', 'seen') ORDER BY 1
+      """
+    ).all { ($0.text(0), $0.integer(1)) }
+  }
+
+  private static func changeRows(of generation: PostgresGeneration, _ cleaning: ResultCleaning, _ server: PostgresConnection)
+    throws(DatabaseError)
+  {
+    let numbers = PartitionNumbers(generation.counts)
+    var changes = cleaning.horizons.map { partition, horizon in
+      PostgresQuery(
+        "UPDATE aside SET value = '' WHERE partition = $1::bigint AND \"offset\" < $2::bigint AND value <> ''",
+        [Int64(numbers.number(of: partition)).parameter, horizon.parameter])
+    }
+    if generation.sink == .timeline {
+      let isGone = "\"user\" IN (SELECT \"user\" FROM gone)"
+      for key in try server.run("SELECT DISTINCT key FROM former WHERE \(isGone)").all({ $0.text(0) })
+      where Pseudonym.of(key: key) != key {
+        let insert = "INSERT INTO former SELECT \"user\", $2::text, until, since, $2::text FROM former"
+        changes += [
+          PostgresQuery(
+            "\(insert) WHERE key = $1::text AND \(isGone) ON CONFLICT DO NOTHING", [key.parameter, Pseudonym.of(key: key).parameter]),
+          PostgresQuery("DELETE FROM former WHERE key = $1::text AND \(isGone)", [key.parameter]),
+        ]
+      }
+    }
+    if generation.sink == .analytics {
+      // `tag_use` has the tags of posts that have arrived since the log was read.
+      let unused = "hour <= \(cleaning.lastHour) AND NOT EXISTS (SELECT 1 FROM tag_use u WHERE u.tag = h.tag)"
+      try server.transaction { () throws(DatabaseError) in
+        try server.scan("SELECT hour, tag FROM tag_hour h WHERE \(unused)") { row in
+          guard !cleaning.isLiving(row.text(1)) else { return }
+          let parameters = [row.integer(0).parameter, row.text(1).parameter]
+          changes.append(PostgresQuery("DELETE FROM tag_hour WHERE hour = $1::bigint AND tag = $2::text", parameters))
+        }
+      }
+    }
+    // With the turn, it cannot wait in a circle with a consumer. An even number keeps each pair in one transaction.
+    let (asides, rest) = (changes.prefix(cleaning.horizons.count), changes.dropFirst(cleaning.horizons.count))
+    for part in [asides] + stride(from: 0, to: rest.count, by: 500).map({ rest.dropFirst($0).prefix(500) }) {
+      _ = try server.run([PostgresQuery("UPDATE turn SET n = n + 1")] + part)
+    }
+  }
+
+  /// Even `VACUUM FULL` keeps the deleted rows that an open transaction or a standby's query may still see.
+  private static func waitForOldSnapshots(_ server: PostgresConnection, _ pause: () throws -> Void) throws {
+    let now = try server.run("SELECT txid_current() % 4294967296").integer(0)
+    let isOlder = "> age('\(now)'::xid)"
+    let holders = """
+      SELECT 1 FROM pg_stat_activity WHERE coalesce(datname = current_database(), true) AND pid <> pg_backend_pid()
+        AND coalesce(backend_type, '') <> 'autovacuum worker' AND greatest(age(backend_xmin), age(backend_xid)) \(isOlder)
+      UNION ALL SELECT 1 FROM pg_replication_slots WHERE age(xmin) \(isOlder)
+      """
+    for _ in 0..<240 {
+      if try server.run(holders).count == 0 { return }
+      try pause()
+    }
+    throw DatabaseError(
+      state: "55000", "an old transaction or a replication slot keeps deleted rows in the database. End it, and erase again")
+  }
+}

@@ -1,0 +1,76 @@
+import Database
+import Sinks
+import Social
+
+/// Erasure in the result files. It runs beside the consumers, which wait while their file is rewritten.
+package struct FileCleaning {
+  private let directory: String
+
+  package init(_ directory: String) { self.directory = directory }
+
+  /// The offset that every file of a partition has reached, also one that is being rebuilt.
+  package func positions(of sink: Sink) throws(DatabaseError) -> [PartitionName: Int64] {
+    var positions: [PartitionName: Int64] = [:]
+    try eachFile(of: sink) { partition, connection throws(DatabaseError) in
+      let next = try Cursor.read(connection)?.next ?? 0
+      positions[partition] = min(next, positions[partition] ?? next)
+    }
+    return positions
+  }
+
+  package func clean(_ cleaning: ResultCleaning) throws(DatabaseError) {
+    for sink in Sink.allCases {
+      try eachFile(of: sink) { partition, connection throws(DatabaseError) in
+        guard let horizon = cleaning.horizons[partition], try Cursor.read(connection) != nil else { return }
+        try Migration.run(on: connection, sink, partition, SinkDirectory(directory, sink))
+        try connection.transaction { () throws(DatabaseError) in
+          try connection.execute("UPDATE aside SET value = x'' WHERE offset < \(horizon)")
+          if sink == .timeline { try Self.hideHandles(connection) }
+          if sink == .analytics { try Self.removeTags(connection, cleaning) }
+          // The index keeps the terms of deleted posts, even after `optimize` if it has only one segment.
+          if sink == .searchIndex { try connection.execute("INSERT INTO search(search) VALUES ('rebuild')") }
+        }
+        try connection.removeDeletedBytes()
+      }
+    }
+  }
+
+  private func eachFile(of sink: Sink, _ body: (PartitionName, Connection) throws(DatabaseError) -> Void)
+    throws(DatabaseError)
+  {
+    let folder = SinkDirectory(directory, sink)
+    for (partition, generations) in try folder.generations().sorted(by: { $0.key < $1.key }) {
+      for generation in generations {
+        let path = folder.file(partition, generation: generation)
+        do throws(DatabaseError) {
+          try body(partition, try Connection(path: path, .update, patienceMilliseconds: 60_000))
+        } catch {
+          // Its consumer may have replaced it.
+          guard folder.inode(partition, generation: generation) == 0 else { throw error }
+        }
+      }
+    }
+  }
+
+  private static func hideHandles(_ connection: Connection) throws(DatabaseError) {
+    let rows = try connection.prepare("SELECT DISTINCT key FROM former WHERE user IN gone").all { $0.text(0) }
+    let update = try connection.prepare("UPDATE OR REPLACE former SET key = ?2, value = ?2 WHERE key = ?1 AND user IN gone")
+    for key in rows where Pseudonym.of(key: key) != key {
+      update.bind(1, key)
+      update.bind(2, Pseudonym.of(key: key))
+      try update.run()
+    }
+  }
+
+  /// `tag_use` has the tags of posts that have arrived since the log was read.
+  private static func removeTags(_ connection: Connection, _ cleaning: ResultCleaning) throws(DatabaseError) {
+    let unused = "SELECT hour, tag FROM tag_hour WHERE hour <= \(cleaning.lastHour) AND tag NOT IN (SELECT tag FROM tag_use)"
+    let rows = try connection.prepare(unused).all { cleaning.isLiving($0.text(1)) ? nil : ($0.integer(0), $0.text(1)) }
+    let delete = try connection.prepare("DELETE FROM tag_hour WHERE hour = ? AND tag = ?")
+    for (hour, tag) in rows {
+      delete.bind(1, hour)
+      delete.bind(2, tag)
+      try delete.run()
+    }
+  }
+}

@@ -1,0 +1,29 @@
+import ClusterHost
+import CommandLineTool
+import Consumers
+import Eraser
+import KafkaClient
+
+/// `streamsocial-platform eraser`: continuous erasure, in the foreground.
+enum EraserCommand {
+  static let command: Command = Command(
+    "eraser", summary: "Erase deleted posts and accounts from the logs and results, continuously",
+    discussion: """
+      Does what `streamsocial erase` does, whenever a step is due. This moves the start of the platform's topics. It may run
+      on several machines. With SQLite, run it where the results are.
+      """,
+    options: [ConsumerCommand.bootstrapServers.spec, ConsumerCommand.dataDirectory.spec, ConsumerCommand.createTopics.hidden().spec]
+      + EraserOptions.specs + ResultOptions.options,
+    examples: [Example("streamsocial-platform eraser", "for the platform in ./.streamsocial")]
+  ) { arguments in
+    let directory = arguments[ConsumerCommand.dataDirectory]
+    let results = try ResultOptions.place(arguments, dataDirectory: directory)
+    let options = try EraserOptions(arguments, servers: ConsumerCommand.servers(arguments), results: results, dataDirectory: directory)
+    let stop = Signals.terminationFlag()
+    await WorkerThread.run {
+      var eraser = Eraser(options) { stop.isRaised }
+      eraser.runContinuously { ServiceLog.say(LocalPlatform.eraser, $0) }
+    }
+    return .success
+  }
+}
