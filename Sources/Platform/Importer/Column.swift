@@ -118,6 +118,8 @@ extension EventType {
     }
   }
 
+  var isImported: Bool { publishes || hasTarget || [.unlike, .unshare, .delete, .accountDeleted].contains(self) }
+
   /// Its name in options and messages.
   var rowName: String { self == .profile ? "user" : rawValue }
 }

@@ -24,7 +24,7 @@ struct Draft {
       "statuses": .post, "tweet": .post, "repost": .share, "follower": .follow, "following": .follow, "favorite": .like,
       "favourite": .like,
     ]
-    for type in EventType.allCases where type.topic == .userActions { types[type.rawValue] = type }
+    for type in EventType.allCases where type.isImported { types[type.rawValue] = type }
     return types.merging(types.map { ($0.key + "s", $0.value) }) { first, _ in first }
   }()
 
@@ -197,7 +197,8 @@ struct Draft {
     case .mute: .mute(target)
     case .unmute: .unmute(target)
     case .block: .block(target)
-    default: .unblock(target)
+    case .unblock: .unblock(target)
+    default: throw Mistake("type: \(type.rawValue) cannot be imported")
     }
   }
 }
