@@ -21,7 +21,8 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
     return try withReader(of: log) { reader in
       let isolation: IsolationLevel = edge == .stable ? .readCommitted : .readUncommitted
       guard reader.topic.partitions.contains(where: { $0.id == log.partition }) else { return 0 }
-      return try await reader.offset(of: log.partition, at: edge == .start ? .earliest : .latest, isolation: isolation) ?? 0
+      return try await reader.offset(of: log.partition, at: edge == .start ? .earliest : .latest, isolation: isolation)
+        ?? 0
     }
   }
 
@@ -40,7 +41,9 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
       var (batches, expected) = (RecordBatchSequence(bytes), offset)
       while let (header, batch) = try batches.next(), header.baseOffset.rawValue < end {
         // Markers and aborted records are batches, too. So only compaction leaves an offset without a record.
-        if header.baseOffset.rawValue > expected || header.recordCount <= header.lastOffsetDelta { piece.hasHoles = true }
+        if header.baseOffset.rawValue > expected || header.recordCount <= header.lastOffsetDelta {
+          piece.hasHoles = true
+        }
         expected = header.nextOffset.rawValue
         piece.bytes += Int64(batch.count)
       }
@@ -59,7 +62,8 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
 
   private func exists(_ topic: String) throws -> Bool {
     try WorkerThread.wait { [self] in
-      let found = try await nodes.call { broker throws(BrokerError) in try await broker.clusterState(ofTopics: [topic]) }
+      let found = try await nodes.call { broker throws(BrokerError) in try await broker.clusterState(ofTopics: [topic])
+      }
       return found.topics.first?.error != .unknownTopicOrPartition
     }
   }

@@ -65,15 +65,19 @@ private struct Search {
 
   /// Nil if there is more to read.
   mutating func step() async throws -> DeletionWatch.Finding? {
-    var topic = if let reader { reader } else {
-      try await TopicReader(SocialTopic.userActions.nameInCluster, servers: servers, clientID: "streamsocial-deletions")
-    }
+    var topic =
+      if let reader { reader } else {
+        try await TopicReader(
+          SocialTopic.userActions.nameInCluster, servers: servers, clientID: "streamsocial-deletions")
+      }
     defer { reader = topic }
     var isCut = false
     if journal == Journal(), let place { isCut = try await topic.offset(of: place, at: .earliest) ?? 0 > 0 }
     if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal() }
     if !hasBegun {
-      for number in 0..<counts[.userActions] { open[number] = journal.erasedBelow[PartitionName(.userActions, number)] ?? 0 }
+      for number in 0..<counts[.userActions] {
+        open[number] = journal.erasedBelow[PartitionName(.userActions, number)] ?? 0
+      }
       (oldest, hasBegun) = (nil, true)
     }
     var (answers, hasMore) = ([FetchedPartition](), false)

@@ -27,7 +27,8 @@ package struct UserRecords {
         bytes += record.value?.count ?? 0
         guard bytes <= maximumBytes else { throw TooLarge() }
         if partition == own { try deletions.note(record, of: own) }
-        records.append((partition, StoredRecord(offset: record.offset, timestamp: record.timestamp, value: record.value)))
+        records.append(
+          (partition, StoredRecord(offset: record.offset, timestamp: record.timestamp, value: record.value)))
       }
       if partition == own { isComplete = isWhole && log.isWhole }
     }

@@ -67,7 +67,8 @@ final class ClusterSite: ErasureSite, @unchecked Sendable {
   func append(_ records: [StoredRecord], to log: LogName) throws -> Int64 {
     if writers[log.topic] == nil { try prepare(log) }
     let records = records.map {
-      TopicWriter.Record(partition: log.partition, key: $0.key, value: $0.value, headers: $0.headers, timestamp: $0.timestamp)
+      TopicWriter.Record(
+        partition: log.partition, key: $0.key, value: $0.value, headers: $0.headers, timestamp: $0.timestamp)
     }
     let codec: CompressionCodec = if case .history = log { .zstd } else { .none }
     return try WorkerThread.wait { [self] in
@@ -102,21 +103,27 @@ final class ClusterSite: ErasureSite, @unchecked Sendable {
 
   func retention(of topic: SocialTopic) throws -> Int64? {
     guard topic != .userActions else { return nil }
-    return try cluster.settings(of: topic.nameInCluster)["retention.ms"].flatMap { Int64($0) }.flatMap { $0 > 0 ? $0 : nil }
+    return try cluster.settings(of: topic.nameInCluster)["retention.ms"].flatMap { Int64($0) }.flatMap {
+      $0 > 0 ? $0 : nil
+    }
   }
 
   func withShortSegments(_ body: () throws -> Void) throws {
-    let wanted = SocialTopic.allCases.map { PartitionName($0, 0) }.flatMap { [LogName.events($0), .history($0)] }.map(\.topic)
+    let wanted = SocialTopic.allCases.map { PartitionName($0, 0) }.flatMap { [LogName.events($0), .history($0)] }.map(
+      \.topic)
     let topics = try cluster.existing(among: wanted).map(\.name)
     let copies = try mirrors.all()
     // If this process is killed meanwhile, the next erasure restores it.
     defer { for topic in topics { try? cluster.alter(topic, ["segment.ms": Self.segment]) } }
     for topic in topics {
-      try cluster.alter(topic, ["segment.ms": "\(ErasurePass.shortSegment)", "file.delete.delay.ms": "\(Self.deleteDelay)"])
+      try cluster.alter(
+        topic, ["segment.ms": "\(ErasurePass.shortSegment)", "file.delete.delay.ms": "\(Self.deleteDelay)"])
     }
     for mirror in copies {
       try wait(for: mirror) {
-        try mirror.existing(among: topics).allSatisfy { try mirror.settings(of: $0.name)["segment.ms"] == "\(ErasurePass.shortSegment)" }
+        try mirror.existing(among: topics).allSatisfy {
+          try mirror.settings(of: $0.name)["segment.ms"] == "\(ErasurePass.shortSegment)"
+        }
       }
     }
     try body()
@@ -163,15 +170,20 @@ final class ClusterSite: ErasureSite, @unchecked Sendable {
     if options.isStandby { return readers }
     readers += try cluster.groups(except: options.ignoredGroups).map { LogReader(.group($0.name), named($0.positions)) }
     let lagging = try cluster.existing(among: names).flatMap { topic in
-      topic.partitions.filter { $0.inSync.count < $0.replicas.count }.map { TopicPartition(topic.name, PartitionID($0.id)) }
+      topic.partitions.filter { $0.inSync.count < $0.replicas.count }.map {
+        TopicPartition(topic.name, PartitionID($0.id))
+      }
     }
     readers.append(LogReader(.replicas, named(Dictionary(lagging.map { ($0, 0) }) { $1 })))
     for mirror in try mirrors.all() {
       let ends = try mirrors.asking(mirror) { try mirror.ends(of: mirror.existing(among: names)) }
       // A mirror that copies a topic needs its history, too.
-      let copied = PartitionNumbers(counts).names.filter { name in ends.keys.contains { $0.topic == name.topic.nameInCluster } }
+      let copied = PartitionNumbers(counts).names.filter { name in
+        ends.keys.contains { $0.topic == name.topic.nameInCluster }
+      }
       let needed = copied.flatMap { [LogName.events($0), .history($0)] }
-      readers.append(LogReader(.mirror(mirror.servers), Dictionary(uniqueKeysWithValues: needed.map { ($0, ends[$0.place] ?? 0) })))
+      readers.append(
+        LogReader(.mirror(mirror.servers), Dictionary(uniqueKeysWithValues: needed.map { ($0, ends[$0.place] ?? 0) })))
     }
     return readers
   }

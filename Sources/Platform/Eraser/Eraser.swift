@@ -50,7 +50,8 @@ package struct Eraser: Sendable {
       report.blankedRecords = pass.blanked
     }
     // Also between erasures, because the file is on one machine only, whose eraser may never have the turn.
-    try ImportErasure.run(ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
+    try ImportErasure.run(
+      ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
     if case .erased = report.outcome { try site.waitForDeletedFiles() }
     return report
   }
@@ -77,18 +78,21 @@ package struct Eraser: Sendable {
       }
       guard topic == .userActions else { continue }
       guard settings["retention.ms"] == "-1", settings["retention.bytes"] ?? "-1" == "-1" else {
-        throw Refusal(description: "\(name) loses old events by its retention. Set retention.ms=-1 and retention.bytes=-1 first")
+        throw Refusal(
+          description: "\(name) loses old events by its retention. Set retention.ms=-1 and retention.bytes=-1 first")
       }
       options.isStandby = ["following", "fenced"].contains { settings[MirrorMark.setting.name]?.hasPrefix($0) == true }
     }
     let reader = SocialReader(options.results)
     let progress = try Sink.allCases.flatMap { try reader.progress(of: $0) }
     guard !progress.isEmpty else {
-      throw Refusal(description: "there are no results in \(options.results). Name the platform with --data-dir or --database")
+      throw Refusal(
+        description: "there are no results in \(options.results). Name the platform with --data-dir or --database")
     }
     // Deletions would seem to be in the wrong partitions.
     for (partition, made) in progress where made.partitions != Int64(counts[partition.topic]) {
-      throw SinkError.partitionsChanged(topic: partition.topic.name, was: made.partitions, now: Int64(counts[partition.topic]))
+      throw SinkError.partitionsChanged(
+        topic: partition.topic.name, was: made.partitions, now: Int64(counts[partition.topic]))
     }
   }
 
@@ -106,7 +110,8 @@ package struct Eraser: Sendable {
       do {
         switch try run(progress: { _ in }).outcome {
         case .erased(let until): tell("everything that was deleted before \(EraserOptions.text(time: until)) is erased")
-        case .waiting(let until): if !options.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
+        case .waiting(let until):
+          if !options.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
         }
         failures = 0
       } catch is CancellationError {

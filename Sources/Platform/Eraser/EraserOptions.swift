@@ -21,7 +21,8 @@ package struct EraserOptions: Sendable {
   private static let day = 86_400.0
 
   private static let days = Option.text(
-    "erase-within", "DAYS", default: "23", help: "The time from a deletion until it is erased, at most; fractions are allowed")
+    "erase-within", "DAYS", default: "23",
+    help: "The time from a deletion until it is erased, at most; fractions are allowed")
   private static let mirror = Option.repeated(
     "mirror", "HOST:PORT,…", help: "Erasure also waits for this mirror, if `mirror create` could leave no note of it")
   private static let mirrorConfig = Option.text(
@@ -35,24 +36,29 @@ package struct EraserOptions: Sendable {
   package static func words(_ arguments: Arguments) throws -> [String] {
     _ = try periods(arguments)
     let single = [days, mirrorConfig].filter { arguments.has($0) }.flatMap { ["--\($0.spec.name)", arguments[$0]] }
-    return single + [mirror, ignoredGroup].flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
+    return single
+      + [mirror, ignoredGroup].flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
   }
 
   package init(_ arguments: Arguments, servers: String, results: ResultPlace, dataDirectory: String) throws {
     (self.servers, self.results, directory) = (servers, results, dataDirectory + "/platform")
     (mirrors, ignoredGroups) = (arguments[Self.mirror], arguments[Self.ignoredGroup])
-    mirrorSecurity = arguments.has(Self.mirrorConfig) ? try ClientSecurity(file: arguments[Self.mirrorConfig]) : .ofThisProcess
+    mirrorSecurity =
+      arguments.has(Self.mirrorConfig) ? try ClientSecurity(file: arguments[Self.mirrorConfig]) : .ofThisProcess
     periods = try Self.periods(arguments)
   }
 
   private static func periods(_ arguments: Arguments) throws -> ErasurePass.Periods {
     guard let count = Double(arguments[days]), count > 0, count <= 365 else {
-      throw UsageError("--erase-within must be a number of days above 0, up to 365; got “\(arguments[days])”", path: arguments.path)
+      throw UsageError(
+        "--erase-within must be a number of days above 0, up to 365; got “\(arguments[days])”", path: arguments.path)
     }
     return ErasurePass.Periods(within: Int64(count * day * 1000))
   }
 
-  package static func text(time: Int64) -> String { String(decoding: Timestamp.text(milliseconds: time), as: UTF8.self) }
+  package static func text(time: Int64) -> String {
+    String(decoding: Timestamp.text(milliseconds: time), as: UTF8.self)
+  }
 
   /// What an operator can do about an error, to append to it.
   package func advice(for error: any Error) -> String {

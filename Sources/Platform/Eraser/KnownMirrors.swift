@@ -39,7 +39,8 @@ package final class KnownMirrors {
   }
 
   private static func change(_ mirror: String, to value: String?, at source: Admin) async throws(BrokerError) {
-    let response = try await source.broker.send(IncrementalAlterConfigsRequest(type: 4, name: "", [(prefix + mirror, value)]))
+    let response = try await source.broker.send(
+      IncrementalAlterConfigsRequest(type: 4, name: "", [(prefix + mirror, value)]))
     for result in response.responses { try BrokerError.check(result.errorCode, result.errorMessage) }
   }
 
@@ -57,7 +58,8 @@ package final class KnownMirrors {
       do {
         try asking(cluster) {
           // Another program than our brokers may copy to a cluster that the operator has named.
-          let follows = try named.contains(servers) || cluster.definitions().contains { $0.state.isCopying && $0.source == id }
+          let follows =
+            try named.contains(servers) || cluster.definitions().contains { $0.state.isCopying && $0.source == id }
           if follows { mirrors[try cluster.id()] = cluster }
         }
       } catch {

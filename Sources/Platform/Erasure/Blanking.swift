@@ -50,7 +50,8 @@ package struct Blanking {
         blank.value = Blank.replacing(changes, in: value)
       }
     }
-    return blank.value == nil || blank.value == value && blank.key == record.key && blank.headers.count == record.headers.count
+    return blank.value == nil
+      || blank.value == value && blank.key == record.key && blank.headers.count == record.headers.count
       ? nil : blank
   }
 

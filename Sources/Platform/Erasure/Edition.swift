@@ -144,7 +144,8 @@ enum HistoryRecord {
   /// Nil for a mark.
   static func original(of copy: StoredRecord) -> StoredRecord? {
     guard let (name, value) = copy.headers.last, name == origin, let value,
-      let at = value.firstIndex(of: UInt8(ascii: "@")), let offset = Int64(String(decoding: value[..<at], as: UTF8.self)),
+      let at = value.firstIndex(of: UInt8(ascii: "@")),
+      let offset = Int64(String(decoding: value[..<at], as: UTF8.self)),
       let timestamp = Int64(String(decoding: value[(at + 1)...], as: UTF8.self))
     else { return nil }
     return StoredRecord(

@@ -31,7 +31,9 @@ struct EditionWriter {
   }
 
   /// Copies the newest edition and then the log up to the cut. Returns how many records it has blanked.
-  static func write(_ partition: PartitionName, upTo cut: Cut, _ blanking: Blanking, _ site: any ErasureSite) throws -> Int {
+  static func write(_ partition: PartitionName, upTo cut: Cut, _ blanking: Blanking, _ site: any ErasureSite) throws
+    -> Int
+  {
     try requireQuiet(partition, site)
     var writer = try EditionWriter(partition, site)
     // Only now, because no other edition can be completed after the first record without spoiling this one.
@@ -57,7 +59,9 @@ struct EditionWriter {
     let oldest = try site.retention(of: partition.topic).map { site.now - $0 } ?? .min
     var (blanked, lacksBeginning) = (0, log.edition == nil && first > 0)
     let isComplete = try log.each(in: first..<cut.offset) { record in
-      if lacksBeginning { (edition.completeSince, lacksBeginning) = (max(1, LogClock.possible(record.timestamp)), false) }
+      if lacksBeginning {
+        (edition.completeSince, lacksBeginning) = (max(1, LogClock.possible(record.timestamp)), false)
+      }
       if edition.checksum.count == 0, record.timestamp < oldest {
         (edition.first, edition.completeSince) = (record.offset + 1, max(edition.completeSince, oldest))
         return
@@ -107,7 +111,9 @@ extension Logs {
   /// The size of these offsets on a disk, as far as the log has them, and where they end.
   func bytes(of log: LogName, at offsets: Range<Int64>) throws -> (count: Int64, next: Int64) {
     var (count, next) = (Int64(0), max(offsets.lowerBound, try offset(of: log, at: .start)))
-    while next < offsets.upperBound, case let piece = try read(log, from: next, upTo: offsets.upperBound), piece.next > next {
+    while next < offsets.upperBound, case let piece = try read(log, from: next, upTo: offsets.upperBound),
+      piece.next > next
+    {
       (count, next) = (count + piece.bytes, piece.next)
     }
     return (count, next)

@@ -50,11 +50,15 @@ extension ErasurePass {
       var log = try edition.map { try EventLog($0, of: partition, in: site) } ?? EventLog(partition, in: site)
       let end = max(log.start, try site.offset(of: .events(partition), at: .stable))
       try log.each(in: log.first..<(partition.topic == .userActions ? end : log.start)) { record in
-        guard record.timestamp >= oldest, let text = (try? Event(json: record.value ?? []))?.writing?.text else { return }
+        guard record.timestamp >= oldest, let text = (try? Event(json: record.value ?? []))?.writing?.text else {
+          return
+        }
         for tag in Entity.tags(in: text) { try tags.run("INSERT OR IGNORE INTO tag VALUES (?)", tag.key) }
       }
       // If the edition has vanished meanwhile, the records came from the log.
-      guard log.edition?.cut.offset ?? 0 >= edition?.cut.offset ?? 0 else { throw ErasureError.damagedEdition(partition) }
+      guard log.edition?.cut.offset ?? 0 >= edition?.cut.offset ?? 0 else {
+        throw ErasureError.damagedEdition(partition)
+      }
     }
     return tags
   }

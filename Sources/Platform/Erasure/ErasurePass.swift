@@ -61,7 +61,9 @@ package struct ErasurePass {
     for partition in partitions { try EditionWriter.requireQuiet(partition, site) }
     var plan = try (anew ? nil : usablePlan(journal)) ?? writeCuts(&journal)
     if plan.copiedAt == nil {
-      guard site.now >= plan.time + periods.beforeCopy || anew else { return .waiting(until: plan.time + periods.beforeCopy) }
+      guard site.now >= plan.time + periods.beforeCopy || anew else {
+        return .waiting(until: plan.time + periods.beforeCopy)
+      }
       try writeEditions(plan, journal)
       plan.copiedAt = site.now
       try change(&journal) { $0.plan = plan }
@@ -98,7 +100,9 @@ package struct ErasurePass {
   private func usablePlan(_ journal: Journal) throws -> Journal.Plan? {
     guard let plan = journal.plan, Set(plan.cuts.keys) == Set(partitions) else { return nil }
     for partition in partitions {
-      guard let cut = plan.cuts[partition], try cut.offset < site.offset(of: .events(partition), at: .end) else { return nil }
+      guard let cut = plan.cuts[partition], try cut.offset < site.offset(of: .events(partition), at: .end) else {
+        return nil
+      }
       try waitForTransactions(in: partition, below: cut)
       guard try cut.belongs(to: partition, in: site) else { return nil }
     }
@@ -116,7 +120,8 @@ package struct ErasurePass {
         if round > 0, !flaw("segments do not end at the cut") { try site.pause(milliseconds: Self.shortSegment + 100) }
         let id = site.newID()
         for partition in partitions {
-          let probe = StoredRecord(timestamp: site.now, key: Array("probe".utf8), value: Cut.probe(id, isCut: round == 2))
+          let probe = StoredRecord(
+            timestamp: site.now, key: Array("probe".utf8), value: Cut.probe(id, isCut: round == 2))
           let offset = try site.append([probe], to: .events(partition))
           plan.cuts[partition] = Cut(horizon: plan.cuts[partition]?.horizon ?? offset, offset: offset, id: id)
         }
@@ -129,7 +134,9 @@ package struct ErasurePass {
 
   private func waitForTransactions(in partition: PartitionName, below cut: Cut) throws {
     let deadline = site.now + periods.forReaders
-    while try site.offset(of: .events(partition), at: .stable) <= cut.offset, !flaw("an edition ends at an open transaction") {
+    while try site.offset(of: .events(partition), at: .stable) <= cut.offset,
+      !flaw("an edition ends at an open transaction")
+    {
       guard site.now < deadline else { throw ErasureError.openTransaction(.events(partition)) }
       try site.pause(milliseconds: 200)
     }
@@ -158,7 +165,9 @@ package struct ErasurePass {
       let log = try EventLog(forErasing: partition, in: site)
       guard log.edition?.cut.offset ?? 0 < cut.offset || flaw("an older cut replaces a newer one") else { continue }
       let isUnfinished = log.edition.map { $0.cut.horizon > journal.erasedBelow[partition] ?? 0 } ?? false
-      guard try isUnfinished || withDeletions.contains(partition) || hasContent(log, below: cut, blanking) else { continue }
+      guard try isUnfinished || withDeletions.contains(partition) || hasContent(log, below: cut, blanking) else {
+        continue
+      }
       site.report("copying \(partition) to its history")
       blanked += try EditionWriter.write(partition, upTo: cut, blanking, site)
     }

@@ -50,6 +50,8 @@ package struct Journal: Sendable, Equatable {
 
   private static func partitions<Value>(_ json: JSON?, _ read: (JSON) -> Value?) -> [PartitionName: Value] {
     guard case .object(let members) = json else { return [:] }
-    return Dictionary(members.compactMap { name, value in PartitionName(name).flatMap { key in read(value).map { (key, $0) } } }) { $1 }
+    return Dictionary(
+      members.compactMap { name, value in PartitionName(name).flatMap { key in read(value).map { (key, $0) } } }
+    ) { $1 }
   }
 }

@@ -80,7 +80,9 @@ extension Logs {
   /// The committed records at these offsets. Use it only for a few.
   package func records(of log: LogName, at offsets: Range<Int64>) throws -> [StoredRecord] {
     var (records, next) = ([StoredRecord](), offsets.lowerBound)
-    while next < offsets.upperBound, case let piece = try read(log, from: next, upTo: offsets.upperBound), piece.next > next {
+    while next < offsets.upperBound, case let piece = try read(log, from: next, upTo: offsets.upperBound),
+      piece.next > next
+    {
       records += piece.records
       next = piece.next
     }

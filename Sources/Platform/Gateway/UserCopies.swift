@@ -63,7 +63,9 @@ final class UserCopies: @unchecked Sendable {
       var body = Array(head.text().utf8) + [10]
       for value in found.values { body += Self.line(value) }
       body += try answers(about: user, withPosts: !found.isComplete)
-      let headers = [("Content-Type", "application/x-ndjson"), ("Content-Disposition", "attachment; filename=\"export.jsonl\"")]
+      let headers = [
+        ("Content-Type", "application/x-ndjson"), ("Content-Disposition", "attachment; filename=\"export.jsonl\""),
+      ]
       return HTTPResponse(headers: headers, body: body)
     } catch is UserRecords.TooLarge {
       return Refusal(413, "too_large", "this user has more than 256 MB of events; read them from the topics").response
@@ -80,7 +82,8 @@ final class UserCopies: @unchecked Sendable {
     var lists: [(String, (EventID?) -> Question)] = [
       ("profile", { _ in .profile(user, viewer: user) }), ("following", { _ in .following(user) }),
       ("mutes", { _ in .mutes(user) }), ("blocks", { _ in .blocks(user) }),
-      ("followers", { .followers(user, before: $0, viewer: user) }), ("notifications", { .notifications(user, before: $0) }),
+      ("followers", { .followers(user, before: $0, viewer: user) }),
+      ("notifications", { .notifications(user, before: $0) }),
       ("recommendations", { _ in .recommendations(user) }),
     ]
     if withPosts { lists.append(("posts", { .posts(user, before: $0, viewer: user) })) }
@@ -96,7 +99,9 @@ final class UserCopies: @unchecked Sendable {
         line.splice(answer.members)
         line.close("}")
         lines += Self.line(line.bytes)
-        let next = (try? JSON(parsing: String(decoding: line.bytes, as: UTF8.self)))?["next"]?.string.flatMap { EventID($0) }
+        let next = (try? JSON(parsing: String(decoding: line.bytes, as: UTF8.self)))?["next"]?.string.flatMap {
+          EventID($0)
+        }
         before = next == before ? nil : next
       } while before != nil
     }

@@ -41,7 +41,8 @@ extension PostgresStore {
   }
 
   private func eachGeneration(
-    of sink: Sink?, _ server: PostgresConnection, _ body: (PostgresGeneration, PostgresConnection) throws(DatabaseError) -> Void
+    of sink: Sink?, _ server: PostgresConnection,
+    _ body: (PostgresGeneration, PostgresConnection) throws(DatabaseError) -> Void
   ) throws(DatabaseError) {
     for generation in try generations(of: sink) {
       try server.execute("SET search_path = \(generation.schema)")
@@ -62,7 +63,9 @@ extension PostgresStore {
     ).all { ($0.text(0), $0.integer(1)) }
   }
 
-  private static func changeRows(of generation: PostgresGeneration, _ cleaning: ResultCleaning, _ server: PostgresConnection)
+  private static func changeRows(
+    of generation: PostgresGeneration, _ cleaning: ResultCleaning, _ server: PostgresConnection
+  )
     throws(DatabaseError)
   {
     let numbers = PartitionNumbers(generation.counts)
@@ -78,7 +81,8 @@ extension PostgresStore {
         let insert = "INSERT INTO former SELECT \"user\", $2::text, until, since, $2::text FROM former"
         changes += [
           PostgresQuery(
-            "\(insert) WHERE key = $1::text AND \(isGone) ON CONFLICT DO NOTHING", [key.parameter, Pseudonym.of(key: key).parameter]),
+            "\(insert) WHERE key = $1::text AND \(isGone) ON CONFLICT DO NOTHING",
+            [key.parameter, Pseudonym.of(key: key).parameter]),
           PostgresQuery("DELETE FROM former WHERE key = $1::text AND \(isGone)", [key.parameter]),
         ]
       }
@@ -115,6 +119,7 @@ extension PostgresStore {
       try pause()
     }
     throw DatabaseError(
-      state: "55000", "an old transaction or a replication slot keeps deleted rows in the database. End it, and erase again")
+      state: "55000",
+      "an old transaction or a replication slot keeps deleted rows in the database. End it, and erase again")
   }
 }

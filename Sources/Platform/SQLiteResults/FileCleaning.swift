@@ -54,7 +54,8 @@ package struct FileCleaning {
 
   private static func hideHandles(_ connection: Connection) throws(DatabaseError) {
     let rows = try connection.prepare("SELECT DISTINCT key FROM former WHERE user IN gone").all { $0.text(0) }
-    let update = try connection.prepare("UPDATE OR REPLACE former SET key = ?2, value = ?2 WHERE key = ?1 AND user IN gone")
+    let update = try connection.prepare(
+      "UPDATE OR REPLACE former SET key = ?2, value = ?2 WHERE key = ?1 AND user IN gone")
     for key in rows where Pseudonym.of(key: key) != key {
       update.bind(1, key)
       update.bind(2, Pseudonym.of(key: key))
@@ -64,7 +65,8 @@ package struct FileCleaning {
 
   /// `tag_use` has the tags of posts that have arrived since the log was read.
   private static func removeTags(_ connection: Connection, _ cleaning: ResultCleaning) throws(DatabaseError) {
-    let unused = "SELECT hour, tag FROM tag_hour WHERE hour <= \(cleaning.lastHour) AND tag NOT IN (SELECT tag FROM tag_use)"
+    let unused =
+      "SELECT hour, tag FROM tag_hour WHERE hour <= \(cleaning.lastHour) AND tag NOT IN (SELECT tag FROM tag_use)"
     let rows = try connection.prepare(unused).all { cleaning.isLiving($0.text(1)) ? nil : ($0.integer(0), $0.text(1)) }
     let delete = try connection.prepare("DELETE FROM tag_hour WHERE hour = ? AND tag = ?")
     for (hour, tag) in rows {

@@ -12,13 +12,17 @@ enum EraserCommand {
       Does what `streamsocial erase` does, whenever a step is due. This moves the start of the platform's topics. It may run
       on several machines. With SQLite, run it where the results are.
       """,
-    options: [ConsumerCommand.bootstrapServers.spec, ConsumerCommand.dataDirectory.spec, ConsumerCommand.createTopics.hidden().spec]
+    options: [
+      ConsumerCommand.bootstrapServers.spec, ConsumerCommand.dataDirectory.spec,
+      ConsumerCommand.createTopics.hidden().spec,
+    ]
       + EraserOptions.specs + ResultOptions.options,
     examples: [Example("streamsocial-platform eraser", "for the platform in ./.streamsocial")]
   ) { arguments in
     let directory = arguments[ConsumerCommand.dataDirectory]
     let results = try ResultOptions.place(arguments, dataDirectory: directory)
-    let options = try EraserOptions(arguments, servers: ConsumerCommand.servers(arguments), results: results, dataDirectory: directory)
+    let options = try EraserOptions(
+      arguments, servers: ConsumerCommand.servers(arguments), results: results, dataDirectory: directory)
     let stop = Signals.terminationFlag()
     await WorkerThread.run {
       var eraser = Eraser(options) { stop.isRaised }

@@ -10,7 +10,8 @@ enum EraseCommand {
   private static let now = Option.flag("now", help: "Skip the waiting periods, and end when the bytes are gone")
   private static let timeout = Option.seconds(
     "timeout", default: 900, help: "How long to wait for the brokers to remove old segments, or for another erasure")
-  private static let forget = Option.text("forget-mirror", "HOST:PORT,…", help: "Only remove the note of a mirror that is gone")
+  private static let forget = Option.text(
+    "forget-mirror", "HOST:PORT,…", help: "Only remove the note of a mirror that is gone")
 
   /// For `up` and `platform`.
   static let continuously = Option.flag(
@@ -20,12 +21,16 @@ enum EraseCommand {
   /// The arguments of the platform's eraser. Nil if there is to be none.
   static func eraserWords(_ arguments: Arguments) throws -> [String]? {
     let words = try EraserOptions.words(arguments)
-    guard arguments[continuously] || words.isEmpty else { throw UsageError("\(words[0]) needs --erase", path: arguments.path) }
+    guard arguments[continuously] || words.isEmpty else {
+      throw UsageError("\(words[0]) needs --erase", path: arguments.path)
+    }
     return arguments[continuously] ? words : nil
   }
 
   /// The same options for a supervisor in the background.
-  static func passedOn(_ arguments: Arguments) throws -> [String] { try eraserWords(arguments).map { ["--erase"] + $0 } ?? [] }
+  static func passedOn(_ arguments: Arguments) throws -> [String] {
+    try eraserWords(arguments).map { ["--erase"] + $0 } ?? []
+  }
 
   static let command: Command = Command(
     "erase", summary: "Erase deleted posts and accounts from the logs, the mirrors and the results",
@@ -50,7 +55,8 @@ enum EraseCommand {
     if arguments.has(forget) {
       try await KnownMirrors.forget(arguments[forget], at: Admin.connect(to: servers))
       let text = "Erasure no longer waits for a mirror at \(arguments[forget])."
-      Terminal.print(arguments[SharedOptions.output] == "json" ? JSON.object([("forgotten", arguments[forget].json)]).text() : text)
+      Terminal.print(
+        arguments[SharedOptions.output] == "json" ? JSON.object([("forgotten", arguments[forget].json)]).text() : text)
       return .success
     }
     var options = try EraserOptions(
@@ -76,7 +82,8 @@ enum EraseCommand {
         }
       }
     } catch is CancellationError {
-      throw ClusterError(.notPossible, "the erasure was interrupted. No living post is lost. To complete it, run the command again")
+      throw ClusterError(
+        .notPossible, "the erasure was interrupted. No living post is lost. To complete it, run the command again")
     } catch let error where error is ErasureError || error is KnownMirrors.Unreachable || error is Eraser.Refusal {
       let isLate = if case ErasureError.stillOnDisk = error { true } else { false }
       throw ClusterError(isLate ? .timeout : .notPossible, "not erased: \(error)\(options.advice(for: error))")
@@ -91,7 +98,8 @@ enum EraseCommand {
     case (.erased(let until), true):
       "This region stands by. What was deleted before \(EraserOptions.text(time: until)) is erased from its results.\n"
         + "To erase newer deletions, run this command at the source, and then here."
-    case (.waiting, true): "This region stands by, and nothing is erased yet. Run this command at the source, and then here."
+    case (.waiting, true):
+      "This region stands by, and nothing is erased yet. Run this command at the source, and then here."
     case (.waiting(let until), false):
       "The next step is due at \(EraserOptions.text(time: until)). To skip the waiting periods, add --now."
     }

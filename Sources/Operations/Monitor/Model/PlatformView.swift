@@ -18,7 +18,8 @@ public struct PlatformView: Codable, Sendable, Equatable {
     /// For `status`. Nil if there is nothing to say.
     public func text(at now: Int64, command: String) -> String? {
       guard let oldestDeletion else { return isInUse ? "Erasure: every deletion is erased." : nil }
-      let age = "Erasure: the oldest deletion that is not erased is \(Phrase.time(Double(max(0, now - oldestDeletion)))) old."
+      let age =
+        "Erasure: the oldest deletion that is not erased is \(Phrase.time(Double(max(0, now - oldestDeletion)))) old."
       return isInUse ? age : "\(age) To erase it: \(command)"
     }
   }

@@ -49,7 +49,8 @@ struct GatewayReport: Sendable, Equatable {
     consumers = (json["results"]?.array ?? []).map(Self.consumer)
     database = json["database"].map(Self.database)
     if let isInUse = json["erasure"]?["in_use"]?.bool {
-      erasure = .init(oldestDeletion: json["erasure"]?["oldest_deletion"]?.integer.map { Int64(max(0, $0)) }, isInUse: isInUse)
+      erasure = .init(
+        oldestDeletion: json["erasure"]?["oldest_deletion"]?.integer.map { Int64(max(0, $0)) }, isInUse: isInUse)
     }
     if let aside = json["set_aside"], let count = aside["count"]?.integer, let partition = aside["partition"]?.integer,
       let offset = aside["offset"]?.integer, (0..<Int.max).contains(offset)

@@ -87,9 +87,12 @@ enum MirrorCreation {
     guard let brokers = try? await session.admin.state(ofTopics: []).brokers else { return }
     let servers = brokers.sorted { $0.id < $1.id }.prefix(3).map { "\($0.address)" }.joined(separator: ",")
     do throws(BrokerError) {
-      try await source.nodes.call { broker throws(BrokerError) in try await KnownMirrors.note(servers, at: Admin(broker)) }
+      try await source.nodes.call { broker throws(BrokerError) in
+        try await KnownMirrors.note(servers, at: Admin(broker))
+      }
     } catch {
-      Terminal.printError("The source has no note of this mirror (\(error)). If you erase there, add: --mirror \(servers)")
+      Terminal.printError(
+        "The source has no note of this mirror (\(error)). If you erase there, add: --mirror \(servers)")
     }
   }
 

@@ -145,7 +145,8 @@ final class ErasureHistory {
         a.offset == b.offset && a.timestamp == b.timestamp && (a.value == b.value || Blank.isMarked(a.value))
       }
       guard found.elementsEqual(written, by: isSame) else {
-        throw Broken(promise: "E1: history and log of \(partition) have \(found.count) records, not its \(written.count)")
+        throw Broken(
+          promise: "E1: history and log of \(partition) have \(found.count) records, not its \(written.count)")
       }
     }
     return all
@@ -160,12 +161,15 @@ final class ErasureHistory {
     try results.read()
     try rebuilt.read()
     let difference =
-      try rebuilt.difference(from: logs.written, erasedUntil: now).map { "a rebuild differs from the original log: \($0)" }
+      try rebuilt.difference(from: logs.written, erasedUntil: now).map {
+        "a rebuild differs from the original log: \($0)"
+      }
       ?? results.difference(from: erased, erasedUntil: now).map { "the results differ from the erased log: \($0)" }
     if let difference { throw Broken(promise: "E2: \(difference)") }
     let living = Self.words(in: try results.timelineRows().map { Array($0.utf8) })
     // A promotion loses some events, which nobody has deleted.
-    let written = planted.intersection(Self.words(in: SimulatedLogs.partitions.flatMap { logs.written[$0] ?? [] }.map(\.value)))
+    let written = planted.intersection(
+      Self.words(in: SimulatedLogs.partitions.flatMap { logs.written[$0] ?? [] }.map(\.value)))
     if let word = Self.words(in: logs.values + (try results.files())).intersection(written).subtracting(living).min() {
       throw Broken(promise: "E3: \(word) was deleted or replaced, but is still on a disk")
     }
@@ -177,7 +181,9 @@ final class ErasureHistory {
       text.withUnsafeBufferPointer { bytes in
         var place = 0
         while place + 12 <= bytes.count {
-          if bytes[place] == 122, bytes[place + 1] == 113 { words.insert(String(decoding: bytes[place..<place + 12], as: UTF8.self)) }
+          if bytes[place] == 122, bytes[place + 1] == 113 {
+            words.insert(String(decoding: bytes[place..<place + 12], as: UTF8.self))
+          }
           place += 1
         }
       }

@@ -70,7 +70,9 @@ final class HistoryResults {
         expected.read(offset: record.offset, timestamp: record.timestamp, fields: RecordFields.of(record.value))
       }
       for (sink, _) in writers where sink.topics.contains(partition.topic) {
-        guard let contents = try PartitionContents(sink, partition, in: directory) else { return "\(partition): no results" }
+        guard let contents = try PartitionContents(sink, partition, in: directory) else {
+          return "\(partition): no results"
+        }
         if let found = expected.difference(of: sink.rawValue, contents.tables, clock: contents.clock) {
           return "\(sink.rawValue)/\(partition)/\(found)"
         }
@@ -82,7 +84,8 @@ final class HistoryResults {
   /// The rows of the timeline, without the copies of invalid records.
   func timelineRows() throws -> [String] {
     try SimulatedLogs.partitions.flatMap { partition in
-      try PartitionContents(.timeline, partition, in: directory)?.tables.filter { $0.key != "aside" }.flatMap(\.value) ?? []
+      try PartitionContents(.timeline, partition, in: directory)?.tables.filter { $0.key != "aside" }.flatMap(\.value)
+        ?? []
     }
   }
 

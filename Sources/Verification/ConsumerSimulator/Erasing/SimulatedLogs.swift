@@ -68,7 +68,8 @@ final class SimulatedLogs: Logs {
   }
 
   private func commit(_ record: StoredRecord, in name: LogName) {
-    self[name].records.insert(record, at: self[name].records.lastIndex { $0.offset < record.offset }.map { $0 + 1 } ?? 0)
+    self[name].records.insert(
+      record, at: self[name].records.lastIndex { $0.offset < record.offset }.map { $0 + 1 } ?? 0)
     guard case .events(let partition) = name else { return }
     let place = written[partition]?.lastIndex { $0.offset < record.offset }.map { $0 + 1 } ?? 0
     written[partition, default: []].insert(record.forSinks, at: place)
