@@ -64,6 +64,8 @@ def measure(options: argparse.Namespace, report: Report) -> None:
     for count in options.events:
         announce(f"erasing in {count:,} events")
         found = measure_erasure(count, options.port, report)
-        for name, value, base in zip(("time for an event", "memory"), found, first or (), strict=False):
+        if first is None:
+            first = found
+            continue
+        for name, value, base in zip(("time for an event", "memory"), found, first, strict=True):
             report.add(f"{name}, divided by the first column's", value / base, f"{count:,} events", at_most=1.5)
-        first = first or found

@@ -183,7 +183,8 @@ def test_the_platform_erases_postgres_by_itself(start_cluster):
     for topic in ("user-actions", "content-interactions"):
         cluster.create_topic(topic, 2, 1, [("retention.ms", "-1")])
     with contextlib.closing(Postgres(free_port())) as database, contextlib.ExitStack() as stack:
-        machine = Machine(cluster.directory.with_name("machine"), free_port(), cluster.bootstrap, address(database.port))
+        directory = cluster.directory.with_name("machine")
+        machine = Machine(directory, free_port(), cluster.bootstrap, address(database.port))
         stack.callback(machine.down)
         machine.up()
         machine.wait_until_current()
@@ -262,7 +263,7 @@ def test_a_user_gets_everything_about_themselves_and_nobody_else_does(start_clus
     send("mute", 9, target_id="zé")
     pretty = json.dumps({"id": new_id(), "type": "like", "user_id": "zé", "post_id": theirs}, indent=1)
     assert gateway.ask("POST", "/v1/events", pretty)[0] == 200
-    until(lambda: gateway.ask("GET", "/v1/users/z%C3%A9/followers")[2].get("followers") == [8], 60, "she has a follower")
+    until(lambda: gateway.ask("GET", "/v1/users/z%C3%A9/followers")[2].get("followers") == [8], 60, "8 follows her")
 
     answer = export("--user", "zé")
     assert answer.status == 200 and answer.headers["Content-Type"] == "application/x-ndjson"

@@ -75,9 +75,11 @@ final class GatewayService: @unchecked Sendable {
       answers.counts = counts
       probe.cluster = (producer, counts)
       copies = UserCopies(servers: bootstrapServers, counts, reader) { [loop] in loop.submit($0) }
-      deletionSearch = Task.detached { [deletions, bootstrapServers] in await deletions.run(servers: bootstrapServers, counts: counts) }
       intake = Intake(loop, producer, counts, facts)
       guard servesStreams else { return doWithoutLog(counts) }
+      deletionSearch = Task.detached { [deletions, servers = bootstrapServers] in
+        await deletions.run(servers: servers, counts: counts)
+      }
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
     case .asked(.ends(let ends, let askedAt)):
       for (partition, end) in ends where answers.freshness.learn(end: end, of: partition, askedAt: askedAt) {
