@@ -102,6 +102,7 @@ let cluster: [Target] = part(
     library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security"]),
     library("Redundancy", ["Primitives", "Wire", "Settings"]),
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
+    library("Tiering", ["Primitives", "Machine", "Records", "CommitLog"], settings: testable),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
     library("Peers", ["Primitives", "Machine", "Wire", "Security"], settings: testable),
     library(
@@ -114,7 +115,7 @@ let cluster: [Target] = part(
       "Partitions",
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Metadata", "CommitLog", "LogStore",
-        "Replication", "Peers",
+        "Replication", "Peers", "Tiering",
       ], settings: testable),
     library(
       "Coordination", ["Primitives", "Machine", "Records", "CommitLog", "Partitions"], settings: testable),
@@ -123,13 +124,13 @@ let cluster: [Target] = part(
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions",
-        "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring",
+        "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON",
       ], settings: testable),
     library(
       "BrokerProcess",
       [
         "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
-        "ProcessResources", "Libc", "CRelease",
+        "ProcessResources", "Libc", "CRelease", "S3", "Settings", "JSON",
       ], settings: testable),
   ])
 
@@ -229,7 +230,7 @@ let verification: [Target] = part(
       "Simulator",
       [
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
-        "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy",
+        "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy", "Tiering",
       ]),
     library(
       "ConsumerSimulator",
@@ -244,7 +245,8 @@ let host: [Target] = part(
     library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
     library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
-    library("WebClient", ["CCurl", "Libc"]),
+    library("WebClient", ["CCurl", "Libc"], settings: testable),
+    library("S3", ["Libc", "Machine", "Primitives", "Records", "Settings", "Signatures", "WebClient"], settings: testable),
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),
@@ -370,6 +372,7 @@ let testParts: [[Target]] = [
         ]
       ),
       tests("MirroringTests", ["Mirroring", "Primitives", "Records", "Security", "Settings", "Wire"]),
+      tests("TieringTests", ["Tiering", "CommitLog", "Machine", "Primitives", "Records"]),
       tests("PeersTests", ["Peers", "Primitives"]),
       tests(
         "QuorumTests",
@@ -448,6 +451,7 @@ let testParts: [[Target]] = [
     [
       tests("DatabaseTests", ["Database"]),
       tests("EventLoopTests", ["EventLoop", "Machine", "Primitives", "TLS"]),
+      tests("S3Tests", ["S3", "Machine", "Settings", "WebClient"]),
       tests("TLSTests", ["TLS", "Primitives", "EventLoop", "Machine"]),
       tests("HTTPServerTests", ["HTTPServer", "EventLoop", "HTTPTestClient"]),
     ]),

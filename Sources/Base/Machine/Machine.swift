@@ -8,6 +8,8 @@ public struct Machine {
   /// The loop for clients, followers and their data.
   public var data: any Loop
   public var files: any FileSystem
+  /// The cluster's bucket. Nil if it has none.
+  public var bucket: (any ObjectStore)?
   /// The source of all of the node's random numbers.
   public var random: RandomSource
   /// Random numbers that nobody may guess. The others can be computed from a few of them.

@@ -57,6 +57,11 @@ package final class MirrorAdmin {
     return MirrorStatus.all(reports, askedAt: askedAt)
   }
 
+  /// Those of the brokers that answer and have a bucket.
+  package func bucketReports() async throws(BrokerError) -> [BucketReport] {
+    try await askAll(of: state(ofTopics: [])) { _ in DescribeLogDirsRequest.forMirrors }.compactMap { $0?.bucket }
+  }
+
   /// Without their logins, which brokers never tell.
   package func definitions() async throws(BrokerError) -> [MirrorDefinition] {
     var (request, resource) = (DescribeConfigsRequest(), DescribeConfigsRequest.DescribeConfigsResource())

@@ -16,6 +16,7 @@ extension BrokerProcess {
                               without any, runs a single node on port 9092 of all addresses
       --metadata-is-complete  does not run the node, but allows it to vote with a new disk even if some
                               controllers cannot be reached (see docs/guides/repair.md)
+      --restore, --download   do not run the node; `streamsocial restore` and `streamsocial log download` use them
       --version               prints the release and its commit
 
     Example:
@@ -27,6 +28,7 @@ extension BrokerProcess {
   public static func main(_ arguments: [String]) {
     var settings = SettingArguments()
     var isDeclaration = false
+    var bucketCommand = BucketCommand()
     var rest = arguments.dropFirst()
     while let argument = rest.popFirst() {
       switch argument {
@@ -40,6 +42,11 @@ extension BrokerProcess {
         }
         settings.overrides += entry + "\n"
       case "--metadata-is-complete": isDeclaration = true
+      case "--restore", "--download": bucketCommand.kind = .init(rawValue: argument)
+      case "--allow-loss" where bucketCommand.kind != nil: bucketCommand.allowsLoss = true
+      case _ where bucketCommand.kind != nil && BucketCommand.options.contains(argument):
+        guard let value = rest.popFirst() else { leave(2, "\(argument) needs a value\n") }
+        bucketCommand.values[argument] = value
       case "--version":
         print("streamsocial-broker \(String(cString: release_version()))")
         endProcess(0)
@@ -56,6 +63,7 @@ extension BrokerProcess {
     let configuration: BrokerConfiguration
     do { configuration = try settings.configuration() } catch { leave(1, "\(error)\n") }
     do {
+      if bucketCommand.kind != nil { return try bucketCommand.run(configuration) }
       if isDeclaration {
         try declareMetadataComplete(configuration)
         print("Node \(configuration.nodeID) will vote after its next start. Next: start it.")

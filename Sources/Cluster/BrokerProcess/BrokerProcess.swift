@@ -29,7 +29,7 @@ public final class BrokerProcess {
       try MetricsServer(configuration, host: address.host, port: address.port)
     }
     metrics?.run()
-    let machine = Machine(
+    var machine = Machine(
       control: controlLoop, data: dataLoop, files: PosixFileSystem(), random: .ofThisProcess(),
       secrets: SystemRandomNumberGenerator(), boot: MachineBoot.identity, log: StandardError.write
     ) { end in
@@ -39,6 +39,7 @@ public final class BrokerProcess {
       case .restarts: Self.beginAnew()
       }
     }
+    machine.bucket = try configuration.bucket.map(Self.open)
     node = try Node(configuration, on: machine) { state, epoch in metrics?.changed(to: state, epoch: epoch) }
     metrics?.attach(node)
   }
@@ -84,7 +85,7 @@ public final class BrokerProcess {
     withExtendedLifetime(lock) {}
   }
 
-  private static func makeDirectories(_ path: String) throws(ConfigurationError) {
+  static func makeDirectories(_ path: String) throws(ConfigurationError) {
     var made = path.hasPrefix("/") ? "" : "."
     for part in path.split(separator: "/") {
       made += "/\(part)"
@@ -101,7 +102,7 @@ public final class BrokerProcess {
 
 extension RandomSource {
   /// The only real random numbers of a process. They are the seed for everything else.
-  fileprivate static func ofThisProcess() -> RandomSource {
+  static func ofThisProcess() -> RandomSource {
     var generator = SystemRandomNumberGenerator()
     return RandomSource(seed: generator.next())
   }

@@ -42,6 +42,14 @@ public struct LogConfig: Equatable, Sendable {
   public var flushMessages: Int64 = 0
   /// `flush.ms`: the longest time until a record is synced.
   public var flushMs: Int64 = 0
+  /// `remote.storage.enable`.
+  package var isTiered = false
+  /// `local.retention.ms` and `local.retention.bytes`. If negative, the disk keeps as much as the bucket.
+  package var (localRetentionMs, localRetentionBytes): (Int64, Int64) = (-2, -2)
+  /// The opposite of `remote.log.copy.disable`.
+  package var mayUpload = true
+  /// `remote.log.delete.on.disable`.
+  package var deletesWhenNotTiered = false
   /// `producer.id.expiration.ms`, a broker setting.
   public var producerIDExpirationMs: Int64 = 0
 
@@ -65,6 +73,11 @@ public struct LogConfig: Equatable, Sendable {
     }
     if let type = value(TopicSettings.messageTimestampType)?.text { stampsAppendTime = type == "LogAppendTime" }
     if let ratio = value(TopicSettings.minCleanableDirtyRatio)?.fraction { minCleanableDirtyRatio = ratio }
+    if let flag = value(TopicSettings.remoteStorageEnable)?.flag { isTiered = flag }
+    if let flag = value(TopicSettings.remoteLogCopyDisable)?.flag { mayUpload = !flag }
+    if let flag = value(TopicSettings.remoteLogDeleteOnDisable)?.flag { deletesWhenNotTiered = flag }
+    set(&localRetentionBytes, TopicSettings.localRetentionBytes)
+    set(&localRetentionMs, TopicSettings.localRetentionMs)
     set(&deleteRetentionMs, TopicSettings.deleteRetentionMs)
     set(&flushMessages, TopicSettings.flushMessages)
     set(&flushMs, TopicSettings.flushMs)

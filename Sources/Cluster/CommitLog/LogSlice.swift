@@ -13,6 +13,10 @@ public struct LogSlice {
   /// The base offset of the first batch. It may be lower than the requested offset.
   public let baseOffset: Offset
 
+  package init(file: any StoredFile, position: Int, length: Int, baseOffset: Offset) {
+    (self.file, self.position, self.length, self.baseOffset) = (file, position, length, baseOffset)
+  }
+
   /// Reads the bytes into `buffer`, which must have space for ``length`` bytes. Returns the number of bytes read.
   public func read(into buffer: UnsafeMutableRawBufferPointer) throws(FileError) -> Int {
     try file.read(at: position, into: UnsafeMutableRawBufferPointer(rebasing: buffer[..<min(length, buffer.count)]))
@@ -34,6 +38,10 @@ public struct TimestampedOffset: Equatable, Sendable {
   public var offset: Offset
   public var timestamp: Int64
   public var epoch: LeaderEpoch
+
+  package init(offset: Offset, timestamp: Int64, epoch: LeaderEpoch) {
+    (self.offset, self.timestamp, self.epoch) = (offset, timestamp, epoch)
+  }
 }
 
 /// An aborted transaction, which read_committed consumers must skip.

@@ -23,7 +23,8 @@ extension PartitionLog {
     _ settings: CleanerSettings, now: Int64, upTo: Offset
   ) throws(LogError) -> LogCleaner? {
     try checkUsable()
-    guard damage == nil, damaged.isEmpty, replacement == nil else { return nil }
+    guard damage == nil, damaged.isEmpty, replacement == nil, !hasOffloadedRecords else { return nil }
+    if offloadedBelow > .zero { try afterFailureStop(removeOffloadMark) }
     // If the log was truncated below this offset, it may have new records there.
     cleanedUpTo = min(cleanedUpTo, logEndOffset)
     let limit = min(upTo, producers.firstUnstableOffset(highWatermark: upTo) ?? upTo, recoveryPoint)

@@ -22,6 +22,8 @@ extension PartitionLog {
   ) throws(LogError) -> PartitionLog {
     let isNew = !fileSystem.exists(directory)
     if isNew { try io { () throws(FileError) in try fileSystem.makeDirectory(directory) } }
+    let mark = try OffloadMark.read(in: directory, fileSystem)
+    try mark?.removeOlderSegments(in: directory, fileSystem)
     let opener = LogOpener(directory: directory, config: config, fileSystem: fileSystem, now: now)
     var segments = try opener.segments()
     try opener.removeOrphans(
@@ -76,6 +78,7 @@ extension PartitionLog {
     if wasCleanShutdown, recovery.repairs, found.firstScanned == nil {
       try log.compareWithClose(recoveryPoint: recoveryPoint, opener)
     }
+    if let mark { log.resume(mark, storedStart: start) }
     let isChanged = log.epochs.truncate(to: log.logEndOffset)
     if log.epochs.advanceStart(to: log.logStartOffset) || isChanged || found.firstScanned != nil || damagedEpochs
       || lacksEpochs

@@ -14,7 +14,7 @@ extension PartitionLog {
   public func locate(
     from: Offset, maxBytes: Int, upTo: Offset, minOneBatch: Bool
   ) throws(LogError) -> LogSlice? {
-    guard from >= logStartOffset, from <= logEndOffset else {
+    guard from >= logStartOffset, from >= offloadedBelow, from <= logEndOffset else {
       throw .offsetOutOfRange(from.rawValue, start: logStartOffset.rawValue, end: logEndOffset.rawValue)
     }
     guard from < upTo, from < logEndOffset else { return nil }

@@ -22,7 +22,10 @@ extension PartitionLog {
       return
     }
     // If the log is only truncated to the start of its first segment, it keeps the producer snapshot there.
-    guard offset >= segments[0].baseOffset else { return try truncateFully(startingAt: offset) }
+    // If it loses records that are in a bucket, it must keep its start.
+    guard offset >= max(segments[0].baseOffset, offloadedBelow) else {
+      return try truncateFully(startingAt: min(offset, logStartOffset))
+    }
     try settleReplacement()
     truncations += 1
     try afterFailureStop { () throws(LogError) in
@@ -102,6 +105,7 @@ extension PartitionLog {
         let path = directory + "/" + LogSegment.name(snapshot) + ".snapshot"
         try io { () throws(FileError) in try fileSystem.unlink(path) }
       }
+      try removeOffloadMark()
       segments = [try makeSegment(at: offset, now: now)]
       isDirectoryDirty = true
       isDirty = true
@@ -143,6 +147,8 @@ extension PartitionLog {
   /// there may be more.
   public func deleteOldSegments(now: Int64, highWatermark: Offset, limit: Int = .max) throws(LogError) -> Int {
     try checkUsable()
+    // The records in a bucket are older, so they expire first.
+    guard !hasOffloadedRecords else { return 0 }
     var removed = 0
     var size = sizeInBytes
     while removed < limit {
@@ -159,6 +165,7 @@ extension PartitionLog {
         if config.retentionBytes >= 0, !isLast, Int64(size - segment.size) >= config.retentionBytes { isDue = true }
       }
       guard isDue else { break }
+      if offloadedBelow > .zero { try afterFailureStop(removeOffloadMark) }
       let hasSnapshot = isLast ? try beginBehindOnlySegment(now: now) : true
       size -= segment.size
       try afterFailureStop { () throws(LogError) in

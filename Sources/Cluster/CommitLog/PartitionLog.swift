@@ -34,6 +34,8 @@ public final class PartitionLog {
   @exclusivity(unchecked) public internal(set) var recoveryPoint: Offset
   @exclusivity(unchecked) public internal(set) var epochs: EpochCache
   @exclusivity(unchecked) public internal(set) var producers: ProducerStateTable
+  /// Records below this offset are in a bucket, and not read from the segments. See ``localStartOffset``.
+  var offloadedBelow = Offset.zero
   /// Compaction has processed everything below. It is stored in `cleaner-offset-checkpoint`. If that is lost, 0 only
   /// costs another pass.
   public var cleanedUpTo = Offset.zero

@@ -189,7 +189,7 @@ public struct ProducerStateTable: Equatable, Sendable {
 
   /// Forgets the producers that wrote the longest time ago, until at most `most` are left, and those with open
   /// transactions. The log accepts any batch from an unknown producer, so forgotten producers can continue.
-  mutating func forget(keeping most: Int) {
+  package mutating func forget(keeping most: Int) {
     guard producers.count > most else { return }
     let ends = producers.values.lazy.map(\.lastOffset).sorted()
     let oldest = ends[ends.count - max(1, most)]

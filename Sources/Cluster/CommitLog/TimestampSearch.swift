@@ -17,6 +17,8 @@ public struct TimestampSearch {
   private let timestamp: Int64?
   /// The next offset to search.
   private var next = Offset.zero
+  /// Where the log's segments began at the first step.
+  private var offloadedBelow: Offset?
   private var largest: (timestamp: Int64, offset: Offset)?
 
   /// Searches for the first record whose timestamp is at least `timestamp`.
@@ -28,7 +30,13 @@ public struct TimestampSearch {
   public static var forLargest: TimestampSearch { TimestampSearch() }
 
   /// Searches one segment. The log may change between two steps.
+  ///
+  /// - Throws: ``LogError/offsetOutOfRange(_:start:end:)`` if segments have gone to a bucket since the first step.
   public mutating func step(in log: PartitionLog) throws(LogError) -> Step {
+    guard log.offloadedBelow <= offloadedBelow ?? log.offloadedBelow else {
+      throw .offsetOutOfRange(next.rawValue, start: log.offloadedBelow.rawValue, end: log.logEndOffset.rawValue)
+    }
+    offloadedBelow = log.offloadedBelow
     next = max(next, log.logStartOffset)
     guard next < log.logEndOffset else {
       guard let found = largest else { return .end }

@@ -65,7 +65,7 @@ extension ActiveController {
         // Settings that the request does not name are removed, except the standings of nodes.
         var changes = before.filter { NodeSettings.node(named: $0.key) == nil }.mapValues { _ in String?.none }
         changes = changes.filter { $0.key != MirrorMark.setting.name && MirrorDefinition.field($0.key) == nil }
-        changes = changes.filter { UserSettings.setting($0.key) == nil }
+        changes = changes.filter { UserSettings.setting($0.key) == nil && $0.key != Setting.streamsocialRemoteDeleted.name }
         var named: Set<String> = []
         for config in resource.configs {
           guard named.insert(config.name).inserted else { throw Self.duplicateKeys }
@@ -154,13 +154,13 @@ extension ActiveController {
         return "\(resource.name) needs cleanup.policy=compact. Otherwise it would lose committed offsets."
       }
     }
-    return conflict(ofTopic: settings)
+    return conflict(ofTopic: settings) ?? tierConflict(in: settings, of: resource.name)
   }
 
   /// Checks the settings of a topic together with the defaults.
   func conflict(ofTopic own: [String: String], defaults: [String: String]? = nil) -> String? {
     let defaults = defaults ?? image.configs[.clusterDefault] ?? [:]
-    return TopicSettings.conflict { setting in
+    return TopicSettings.conflict(hasBucket: configuration.hasBucket) { setting in
       own[setting.name].flatMap(setting.usable) ?? setting.inherited(from: defaults) ?? setting.standardValue
     }
   }

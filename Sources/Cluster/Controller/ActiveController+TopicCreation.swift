@@ -117,6 +117,7 @@ extension ActiveController {
     record.topicId = id
     var records = [MetadataRecord.topic(record)]
     records += topic.configs.map { MetadataImage.config(.topic(topic.name), $0.name, $0.value) }
+    records += recordsForTier(of: topic.name, own.compactMapValues { $0 })
     switch partitionRecords(topic: id, from: 0, assignments, mark: MirrorMark(mark)) {
     case .failure(let refusal): return .failure(refusal)
     case .success(let partitions): records += partitions

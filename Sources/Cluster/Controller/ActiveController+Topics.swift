@@ -51,7 +51,8 @@ extension ActiveController {
       result.errorMessage = error == .none ? nil : error.name
       response.responses.append(result)
     }
-    append(recordsOfDeletedCopies(among: records) + records, at: now, into: &effects)
+    let notes = recordsOfDeletedCopies(among: records) + recordsForBucket(deleting: records)
+    append(notes + records, at: now, into: &effects)
   }
 
   // MARK: more partitions

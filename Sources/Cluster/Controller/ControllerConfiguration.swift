@@ -51,6 +51,8 @@ public struct ControllerConfiguration: Sendable {
   var balancerSettings: [String: String] = [:]
   /// `auto.leader.rebalance.enable`.
   var balancesLeaders: Bool
+  /// `remote.log.storage.system.enable`, `streamsocial.remote.new.topics`, and whether `log.cleanup.policy` compacts.
+  var (hasBucket, tiersNewTopics, compactsByDefault) = (false, false, false)
   /// The seed for topic ids and the placement of replicas.
   public var seed: UInt64 = 0
 
@@ -74,6 +76,9 @@ public struct ControllerConfiguration: Sendable {
     lastLeaderPatience = max(.seconds(3), sessionTimeout * 2)
     maxPartitions = settings.integer(.streamsocialMaxPartitions)
     groupLimits = GroupSettingLimits(settings)
+    hasBucket = settings.flag(.remoteLogStorageSystemEnable)
+    tiersNewTopics = hasBucket && settings.flag(.streamsocialRemoteNewTopics)
+    compactsByDefault = settings.value(.logCleanupPolicy)?.list?.contains("compact") == true
     allowsTopicDeletion = settings.flag(.deleteTopicEnable)
     mutationBurst =
       settings.seconds(.controllerQuotaWindowSizeSeconds)

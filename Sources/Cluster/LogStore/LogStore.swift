@@ -6,7 +6,7 @@ import Settings
 
 /// The logs of this node's partitions: opens them at the start, and creates, removes and closes them.
 package final class LogStore {
-  let directory: LogDirectory
+  package let directory: LogDirectory
   package let checkpoints: LogCheckpoints
   let retired: RetiredFolders
   package let room: DiskRoom

@@ -31,6 +31,12 @@ extension MetadataImage {
     return broker.incarnation
   }
 
+  /// The deleted topics whose objects must go. A list without its record of deletion does not count.
+  package var topicsDeletedInBucket: [TopicID] {
+    SettingValue.items(configs[.clusterDefault]?[Setting.streamsocialRemoteDeleted.name] ?? "")
+      .compactMap { TopicID($0) }.filter { topics[$0] == nil }
+  }
+
   /// The incarnation that was told to restart.
   package var restarting: UUID128? {
     configs[.clusterDefault]?[NodeSettings.restart.name].flatMap { UUID128(String($0.prefix { $0 != "," })) }

@@ -20,6 +20,8 @@ package final class DataLoop {
   /// Fetches that wait until `pace` lets them go on.
   var restingReaders: [() -> Void] = []
   var (leaderThrottle, followerThrottle) = (Throttle(), Throttle())
+  /// Nil without a bucket.
+  package internal(set) var tiers: Tiers?
   /// From here on `LogStore` closes the logs. Requests that still arrive must not reach them.
   package private(set) var isClosed = false
   /// Ends the process, because it can no longer keep its guarantees.
@@ -96,5 +98,7 @@ package final class DataLoop {
     deadlines.release()
     endOfTurn.release()
     disk.release()
+    tiers?.release()
+    tiers = nil
   }
 }

@@ -3,6 +3,7 @@ import LogStore
 import Machine
 import Primitives
 import Records
+import Tiering
 import Wire
 
 /// What a Fetch gets of one partition.
@@ -30,7 +31,7 @@ extension HostedPartition {
     let epoch = LeaderEpoch(wanted.currentLeaderEpoch)
     let offset = Offset(wanted.fetchOffset)
     switch replica.consumerFetch(currentLeaderEpoch: epoch, offset: offset, log: ReplicaLogAdapter(log)) {
-    case .error(let code): return .error(code)
+    case .error(let code): return .error(code == .offsetOutOfRange && awaitsBucketUntil != nil ? .offsetNotAvailable : code)
     case .read(let from, let upTo, _, _):
       if isLeader, !rack.isEmpty, let nearest = nearestReplica(rack) { return .preferred(nearest) }
       let end = isReadCommitted ? min(upTo, log.lastStableOffset(highWatermark: upTo)) : upTo
@@ -59,7 +60,9 @@ extension HostedPartition {
       var batches = RecordBatchSequence(UnsafeRawBufferPointer(rebasing: payload.bytes[..<payload.count]))
       var end = bound ?? slice.baseOffset
       while bound == nil, let (header, _) = try? batches.next() { end = header.nextOffset }
-      return try log.abortedTransactions(from: slice.baseOffset, to: end).map { aborted in
+      let inBucket = block(of: slice)?.aborted.filter { $0.lastOffset >= slice.baseOffset && $0.firstOffset < end }
+      let found = if let inBucket { inBucket } else { try log.abortedTransactions(from: slice.baseOffset, to: end) }
+      return found.map { aborted in
         var entry = FetchResponse.AbortedTransaction()
         entry.producerId = aborted.producerID.rawValue
         entry.firstOffset = aborted.firstOffset.rawValue
@@ -78,6 +81,7 @@ extension HostedPartition {
     _ slice: LogSlice, forFollower: Bool, isSentAtOnce: @autoclosure () -> Bool
   ) -> (payload: OutputBuffer, bound: Offset?)? {
     let payload = data.loop.buffer(slice.length)
+    if let block = block(of: slice) { return (read(slice, from: block, into: payload), nil) }
     if let bound = boundOfUnread(slice, forFollower: forFollower), isSentAtOnce() {
       (payload.unread, payload.count) = ((slice.file, slice.position), slice.length)
       countSent(slice.length, forFollower: forFollower)
@@ -115,7 +119,7 @@ extension HostedPartition {
     return data.disk.verifiedBound(of: slice, in: log).flatMap { $0 <= highWatermark ? $0 : nil }
   }
 
-  private func countSent(_ bytes: Int, forFollower: Bool) {
+  func countSent(_ bytes: Int, forFollower: Bool) {
     if forFollower {
       data.metrics.counts.replicationBytesOut += bytes
     } else {
@@ -150,6 +154,7 @@ extension HostedPartition {
 
   /// A new leader's high watermark may be too low at first. Answers that do not depend on it need not wait.
   package func checkListOffsets(currentEpoch: LeaderEpoch, needsHighWatermark: Bool) -> ErrorCode? {
+    if awaitsBucketUntil != nil, isLeader { return .offsetNotAvailable }
     let log = ReplicaLogAdapter(log)
     return switch replica.listOffsets(currentLeaderEpoch: currentEpoch, forReplica: !needsHighWatermark, log: log) {
     case .success: nil

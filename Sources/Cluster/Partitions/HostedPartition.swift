@@ -27,6 +27,8 @@ package final class HostedPartition {
   /// When requests that wait for replication are checked next.
   private var armedFor = Instant.distantFuture
   var follows: BrokerID?
+  /// A leader that has lost its whole log takes no records until it has looked into the bucket, or until this time.
+  var awaitsBucketUntil: Instant?
   var transactionChecks = TransactionChecks()
   /// The producers whose copied transactions this broker has aborted.
   package internal(set) var abortedAtPromotion: [ProducerID] = []
@@ -71,7 +73,7 @@ package final class HostedPartition {
     let stored = data.storage.checkpoints.highWatermarksAtStart[name] ?? .zero
     replica = PartitionReplica(
       partition: id, localID: data.cluster.nodeID, brokerEpoch: data.cluster.brokerEpoch, configuration: replication,
-      highWatermark: max(log.logStartOffset, min(stored, log.doubtfulFrom ?? log.logEndOffset)))
+      highWatermark: max(log.localStartOffset, min(stored, log.doubtfulFrom ?? log.logEndOffset)))
     notedHighWatermark = data.storage.noteHighWatermark(replica.highWatermark, of: name)
   }
 
@@ -95,6 +97,9 @@ package final class HostedPartition {
     if registration.leaderEpoch != leaderEpoch { transactionChecks.removeAll() }
     replica.brokerEpoch = data.cluster.brokerEpoch
     if registration.leaderEpoch > leaderEpoch, !prepareMirrorForNewEpoch() { return }
+    if let tiers = data.tiers, registration.leader == data.cluster.nodeID, registration.leaderEpoch > leaderEpoch {
+      beginToLead(registration, tiers)
+    }
     var adapter = ReplicaLogAdapter(log)
     replica.apply(PartitionMetadata(registration, in: data.cluster.image), at: data.now, log: &adapter, into: &effects)
     // The leader, the epoch, or which replicas may join the ISR has changed. So waiting fetches may get another
@@ -171,6 +176,7 @@ package final class HostedPartition {
 
   private func write(_ batch: UnsafeMutableRawBufferPointer, records: Int) -> AppendOutcome {
     if data.storage.room.isFull { return refuseForLackOfSpace() }
+    if awaitsBucketUntil != nil { return .failed(.notEnoughReplicas, "The leader looks for its records in the bucket") }
     do throws(LogError) {
       let wallClock = data.wallClock
       let result = try log.append(batch, leaderEpoch: leaderEpoch, now: wallClock)
@@ -246,6 +252,7 @@ package final class HostedPartition {
     performEffects()
     switch decision {
     case .read(let from, let upTo, _, _):
+      if from < log.localStartOffset { return .error(.offsetMovedToTieredStorage) }
       if log.damaged.isEmpty { return .read(from: from, upTo: upTo) }
       if brokerEpoch == data.cluster.image.broker(id)?.epoch { noteFollower(id, at: from) }
       return .read(from: from, upTo: DamagedLog.end(of: from, upTo: upTo, log.damaged))
@@ -280,7 +287,9 @@ package final class HostedPartition {
     var adapter = ReplicaLogAdapter(log)
     switch replica.fetchResponse(answer, to: asked, log: &adapter, into: &effects) {
     case .ignore, .truncated: return true
-    case .retryLater: return false
+    case .retryLater(let code):
+      if code == .offsetMovedToTieredStorage { joinAfterBucket(at: answer.logStartOffset) }
+      return false
     case .outOfRange:
       parts.fetchers.askBounds(of: self)
       return false

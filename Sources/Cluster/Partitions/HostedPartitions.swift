@@ -1,3 +1,4 @@
+import Machine
 import Metadata
 import Primitives
 
@@ -37,6 +38,11 @@ package final class HostedPartitions {
 
   /// `observer` follows the topic's partitions. Call this before the metadata arrives.
   package func observe(_ topic: String, with observer: any PartitionObserver) { table.observers[topic] = observer }
+
+  /// Call this before the metadata arrives.
+  package func use(_ bucket: any ObjectStore, cluster: String, random: RandomSource) {
+    data.tiers = Tiers(bucket, cluster: cluster, data, random: random)
+  }
 
   // MARK: look-ups
 
@@ -89,6 +95,7 @@ package final class HostedPartitions {
     }
     parts.flusher.tick(at: moment)
     if isRunning { scrubber.tick() }
+    if let tiers = data.tiers { data.loop.timed("upkeep of the bucket") { tiers.tick(at: moment, table.values) } }
   }
 
   private func reportLoads(after span: TimeSpan) {

@@ -1,4 +1,5 @@
 import Consensus
+import Machine
 import Primitives
 import Records
 import Wire
@@ -11,6 +12,11 @@ extension MetadataLog {
     package var next: Offset
     /// The epoch of the last batch.
     package var epoch: LeaderEpoch
+  }
+
+  /// Lets an empty folder begin with this snapshot of the metadata below `end`.
+  package static func found(in directory: String, snapshot: [UInt8], end: Offset, files: any FileSystem) throws(FileError) {
+    try files.replace(path(of: SnapshotID(offset: end, epoch: LeaderEpoch(1)), in: directory), with: snapshot, durable: true)
   }
 
   /// How much is read at once, unless the first batch is larger. Applying so many records takes some milliseconds.

@@ -7,4 +7,10 @@ extension PartitionReplica {
     effects.append(.truncated(to: log.logEndOffset, belowHighWatermark: false))
     effects.append(.highWatermarkAdvanced(highWatermark))
   }
+
+  /// Called after the log was replaced by an empty one that continues the records in a bucket. Those are committed.
+  public mutating func continueAfterBucket(_ log: some ReplicaLog, into effects: inout [ReplicationEffect]) {
+    highWatermark = log.logEndOffset
+    logWasCut(log, into: &effects)
+  }
 }

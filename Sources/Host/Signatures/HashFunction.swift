@@ -38,3 +38,10 @@ public enum HashFunction: Sendable {
 public func areEqualSecrets(_ a: [UInt8], _ b: [UInt8]) -> Bool {
   a.count == b.count && CRYPTO_memcmp(a, b, a.count) == 0
 }
+
+/// For stores that know no other checksum. It is not secure.
+package func md5(_ message: [UInt8]) -> [UInt8] {
+  var digest = [UInt8](repeating: 0, count: 16)
+  _ = EVP_Digest(message, message.count, &digest, nil, EVP_md5(), nil)
+  return digest
+}

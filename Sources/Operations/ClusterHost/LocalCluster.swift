@@ -79,6 +79,22 @@ public final class LocalCluster: LocalService {
     }
   }
 
+  /// Writes the nodes' `server.properties` without starting them, and returns these files.
+  package func writeSettings() async throws(ClusterError) -> [String] {
+    let lock = try self.directory.lock()
+    defer { withExtendedLifetime(lock) {} }
+    let (directory, options) = (ClusterDirectory(options.dataDirectory), options)
+    try directory.checkOwner(options)
+    let security = isSecure ? try ClusterSecurity.prepare(options, say: { _ in }) : nil
+    let clusterID = try directory.claim(for: options, servesMetrics: launcher.servesMetrics(options))
+    for node in options.nodes {
+      try await BrokerProgram(
+        id: node.id, clusterID: clusterID, currentOptions: { options }, launcher: launcher, security: security
+      ) { false }.prepare()
+    }
+    return options.nodes.map { "\(options.directory(of: $0.id))/server.properties" }
+  }
+
   /// Creates the process of a node, without starting it.
   func manage(_ id: Int32) -> ManagedProcess {
     let (care, clusterID, security) = state.withLock { ($0.care, $0.clusterID, $0.security) }

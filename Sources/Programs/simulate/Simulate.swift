@@ -21,6 +21,7 @@ struct Simulate {
   static let erasure = Option<Bool>.flag("erasure", help: "Simulate erasures that are killed or overtake each other")
   static let growth = Option<Bool>.flag("growth", help: "Simulate up to nine nodes that join, leave and change votes")
   static let regions = Option<Bool>.flag("regions", help: "Simulate two clusters, a mirror, and a link that fails")
+  static let bucket = Option<Bool>.flag("bucket", help: "Simulate three nodes with a bucket that fails, and a restore")
   static let flaw = Option<String>.text(
     "flaw", "NAME", help: "Break this rule on purpose, and stop when the simulation finds it")
   static let troubles = Option<String>.text(
@@ -42,7 +43,7 @@ struct Simulate {
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
       seeds.spec, from.spec, seed.spec, trace.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
-      regions.spec, erasure.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
+      regions.spec, erasure.spec, bucket.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
     ],
     examples: [
       Example("simulate --seeds 1000", "a thousand histories"),
@@ -73,11 +74,12 @@ struct Simulate {
   }
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
-    guard [quorum, consumers, database, growth, regions, erasure].count(where: { arguments[$0] }) < 2 else {
-      throw UsageError("use only one of --quorum, --consumers, --postgres, --erasure, --growth and --regions")
+    guard [quorum, consumers, database, growth, regions, erasure, bucket].count(where: { arguments[$0] }) < 2 else {
+      throw UsageError("use only one of --quorum, --consumers, --postgres, --erasure, --growth, --regions and --bucket")
     }
     if arguments[regions] { return try run(RegionSimulation.self, arguments) }
     if arguments[erasure] { return try run(ErasureSimulation.self, arguments) }
+    if arguments[bucket] { return try run(BucketSimulation.self, arguments) }
     if arguments[growth] { return try run(GrowthSimulation.self, arguments) }
     if arguments[database] { return try run(DatabaseSimulation.self, arguments) }
     if arguments[quorum] { return try run(RaftSimulation.self, arguments) }
@@ -107,7 +109,7 @@ struct Simulate {
     }
     if arguments[flaws], !Share.canPlant { throw Unbuilt() }
     let options =
-      [flaws, quorum, consumers, database, growth, regions, erasure].filter { arguments[$0] }.map { "--\($0.spec.name)" }
+      [flaws, quorum, consumers, database, growth, regions, erasure, bucket].filter { arguments[$0] }.map { "--\($0.spec.name)" }
       + (arguments.has(troubles) ? ["--troubles-of", arguments[troubles]] : [])
     if arguments[renew] {
       remembered.forgetFlaws(notIn: allSimulations)
@@ -136,6 +138,7 @@ struct Simulate {
     if arguments[erasure] { return [ErasureSimulation.self] }
     if arguments[growth] { return [GrowthSimulation.self] }
     if arguments[regions] { return [RegionSimulation.self] }
+    if arguments[bucket] { return [BucketSimulation.self] }
     return allSimulations
   }
 
@@ -143,6 +146,7 @@ struct Simulate {
     [
       RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, RegionSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self,
       ErasureSimulation.self,
+      BucketSimulation.self,
     ]
   }
 
@@ -161,6 +165,7 @@ struct Simulate {
           + "with --growth:\(list(GrowthSimulation.flaws.map(\.name)))\n"
           + "with --regions:\(list(RegionSimulation.flaws.map(\.name)))\n"
           + "with --erasure:\(list(ErasureSimulation.flaws.map(\.name)))\n"
+          + "with --bucket:\(list(BucketSimulation.flaws.map(\.name)))\n"
           + "with --consumers:\(list(ConsumerSimulation.flaws.map(\.name)))\n"
           + "and with --postgres:\(list(DatabaseSimulation.flaws.map(\.name)))")
     }

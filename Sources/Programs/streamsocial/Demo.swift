@@ -51,7 +51,7 @@ enum Demo {
     options: SharedOptions.cluster + [
       SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, kill.spec, fault.spec,
       hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec, grow.spec,
-      RegionsDemo.regions.spec, SharedOptions.output.spec,
+      RegionsDemo.regions.spec, BucketDemo.bucket.spec, BucketDemo.keys.spec, SharedOptions.output.spec,
     ] + DashboardHost.local,
     examples: [
       Example("streamsocial demo", "10,000 events a second for a minute; the leader dies at 20 s"),
@@ -69,6 +69,9 @@ enum Demo {
     // The demo has a platform of its own.
     ResultOptions.ignoreVariables()
     let options = try options(arguments)
+    if arguments.has(BucketDemo.bucket) || arguments.has(BucketDemo.keys) {
+      return try await BucketDemo.run(options, arguments)
+    }
     if arguments[RegionsDemo.regions] == 2 { return try await RegionsDemo.run(options, arguments) }
     if arguments[transactions] { return try await TransferDemo.run(options, arguments) }
     do { return try await run(options, arguments) } catch {

@@ -5,9 +5,11 @@ extension BrokerSettings {
     table.all + [.cordonedLogDirs]
       + withoutEffect.flatMap { reason, rows in rows.map { Setting($0, $1, $2, .anyTime, withoutEffect: reason) } },
     hasListeners: true,
-    unlisted: { NodeSettings.setting($0) ?? UserSettings.setting($0) ?? MirrorDefinition.setting($0) })
+    unlisted: { name in
+      NodeSettings.setting(name) ?? UserSettings.setting(name) ?? MirrorDefinition.setting(name)
+        ?? [Setting.streamsocialRemoteDeleted].first { $0.name == name }
+    })
 
-  private static let unlimited = "9223372036854775807"
   private static let anyFraction = SettingRule.double(0...Double.greatestFiniteMagnitude)
 
   private static let withoutEffect: [(reason: String, [(name: String, SettingRule, standard: String?)])] = [
@@ -64,9 +66,7 @@ extension BrokerSettings {
         ("remote.list.offsets.request.timeout.ms", .long(from: 1), "30000"),
         ("remote.log.index.file.cache.total.size.bytes", .long(from: 1), "1073741824"),
         ("remote.log.manager.copier.thread.pool.size", .int(from: 1), "10"),
-        ("remote.log.manager.copy.max.bytes.per.second", .long(from: 1), unlimited),
         ("remote.log.manager.expiration.thread.pool.size", .int(from: 1), "10"),
-        ("remote.log.manager.fetch.max.bytes.per.second", .long(from: 1), unlimited),
         ("remote.log.manager.follower.thread.pool.size", .int(from: 1), "2"),
         ("remote.log.reader.threads", .int(from: 1), "10"),
       ]

@@ -43,7 +43,7 @@ public enum BrokerSettings {
     .transactionRemoveExpiredTransactionCleanupIntervalMs, .transactionStateLogMinISR,
     .transactionStateLogNumPartitions, .transactionStateLogReplicationFactor, .transactionStateLogSegmentBytes,
     .transactionalIDExpirationMs,
-  ])
+  ] + Setting.ofBuckets)
 
   /// The error if brokers' settings contradict each other, in Kafka's words.
   public static func conflict(_ settings: [String: String]) -> String? {

@@ -142,10 +142,8 @@ extension Setting {
   public static let logFlushIntervalMs = Setting("log.flush.interval.ms", .anyLong, nil, .anyTime)
   public static let logIndexIntervalBytes = Setting("log.index.interval.bytes", .int(from: 0), "4096", .anyTime)
   public static let logIndexSizeMaxBytes = Setting("log.index.size.max.bytes", .int(from: 4), "10485760", .anyTime)
-  public static let logLocalRetentionBytes = Setting(
-    "log.local.retention.bytes", .long(from: -2), "-2", .anyTime, withoutEffect: NoEffect.tiers)
-  public static let logLocalRetentionMs = Setting(
-    "log.local.retention.ms", .long(from: -2), "-2", .anyTime, withoutEffect: NoEffect.tiers)
+  public static let logLocalRetentionBytes = Setting("log.local.retention.bytes", .long(from: -2), "-2", .anyTime)
+  public static let logLocalRetentionMs = Setting("log.local.retention.ms", .long(from: -2), "-2", .anyTime)
   public static let logMessageTimestampAfterMaxMs = Setting(
     "log.message.timestamp.after.max.ms", .long(from: 0), "3600000", .anyTime)
   public static let logMessageTimestampBeforeMaxMs = Setting(

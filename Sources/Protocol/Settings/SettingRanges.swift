@@ -21,7 +21,7 @@ enum NoEffect {
   static let levels = "the compression library's default level is used"
   static let preallocation = "files of segments grow when records are written"
   static let deletionDelay = "files of deleted segments are removed at once"
-  static let tiers = "there is no tiered storage"
+  static let tiers = "tiered storage is built in, and chooses its own threads, waits and caches"
   static let threads = "one event loop serves all partitions"
   static let otherGroups = "share groups and streams groups are not supported"
   static let assignmentInterval = "partitions are assigned as soon as a group changes"

@@ -25,8 +25,11 @@ public enum TopicSettings {
   public static let minCompactionLagMs = topic(
     "min.compaction.lag.ms", .long(from: 0), "0", .logCleanerMinCompactionLagMs)
   public static let minInsyncReplicas = topic("min.insync.replicas", .int(from: 1), "1", .minInsyncReplicas)
-  public static let remoteStorageEnable = topic(
-    "remote.storage.enable", .boolean, "false", withoutEffect: NoEffect.tiers)
+  public static let remoteStorageEnable = topic("remote.storage.enable", .boolean, "false")
+  public static let remoteLogCopyDisable = topic("remote.log.copy.disable", .boolean, "false")
+  public static let remoteLogDeleteOnDisable = topic("remote.log.delete.on.disable", .boolean, "false")
+  public static let localRetentionBytes = topic("local.retention.bytes", .long(from: -2), "-2", .logLocalRetentionBytes)
+  public static let localRetentionMs = topic("local.retention.ms", .long(from: -2), "-2", .logLocalRetentionMs)
   public static let retentionBytes = topic("retention.bytes", .anyLong, "-1", .logRetentionBytes)
   public static let retentionMs = Setting(
     "retention.ms", .long(from: -1), "604800000", .anyTime,
@@ -52,12 +55,8 @@ public enum TopicSettings {
       "file.delete.delay.ms", .long(from: 0), "60000", .logSegmentDeleteDelayMs,
       withoutEffect: NoEffect.deletionDelay),
     followerThrottledReplicas, leaderThrottledReplicas,
-    topic(
-      "local.retention.bytes", .long(from: -2), "-2", .logLocalRetentionBytes, withoutEffect: NoEffect.tiers),
-    topic("local.retention.ms", .long(from: -2), "-2", .logLocalRetentionMs, withoutEffect: NoEffect.tiers),
+    localRetentionBytes, localRetentionMs, remoteLogCopyDisable, remoteLogDeleteOnDisable,
     topic("preallocate", .boolean, "false", .logPreallocate, withoutEffect: NoEffect.preallocation),
-    topic("remote.log.copy.disable", .boolean, "false", withoutEffect: NoEffect.tiers),
-    topic("remote.log.delete.on.disable", .boolean, "false", withoutEffect: NoEffect.tiers),
   ]) { name in [balance, MirrorMark.setting].first { $0.name == name } }
 
   public static let followerThrottledReplicas = topic("follower.replication.throttled.replicas", .throttledReplicas, "")
@@ -74,11 +73,11 @@ public enum TopicSettings {
 
   /// The error if a topic's settings contradict each other, in Kafka's words. `value` returns the value that will apply
   /// to a setting.
-  public static func conflict(_ value: (Setting) -> SettingValue?) -> String? {
+  public static func conflict(hasBucket: Bool = false, _ value: (Setting) -> SettingValue?) -> String? {
     if let least = value(minCompactionLagMs)?.number, let most = value(maxCompactionLagMs)?.number, least > most {
       return "conflict topic config setting min.compaction.lag.ms (\(least)) > max.compaction.lag.ms (\(most))"
     }
-    if value(remoteStorageEnable)?.flag == true {
+    if value(remoteStorageEnable)?.flag == true, !hasBucket {
       return
         "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
     }

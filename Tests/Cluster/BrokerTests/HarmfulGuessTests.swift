@@ -21,6 +21,7 @@ private let secure = """
     "offsets.retention.minutes=-1", "producer.id.expiration.ms=0", "min.insync.replicas=-1",
     "default.replication.factor=0", "offsets.topic.replication.factor=-1", "unclean.leader.election.enable=no",
     "log.cleaner.enable=false", "log.cleaner.threads=0", "remote.log.storage.system.enable=true",
+    "remote.log.storage.manager.class.name=com.example.Store",
     "metadata.log.dir=/other", "log.dirs=", "log.dirs=/a,/b", "log.dirs=/data # the big disk", "log.dirs=\"/data\"",
     "log.dirs=~/data", "log.dirs=/data\u{a0}", "broker.id=2", "log.index.size.max.bytes=-1",
   ])

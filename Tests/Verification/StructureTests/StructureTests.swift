@@ -5,7 +5,7 @@ import Testing
 private let cores: Set<String> = [
   "Visibility",
   "Consensus", "Controller", "Replication", "Groups", "Transactions", "Social", "Checker", "BrokerMetrics",
-  "Mirroring", "Redundancy",
+  "Mirroring", "Redundancy", "Tiering",
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [
@@ -141,7 +141,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 private let reached = [
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
   "LogStore", "Peers",
-  "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring",
+  "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring", "Tiering",
 ]
 
 /// Numbers from outside may have any value. Plain arithmetic with them traps, and `&+` can turn the future into the

@@ -28,7 +28,7 @@ package struct Surroundings: Sendable {
 public struct BrokerConfiguration: Sendable {
   private let stated: StatedSettings
   /// The stated values and the defaults.
-  let sources: SettingSources
+  package let sources: SettingSources
   private let listeners: Listeners
   public let nodeID: BrokerID
   package let roles: Roles
@@ -43,6 +43,7 @@ public struct BrokerConfiguration: Sendable {
   let authorizer: Authorizer?
   let nodeNames: NodeNames?
   package let logDirectory: String
+  package let bucket: BucketSettings?
   /// The address of `/metrics` and `/health`. Nil if they are not served.
   package let metricsListener: (host: String, port: UInt16)?
 
@@ -62,6 +63,7 @@ public struct BrokerConfiguration: Sendable {
     authorizer = stated.authorizer()
     nodeNames = stated.nodeNames(listeners)
     metricsListener = stated.metricsListener()
+    bucket = stated.bucket()
     stated.checkStorage()
     stated.checkTimeouts()
     stated.checkConnectionLimits()

@@ -82,7 +82,7 @@ extension Setting {
     "auto.leader.rebalance.", "broker.heartbeat.", "broker.session.", "compression.", "connections.max.idle.ms",
     "controlled.shutdown.", "controller.quorum.election.", "controller.quorum.fetch.", "controller.quorum.request.",
     "controller.quota.", "fetch.", "follower.replication.", "group.", "leader.", "log.cleaner.dedupe.",
-    "log.cleaner.io.", "log.flush.", "log.index.interval.", "log.level", "log.local.", "log.preallocate",
+    "log.cleaner.io.", "log.flush.", "log.index.interval.", "log.level", "log.preallocate",
     "log.segment.bytes", "log.segment.delete.delay.ms", "max.incremental.", "message.max.bytes", "metadata.", "num.",
     "offset.metadata.",
     "queued.", "quota.", "replica.fetch.", "replica.high.", "replica.lag.", "sasl.server.max.receive.size", "socket.",

@@ -10,6 +10,20 @@ extension StatedSettings {
     return folders.first ?? ""
   }
 
+  /// Nil without a bucket, and for a node that is only a controller.
+  mutating func bucket() -> BucketSettings? {
+    let enable = Setting.remoteLogStorageSystemEnable
+    guard value(enable)?.flag == true else {
+      if text(.streamsocialRemoteURL) != nil, !isStated(enable) { miss(enable, "set it to true to use the bucket") }
+      return nil
+    }
+    guard roles.isBroker else { return nil }
+    do { return try BucketSettings(SettingSources(file: values)) } catch {
+      if !isRefused(error.setting) { refuse(isStated(error.setting) ? error.setting : enable, error.description) }
+      return nil
+    }
+  }
+
   mutating func checkStorage() {
     // Only the one with the smallest unit counts, as in Kafka.
     let retention = [Setting.logRetentionMs, .logRetentionMinutes, .logRetentionHours].first(where: isStated)

@@ -77,7 +77,9 @@ struct UnknownSetting {
     Absent(name: "log.cleaner.enable", advice: alwaysCompacts) { $0 == "true" },
     Absent(name: "log.cleaner.threads", advice: alwaysCompacts) { (Int($0) ?? 0) > 0 },
     Absent(name: "metadata.log.dir", advice: "move __cluster_metadata-0 into log.dirs, and remove the line"),
-    Absent(name: "remote.log.storage.system.enable", advice: "there is no tiered storage") { $0 == "false" },
+    Absent(
+      name: "remote.log.storage.manager.class.name",
+      advice: "what a plug-in has stored cannot be read; remove the line, and set streamsocial.remote.url"),
   ]
 
   /// A setting that names a Java class. `builtIn` are those of Kafka's own classes whose work we do.

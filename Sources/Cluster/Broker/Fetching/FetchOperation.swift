@@ -64,6 +64,7 @@ final class FetchOperation {
   private var isWaitingForThrottle = false
   /// It is not looked at yet; see `LastFetch.restsUntil`.
   private var isResting = false
+  private var hasDownloads = false
   /// When its time is up.
   @exclusivity(unchecked) private(set) var deadline = Instant.distantFuture
 
@@ -132,6 +133,16 @@ final class FetchOperation {
   private func loaded() {
     loads -= 1
     if loads == 0 { _ = tryToComplete(isLast: false) }
+  }
+
+  /// Many downloads may end in one turn. Unlike the disk, the bucket never holds up other partitions' records.
+  private func downloaded() {
+    guard !isDone, !hasDownloads else { return }
+    hasDownloads = true
+    data.atEndOfTurn {
+      self.hasDownloads = false
+      _ = self.tryToComplete(isLast: false)
+    }
   }
 
   /// Whether the response must wait for the disk. A client expects the records that exist, however short its timeout.
@@ -324,6 +335,8 @@ final class FetchOperation {
     switch known ?? decide(part, partition, at: now) {
     case .error(let code):
       fail(&answer, code)
+      // Tells a follower where to continue.
+      if code == .offsetMovedToTieredStorage { answer.logStartOffset = partition.log.localStartOffset.rawValue }
       if let leader = partition.leaderHint(with: code, for: context.listener.name) {
         answer.leader = leader.id
         answer.leaderEpoch = leader.epoch
@@ -340,10 +353,23 @@ final class FetchOperation {
       fill(&answer, from: partition)
       answer.isUrgent = true
       answer.isUnfinished = true
-    case .read(let from, let upTo):
+    case .read(var from, let upTo):
       fill(&answer, from: partition)
       var limit = min(Int(max(0, part.wanted.partitionMaxBytes)), max(0, budget))
       answer.isUnfinished = from < upTo
+      if from < upTo, from < partition.log.localStartOffset {
+        switch partition.locateInBucket(
+          from: from, maxBytes: limit, upTo: upTo, minOneBatch: isFirst, wake: { [weak self] in self?.downloaded() })
+        {
+        case .local(let start): from = start
+        case .error(let code):
+          fail(&answer, code)
+          return answer
+        case .slice(let slice):
+          answer.slice = slice
+          return answer
+        }
+      }
       let forConsumer = !session.isFollower
       let needsBudget =
         from < upTo && from >= partition.logStartOffset && partition.needsBudget(from: from, forConsumer: forConsumer)

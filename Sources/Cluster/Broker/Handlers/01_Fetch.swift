@@ -2,7 +2,7 @@ import Partitions
 import Primitives
 import Wire
 
-/// Fetch, versions 4–18, for consumers and followers, with fetch sessions (KIP-227). There is no tiered storage.
+/// Fetch, versions 4–18, for consumers and followers, with fetch sessions (KIP-227).
 final class FetchHandler {
   private let partitions: HostedPartitions
   private let sessions: FetchSessions

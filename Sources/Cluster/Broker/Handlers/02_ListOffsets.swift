@@ -3,8 +3,7 @@ import Partitions
 import Primitives
 import Wire
 
-/// ListOffsets, versions 1–11. There is no tiered storage, so "earliest local" is the log start, and the times that
-/// stand for tiered offsets find nothing. As in Kafka, a partition that is named twice is refused.
+/// ListOffsets, versions 1–11. As in Kafka, a partition that is named twice is refused.
 final class ListOffsetsHandler {
   private let partitions: HostedPartitions
   private let largeBatches: LargeBatchWork
@@ -51,12 +50,39 @@ final class ListOffsetsHandler {
     switch wanted.timestamp {
     case -1: operation.give(place, end, epoch: partition.epoch(forClientsAt: end))
     case -2, -4:
-      let start = partition.logStartOffset
+      let start = wanted.timestamp == -2 ? partition.logStartOffset : log.localStartOffset
       operation.give(place, start, epoch: log.epochs.epoch(at: start) ?? partition.epoch(forClientsAt: start))
-    case -3: search(.forLargest, partition, operation, place, below: end)
-    case -5, -6: operation.give(place, .none, epoch: .none)
-    case 0...: search(TimestampSearch(for: wanted.timestamp), partition, operation, place, below: end)
+    case -5, -6:
+      // The last uploaded offset, and the first one that is not.
+      guard let next = partition.uploadedEnd, wanted.timestamp == -6 || next > partition.logStartOffset else {
+        return operation.give(place, .none, epoch: .none)
+      }
+      let offset = wanted.timestamp == -6 ? next : next - 1
+      operation.give(place, offset, epoch: log.epochs.epoch(at: offset) ?? .none)
+    case -3: searchBothTiers(for: nil, partition, operation, place, below: end)
+    case 0...: searchBothTiers(for: wanted.timestamp, partition, operation, place, below: end)
     default: operation.fail(place, .unsupportedVersion)
+    }
+  }
+
+  /// Nil stands for the largest timestamp.
+  private func searchBothTiers(
+    for timestamp: Int64?, _ partition: HostedPartition, _ operation: ListOffsetsOperation,
+    _ place: ListOffsetsOperation.Place, below end: Offset
+  ) {
+    let local = timestamp.map(TimestampSearch.init(for:)) ?? .forLargest
+    guard partition.log.hasOffloadedRecords else { return search(local, partition, operation, place, below: end) }
+    let localStart = partition.log.localStartOffset
+    operation.wait()
+    partition.searchBucket(for: timestamp) { [weak self] result in
+      switch result {
+      case .failure(let code): operation.fail(place, code)
+      case .success(let found?): operation.give(place, found, below: end)
+      case .success(nil) where partition.log.localStartOffset != localStart:
+        self?.searchBothTiers(for: timestamp, partition, operation, place, below: end)
+      case .success(nil): self?.search(local, partition, operation, place, below: end)
+      }
+      operation.done()
     }
   }
 
@@ -136,6 +162,7 @@ final class ListOffsetsHandler {
     _ error: LogError, _ partition: HostedPartition, _ operation: ListOffsetsOperation,
     _ place: ListOffsetsOperation.Place
   ) {
+    if case .offsetOutOfRange = error { return operation.fail(place, .kafkaStorageError) }
     if partition.isHosted { partition.storageFailed(error) }
     if case .damaged = error { return operation.fail(place, .corruptMessage) }
     operation.fail(place, .kafkaStorageError)

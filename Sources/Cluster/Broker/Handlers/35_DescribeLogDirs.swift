@@ -7,6 +7,8 @@ final class LogsHandler {
   private let partitions: HostedPartitions
   private let logDirectory: String
   private let mirrors: Mirrors
+  /// Nil without a bucket.
+  weak var backup: BackupRounds?
 
   init(_ partitions: HostedPartitions, _ logDirectory: String, _ mirrors: Mirrors) {
     self.mirrors = mirrors
@@ -15,7 +17,13 @@ final class LogsHandler {
   }
 
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
-    if request.wantsMirrors { return context.reply(of: mirrors.reports) { DescribeLogDirsResponse(mirrors: $0) } }
+    if request.wantsMirrors {
+      return context.reply(of: (mirrors.reports, backup?.status)) { mirrors, bucket in
+        var response = DescribeLogDirsResponse(mirrors: mirrors)
+        response.bucket = bucket
+        return response
+      }
+    }
     var result = DescribeLogDirsResponse.DescribeLogDirsResult()
     result.logDir = logDirectory
     if let disk = partitions.data.storage.space {

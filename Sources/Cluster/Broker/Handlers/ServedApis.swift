@@ -8,9 +8,8 @@ package enum ServedApis {
     // The data path. These two handlers decode the frame themselves, to avoid allocations.
     ServedApi(
       ProduceRequest.self, clients: { $0.produce.produce }, .large, announcedFrom: 0),
-    ServedApi(
-      FetchRequest.self, clients: { $0.fetch.fetch }, controllers: { $0.quorum.fetch }, without: "tiered storage"),
-    .questions(ListOffsetsRequest.self, { $0.listOffsets.listOffsets }, without: "tiered storage"),
+    ServedApi(FetchRequest.self, clients: { $0.fetch.fetch }, controllers: { $0.quorum.fetch }),
+    .questions(ListOffsetsRequest.self, { $0.listOffsets.listOffsets }),
     .questions(MetadataRequest.self, { $0.metadata.metadata }, without: "REBOOTSTRAP_REQUIRED"),
     .clients(OffsetCommitRequest.self, { $0.offsets.offsetCommit }),
     .questions(OffsetFetchRequest.self, { $0.offsets.offsetFetch }),

@@ -23,6 +23,7 @@ package struct DataSnapshot: Sendable {
   var groups = GroupCounts()
   var transactions = TransactionHost.Counts()
   var mirrors: [MirrorStatus] = []
+  var bucket: Tiers.Figures?
   var fetchSessions = 0
   var fetchSessionPartitions = 0
   var fetchSessionEvictions = 0
@@ -51,6 +52,7 @@ extension BrokerRole {
     result.groups = handlers.groupHost.counts
     result.transactions = handlers.transactions.host.counts
     result.mirrors = handlers.mirrors.statuses
+    result.bucket = backup?.figures
     result.fetchSessions = handlers.fetchSessions.cache.count
     result.fetchSessionPartitions = handlers.fetchSessions.cache.partitionCount
     result.fetchSessionEvictions = handlers.fetchSessions.cache.evictions

@@ -11,6 +11,7 @@ extension MetricsPage {
     writeGroups(data)
     writeTransactions(data)
     writeMirrors(data.mirrors)
+    writeBucket(data.bucket)
   }
 
   private mutating func writeTopics(_ data: DataSnapshot) {

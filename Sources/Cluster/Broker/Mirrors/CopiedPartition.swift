@@ -113,6 +113,7 @@ final class CopiedPartition {
   struct Log: MirroredLog {
     let partition: HostedPartition
     var start: Offset { partition.logStartOffset }
+    var localStart: Offset { partition.log.localStartOffset }
     var end: Offset { partition.log.logEndOffset }
     var highWatermark: Offset { partition.highWatermark }
     var lastEpoch: LeaderEpoch? { partition.lastRecordEpoch }

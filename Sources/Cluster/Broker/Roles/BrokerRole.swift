@@ -15,6 +15,8 @@ final class BrokerRole: @unchecked Sendable {
   let partitions: HostedPartitions
   let handlers: BrokerHandlers
   let server: RequestServer
+  /// Nil without a bucket.
+  let backup: BackupRounds?
   /// One for each clients' listener, in the same order.
   private let securities: [ListenerSecurity]
   private var state = BrokerState.starting
@@ -40,9 +42,18 @@ final class BrokerRole: @unchecked Sendable {
     let security = securities.first { $0.listener.name == toBrokers }?.toPeers ?? PeerSecurity()
     let network = BrokerNetwork(listener: toBrokers, security: security, controller: calls, leaders: leaders)
     partitions = HostedPartitions(data, network)
+    if let bucket = machine.bucket {
+      partitions.use(bucket, cluster: directory.clusterID, random: random.stream("bucket"))
+    } else if storage.directory.hasBucketGuard {
+      throw ConfigurationError(
+        "some records of \(configuration.logDirectory) are only in a bucket. Put the bucket's settings back; to do "
+          + "without it, run `streamsocial log download` with them first")
+    }
+    backup = data.tiers.map { [partitions] in BackupRounds($0, partitions, calls) }
     let handlers = BrokerHandlers(
       directory, partitions, calls, leaders, network, random: random, secrets: machine.secrets)
     self.handlers = handlers
+    handlers.logs.backup = backup
     server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
     // A long poll would otherwise stay until its time is up.
     server.sessionEnded = { [largeBatches = handlers.largeBatches] session in
@@ -76,6 +87,7 @@ final class BrokerRole: @unchecked Sendable {
       state == .recovering || state == .running
     else { return }
     isOpen = true
+    backup?.start()
     do throws(NetworkError) { try server.connections.listen() } catch { data.failed?("\(error)") }
   }
 

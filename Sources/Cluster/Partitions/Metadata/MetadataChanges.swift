@@ -23,7 +23,7 @@ package final class MetadataChanges: @unchecked Sendable {
   /// Another turn of the loop handles the rest of `changed`.
   private var hasMoreToLookAt = false
   /// The end offset of the metadata that was applied.
-  private var end = Offset.zero
+  package private(set) var end = Offset.zero
   /// Topics whose deletion this broker read in the metadata log while it was not registered.
   private var deletedTopics: Set<TopicID> = []
   private var settingWarnings: SettingWarnings

@@ -81,6 +81,7 @@ struct AlertRule: Sendable {
     AlertRule("LongTransaction", .warning, firesAfter: 0, clearsAfter: 5_000, longTransaction),
     AlertRule("MirrorStopped", .warning, firesAfter: 10_000, clearsAfter: 5_000, mirrorStopped),
     AlertRule("MirrorBehind", .warning, firesAfter: 10_000, clearsAfter: 5_000, mirrorBehind),
+    AlertRule("BucketFailing", .warning, firesAfter: 0, clearsAfter: 10_000, bucketFailing),
     AlertRule("DiskSpace", .warning, firesAfter: 10_000, clearsAfter: 10_000, diskSpace),
     AlertRule("CertificateExpiring", .warning, firesAfter: 0, clearsAfter: 5_000, certificateExpiring),
     AlertRule("MetricsStale", .info, firesAfter: 30_000, clearsAfter: 5_000, metricsStale),

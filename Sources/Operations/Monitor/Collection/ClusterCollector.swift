@@ -100,7 +100,7 @@ actor ClusterCollector {
       await replaceMetadata(&observation, by: teller)
       wantsAnother = wantsAnother || observation.metadata != told
     }
-    observation.mirrors = await MirrorWatch.mirrors(observation, probes: probes, by: deadline)
+    (observation.mirrors, observation.bucket) = await MirrorWatch.look(observation, probes: probes, by: deadline)
     observation = await transactions.complete(observation, probes: probes, isOnlyLook: confirms, by: deadline)
     observation.wasStarved = starvation.end()
     (observation.metrics, observation.metricsFailures) = await pages.value

@@ -99,6 +99,7 @@ public struct ClusterHealth: Sendable {
     model.groups = groupProgress.observe(
       observation.groups ?? [], isComplete: observation.groupsAreComplete, extents: observation.extents, at: at)
     model.mirrors = observation.mirrors
+    model.bucket = observation.bucket
     model.transactions = heldReaders.observe(observation.transactions, at: at)
     model.platform = observation.platform.view
     model.consumers = observation.platform.consumers?.map { one in one.adding(model.groups.first { $0.name == one.group ?? one.name }) }

@@ -147,6 +147,7 @@ public struct ClusterObservation: Sendable, Equatable {
   /// The transactions in partitions whose readers have not moved for some rounds. Nil if unknown.
   public var transactions: [OpenTransaction]?
   public var mirrors: [MirrorView]?
+  public var bucket: BucketView?
   public var metrics: [BrokerMetrics] = []
   public var logDirectories: [LogDirectories] = []
   public var processes: [Process]?

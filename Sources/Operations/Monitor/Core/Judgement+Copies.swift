@@ -1,6 +1,11 @@
 /// Findings about the copies of records: in this cluster, and of other clusters.
 extension Judgement {
-  static func copies(_ facts: Facts) -> [Finding] { losses(facts) + fewReplicas(facts) + mirrors(facts) }
+  static func copies(_ facts: Facts) -> [Finding] { losses(facts) + fewReplicas(facts) + mirrors(facts) + bucket(facts) }
+
+  private static func bucket(_ facts: Facts) -> [Finding] {
+    guard let problem = facts.observation.bucket?.problem else { return [] }
+    return [Finding(code: "bucket", subject: "", severity: .warning, text: problem, word: .degraded)]
+  }
 
   private static func losses(_ facts: Facts) -> [Finding] {
     Dictionary(grouping: facts.lostReplicas, by: \.broker).sorted { $0.key < $1.key }.map { broker, losses in

@@ -36,6 +36,8 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var transactions: [TransactionView]?
   /// The mirrors of other clusters, by name. Absent if there are none.
   public var mirrors: [MirrorView]?
+  /// Absent if the cluster has none.
+  public var bucket: BucketView?
   /// By broker. Absent if no broker is known to use TLS.
   public var certificates: [CertificateView]?
   /// Absent if no gateway is watched.

@@ -108,7 +108,15 @@ extension StatusReport {
     let losses = (model.lostReplicas ?? []).map { loss -> JSON in
       ["broker": loss.broker.json, "topic": loss.topic.json, "partitions": loss.partitions.json]
     }
-    return [
+    let bucket = model.bucket.map { bucket -> (String, JSON) in
+      let members: JSON = [
+        "stored_bytes": bucket.storedBytes.json, "pending_records": bucket.pendingRecords.json,
+        "pending_deletions": bucket.pendingDeletions.json, "backup_lag_ms": bucket.backupLagMilliseconds.json,
+        "problems": bucket.problems.json,
+      ]
+      return ("bucket", members)
+    }
+    return [bucket].compactMap { $0 } + [
       ("mirrors", mirrors.json), ("lost_replicas", losses.json),
       ("topics_without_spare", (model.tolerance.topicsWithoutSpare ?? []).json),
       ("machine_failures_tolerated", model.tolerance.machines.json),

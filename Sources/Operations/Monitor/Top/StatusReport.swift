@@ -72,7 +72,7 @@ public struct StatusReport: Sendable {
     let word = Terminal.styled(verdict.word.rawValue.uppercased(), TopScreen.look(verdict.word).style, when: coloured)
     let tables = [
       GrowthTable.racks(model, withRates: false)?.text, brokerTable(), GrowthTable.controllers(model)?.text,
-      GrowthTable.mirrors(model)?.text,
+      GrowthTable.mirrors(model)?.text, model.bucket?.line,
     ]
     var lines = [word + verdict.sentence.drop { $0 != ":" }] + tables.compactMap { $0 }.flatMap { ["", $0] }
     lines += ["", "\(topics.count) topics, \(partitions.count) partitions"]

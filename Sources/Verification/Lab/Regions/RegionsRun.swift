@@ -24,7 +24,7 @@ public struct RegionsRun: Sendable {
   private static let mirror = "east"
 
   /// The traffic to one region.
-  private struct Phase {
+  struct Phase {
     let traffic: Traffic
     let producer: Producer
     let load: LoadThread
@@ -116,8 +116,10 @@ public struct RegionsRun: Sendable {
     let firstWrite = second.producer.deliveries.filter { $0.offset >= 0 }.map(\.nanoseconds).min()
     result.firstWriteMilliseconds = firstWrite?.milliseconds(since: promotion)
     let promised = MonotonicClock.nanoseconds - (WallClock.milliseconds - (result.completeUntil ?? 0)) * 1_000_000
-    (result.before, result.promised) = try await check(first, acknowledgedBefore: promised)
-    result.after = try await check(second, acknowledgedBefore: .max).all
+    let servers = west.bootstrapServers
+    (result.before, result.promised) = try await first.check(
+      first.producer.deliveries, at: servers, options, acknowledgedBefore: promised)
+    result.after = try await second.check(second.producer.deliveries, at: servers, options, acknowledgedBefore: .max).all
     return result
   }
 
@@ -131,12 +133,14 @@ public struct RegionsRun: Sendable {
       try await Task.sleep(for: .milliseconds(50))
     }
   }
+}
 
-  /// Compares west's log with all acknowledgements of a phase, and with those before a moment.
-  private func check(_ phase: Phase, acknowledgedBefore moment: Moment) async throws -> (all: Findings, early: Findings)
-  {
-    let (sent, deliveries, servers) = (phase.load.events, phase.producer.deliveries, west.bootstrapServers)
-    let (traffic, limit) = (phase.traffic, RunLimit(options, start: MonotonicClock.nanoseconds))
+extension RegionsRun.Phase {
+  /// Compares a cluster's log with all acknowledgements, and with those before a moment.
+  func check(
+    _ deliveries: [Delivery], at servers: String, _ options: DemoOptions, acknowledgedBefore moment: Moment
+  ) async throws -> (all: Findings, early: Findings) {
+    let (sent, traffic, limit) = (load.events, traffic, RunLimit(options, start: MonotonicClock.nanoseconds))
     return try await WorkerThread.run { () throws(ClientError) in
       var all = History(capacity: sent.count)
       for (number, event) in sent.enumerated() { all.sent(number, key: event.key, partition: event.partition) }

@@ -22,6 +22,8 @@ package final class NodeCluster {
   package private(set) var endings: [String] = []
   /// Called when a node has ended, after a failure or a clean shutdown.
   package var nodeEnded: ((_ index: Int, NodeEnd) -> Void)?
+  /// For the nodes that start from now on.
+  var bucket: SimulatedBucket?
   let client: SimulatedProcess
   private let narrates: Bool
   /// Lines of `server.properties` for all nodes, in addition to those that identify a node.
@@ -56,19 +58,20 @@ package final class NodeCluster {
     let process = host.start()
     // A whole world runs on one thread, so the closures below are never called at the same time.
     nonisolated(unsafe) weak let cluster = self
-    let machine = process.machine { line in
+    var machine = process.machine { line in
       cluster?.narrate(line)
     } ended: { end in
       guard let cluster else { return }
       if end != .stopped { cluster.endings.append("node-\(index + 1): \(end)") }
       cluster.nodeEnded?(index, end)
     }
+    machine.bucket = bucket
     let node = try Node(try configuration(index), on: machine)
     nodes[index] = node
     try node.start()
   }
 
-  private func configuration(_ index: Int) throws -> BrokerConfiguration {
+  func configuration(_ index: Int) throws -> BrokerConfiguration {
     let name = "node-\(index + 1)"
     let listeners = [("broker", "PLAINTEXT://\(name):9092"), ("controller", "CONTROLLER://\(name):9093")]
     let servers = roles.indices.filter { roles[$0] != "broker" }.map { "node-\($0 + 1):9093" }

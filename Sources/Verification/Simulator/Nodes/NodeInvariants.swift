@@ -62,6 +62,8 @@ final class NodeInvariants {
   var counters = NodeCounters()
   /// Called with the committed metadata before and after each change.
   var imageChanged: ((_ before: MetadataImage, _ after: MetadataImage) -> Void)?
+  /// Gives the batches of a replica that are only in the bucket, and perhaps others around them.
+  var offloaded: ((Node.Replica, Range<Offset>) -> [UInt8])?
   private var quorumLeaders: [LeaderEpoch: Int] = [:]
   private(set) var image = MetadataImage()
   private(set) var imageEnd = Offset.zero
@@ -311,6 +313,15 @@ final class NodeInvariants {
     _ found: (RecordBatchHeader, UnsafeRawBufferPointer) -> Void
   ) {
     var offset = from
+    if from >= replica.log.logStartOffset, case let limit = min(end, replica.log.localStartOffset), from < limit {
+      offloaded?(replica, from..<limit).withUnsafeBytes { raw in
+        var batches = RecordBatchSequence(raw)
+        while let (header, batch) = try? batches.next() {
+          if header.nextOffset > from, header.nextOffset <= limit { found(header, batch) }
+        }
+      }
+      offset = limit
+    }
     while offset < end {
       guard let slice = try? replica.log.locate(from: offset, maxBytes: 1 << 20, upTo: end, minOneBatch: true) else {
         return
@@ -379,6 +390,10 @@ final class NodeInvariants {
     }
     guard topic == "events" else { return }
     for (place, event) in events.enumerated() { history.acknowledged(event, offset: (base + Int64(place)).rawValue) }
+  }
+
+  var committedLogs: [TopicIDPartition: (end: Offset, latest: [[UInt8]: StoredRecord])] {
+    committed.mapValues { ($0.end, $0.latest) }
   }
 
   private func committedEnd(_ topic: String, _ partition: Int32) -> Offset {

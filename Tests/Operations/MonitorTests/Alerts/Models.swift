@@ -195,6 +195,9 @@ enum Models {
     Trouble("MirrorBehind", "mirror east", says: "its source does not answer") {
       $0.mirrors = [MirrorView(name: "east", source: "east-1:9092", state: "disconnected", lagMilliseconds: 45_000)]
     },
+    Trouble("BucketFailing", nil, says: "posts-2: the bucket answers 403") {
+      $0.bucket = BucketView(problems: ["posts-2: the bucket answers 403"], problemCount: 1)
+    },
     Trouble("CertificateExpiring", "broker 2", says: "expires in 29 d") {
       $0.certificates = [
         CertificateView(broker: 1, expiresAt: start + 31 * 86_400_000),

@@ -1,0 +1,97 @@
+import Machine
+import Metadata
+import Partitions
+import Primitives
+import Quorum
+import Tiering
+
+/// The work for the whole cluster in its bucket. The live broker with the lowest id does it; if two believe that they
+/// are that one, no harm is done.
+final class CatalogKeeper {
+  typealias Done = (ObjectFailure?) -> Void
+
+  private let bucket: Bucket
+  private let data: DataLoop
+  /// The catalog that this broker has last seen or written.
+  private var known: (tag: String, end: Offset)?
+
+  init(_ bucket: Bucket, _ data: DataLoop) { (self.bucket, self.data) = (bucket, data) }
+
+  /// Succeeds if the stored catalog has the metadata up to `end`, or newer one.
+  func store(_ image: MetadataImage, end: Offset, _ done: @escaping Done) {
+    guard let known else { return compare(with: image, end: end, done) }
+    bucket.send(.head(bucket.layout.catalog)) { [unowned self] result in
+      if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
+      guard (try? result.get().tag) == known.tag else { return compare(with: image, end: end, done) }
+      if known.end >= end { done(nil) } else { write(image, end: end, replacing: known.tag, done) }
+    }
+  }
+
+  private func compare(with image: MetadataImage, end: Offset, _ done: @escaping Done) {
+    bucket.send(.get(bucket.layout.catalog)) { answer throws(ObjectFailure) -> (Catalog?, String) in
+      do throws(ObjectFailure) { return (try Catalog(answer.bytes), answer.tag) } catch {
+        guard error.isLasting else { throw error }
+        return (nil, answer.tag)
+      }
+    } then: { [unowned self] result in
+      if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
+      guard case .success(let (stored?, tag)) = result else {
+        return write(image, end: end, replacing: try? result.get().1, done)
+      }
+      let deleted = Set(image.topicsDeletedInBucket)
+      guard stored.topics.isEmpty || stored.topics.contains(where: { image.topic($0) != nil || deleted.contains($0) })
+      else { return done(Self.isForeign) }
+      guard stored.end >= end, stored.restoration.isEmpty || stored.end > end, !stored.topics.isEmpty else {
+        return write(image, end: end, replacing: tag, done)
+      }
+      known = (tag, stored.end)
+      done(nil)
+    }
+  }
+
+  /// Nodes that have lost all their disks found a new cluster with the old id. It must not replace the only backup.
+  private static let isForeign = ObjectFailure(
+    .conflict,
+    "the bucket has the backup of an earlier cluster with this id, so this one is not backed up. Bring that one back "
+      + "with `streamsocial restore`, or give this one another folder in streamsocial.remote.url")
+
+  private func write(_ image: MetadataImage, end: Offset, replacing tag: String?, _ done: @escaping Done) {
+    let now = data.loop.wallClock
+    data.loop.offload {
+      (try? MetadataSnapshot.encode(image.records(), now: now))
+        .map { Catalog(end: end, topics: image.topics.keys.sorted(), snapshot: $0).encoded }
+    } then: { [weak self] bytes in
+      guard let self else { return }
+      guard let bytes else { return done(.damaged("catalog")) }
+      bucket.send(.put(bucket.layout.catalog, bytes, .replaces(tag))) { [unowned self] result in
+        known = (try? result.get()).map { ($0.tag, end) }
+        if case .failure(let failure) = result { done(failure) } else { done(nil) }
+      }
+    }
+  }
+
+  /// Each round looks again, because a late write may add an object afterwards.
+  func removeDeletedTopics(_ done: @escaping Done) {
+    let deleted = Set(data.cluster.image.topicsDeletedInBucket)
+    guard !deleted.isEmpty, !flaw("deleted topics stay in the bucket") else { return done(nil) }
+    bucket.send(.folders(bucket.layout.topics)) { [unowned self] result in
+      switch result {
+      case .failure(let failure): done(failure)
+      case .success(let answer): remove(answer.entries.compactMap { TopicID($0.name) }.filter(deleted.contains)[...], done)
+      }
+    }
+  }
+
+  private func remove(_ topics: ArraySlice<TopicID>, _ done: @escaping Done) {
+    guard let topic = topics.first else { return done(nil) }
+    let folder = bucket.layout.folder(of: topic)
+    bucket.send(.list(folder)) { [unowned self] result in
+      if case .failure(let failure) = result { return done(failure) }
+      // A few at a time, so that a large topic does not keep the next round waiting.
+      let keys = ((try? result.get().entries) ?? []).prefix(1000).map { folder + $0.name }
+      bucket.delete(keys[...]) { [unowned self] failure in
+        if failure != nil || keys.count == 1000 { done(failure) } else { remove(topics.dropFirst(), done) }
+      }
+    }
+  }
+}

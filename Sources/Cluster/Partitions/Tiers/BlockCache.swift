@@ -1,0 +1,133 @@
+import Machine
+import Primitives
+import Tiering
+
+/// The indexes and blocks that were downloaded for readers, in memory and within `streamsocial.remote.cache.bytes`.
+/// A download goes on when the request that caused it has ended, so that the next one finds it.
+final class BlockCache {
+  enum Content: Sendable {
+    case index(PieceIndex)
+    case block(Block)
+  }
+
+  enum State {
+    case loading
+    case loaded(Content)
+    /// It is tried again when the entry has expired.
+    case failed(ObjectFailure)
+  }
+
+  private struct Key: Hashable, Comparable {
+    let piece: UInt64
+    /// −1 for the index.
+    let block: Int
+
+    static func < (a: Key, b: Key) -> Bool { (a.piece, a.block) < (b.piece, b.block) }
+  }
+
+  private struct Entry {
+    var state = State.loading
+    let bytes: Int
+    /// Until then, a reader is expected. Only what another reader needs at once may take its place.
+    var neededUntil = Instant.distantFuture
+    var waiting: [() -> Void] = []
+  }
+
+  private(set) var bytes = 0
+  private let bucket: Bucket
+  private let data: DataLoop
+  private let capacity: Int
+  private var entries: [Key: Entry] = [:]
+  private var downloads = 0
+  /// Readers for whom there was no room.
+  private var refused: [() -> Void] = []
+
+  private static let mostDownloads = 16
+  /// So that tiny entries cannot become very many.
+  private static let leastBytes = 32 << 10
+  private static let expectation = TimeSpan.seconds(5)
+
+  init(_ bucket: Bucket, _ data: DataLoop, capacity: Int) { (self.bucket, self.data, self.capacity) = (bucket, data, capacity) }
+
+  /// How far a reader may download ahead.
+  var window: Int { min(24 << 20, capacity / 2) }
+
+  /// A piece's index, or with `block` one of its blocks. Starts the download if there is room.
+  ///
+  /// - Parameter wake: called once if the result is `loading`. Nil for reading ahead.
+  func get(
+    _ piece: Piece, block: (number: Int, index: PieceIndex)? = nil, of id: TopicIDPartition, wake: (() -> Void)?
+  ) -> State {
+    let key = Key(piece: piece.number, block: block?.number ?? -1)
+    if case .failed = entries[key]?.state, entries[key]?.neededUntil ?? .zero <= data.now { remove(key) }
+    if entries[key] == nil {
+      let range = block.map { $0.index.range(ofBlock: $0.number) } ?? piece.indexRange
+      guard makeRoom(for: max(Self.leastBytes, range.count), isUrgent: wake != nil) else {
+        if let wake { refused.append(wake) }
+        return .loading
+      }
+      download(range, of: bucket.layout.key(of: piece, in: id), as: key) { answer throws(ObjectFailure) in
+        guard let block else { return .index(try PieceIndex(answer.bytes, of: piece)) }
+        return .block(try Block(answer.bytes, number: block.number, of: piece, block.index))
+      }
+    }
+    let state = entries[key]?.state ?? .loading
+    if case .loading = state, let wake { entries[key]?.waiting.append(wake) }
+    if case .loaded = state { entries[key]?.neededUntil = data.turnBegan + Self.expectation }
+    return state
+  }
+
+  /// A reader has reached the block's end.
+  func pass(_ piece: Piece, block: Int) { entries[Key(piece: piece.number, block: block)]?.neededUntil = data.turnBegan }
+
+  private func download(
+    _ range: Range<Int>, of object: String, as key: Key,
+    reading read: @escaping @Sendable (ObjectAnswer) throws(ObjectFailure) -> Content
+  ) {
+    let entry = Entry(bytes: max(Self.leastBytes, range.count))
+    (entries[key], bytes, downloads) = (entry, bytes + entry.bytes, downloads + 1)
+    bucket.downloads.charge(range.count)
+    bucket.send(.get(object, range: range), reading: read) { [unowned self] result in
+      downloads -= 1
+      let waiting = entries[key]?.waiting ?? []
+      entries[key]?.waiting = []
+      switch result {
+      case .success(let content): entries[key]?.state = .loaded(content)
+      case .failure(let failure): entries[key]?.state = .failed(failure)
+      }
+      entries[key]?.neededUntil = data.now + (result.failure == nil ? Self.expectation : .milliseconds(250))
+      for wake in waiting { wake() }
+      wakeRefused()
+    }
+  }
+
+  private func makeRoom(for wanted: Int, isUrgent: Bool) -> Bool {
+    guard downloads < (isUrgent ? Self.mostDownloads : Self.mostDownloads * 3 / 4),
+      bucket.downloads.closedUntil(at: data.now) == nil
+    else { return false }
+    // A single batch may be larger than the cache.
+    while bytes + wanted > capacity, bytes > 0 {
+      guard let oldest = entries.min(by: { ($0.value.neededUntil, $0.key) < ($1.value.neededUntil, $1.key) }),
+        oldest.value.neededUntil < (isUrgent ? .distantFuture : data.now)
+      else { return false }
+      remove(oldest.key)
+    }
+    return true
+  }
+
+  private func remove(_ key: Key) { bytes -= entries.removeValue(forKey: key)?.bytes ?? 0 }
+
+  private func wakeRefused() {
+    let waiting = refused
+    refused = []
+    for wake in waiting { wake() }
+  }
+
+  /// Gives back the memory of what nobody has read for a minute.
+  func tick(at now: Instant) {
+    for (key, entry) in entries where entry.neededUntil + .seconds(60) < now { remove(key) }
+    wakeRefused()
+  }
+
+  func release() { (entries, refused) = ([:], []) }
+}

@@ -1,0 +1,107 @@
+import Machine
+import Primitives
+import Tiering
+
+/// The cluster's bucket as the data loop uses it: answers come back on the loop, and are counted.
+package final class Bucket {
+  package struct Counts: Sendable {
+    package var uploadedBytes = 0
+    package var downloadedBytes = 0
+    package var requests = 0
+    package var failedRequests = 0
+  }
+
+  package let layout: BucketLayout
+  package private(set) var counts = Counts()
+  /// Kafka's limits for the bytes a second.
+  var (uploads, downloads) = (Throttle(), Throttle())
+  private let store: any ObjectStore
+  private let data: DataLoop
+  /// Who waits for which request. The store's threads hold nothing of the loop.
+  private var waiting: [Int: (Result<any Sendable, ObjectFailure>, _ bytes: Int) -> Void] = [:]
+
+  init(_ store: any ObjectStore, _ layout: BucketLayout, _ data: DataLoop) {
+    (self.store, self.layout, self.data) = (store, layout, data)
+  }
+
+  package func send(_ request: ObjectRequest, then done: @escaping (Result<ObjectAnswer, ObjectFailure>) -> Void) {
+    send(request, reading: { $0 }, then: done)
+  }
+
+  /// `read` runs on another thread, so it may take long.
+  package func send<Value: Sendable>(
+    _ request: ObjectRequest, reading read: @escaping @Sendable (ObjectAnswer) throws(ObjectFailure) -> Value,
+    then done: @escaping (Result<Value, ObjectFailure>) -> Void
+  ) {
+    counts.requests += 1
+    let number = counts.requests
+    let sent = if case .put(_, let bytes, _) = request { bytes.count } else { 0 }
+    uploads.charge(sent)
+    waiting[number] = { [unowned self] result, received in
+      counts.downloadedBytes += received
+      switch result {
+      case .success: counts.uploadedBytes += sent
+      case .failure(let failure): if failure.kind == .unavailable { counts.failedRequests += 1 }
+      }
+      done(result.flatMap { ($0 as? Value).map(Result.success) ?? .failure(.damaged("of request \(number)")) })
+    }
+    nonisolated(unsafe) weak let bucket = self
+    store.send(request) { [loop = data.loop] answer in
+      let result = answer.flatMap { answer in Result { () throws(ObjectFailure) -> any Sendable in try read(answer) } }
+      let received = (try? answer.get())?.bytes.count ?? 0
+      loop.submit {
+        guard let bucket, !bucket.data.isClosed else { return }
+        bucket.waiting.removeValue(forKey: number)?(result, received)
+      }
+    }
+  }
+
+  /// The manifest is nil if it is missing or damaged, and its tag if it is missing.
+  func readManifest(
+    of id: TopicIDPartition, then done: @escaping (Result<(manifest: Manifest?, tag: String?), ObjectFailure>) -> Void
+  ) {
+    send(.get(layout.manifest(of: id))) { answer throws(ObjectFailure) -> (manifest: Manifest?, tag: String?) in
+      do throws(ObjectFailure) { return (try Manifest(answer.bytes, of: id), answer.tag) } catch {
+        guard error.kind == .damaged else { throw error }
+        return (nil, answer.tag)
+      }
+    } then: { result in
+      if case .failure(let failure) = result, failure.kind == .missing { return done(.success((nil, nil))) }
+      done(result)
+    }
+  }
+
+  func readIndex(
+    of piece: Piece, in id: TopicIDPartition, then done: @escaping (Result<PieceIndex, ObjectFailure>) -> Void
+  ) {
+    send(.get(layout.key(of: piece, in: id), range: piece.indexRange)) { answer throws(ObjectFailure) in
+      try PieceIndex(answer.bytes, of: piece)
+    } then: {
+      done($0)
+    }
+  }
+
+  /// Deletes the objects one after the other, and stops at the first failure.
+  package func delete(_ keys: ArraySlice<String>, then done: @escaping (ObjectFailure?) -> Void) {
+    guard let key = keys.first else { return done(nil) }
+    send(.delete(key)) { [unowned self] result in
+      if case .failure(let failure) = result { return done(failure) }
+      delete(keys.dropFirst(), then: done)
+    }
+  }
+
+  /// Forgets who waits, because they hold this object.
+  func release() { waiting = [:] }
+}
+
+/// Something that keeps failing. It is tried again after a pause that grows.
+package struct Setback: Sendable {
+  package let since: Instant
+  package let failure: ObjectFailure
+  package let retryAt: Instant
+
+  package init(_ failure: ObjectFailure, after earlier: Setback?, at now: Instant, longestPause: TimeSpan) {
+    (self.failure, since) = (failure, earlier?.since ?? now)
+    retryAt = now + min(longestPause, max(.milliseconds(50), (now - since) / 2))
+  }
+}

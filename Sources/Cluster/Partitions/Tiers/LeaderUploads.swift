@@ -1,0 +1,244 @@
+import CommitLog
+import Machine
+import Primitives
+import Settings
+import Tiering
+
+/// Carries out the steps of an `Uploader`, for one leader epoch of a partition.
+final class LeaderUploads {
+  /// `isProgress` is false after a claim.
+  typealias Done = (_ isProgress: Bool, ObjectFailure?) -> Void
+
+  private unowned let tier: PartitionTier
+  private var core: Uploader
+  /// The tag of the stored manifest. Nil if there is none.
+  private var tag: String?
+  /// The producers after the last uploaded piece.
+  private var lastProducers: (end: Offset, table: ProducerStateTable)?
+  /// A later leader has written the manifest.
+  private(set) var isHalted = false
+  private let began: Int64
+
+  private var partition: HostedPartition { tier.partition }
+  private var log: PartitionLog { tier.log }
+  private var data: DataLoop { tier.data }
+  private var bucket: Bucket { tier.tiers.bucket }
+
+  init(_ tier: PartitionTier) {
+    self.tier = tier
+    began = tier.data.loop.wallClock
+    core = Uploader(
+      tier.partition.id, epoch: tier.partition.leaderEpoch, sweepInterval: tier.tiers.interval * 15,
+      asideMs: Int64(tier.data.cluster.file.integer(.streamsocialStrayRetentionMs)))
+  }
+
+  var isCurrent: Bool { partition.isServed && partition.isLeader && partition.leaderEpoch == core.epoch }
+  var manifest: Manifest? { core.manifest }
+  var reached: Uploader.Goal? { core.reached }
+
+  private var facts: Uploader.Log {
+    var facts = Uploader.Log()
+    (facts.start, facts.localStart, facts.end) = (log.logStartOffset, log.localStartOffset, log.logEndOffset)
+    let stable = log.lastStableOffset(highWatermark: partition.highWatermark)
+    facts.stableEnd = min(
+      flaw("uploads pass open transactions") ? partition.highWatermark : stable,
+      log.damaged.first?.lowerBound ?? facts.end)
+    facts.closedEnd = log.config.isTiered ? log.activeSegmentOffset : .zero
+    facts.epochs = log.epochs
+    facts.cleanedUpTo = log.config.compacts && !log.hasOffloadedRecords ? log.cleanedUpTo : nil
+    facts.mayUpload = log.config.mayUpload
+    facts.mayAdopt = !log.config.compacts && !partition.isMirror
+    return facts
+  }
+
+  func hasStep(at now: Instant) -> Bool {
+    core.noteProgress()
+    switch isHalted ? nil : core.step(facts, at: now, wallClock: data.storage.retentionTime, pendingBytes: { _ in 0 }) {
+    case nil: return false
+    case .upload, .rewrite: return bucket.uploads.closedUntil(at: now) == nil
+    default: return true
+    }
+  }
+
+  func perform(_ done: @escaping Done) {
+    let facts = facts
+    let step = core.step(facts, at: data.now, wallClock: data.storage.retentionTime) { (try? log.bytes(from: $0)) ?? 0 }
+    switch isHalted ? nil : step {
+    case nil: done(false, nil)
+    case .claim: claim { done(false, $0) }
+    case .publish(let next): publish(next) { done(true, $0) }
+    case .upload(let range): upload(range, facts) { done(true, $0) }
+    case .rewrite(let piece): rewrite(piece, facts) { done(true, $0) }
+    case .sweep: sweep { done(true, $0) }
+    }
+  }
+
+  // MARK: the manifest
+
+  private func claim(_ done: @escaping PartitionTier.Done) {
+    bucket.readManifest(of: core.id) { [self] result in
+      guard case .success(let (stored, tag)) = result, isCurrent else { return done(result.failure) }
+      self.tag = tag
+      let claim = core.claim(stored, facts, wallClock: data.storage.retentionTime)
+      if case .adopt(let stored) = claim { return tier.adopt(stored, done) }
+      partition.awaitsBucketUntil = nil
+      switch claim {
+      case .isNew, .adopt: done(nil)
+      case .incomplete: done(.incompleteManifest)
+      case .superseded:
+        isHalted = true
+        done(ObjectFailure(.conflict, "a later leader writes to the bucket; has this cluster been restored elsewhere?"))
+      case .publish(let next):
+        if let stored, next.setAside.count > stored.setAside.count {
+          data.log.error(
+            "the bucket has records that this leader lacks; they are set aside",
+            "partition=\(partition.name) from=\(next.end) to=\(stored.end) folder=\(bucket.layout.folder(of: core.id))")
+        }
+        publish(next, done)
+      }
+    }
+  }
+
+  private func publish(_ next: Manifest?, _ done: @escaping PartitionTier.Done) {
+    guard let next, isCurrent else { return done(nil) }
+    let keys = { [bucket, id = core.id] (pieces: [Piece]) in pieces.map { bucket.layout.key(of: $0, in: id) }[...] }
+    if flaw("objects are deleted before the manifest drops them") {
+      bucket.delete(keys(manifest?.pieces.filter { !next.pieces.contains($0) } ?? [])) { _ in }
+    }
+    let condition = flaw("manifests are written without a condition") ? ObjectRequest.Condition.always : .replaces(tag)
+    bucket.send(.put(bucket.layout.manifest(of: core.id), next.encoded, condition)) { [self] result in
+      guard case .success(let answer) = result else {
+        core.doubt()
+        return done(result.failure)
+      }
+      tag = answer.tag
+      let dropped = core.published(next)
+      if isCurrent { tier.reader.use(next) }
+      bucket.delete(keys(dropped)) { [self] failure in
+        if failure != nil { core.sweepSoon() }
+        done(failure)
+      }
+    }
+  }
+
+  /// Another part has read the manifest.
+  func saw(tag: String?) { if tag != self.tag { core.doubt() } }
+  func suspect(_ piece: Piece) { core.suspect(piece) }
+
+  private func sweep(_ done: @escaping PartitionTier.Done) {
+    let folder = bucket.layout.folder(of: core.id)
+    bucket.send(.list(folder)) { [self] result in
+      guard case .success(let answer) = result, isCurrent else { return done(result.failure) }
+      saw(tag: answer.entries.first { $0.name == "manifest" }?.tag)
+      guard manifest != nil else { return done(ObjectFailure(.conflict, "somebody else has changed the manifest")) }
+      bucket.delete(core.listed(answer.entries, at: data.now).map { folder + $0 }[...]) { [self] failure in
+        if failure != nil { core.sweepSoon() }
+        done(failure)
+      }
+    }
+  }
+
+  // MARK: pieces
+
+  private func newPiece(_ range: Range<Offset>) -> Piece {
+    Piece(range, writer: core.epoch, number: tier.tiers.random.next(), now: data.storage.retentionTime)
+  }
+
+  private func upload(_ range: Range<Offset>, _ facts: Uploader.Log, _ done: @escaping PartitionTier.Done) {
+    let excerpt: LogExcerpt
+    do throws(LogError) {
+      excerpt = try log.excerpt(from: range.lowerBound, upTo: range.upperBound, maxBytes: Piece.fullBytes, maxFiles: 32)
+    } catch { return tier.failed(error, done) }
+    upload(excerpt, done) { [self] piece in publish(core.uploaded(piece, asked: range, facts), done) }
+  }
+
+  /// Calls `next` when the object is stored, and `done` otherwise.
+  private func upload(_ excerpt: LogExcerpt, _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void) {
+    producers(at: excerpt.from, done) { [self] producers in
+      let (draft, expiration) = (newPiece(excerpt.from..<excerpt.end), log.config.producerIDExpirationMs)
+      let spare = Parcel(tier.tiers.spareBuffer)
+      tier.tiers.spareBuffer = []
+      data.loop.offload { () -> (Piece, [UInt8], ProducerStateTable)? in
+        var (piece, bytes) = (draft, spare.open())
+        guard (try? excerpt.read(into: &bytes)) != nil,
+          let after = piece.seal(&bytes, aborted: excerpt.aborted, producers: producers, producerExpiration: expiration)
+        else { return nil }
+        return (piece, bytes, after)
+      } then: { [self] sealed in
+        guard isCurrent else { return done(nil) }
+        guard let (piece, bytes, after) = sealed else {
+          return done(ObjectFailure(.damaged, "the log is damaged between offsets \(excerpt.from) and \(excerpt.end)"))
+        }
+        store(piece, bytes, done) { [self] stored in
+          lastProducers = (stored.end, after)
+          if bytes.capacity > tier.tiers.spareBuffer.capacity { tier.tiers.spareBuffer = bytes }
+          next(stored)
+        }
+      }
+    }
+  }
+
+  private func store(_ piece: Piece, _ bytes: [UInt8], _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void) {
+    bucket.send(.put(bucket.layout.key(of: piece, in: core.id), bytes)) { result in
+      guard case .success(let answer) = result else { return done(result.failure) }
+      var stored = piece
+      stored.note(tag: answer.tag)
+      next(stored)
+    }
+  }
+
+  /// The log knows its producers only at the beginnings of its segments. So each piece continues the one before.
+  private func producers(at offset: Offset, _ done: @escaping PartitionTier.Done, next: @escaping (ProducerStateTable) -> Void) {
+    if let lastProducers, lastProducers.end == offset { return next(lastProducers.table) }
+    guard let piece = manifest?.pieces.last(where: { $0.end == offset }), !core.lost.contains(piece) else {
+      return next(ProducerStateTable())
+    }
+    bucket.readIndex(of: piece, in: core.id) { [self] result in
+      if case .success(let index) = result { return next(index.producers(after: piece)) }
+      if result.failure?.isLasting == true { core.suspect(piece) }
+      done(result.failure)
+    }
+  }
+
+  /// Prefers the old object, because it has the state of producers whose records were deleted.
+  private func rewrite(_ old: Piece, _ facts: Uploader.Log, _ done: @escaping PartitionTier.Done) {
+    let draft = newPiece(min(max(old.base, facts.start, manifest?.start ?? .zero), old.end)..<old.end)
+    let replace = { [self] (new: Piece) in publish(core.rewritten(old, as: new, facts), done) }
+    bucket.send(.get(bucket.layout.key(of: old, in: core.id))) { answer throws(ObjectFailure) in
+      var piece = draft
+      let bytes = try piece.cut(from: answer.bytes, of: old)
+      return (piece, bytes)
+    } then: { [self] result in
+      guard isCurrent else { return done(nil) }
+      if case .success(let (piece, bytes)) = result { return store(piece, bytes, done, next: replace) }
+      guard let failure = result.failure, failure.isLasting, old.end <= facts.stableEnd else { return done(result.failure) }
+      let excerpt = try? log.excerpt(from: draft.base, upTo: old.end, maxBytes: .max, maxFiles: 256)
+      guard let excerpt, excerpt.end == old.end else {
+        core.giveUp(old)
+        return done(nil)
+      }
+      data.log.warn("an object is written again", "partition=\(partition.name) reason=\"\(failure)\"")
+      upload(excerpt, done, next: replace)
+    }
+  }
+
+  // MARK: the backup and figures
+
+  func backUp(completeAt moment: Int64) {
+    guard partition.awaitsBucketUntil == nil else { return }
+    core.add(Uploader.Goal(min(log.logStartOffset, partition.highWatermark)..<partition.highWatermark, at: moment))
+  }
+
+  var problem: String? {
+    core.lost.first.map { "the object \($0.name) with offsets \($0.base) to \($0.end - 1) is missing or damaged" }
+  }
+
+  func add(to figures: inout Tiers.Figures) {
+    figures.storedBytes += manifest?.pieces.reduce(0) { $0 + $1.recordBytes } ?? 0
+    let oldest = manifest.map { $0.pieces.first?.base ?? log.logStartOffset } ?? .zero
+    if oldest < log.logStartOffset { figures.pendingDeletions += 1 }
+    guard log.config.mayUpload, tier.tiers.backsUp || log.config.isTiered else { return }
+    figures.pendingRecords += max(0, partition.highWatermark - max(log.localStartOffset, manifest?.end ?? .zero))
+    figures.backupLag = figures.backupLag.map { max($0, data.loop.wallClock.subtracting(clamping: reached?.at ?? began)) }
+  }
+}

@@ -1,0 +1,131 @@
+import CommitLog
+import Machine
+import Metadata
+import Primitives
+import Settings
+import Tiering
+
+/// One replica's work in the bucket, one step at a time: a leader uploads, a follower that is far behind joins the log
+/// at its local part, and both remove segments that the bucket has.
+final class PartitionTier {
+  typealias Done = (ObjectFailure?) -> Void
+
+  let partition: HostedPartition
+  unowned let tiers: Tiers
+  /// Whether it works, or waits for its turn.
+  var isBusy = false
+  /// Where the leader's local records begin, if this follower's log ends before that.
+  var leaderStart: Offset?
+  /// The last attempt to join found no index. The leader may just have replaced that piece.
+  var hasMissedIndex = false
+  private(set) lazy var reader = BucketReader(partition, tiers)
+  private var leadership: LeaderUploads?
+  private var setback: Setback?
+  private var nextRetention = Instant.zero
+  /// Uploads go on while segments cannot be removed, so this has a pause of its own.
+  private var retentionSetback: Setback?
+  private var isRetentionDue = false
+
+  var data: DataLoop { partition.data }
+  var log: PartitionLog { partition.log }
+
+  init(_ partition: HostedPartition, _ tiers: Tiers) { (self.partition, self.tiers) = (partition, tiers) }
+
+  /// Nil unless this replica leads.
+  var uploads: LeaderUploads? {
+    if leadership?.isCurrent != true {
+      if leadership != nil { setback = nil }
+      leadership = partition.isLeader && partition.isServed ? LeaderUploads(self) : nil
+    }
+    return leadership
+  }
+
+  func hasWork(at now: Instant) -> Bool {
+    guard partition.isServed else { return false }
+    if now >= partition.awaitsBucketUntil ?? .distantFuture { partition.awaitsBucketUntil = nil }
+    if partition.isLeader || log.copiedUpTo >= leaderStart ?? .zero { leaderStart = nil }
+    if now >= nextRetention { applyRetention(at: now) }
+    guard leaderStart != nil || uploads?.hasStep(at: now) == true else {
+      if uploads?.isHalted != true { setback = nil }
+      return isRetentionDue
+    }
+    return now >= setback?.retryAt ?? .zero || isRetentionDue
+  }
+
+  func work(then done: @escaping () -> Void) {
+    guard partition.isServed else { return done() }
+    if isRetentionDue {
+      isRetentionDue = false
+      return removeSegments { [self] failure in
+        retentionSetback = noted(failure, after: retentionSetback)
+        if let retentionSetback { nextRetention = min(nextRetention, retentionSetback.retryAt) }
+        done()
+      }
+    }
+    let finish: Done = { [self] failure in
+      setback = noted(failure, after: setback)
+      done()
+    }
+    if let uploads {
+      // A claim succeeds even if all uploads fail. That does not end the setback.
+      uploads.perform { [self] isProgress, failure in
+        if failure != nil || isProgress || setback == nil { finish(failure) } else { done() }
+      }
+    } else if let leaderStart {
+      join(at: leaderStart, finish)
+    } else {
+      done()
+    }
+  }
+
+  private func noted(_ failure: ObjectFailure?, after earlier: Setback?) -> Setback? {
+    guard let failure else { return nil }
+    if earlier == nil { data.log.warn("work in the bucket failed", "partition=\(partition.name) reason=\"\(failure)\"") }
+    return Setback(failure, after: earlier, at: data.now, longestPause: tiers.longestPause)
+  }
+
+  /// Moves the log's start within the records that only the bucket has. The leader's next manifest drops them.
+  private func applyRetention(at now: Instant) {
+    nextRetention = now + data.cluster.file.span(.logRetentionCheckIntervalMs)
+    isRetentionDue = log.config.isTiered
+    guard log.hasOffloadedRecords else { return }
+    if !log.config.isTiered, log.config.deletesWhenNotTiered { return partition.advanceStart(to: log.localStartOffset) }
+    guard partition.isLeader else { return }
+    guard let manifest = uploads?.manifest else {
+      nextRetention = min(nextRetention, now + .seconds(1))
+      isRetentionDue = false
+      return
+    }
+    let later = (try? log.bytes(from: manifest.end)) ?? 0
+    partition.advanceStart(to: manifest.start(after: log.config, laterBytes: later, now: data.storage.retentionTime))
+  }
+
+  // MARK: the backup and figures
+
+  var reached: Uploader.Goal? { leadership?.reached }
+
+  func backUp(completeAt moment: Int64) { uploads?.backUp(completeAt: moment) }
+
+  func add(to figures: inout Tiers.Figures, at now: Instant) {
+    let lasting = [setback, retentionSetback, reader.setback(at: now)].compactMap { $0 }
+      .first { now - $0.since >= tiers.patience }
+    if let problem = lasting?.failure.description ?? uploads?.problem {
+      figures.problems.append("\(partition.name): \(problem)")
+    }
+    uploads?.add(to: &figures)
+  }
+}
+
+extension HostedPartition {
+  /// Hides the committed records below `offset`.
+  func advanceStart(to offset: Offset) { followStart(ofSource: offset) }
+
+  /// Call it when this replica has become the leader. If it has lost its whole log, new records would take the offsets
+  /// of those in the bucket. So it waits a while for the manifest.
+  func beginToLead(_ registration: PartitionRegistration, _ tiers: Tiers) {
+    let mayHaveLostAll = registration.leaderRecoveryState == .recovering && log.logEndOffset == log.logStartOffset
+    guard mayHaveLostAll, !log.config.compacts, !isMirror else { return }
+    awaitsBucketUntil = data.now + .seconds(60)
+    data.endOfTurn.add { tiers.enqueue(tiers[self], isUrgent: true) }
+  }
+}

@@ -1,0 +1,131 @@
+import Machine
+import Primitives
+import Settings
+import Tiering
+
+/// The work of all this broker's partitions in the bucket. It exists only if there is one.
+///
+/// Nothing here is on the way of a record or of an election: it looks at the partitions from time to time, and lets a
+/// few of them work at once.
+package final class Tiers {
+  package let bucket: Bucket
+  let data: DataLoop
+  let cache: BlockCache
+  var random: RandomSource
+  /// Memory for the next piece. To get new memory from the system takes longer than to fill it.
+  var spareBuffer: [UInt8] = []
+  /// `streamsocial.backup.interval.ms`, or its default if there is no backup.
+  package let interval: TimeSpan
+  package let backsUp: Bool
+  private var tiers: [TopicIDPartition: PartitionTier] = [:]
+  private var queue: ArraySlice<PartitionTier> = []
+  private var working = 0
+  private var nextLook = Instant.zero
+
+  private static let mostAtOnce = 4
+
+  init(_ store: any ObjectStore, cluster: String, _ data: DataLoop, random: RandomSource) {
+    (self.data, self.random) = (data, random)
+    bucket = Bucket(store, BucketLayout(cluster: cluster), data)
+    cache = BlockCache(bucket, data, capacity: data.cluster.file.integer(.streamsocialRemoteCacheBytes))
+    backsUp = data.cluster.file.integer(.streamsocialBackupIntervalMs) > 0
+    interval = backsUp ? data.cluster.file.span(.streamsocialBackupIntervalMs) : .seconds(60)
+  }
+
+  /// The longest time between two attempts.
+  package var longestPause: TimeSpan { min(.seconds(5), interval) }
+
+  subscript(partition: HostedPartition) -> PartitionTier {
+    if let known = tiers[partition.id], known.partition === partition { return known }
+    let tier = PartitionTier(partition, self)
+    tiers[partition.id] = tier
+    return tier
+  }
+
+  func tick(at now: Instant, _ partitions: some Collection<HostedPartition>) {
+    guard now >= nextLook else { return }
+    // Thousands of partitions are looked at less often.
+    nextLook = now + .microseconds(Int64(partitions.count) * 200)
+    let settings = data.cluster.settings
+    bucket.uploads.bytesPerSecond = Double(settings.integer(.remoteLogManagerCopyMaxBytesPerSecond))
+    bucket.downloads.bytesPerSecond = Double(settings.integer(.remoteLogManagerFetchMaxBytesPerSecond))
+    tiers = tiers.filter { $0.value.partition.isServed }
+    let due = partitions.map { self[$0] }.filter { !$0.isBusy && $0.hasWork(at: now) }
+    for tier in due.sorted(by: { $0.partition.id < $1.partition.id }) { enqueue(tier) }
+    if working == 0, now > lastWork + .seconds(10) { spareBuffer = [] }
+    cache.tick(at: now)
+  }
+
+  private var lastWork = Instant.zero
+
+  /// Lets the partition do one step when its turn comes, and more as long as it has some.
+  func enqueue(_ tier: PartitionTier, isUrgent: Bool = false) {
+    guard !tier.isBusy else { return }
+    tier.isBusy = true
+    queue.insert(tier, at: isUrgent ? queue.startIndex : queue.endIndex)
+    work()
+  }
+
+  private func work() {
+    while working < Self.mostAtOnce, !data.isClosed, let tier = queue.popFirst() {
+      (working, lastWork) = (working + 1, data.now)
+      tier.work { [unowned self] in
+        // In another turn, because a step may end before it returns.
+        data.loop.nextTurn("work in the bucket") { [weak self] in
+          guard let self else { return }
+          (working, tier.isBusy) = (working - 1, false)
+          if tier.hasWork(at: data.now) { enqueue(tier) } else { work() }
+        }
+      }
+    }
+  }
+
+  // MARK: the backup
+
+  /// Lets the leaders upload what they have now. The caller knows that no other broker has led their partitions since
+  /// `moment`, so this includes everything that was acknowledged before.
+  package func backUp(_ partitions: some Collection<HostedPartition>, completeAt moment: Int64) {
+    for partition in partitions.sorted(by: { $0.id < $1.id })
+    where partition.checkListOffsets(currentEpoch: .none, needsHighWatermark: true) == nil {
+      let tier = self[partition]
+      tier.backUp(completeAt: moment)
+      if tier.hasWork(at: data.now) { enqueue(tier) }
+    }
+  }
+
+  package var isIdle: Bool { working == 0 }
+  package var reached: [TopicIDPartition: Uploader.Goal] { tiers.compactMapValues(\.reached) }
+
+  // MARK: figures
+
+  package struct Figures: Sendable {
+    package var counts = Bucket.Counts()
+    package var cacheBytes = 0
+    /// The records that this broker's partitions have in the bucket, and those that are not there yet. Only as a leader.
+    package var storedBytes = 0
+    package var pendingRecords: Int64 = 0
+    /// The partitions of which the bucket may still have deleted records.
+    package var pendingDeletions = 0
+    /// Milliseconds since the moment up to which the backup has all that this broker leads. Nil without a backup.
+    package var backupLag: Int64?
+    /// What has kept failing, sorted, each with the name of its partition.
+    package var problems: [String] = []
+  }
+
+  package var figures: Figures {
+    var figures = Figures(counts: bucket.counts, cacheBytes: cache.bytes, backupLag: backsUp ? 0 : nil)
+    for tier in tiers.values where tier.partition.isServed { tier.add(to: &figures, at: data.now) }
+    figures.problems.sort()
+    return figures
+  }
+
+  /// A failure is a problem when it has lasted this long.
+  package var patience: TimeSpan { longestPause }
+
+  /// Forgets the partitions, because they hold this object.
+  func release() {
+    (tiers, queue) = ([:], [])
+    cache.release()
+    bucket.release()
+  }
+}

@@ -1,0 +1,75 @@
+import Machine
+import Primitives
+
+/// The object in which a broker says how complete the backup is. Manifests cannot say it, because those of idle
+/// partitions would have to be written all the time.
+package struct BackupReport: Equatable, Sendable {
+  /// Stands for the catalog. Its offsets are those of the metadata.
+  package static let catalog = TopicIDPartition(.metadataTopic, PartitionID(0))
+
+  /// When it was written. Milliseconds since 1970.
+  package var writtenAt: Int64 = 0
+  /// Everything that was acknowledged before a goal's moment is below its end. This stays true when others lead.
+  package var reached: [TopicIDPartition: Uploader.Goal] = [:]
+
+  package init() {}
+
+  /// Keeps the newer goal of each partition.
+  package mutating func merge(_ other: BackupReport) {
+    writtenAt = max(writtenAt, other.writtenAt)
+    reached.merge(other.reached) { $0.at >= $1.at ? $0 : $1 }
+  }
+
+  package var encoded: [UInt8] {
+    var out = FieldWriter(.report)
+    out.add(writtenAt)
+    out.add(reached.sorted { $0.key < $1.key }) { out, row in
+      out.add(row.key)
+      for number in [row.value.range.lowerBound.rawValue, row.value.range.upperBound.rawValue, row.value.at] {
+        out.add(number)
+      }
+    }
+    return out.finished()
+  }
+
+  package init(_ bytes: [UInt8]) throws(ObjectFailure) {
+    var fields = try FieldReader(bytes, .report, name: "report")
+    writtenAt = fields.number()
+    for (id, start, end, at) in fields.list({ ($0.partition(), $0.offset(), $0.offset(), $0.number()) }) {
+      reached[id] = Uploader.Goal(min(start, end)..<end, at: at)
+    }
+    try fields.finish()
+  }
+}
+
+/// The object with a cluster's topics, settings, users and rights.
+package struct Catalog: Sendable {
+  /// The end of the metadata that it has.
+  package var end: Offset
+  /// By these, a cluster tells its own catalog from that of an earlier cluster with the same id.
+  package var topics: [TopicID]
+  /// A snapshot of the metadata.
+  package var snapshot: [UInt8]
+  /// What the restore has found that wrote this catalog. Empty once the cluster has run.
+  package var restoration: [UInt8] = []
+
+  package init(end: Offset, topics: [TopicID], snapshot: [UInt8]) {
+    (self.end, self.topics, self.snapshot) = (end, topics, snapshot)
+  }
+
+  package var encoded: [UInt8] {
+    var out = FieldWriter(.catalog)
+    out.add(end)
+    out.add(topics) { $0.add(TopicIDPartition($1, PartitionID(0))) }
+    out.add(bytes: snapshot)
+    out.add(bytes: restoration)
+    return out.finished()
+  }
+
+  package init(_ bytes: [UInt8]) throws(ObjectFailure) {
+    var fields = try FieldReader(bytes, .catalog, name: "catalog")
+    (end, topics) = (fields.offset(), fields.list { $0.partition().topic })
+    (snapshot, restoration) = (fields.string(), fields.string())
+    try fields.finish()
+  }
+}

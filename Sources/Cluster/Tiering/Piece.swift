@@ -1,0 +1,126 @@
+import CommitLog
+import Machine
+import Primitives
+import Records
+
+/// An object with consecutive batches of a partition, as in a segment's file, and then their `PieceIndex`.
+///
+/// Pieces do not follow segments, because each replica begins its segments at other offsets.
+package struct Piece: Hashable, Sendable {
+  /// The size at which a piece is full.
+  package static let fullBytes = 32 << 20
+
+  package var base: Offset
+  package var end: Offset
+  /// The epoch of the leader that wrote it, and a random number. So no name is used twice.
+  package var writer: LeaderEpoch
+  package var number: UInt64
+  package var maxTimestamp: Int64 = -1
+  /// Retention uses it if the records have no timestamps. Milliseconds since 1970.
+  package var writtenAt: Int64
+  package var recordBytes = 0
+  package var indexBytes = 0
+  var indexChecksum: UInt32 = 0
+  /// A hash of the object's tag, by which a change is noticed without a download.
+  private var tagHash: UInt64 = 0
+
+  package init(_ offsets: Range<Offset>, writer: LeaderEpoch, number: UInt64, now: Int64) {
+    (base, end, self.writer, self.number, writtenAt) = (offsets.lowerBound, offsets.upperBound, writer, number, now)
+  }
+
+  package var name: String {
+    let digits = base.description
+    return String(repeating: "0", count: max(0, 20 - digits.count)) + "\(digits)-\(writer)-\(String(number, radix: 16))"
+  }
+
+  /// Nil if this is not the name of a piece.
+  static func writer(ofName name: String) -> LeaderEpoch? {
+    let parts = name.split(separator: "-")
+    return parts.count == 3 && parts[0].utf8.count == 20 ? Int32(parts[1]).map { LeaderEpoch($0) } : nil
+  }
+
+  package var indexRange: Range<Int> { recordBytes..<recordBytes + indexBytes }
+
+  package mutating func note(tag: String) { tagHash = Self.hash(tag) }
+  package func has(tag: String) -> Bool { tagHash == Self.hash(tag) }
+
+  private static func hash(_ tag: String) -> UInt64 {
+    var hash = ContentHash()
+    hash.add(tag.utf8)
+    return hash.value
+  }
+
+  func write(to out: inout FieldWriter) {
+    for number in [base.rawValue, end.rawValue, Int64(writer.rawValue), maxTimestamp, writtenAt] { out.add(number) }
+    for number in [number, UInt64(recordBytes), UInt64(indexBytes), UInt64(indexChecksum), tagHash] { out.add(number) }
+  }
+
+  init(_ fields: inout FieldReader) {
+    (base, end, writer) = (fields.offset(), fields.offset(), fields.epoch())
+    (maxTimestamp, writtenAt, number) = (fields.number(), fields.number(), fields.bits())
+    (recordBytes, indexBytes) = (fields.size(), fields.size())
+    (indexChecksum, tagHash) = (UInt32(truncatingIfNeeded: fields.number()), fields.bits())
+  }
+}
+
+/// Making and checking a piece's object. This reads all bytes, so it is not for a loop.
+extension Piece {
+  /// Checks the batches in `bytes`, and appends their index. Returns nil if they are damaged or out of place.
+  ///
+  /// - Parameter producers: their state at `base`. The result has it at `end`.
+  package mutating func seal(
+    _ bytes: inout [UInt8], aborted: [AbortedTransaction], producers: ProducerStateTable, producerExpiration: Int64
+  ) -> ProducerStateTable? {
+    var table = producers
+    var index = PieceIndex(end: end, aborted: aborted)
+    let isSound = bytes.withUnsafeBytes { all in
+      Block.walk(all, within: base..<end) { header, batch in
+        index.add(header, batch)
+        if !header.isControl { return table.update(header) }
+        if let marker = try? EndTransactionMarker.read(batch: batch) { table.complete(header, marker: marker) }
+      }
+    }
+    guard isSound else { return nil }
+    table.advance(highWatermark: end)
+    table.expire(now: writtenAt, expiration: producerExpiration, below: base)
+    table.forget(keeping: 50_000)
+    index.producers = table.snapshot()
+    append(index, to: &bytes)
+    return table
+  }
+
+  private mutating func append(_ index: PieceIndex, to bytes: inout [UInt8]) {
+    let encoded = index.encoded
+    (recordBytes, indexBytes, maxTimestamp) = (bytes.count, encoded.count, index.blocks.map(\.maxTimestamp).max() ?? -1)
+    indexChecksum = PieceIndex.checksum(encoded)
+    bytes += encoded
+  }
+
+  /// Checks the whole object, and returns its index.
+  package func check(_ object: [UInt8]) throws(ObjectFailure) -> PieceIndex {
+    guard object.count == indexRange.upperBound else { throw .damaged(name) }
+    let index = try PieceIndex(Array(object[indexRange]), of: self)
+    for number in index.blocks.indices {
+      let bytes = object[index.range(ofBlock: number)]
+      guard bytes.withUnsafeBytes({ Block.batchEnds(in: $0, index.blocks[number]) }) != nil else { throw .damaged(name) }
+    }
+    return index
+  }
+
+  /// The object for this piece, made of the batches that it has in common with an earlier piece's.
+  package mutating func cut(from object: [UInt8], of old: Piece) throws(ObjectFailure) -> [UInt8] {
+    let oldIndex = try old.check(object)
+    var index = PieceIndex(end: oldIndex.end, aborted: oldIndex.aborted, producers: oldIndex.producers)
+    var bytes: [UInt8] = []
+    object[..<old.recordBytes].withUnsafeBytes { all in
+      var batches = RecordBatchSequence(all)
+      while let (header, batch) = try? batches.next() {
+        guard header.nextOffset > base, header.nextOffset <= end else { continue }
+        index.add(header, batch)
+        bytes += batch
+      }
+    }
+    append(index, to: &bytes)
+    return bytes
+  }
+}

@@ -1,0 +1,90 @@
+import Primitives
+
+/// One history of three nodes with a bucket that fails. It has the clients, faults and invariants of `NodeSimulation`,
+/// which here read through both tiers, and those of `BucketWorkload` and `RestoreTrial`.
+package struct BucketSimulation: FlawedSimulation {
+  package let seed: UInt64
+  package var world: NodeWorld
+  package var narrates = false
+
+  package init(seed: UInt64) {
+    self.seed = seed
+    var draw = RandomSource(seed: seed).stream("bucket")
+    world = NodeSimulation(seed: seed).world
+    world.disturbances.removeAll { [.changeQuotas, .startConsumer, .produce].contains($0.kind) }
+    world.disturbances = world.disturbances.map { ($0.kind, $0.mean * 2) }
+    world.add(.produce, every: 25)
+    if !world.hasTransactions, draw.chance(0.5) { world.add(.startTransactor, every: 200) }
+    // A restore's claim is about the brokers' clocks.
+    (world.clockRates, world.wallClockSkews) = ([1000, 1000, 1000], [0, 0, 0])
+    (world.codecs, world.topicCodec, world.snapshotDamage, world.safetyPhase) = ([], nil, 0, .seconds(6))
+    world.settings += [
+      "remote.log.storage.system.enable=true", "streamsocial.remote.url=http://bucket/simulated",
+      "streamsocial.remote.keys.location=/keys", "streamsocial.remote.new.topics=true",
+      "streamsocial.backup.interval.ms=300", "log.roll.ms=\(Int.random(in: 100...600, using: &draw))",
+      "log.local.retention.\(draw.chance(0.5) ? "ms" : "bytes")=\(Int.random(in: 0...600, using: &draw))",
+    ]
+  }
+
+  package func run() -> SimulationOutcome<BucketCounters> {
+    do {
+      let storm = try NodeStorm(world, seed: seed, narrates: narrates)
+      defer { storm.end() }
+      let bucket = BucketWorkload(storm, seed: seed)
+      defer { bucket.end() }
+      var base = NodeSimulation(seed: seed)
+      base.world = world
+      base.begin(storm)
+      let trial = RestoreTrial(storm, bucket, seed: seed)
+      if storm.invariants.violation == nil {
+        for disturbance in world.disturbances { storm.schedule(disturbance.kind, mean: disturbance.mean) }
+        bucket.begin()
+        storm.run(for: world.safetyPhase)
+        trial.loseEverything()
+        bucket.heal()
+      }
+      if storm.invariants.violation == nil { base.recover(storm) }
+      if storm.invariants.violation == nil { try trial.restore() }
+      if storm.invariants.violation == nil { bucket.finish() }
+      return SimulationOutcome(
+        seed: seed, traceHash: storm.traceHash.value, violation: storm.invariants.violation, counters: bucket.counters,
+        story: storm.cluster.story)
+    } catch {
+      return SimulationOutcome(seed: seed, traceHash: 0, violation: "S1: \(error)", counters: BucketCounters(), story: [])
+    }
+  }
+
+  package static let flaws = [
+    NodeFlaw("segments are removed before their upload", noticedBy: ["B1"]),
+    NodeFlaw("objects are not checked before segments are removed", noticedBy: ["B1"]),
+    NodeFlaw("objects are deleted before the manifest drops them", noticedBy: ["B1", "B2"]),
+    NodeFlaw("manifests are written without a condition", noticedBy: ["B1", "B2"]),
+    NodeFlaw("a failed download is out of range", noticedBy: ["B3"]),
+    NodeFlaw("deleted records stay in the bucket", noticedBy: ["B4"]),
+    NodeFlaw("deleted topics stay in the bucket", noticedBy: ["B4"]),
+    NodeFlaw("a backup claims what it has not uploaded", noticedBy: ["B5"]),
+    NodeFlaw("a restore leaves transactions open", noticedBy: ["B6"], manyTransactions),
+    NodeFlaw("a restore keeps offsets beyond the logs", noticedBy: ["B6"]),
+    NodeFlaw("pieces lack their aborted transactions", noticedBy: ["T1", "T2", "B6"], manyTransactions),
+    NodeFlaw("uploads pass open transactions", noticedBy: ["T1", "T2", "B6"], manyTransactions),
+    NodeFlaw("a new follower forgets the producers", noticedBy: ["P14"]) { $0.replace(.loseDisk, every: 500) },
+  ]
+
+  @Sendable private static func manyTransactions(_ world: inout NodeWorld) { world.replace(.startTransactor, every: 100) }
+}
+
+/// Counts events, to check that all kinds happen in a series of runs.
+package struct BucketCounters: SimulationCounters {
+  package var outages = 0
+  package var lostAnswers = 0
+  package var lateWrites = 0
+  package var swallowedObjects = 0
+  package var manifests = 0
+  package var offloads = 0
+  package var batchesReadFromBucket = 0
+  package var timesFound = 0
+  package var claimsOfRestores = 0
+  package var transactionsEndedByRestores = 0
+
+  package init() {}
+}

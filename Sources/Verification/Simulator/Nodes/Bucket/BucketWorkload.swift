@@ -1,0 +1,213 @@
+import Broker
+import Primitives
+import Records
+import SimulatedMachine
+import Tiering
+import Wire
+
+/// The bucket of a history, its faults, and a consumer that reads old records again and again.
+///
+/// - B1: what a replica has removed from its disk is in the bucket, unless it was deleted.
+/// - B2: a manifest names only objects that exist, and never gives way to an older one.
+/// - B3: a consumer gets every batch in order, is never told that its offset is out of range, and finds records by time.
+/// - B4: without faults, deleted records, deleted topics and objects that no manifest names leave the bucket.
+final class BucketWorkload {
+  static let layout = BucketLayout(cluster: "simulated")
+
+  let bucket: SimulatedBucket
+  var counters = BucketCounters()
+  /// Objects that the bucket has acknowledged but not stored.
+  private(set) var swallowed: Set<String> = []
+  private unowned let storm: NodeStorm
+  private var random: RandomSource
+  private let channels: ClientChannels
+  private var manifests: [String: Manifest] = [:]
+  private var localStarts: [Int: [TopicIDPartition: Offset]] = [:]
+  /// What the consumer has read of `events-0` since it last began.
+  private var read: [RecordBatchHeader] = []
+  private var invariants: NodeInvariants { storm.invariants }
+
+  init(_ storm: NodeStorm, seed: UInt64) {
+    self.storm = storm
+    random = RandomSource(seed: seed).stream("bucket faults")
+    bucket = SimulatedBucket(in: storm.cluster.world, random: random.stream("requests"))
+    channels = ClientChannels(storm.cluster, clientID: "unlimited")
+    storm.cluster.bucket = bucket
+    bucket.changed = { [unowned self] key, _ in objectChanged(key) }
+    storm.invariants.offloaded = { [unowned self] replica, range in
+      guard isSafe(replica) else { return [] }
+      return Self.batches(of: replica.id, in: range, bucket)
+    }
+  }
+
+  func end() { (bucket.changed, bucket.swallows, invariants.offloaded) = (nil, nil, nil) }
+
+  static func manifest(of id: TopicIDPartition, _ bucket: SimulatedBucket) -> Manifest? {
+    bucket.objects[layout.manifest(of: id)].flatMap { try? Manifest($0.bytes, of: id) }
+  }
+
+  /// The pieces' batches, one after the other. Some may be outside of the range.
+  static func batches(of id: TopicIDPartition, in range: Range<Offset>, _ bucket: SimulatedBucket) -> [UInt8] {
+    (manifest(of: id, bucket)?.pieces(in: range) ?? []).flatMap { piece in
+      bucket.objects[layout.key(of: piece, in: id)]?.bytes.prefix(piece.recordBytes) ?? []
+    }
+  }
+
+  // MARK: faults
+
+  func begin() {
+    bucket.doubt = [0, 0.03, 0.1].randomElement(using: &random) ?? 0
+    let swallows = random.chance(0.5)
+    bucket.swallows = { [unowned self] key in
+      // Only new records, which all replicas still have. No check can help against a loss after it.
+      guard swallows, let topic = invariants.image.topicID("events"), key.hasPrefix(Self.layout.folder(of: topic)),
+        let slash = key.lastIndex(of: "/"), let base = Int64(key[slash...].dropFirst().prefix(20)),
+        Offset(base) >= manifests[String(key[...slash])]?.end ?? .zero, random.chance(0.1)
+      else { return false }
+      counters.swallowedObjects += 1
+      swallowed.insert(key)
+      return true
+    }
+    if random.chance(0.7) { toggleOutage() }
+    look()
+    consume()
+  }
+
+  private func toggleOutage() {
+    let span = random.span(in: .milliseconds(50) ... .milliseconds(bucket.isAway ? 1200 : 2500))
+    storm.cluster.world.schedule(after: span) { [weak self] in
+      guard let self, bucket.swallows != nil else { return }
+      bucket.isAway.toggle()
+      if bucket.isAway { counters.outages += 1 }
+      storm.cluster.narrate("the bucket is \(bucket.isAway ? "away" : "back")")
+      toggleOutage()
+    }
+  }
+
+  func heal() {
+    (bucket.isAway, bucket.doubt, bucket.swallows) = (false, 0, nil)
+    (counters.lostAnswers, counters.lateWrites) = (bucket.lostAnswers, bucket.lateWrites)
+  }
+
+  // MARK: B1 and B2
+
+  private func objectChanged(_ key: String) {
+    let parts = key.split(separator: "/")
+    guard parts.count == 5, let topic = TopicID(String(parts[2])), let number = Int32(parts[3]),
+      let name = invariants.image.topic(topic)?.name
+    else { return }
+    let id = TopicIDPartition(topic, PartitionID(number))
+    let folder = Self.layout.folder(of: id)
+    if parts[4] == "manifest" {
+      let (old, new) = (manifests[folder], Self.manifest(of: id, bucket))
+      invariants.require(
+        new?.writer ?? .none >= old?.writer ?? .none && new?.end ?? .none >= old?.end ?? .none,
+        "B2: the manifest of \(name)-\(number) went back to epoch \(new?.writer ?? .none), end \(new?.end ?? .none)")
+      manifests[folder] = new
+      counters.manifests += 1
+    }
+    for piece in manifests[folder]?.pieces ?? [] where bucket.objects[folder + piece.name] == nil {
+      invariants.require(swallowed.contains(folder + piece.name), "B2: \(name)-\(number) names \(piece.name), which is gone")
+    }
+  }
+
+  private func look() {
+    for (index, node) in storm.cluster.nodes.enumerated() {
+      for replica in node?.replicas ?? [] where replica.log.hasOffloadedRecords {
+        let start = replica.log.localStartOffset
+        guard localStarts[index, default: [:]].updateValue(start, forKey: replica.id) != start else { continue }
+        counters.offloads += 1
+        _ = isSafe(replica)
+      }
+    }
+    storm.cluster.world.schedule(after: .milliseconds(20)) { [weak self] in self?.look() }
+  }
+
+  private func isSafe(_ replica: Node.Replica) -> Bool {
+    guard invariants.image.topic(replica.id.topic) != nil else { return false }
+    let (folder, end) = (Self.layout.folder(of: replica.id), replica.log.localStartOffset)
+    let manifest = manifests[folder]
+    let lacking = manifest?.pieces(in: replica.log.logStartOffset..<end).first { bucket.objects[folder + $0.name] == nil }
+    invariants.require(
+      manifest?.end ?? .zero >= end && lacking == nil,
+      "B1: a disk has \(replica.name) from \(end) on; the bucket has it up to \(manifest?.end ?? .zero), "
+        + "without \(lacking?.name ?? "gaps")")
+    return invariants.violation == nil
+  }
+
+  // MARK: B3
+
+  private func consume() {
+    let again = { [weak self] in self?.storm.clients.after(.milliseconds(30)) { [weak self] in self?.consume() } ?? () }
+    let node = random.chance(0.2) ? storm.clients.anyNode : storm.clients.leader(of: "events", 0) ?? 0
+    if let known = read.randomElement(using: &random), random.chance(0.2) { return find(known.maxTimestamp, at: node, again) }
+    if random.chance(0.1) { read = [] }
+    let position = read.last?.nextOffset ?? .zero
+    var (request, topic, wanted) = (FetchRequest(), FetchRequest.FetchTopic(), FetchRequest.FetchPartition())
+    (wanted.fetchOffset, wanted.partitionMaxBytes) = (position.rawValue, Int32.random(in: 100...3000, using: &random))
+    (topic.topic, topic.partitions) = ("events", [wanted])
+    (request.maxWaitMs, request.minBytes, request.topics) = (100, 1, [topic])
+    channels[node].send(request, version: 12, timeout: .seconds(1)) { [weak self] result in
+      defer { again() }
+      guard let self, let row = (try? result.get())?.responses.first?.partitions.first else { return }
+      invariants.require(
+        row.errorCode != ErrorCode.offsetOutOfRange.rawValue || row.highWatermark <= position.rawValue,
+        "B3: node \(node + 1) says that offset \(position) of events-0 is out of range")
+      if case .owned(let bytes) = row.records { take(bytes, from: node) }
+    }
+  }
+
+  private func take(_ bytes: [UInt8], from node: Int) {
+    let replica = storm.cluster.nodes[node]?.replicas.first { $0.name == TopicPartition("events", PartitionID(0)) }
+    bytes.withUnsafeBytes { raw in
+      var batches = RecordBatchSequence(raw)
+      while let (header, _) = try? batches.next() {
+        let position = read.last?.nextOffset ?? .zero
+        invariants.require(header.baseOffset == position, "B3: a consumer at \(position) got \(header.baseOffset)")
+        if position < replica?.log.localStartOffset ?? .zero { counters.batchesReadFromBucket += 1 }
+        read.append(header)
+      }
+    }
+  }
+
+  private func find(_ timestamp: Int64, at node: Int, _ done: @escaping () -> Void) {
+    var (request, topic) = (ListOffsetsRequest(), ListOffsetsRequest.ListOffsetsTopic())
+    var wanted = ListOffsetsRequest.ListOffsetsPartition()
+    wanted.timestamp = timestamp
+    (topic.name, topic.partitions) = ("events", [wanted])
+    (request.replicaId, request.topics) = (-1, [topic])
+    let right = read.first { $0.maxTimestamp >= timestamp }?.baseOffset
+    channels[node].send(request, version: 7, timeout: .seconds(1)) { [weak self] result in
+      defer { done() }
+      // An old leader may not have that record yet.
+      guard let self, let row = (try? result.get())?.topics.first?.partitions.first, row.errorCode == 0, row.offset >= 0
+      else { return }
+      counters.timesFound += 1
+      invariants.require(Offset(row.offset) == right, "B3: the time \(timestamp) is at \(right ?? .none), not \(row.offset)")
+    }
+  }
+
+  // MARK: B4
+
+  func finish() {
+    storm.run(for: .seconds(12)) { leftover == nil }
+    if let leftover { return invariants.broken("B4: the bucket keeps \(leftover)") }
+    guard let topic = invariants.image.topicID("brief") else { return }
+    var (request, wanted) = (DeleteTopicsRequest(), DeleteTopicsRequest.DeleteTopicState())
+    wanted.name = "brief"
+    (request.timeoutMs, request.topics) = (1000, [wanted])
+    storm.admin[0].send(request, version: 6, timeout: .seconds(2)) { _ in }
+    let isGone = storm.run(for: .seconds(8)) { bucket.entries(under: Self.layout.folder(of: topic)).isEmpty }
+    invariants.require(isGone, "B4: the bucket keeps a deleted topic")
+  }
+
+  private var leftover: String? {
+    for replica in storm.cluster.nodes.flatMap({ $0?.replicas ?? [] }) where replica.isLeader {
+      let folder = Self.layout.folder(of: replica.id)
+      guard let pieces = manifests[folder]?.pieces else { continue }
+      if pieces.first?.base ?? Offset(.max) < replica.log.logStartOffset { return "deleted records of \(replica.name)" }
+      if bucket.objects.keys.count(where: { $0.hasPrefix(folder) }) > pieces.count + 1 { return "orphans of \(replica.name)" }
+    }
+    return nil
+  }
+}

@@ -1,0 +1,73 @@
+import CommitLog
+import Machine
+import Primitives
+import Records
+import Testing
+
+@testable import Tiering
+
+private let id = TopicIDPartition(TopicID(high: 1, low: 2), PartitionID(0))
+
+private func piece(_ base: Int64, _ end: Int64) -> Piece {
+  Piece(Offset(base)..<Offset(end), writer: LeaderEpoch(1), number: UInt64(end), now: 0)
+}
+
+/// Offsets 0 to 19, all of epoch 1.
+private func stored() -> Manifest {
+  var manifest = Manifest(id, start: .zero)
+  (manifest.writer, manifest.revision, manifest.end) = (LeaderEpoch(1), 1, Offset(20))
+  manifest.pieces = [piece(0, 10), piece(10, 20)]
+  manifest.epochs.assign(LeaderEpoch(1), startOffset: .zero)
+  return manifest
+}
+
+private func claim(_ manifest: Manifest?, epoch: Int32 = 2, _ change: (inout Uploader.Log) -> Void) -> Uploader.Claim {
+  var log = Uploader.Log()
+  (log.end, log.epochs) = (Offset(30), stored().epochs)
+  change(&log)
+  var uploader = Uploader(id, epoch: LeaderEpoch(epoch), sweepInterval: .seconds(1), asideMs: -1)
+  return uploader.claim(manifest, log, wallClock: 0)
+}
+
+@Test func aLeaderLeavesAloneWhatItCannotContinue() {
+  #expect(claim(stored(), epoch: 0) { _ in } == .superseded)
+  #expect(claim(nil) { $0.localStart = Offset(10) } == .incomplete)
+  #expect(claim(stored()) { $0.localStart = Offset(25) } == .incomplete)
+  #expect(claim(stored()) { $0.end = Offset(5) } == .adopt(stored()))
+}
+
+/// After an unclean election, the leader has other records from offset 15 on.
+@Test func recordsOfAnotherHistoryAreSetAside() {
+  guard case .publish(let next) = claim(stored(), { $0.epochs.assign(LeaderEpoch(2), startOffset: Offset(15)) }) else {
+    return #expect(Bool(false), "no manifest is written")
+  }
+  #expect(next.end == Offset(15) && next.pieces.map(\.end) == [Offset(10), Offset(15)])
+  #expect(next.setAside == [piece(10, 20)])
+}
+
+@Test func everyChangedByteOfAManifestIsNoticed() throws {
+  let bytes = stored().encoded
+  #expect(try Manifest(bytes, of: id) == stored())
+  #expect(throws: ObjectFailure.self) { try Manifest(bytes, of: TopicIDPartition(id.topic, PartitionID(1))) }
+  for place in bytes.indices {
+    var changed = bytes
+    changed[place] ^= 1
+    #expect(throws: ObjectFailure.self) { try Manifest(changed, of: id) }
+    #expect(throws: ObjectFailure.self) { try Manifest(Array(bytes[..<place]), of: id) }
+  }
+}
+
+/// A batch's own checksum does not cover its offset and its epoch.
+@Test func everyChangedByteOfAPieceIsNoticed() throws {
+  var builder = RecordBatchBuilder()
+  builder.append(key: nil, value: [1, 2, 3], timestamp: 7)
+  var (bytes, sealed) = (try builder.build(), piece(0, 1))
+  let producers = sealed.seal(&bytes, aborted: [], producers: ProducerStateTable(), producerExpiration: 1)
+  #expect(producers != nil && sealed.maxTimestamp == 7)
+  #expect(try sealed.check(bytes).blocks.count == 1)
+  for place in bytes.indices {
+    var changed = bytes
+    changed[place] ^= 1
+    #expect(throws: ObjectFailure.self, "byte \(place)") { try sealed.check(changed) }
+  }
+}

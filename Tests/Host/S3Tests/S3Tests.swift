@@ -1,0 +1,99 @@
+import Machine
+import Settings
+import Testing
+
+@testable import S3
+@testable import WebClient
+
+/// The keys, the time and the signatures are the examples in S3's documentation of Signature Version 4.
+@Suite struct SigningTests {
+  private let signer = RequestSigner(id: "AKIAIOSFODNN7EXAMPLE", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY")
+
+  private func signed(
+    _ signer: RequestSigner, path: String, query: [String: String] = [:], headers: [String: String] = [:]
+  ) -> [String: String] {
+    let usual = ["host": "examplebucket.s3.amazonaws.com", "x-amz-content-sha256": RequestSigner.sha256([])]
+    return signer.signed(
+      "GET", path: path, query: RequestSigner.query(query), headers: headers.merging(usual) { own, _ in own },
+      region: "us-east-1", now: 1_369_353_600_000)
+  }
+
+  @Test func signaturesAreThoseOfTheDocumentation() {
+    #expect(
+      signed(signer, path: "/test.txt", headers: ["range": "bytes=0-9"])["authorization"]
+        == "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, "
+        + "SignedHeaders=host;range;x-amz-content-sha256;x-amz-date, "
+        + "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41")
+    let listing = signed(signer, path: "/", query: ["prefix": "J", "max-keys": "2"])["authorization"] ?? ""
+    #expect(listing.hasSuffix("=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"))
+    #expect(RequestSigner.query(["token": "a+b/c=", "prefix": "x y~"]) == "prefix=x%20y~&token=a%2Bb%2Fc%3D")
+  }
+
+  @Test(arguments: [
+    "[other]\naws_access_key_id = no\n[default]\r\naws_access_key_id = id\r\naws_secret_access_key = a/b=\r\naws_session_token=t",
+    "export AWS_ACCESS_KEY_ID=\"id\" # ours\nAWS_SECRET_ACCESS_KEY='a/b='\nAWS_SESSION_TOKEN=t\n",
+  ])
+  func temporaryKeysAreReadAndSigned(_ file: String) throws {
+    let signer = try RequestSigner(keys: file, file: "keys")
+    #expect(signer.id == "id" && signer.secret == "a/b=")
+    let headers = signed(signer, path: "/")
+    #expect(headers["x-amz-security-token"] == "t")
+    #expect(headers["authorization"]?.contains("x-amz-date;x-amz-security-token,") == true)
+  }
+
+  @Test func aWrongFileIsNotQuoted() {
+    let failure = #expect(throws: ObjectFailure.self) { try RequestSigner(keys: "id:hunter2", file: "keys") }
+    #expect(failure?.description.contains("hunter2") == false)
+  }
+}
+
+@Suite struct ReplyTests {
+  private func reply(_ status: Int, _ body: String) -> S3Reply {
+    S3Reply(answer: WebRequest.Answer(status: status, body: Array(body.utf8)))
+  }
+
+  @Test func onlyAMissingObjectCountsAsMissing() {
+    let cases: [(Int, String, isConditional: Bool, ObjectFailure.Kind)] = [
+      (404, "NoSuchKey", false, .missing), (404, "NoSuchBucket", false, .unavailable),
+      (403, "InvalidAccessKeyId", false, .unavailable), (503, "SlowDown", true, .unavailable),
+      (409, "ConditionalRequestConflict", true, .conflict), (412, "PreconditionFailed", true, .conflict),
+      (404, "NoSuchKey", true, .conflict), (416, "InvalidRange", false, .damaged), (301, "", false, .unavailable),
+    ]
+    for (status, code, isConditional, kind) in cases {
+      let answer = reply(status, "<Error><Code>\(code)</Code><AWSAccessKeyId>hunter2</AWSAccessKeyId></Error>")
+      let failure = answer.failure(of: "key", isConditional: isConditional)
+      #expect(failure?.kind == kind && failure?.description.contains("hunter2") == false, "\(status) \(code)")
+    }
+  }
+
+  @Test func aListingNamesItsNextPage() throws {
+    let objects = "<Contents><Key>a&amp;b</Key><ETag>&quot;1&quot;</ETag></Contents>"
+    let token = "<NextContinuationToken>n=</NextContinuationToken>"
+    let page = try reply(200, "<IsTruncated>true</IsTruncated>" + objects + token).page()
+    #expect(page.objects.map(\.key) == ["a&b"] && page.objects.map(\.tag) == ["1"] && page.next == "n=")
+    #expect(try reply(200, "<IsTruncated>false</IsTruncated>" + token).page().next == nil)
+    for other in ["<html>Welcome</html>", "<IsTruncated>true</IsTruncated>" + objects] {
+      #expect(throws: ObjectFailure.self) { try reply(200, other).page() }
+    }
+  }
+}
+
+@Suite struct AddressTests {
+  private func settings(_ url: String) throws -> BucketSettings {
+    try BucketSettings(SettingSources(file: ["streamsocial.remote.url": url, "streamsocial.remote.keys.location": "k"]))
+  }
+
+  @Test func bothStylesAreUnderstood() throws {
+    let path = try settings("https://s3.eu-west-1.amazonaws.com/logs/one/")
+    #expect(path.bucket == "logs" && path.prefix == "one/" && path.region == "eu-west-1")
+    let host = try settings("https://logs.s3.eu-west-1.amazonaws.com:443/one")
+    #expect(host.bucket == nil && host.prefix == "one/" && host.host == "logs.s3.eu-west-1.amazonaws.com")
+    #expect(try settings("http://127.0.0.1:8333/logs").region == "us-east-1")
+  }
+
+  @Test(arguments: ["", "s3://logs", "http://store", "http://id:hunter2@store/logs", "http://store/logs?key=hunter2"])
+  func aWrongAddressIsRefusedAndNotQuoted(_ url: String) {
+    let problem = #expect(throws: BucketSettings.Problem.self) { try settings(url) }
+    #expect(problem?.description.contains("hunter2") == false)
+  }
+}
