@@ -13,6 +13,7 @@ BENCHMARKS = {
     "groups": ("groups", "how long a new member of a large group waits"),
     "growth": ("growth", "fifty brokers, moves of replicas, and reads of old records"),
     "mirror": ("mirror", "a mirror's lag and speed, a switch and a promotion"),
+    "bucket": ("bucket", "the cost of a bucket, reads from it, and what a new broker copies"),
     "monitor": ("monitor", "the cost of the dashboard"),
     "gateway": ("gateway", "the gateway's processor time for an event"),
     "sinks": ("sinks", "the consumers' processor time for an event, without a cluster"),

@@ -452,6 +452,16 @@ groups:
           summary: 'The mirror {{ $labels.mirror }} does not keep up with its source'
           description: 'Check the link. If the source is gone: streamsocial mirror promote {{ $labels.mirror }}'
 
+      - alert: BucketFailing
+        expr: sum(streamsocial_bucket_problems{job="kafka"}) > 0
+        for: 30s
+        labels: {severity: warn}
+        annotations:
+          summary: Work in the cluster's bucket keeps failing
+          description: >-
+            The backup grows older, the disks fill up, and old records may be unreadable. streamsocial status has the
+            reason.
+
       - alert: HangingTransaction
         expr: sum(kafka_server_replicamanager_partitionswithlatetransactionscount{job="kafka"}) > 0
         for: 30s

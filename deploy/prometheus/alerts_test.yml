@@ -843,6 +843,21 @@ tests:
         expr: 'count by (mirror, severity) (ALERTS{alertname="MirrorBehind",alertstate="firing"})'
         exp_samples: []
 
+  - name: The bucket fails for a minute
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_bucket_problems{job="kafka",instance="127.0.0.1:9404"}', values: '2x12 0x5'}
+    promql_expr_test:
+      - eval_time: 20s
+        expr: 'count by (severity) (ALERTS{alertname="BucketFailing",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (severity) (ALERTS{alertname="BucketFailing",alertstate="firing"})'
+        exp_samples: [{labels: '{severity="warn"}', value: 1}]
+      - eval_time: 75s
+        expr: 'count by (severity) (ALERTS{alertname="BucketFailing",alertstate="firing"})'
+        exp_samples: []
+
   # One consumer stands still from 30 to 60 s.
   - name: The results of a consumer are stale
     interval: 5s

@@ -180,6 +180,7 @@ def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
     names.remove("streamsocial_node_removed")  # It has samples only after a removal.
     names.remove("streamsocial_certificate_expiry_timestamp_seconds")  # It has samples only with TLS.
     names = {name for name in names if not name.startswith("streamsocial_mirror_")}  # See test_mirrors.py.
+    names = {name for name in names if not name.startswith("streamsocial_bucket_")}  # See test_bucket.py.
     assert len(names) > 20
     missing = {name for name in names if not prometheus.query(f'count({{__name__="{name}"}})')}
     if engine == "kafka":

@@ -8,6 +8,7 @@ import sys
 
 import pytest
 
+from support import bucket
 from support.meter import Meter, seconds_with_children
 from support.paths import RELEASE, ROOT
 from support.report import Report
@@ -18,9 +19,10 @@ from suite import BENCHMARKS, jit  # noqa: E402
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 IN_SWIFT = ("sinks", "recommendations")
+NEEDS = {"bucket": [pytest.mark.may_skip, pytest.mark.skipif(not bucket.PROGRAM.exists(), reason=bucket.MISSING)]}
 
 
-@pytest.mark.parametrize("name", BENCHMARKS)
+@pytest.mark.parametrize("name", [pytest.param(name, marks=NEEDS.get(name, ())) for name in BENCHMARKS])
 def test_a_tiny_run_reports_and_leaves_nothing(name, tmp_path):
     words = [ROOT / "scripts/benchmark", name, "--tiny", "--output", tmp_path / "report.json"]
     if name in IN_SWIFT:

@@ -1,0 +1,271 @@
+"""Old records in a real SeaweedFS: clients notice nothing, deletions reach it, its failures lose nothing, and a cluster
+comes back from it."""
+
+import json
+import shutil
+import subprocess
+import time
+
+import confluent_kafka
+import pytest
+from confluent_kafka.admin import AdminClient
+
+from support import apache_kafka, bucket as store, metrics
+from support.clients import CLIENTS, ConfluentKafka
+from support.cluster import Cluster, clean_environment
+from support.commands import ok, run
+from support.kafka_tools import LIGHT_JVM
+from support.messages import ask
+from support.paths import BROKER, PROGRAM
+from support.records import START, Record
+from support.regions import Member, committed, mirror, numbered, write
+from support.transactions import ManualProducer, read_committed
+from support.waiting import until
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.embedded_only,
+    pytest.mark.may_skip,
+    pytest.mark.skipif(not store.PROGRAM.exists(), reason=f"skipped: {store.MISSING}"),
+]
+
+QUICK = ["streamsocial.backup.interval.ms=1000", "log.retention.check.interval.ms=300", "offsets.topic.num.partitions=1"]
+QUICK += ["transaction.state.log.num.partitions=1"]
+TIERED = [("remote.storage.enable", "true"), ("local.retention.ms", "100"), ("retention.ms", "-1")]
+EARLIEST, LARGEST_TIME, EARLIEST_LOCAL, LATEST_TIERED = -2, -3, -4, -5
+
+
+@pytest.fixture(scope="module")
+def buckets():
+    with store.seaweedfs() as buckets:
+        yield buckets
+
+
+@pytest.fixture(scope="module")
+def bucket(buckets):
+    return next(buckets)
+
+
+@pytest.fixture(scope="module")
+def cluster(bucket, scratch):
+    with Cluster(scratch / "cluster", properties=bucket.properties() + QUICK) as cluster:
+        yield cluster
+
+
+def cli(cluster, *words):
+    return cluster.command(*words, "--data-dir", cluster.directory).stdout
+
+
+def await_empty_disks(cluster, topic):
+    def are_empty():
+        return all(cluster.log_size(broker, topic) == 0 for broker in cluster.founders)
+
+    until(are_empty, 60, f"only the bucket has {topic}")
+
+
+def offload(cluster, topic, values):
+    cluster.create_topic(topic, 1, len(cluster.founders), TIERED)
+    assert write(cluster, topic, values) == []
+    await_empty_disks(cluster, topic)
+
+
+def offset_at(cluster, topic, timestamp):
+    def attempt():
+        body = {"replica_id": -1, "topics": [{"name": topic, "partitions": [{"timestamp": timestamp}]}]}
+        with cluster.connect(cluster.leader(topic)) as connection:
+            row = ask(connection, "ListOffsets", 9, body)["topics"][0]["partitions"][0]
+        return row["error_code"] == 0 and row
+
+    return until(attempt, 30, "the leader lists the offset")["offset"]
+
+
+def await_backup(cluster):
+    began = time.monotonic()
+
+    def is_complete():
+        waited = time.monotonic() - began
+        return cluster.status()["bucket"]["backup_lag_ms"] < waited * 1000
+
+    until(is_complete, 60, "the backup has all that was acknowledged", every=0.3)
+
+
+def test_clients_read_from_the_start_and_by_time(cluster):
+    cluster.create_topic("old", 1, 3, TIERED)
+    records = [Record(b"key", value, (), START + number) for number, value in enumerate(numbered("old", 60))]
+    for part in (records[:30], records[30:]):
+        ConfluentKafka().produce(cluster.bootstrap, "old", 0, part, codec="lz4")
+        await_empty_disks(cluster, "old")
+    for client in CLIENTS:
+        assert client.consume(cluster.bootstrap, "old", 0, 0, 60) == list(enumerate(records)), client.name
+    times = (EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, LARGEST_TIME, START + 41, START + 60)
+    assert [offset_at(cluster, "old", one) for one in times] == [0, 60, 59, 59, 41, -1]
+
+
+def test_aborted_transactions_stay_hidden(cluster):
+    cluster.create_topic("money", 1, 3, TIERED)
+    producer = ManualProducer(cluster, "teller", "money")
+    assert producer.init() == 0
+    for value, commits in ((b"first", True), (b"aborted", False), (b"last", True)):
+        producer.begin(0, value)
+        assert producer.end(commits) == 0
+    until(lambda: offset_at(cluster, "money", EARLIEST_LOCAL) == 6, 60, "the markers are in the bucket")
+    assert read_committed(cluster.bootstrap, "money", [0]) == [b"first", b"last"]
+
+
+def test_deletions_reach_the_bucket(cluster, bucket):
+    offload(cluster, "erased", numbered("forget", 10))
+    cluster.create_topic("untiered", 1)
+    write(cluster, "untiered", [b"only-a-backup"])
+    until(lambda: bucket.holders(b"only-a-backup"), 60, "the backup has the record", every=0.3)
+    admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
+    places = [confluent_kafka.TopicPartition("erased", 0, 10), confluent_kafka.TopicPartition("untiered", 0, 1)]
+    write(cluster, "erased", [b"later"])
+    for future in admin.delete_records(places).values():
+        future.result(30)
+    until(lambda: cluster.status()["bucket"]["pending_deletions"] == 0, 60, "the brokers have deleted the objects")
+    until(lambda: not bucket.holders(b"forget-0") + bucket.holders(b"only-a-backup"), 60, "they are gone", every=0.3)
+    await_empty_disks(cluster, "erased")
+    assert read_committed(cluster.bootstrap, "erased", [0]) == [b"later"]
+    cli(cluster, "topics", "delete", "erased")
+    until(lambda: not bucket.holders(b"later"), 60, "the deleted topic is gone", every=0.3)
+
+    offload(cluster, "expiring", [b"expires"])
+    cli(cluster, "topics", "alter", "expiring", "-c", "retention.ms=100")
+    until(lambda: not bucket.holders(b"expires"), 60, "the expired record is gone", every=0.3)
+    assert offset_at(cluster, "expiring", EARLIEST) == 1
+
+
+def test_a_replaced_broker_copies_no_old_records_and_serves_them(cluster):
+    values = numbered("light", 50)
+    offload(cluster, "light", values)
+    replaced = cluster.partitions("light")[0]["replicas"][0]
+    cluster.kill(replaced)
+    shutil.rmtree(cluster.log_directory(replaced))
+    cluster.make_whole()
+    until(lambda: cluster.leader("light") == replaced, 60, "the new disk leads")
+    page = metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(replaced)}/metrics")
+    assert page.get("kafka_log_log_size", topic="light", partition="0") == 0
+    assert read_committed(cluster.bootstrap, "light", [0]) == values
+
+
+def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
+    cluster.create_topic("waiting", 1, 3, TIERED)
+    bucket.write_keys("hunter2")
+    try:
+        assert write(cluster, "waiting", numbered("waiting", 5)) == []
+
+        def complaint():
+            status = cluster.status()
+            return any(problem.startswith("waiting-0") for problem in status["bucket"]["problems"]) and status
+
+        status = until(complaint, 60, "status names the partition")
+        assert status["verdict"] == "degraded" and "403" in status["sentence"]
+        assert "BucketFailing" in json.dumps(status["alerts"])
+        page = metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(cluster.leader('waiting'))}/metrics")
+        assert page.get("streamsocial_bucket_failed_requests_total") > 0 and "streamsocial_bucket_problems" in page.types
+        assert all(cluster.log_size(broker, "waiting") > 0 for broker in cluster.founders)
+    finally:
+        bucket.write_keys(store.SECRET)
+    await_empty_disks(cluster, "waiting")
+    cluster.wait_until_healthy()
+    said = json.dumps(status) + "".join(log.read_text() for log in cluster.directory.glob("*/*.log"))
+    assert "403" in said and "hunter2" not in said and store.SECRET not in said
+
+
+def test_a_changed_object_stops_readers_until_it_is_back(cluster, bucket):
+    values = numbered("precious", 5)
+    offload(cluster, "precious", values)
+    (key,) = until(lambda: len(found := bucket.holders(b"precious-0")) == 1 and found, 30, "one object has the record")
+    sound = bucket.ask("GET", f"/{key}")
+    bucket.ask("PUT", f"/{key}", sound.replace(b"precious-0", b"Precious-0"))
+    write(cluster, "precious", [b"newer"])
+    settings = {"group.id": "unused", "auto.offset.reset": "latest", "fetch.error.backoff.ms": 50, "log_level": 0}
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, **settings})
+    consumer.assign([confluent_kafka.TopicPartition("precious", 0, 0)])
+    got = []
+
+    def poll():
+        got.extend(message.value() for message in consumer.consume(10, 0.1) if not message.error())
+        return got
+
+    try:
+        until(lambda: poll() or "precious-0" in str(cluster.status()["bucket"]["problems"]), 60, "status reports it")
+        assert got == []
+        bucket.ask("PUT", f"/{key}", sound)
+        until(lambda: len(poll()) == 6, 60, "the reader goes on")
+    finally:
+        consumer.close()
+    assert got == [*values, b"newer"]
+    cli(cluster, "topics", "delete", "precious")
+    cluster.wait_until_healthy()
+
+
+def test_a_mirror_copies_from_a_bucket_into_its_own(cluster, buckets, start_cluster):
+    values = numbered("far", 20)
+    offload(cluster, "far", values)
+    tiers = ["streamsocial.remote.new.topics=true", "log.local.retention.ms=100"]
+    west = start_cluster("west", properties=next(buckets).properties() + QUICK + tiers)
+    mirror(west, "create", "east", "--from", cluster.bootstrap, "--topic", "far")
+    mirror(west, "status", "east", "--wait")
+    await_empty_disks(west, "far")
+    west.kill(west.leader("far"))
+    write(cluster, "far", [b"later"])
+    until(lambda: read_committed(west.bootstrap, "far", [0]) == [*values, b"later"], 60, "a new leader follows")
+    west.make_whole()
+    assert "Equal" in mirror(west, "verify", "east")
+
+
+def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
+    cluster = start_cluster(properties=next(buckets).properties() + QUICK)
+    offload(cluster, "old", numbered("old", 10))
+    cluster.create_topic("latest", 3, 3, [("cleanup.policy", "compact")])
+    write(cluster, "latest", numbered("key", 10))
+    Member(cluster, "readers", "latest").read(4).close()
+    cli(cluster, "users", "create", "ada")
+    cli(cluster, "topics", "alter", "latest", "-c", "max.message.bytes=12345")
+    await_backup(cluster)
+    cluster.down()
+    assert "is not empty" in run(PROGRAM, "restore", "--data-dir", cluster.directory).error
+    for broker in cluster.founders:
+        shutil.rmtree(cluster.log_directory(broker))
+
+    found = json.loads(cli(cluster, "restore", "--output", "json"))
+    assert found["complete_at_ms"] and found["exceptions"] == []
+    cluster.up()
+    assert write(cluster, "old", [b"new"]) == []
+    assert read_committed(cluster.bootstrap, "old", [0]) == [*numbered("old", 10), b"new"]
+    assert read_committed(cluster.bootstrap, "latest") == numbered("key", 10)
+    assert committed(cluster, "readers", "latest") == 4
+    assert "ada" in cli(cluster, "users", "list") and "12345" in cli(cluster, "topics", "describe", "latest")
+    await_backup(cluster)
+
+
+def test_the_demo_checks_what_the_restore_says(buckets, scratch, port):
+    bucket = next(buckets)
+    words = ["--bucket", bucket.url, "--bucket-keys", bucket.keys, "--duration", 10, "--rate", 300, "--port", port]
+    result = json.loads(ok(PROGRAM, "demo", *words, "--data-dir", scratch / "demo", "-o", "json", limit=240).text)
+    assert result["holds"] and result["acknowledgedBeforeCompleteUntil"] > 0
+
+
+@pytest.mark.kafka_tools
+def test_apache_kafka_starts_only_after_the_download(buckets, start_cluster, kafka_tools, tmp_path):
+    cluster = start_cluster(brokers=1, properties=next(buckets).properties() + QUICK)
+    values = numbered("mine", 20)
+    offload(cluster, "mine", values)
+    cluster.down()
+    file = cluster.directory / "broker-1" / "server.properties"
+    settings = file.read_text()
+    without = "".join(line for line in settings.splitlines(True) if "remote." not in line)
+    file.write_text(without)
+    assert "log download" in run(BROKER, "--config", file).error
+    (tmp_path / "kafka.properties").write_text(without)
+    words = [kafka_tools.home / "bin" / "kafka-server-start.sh", tmp_path / "kafka.properties"]
+    variables = clean_environment(**LIGHT_JVM, LOG_DIR=str(tmp_path / "logs"))
+    refusal = subprocess.run(words, env=variables, capture_output=True, text=True, timeout=180)
+    assert refusal.returncode != 0 and "run_streamsocial_log_download_first" in refusal.stdout
+
+    file.write_text(settings)
+    assert "all its records" in cli(cluster, "log", "download")
+    file.write_text(without)
+    with apache_kafka.started_on_copy(cluster, [1], cluster.bootstrap, kafka_tools.home, tmp_path):
+        assert read_committed(cluster.bootstrap, "mine", [0]) == values
