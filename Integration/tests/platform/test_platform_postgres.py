@@ -391,9 +391,9 @@ def test_a_rebuild_in_the_database_is_refused_after_compaction(start_cluster):
         machine = site.start(1)
 
         def is_compacted():
-            post(machine, "later", 3)
-            keys = commands.ok(PROGRAM, "consume", "user-actions", "-e", "-f", "%k,", "-b", cluster.bootstrap).text
-            return keys.split(",").count("9") == 1
+            machine.gateway.post({"id": new_id(), "type": "follow", "user_id": 9, "target_id": 3})
+            log = commands.ok(PROGRAM, "consume", "user-actions", "-e", "--values", "-b", cluster.bootstrap).text
+            return "keep this" not in log
 
         def count():
             return len(machine.gateway.get("/v1/users/9/posts")["posts"])
