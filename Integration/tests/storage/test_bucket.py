@@ -123,7 +123,7 @@ def test_deletions_reach_the_bucket(cluster, bucket):
     for future in admin.delete_records(places).values():
         future.result(30)
     until(lambda: cluster.status()["bucket"]["pending_deletions"] == 0, 60, "the brokers have deleted the objects")
-    until(lambda: not bucket.holders(b"forget-0") + bucket.holders(b"only-a-backup"), 60, "they are gone", every=0.3)
+    assert bucket.holders(b"forget-0") + bucket.holders(b"only-a-backup") == []
     await_empty_disks(cluster, "erased")
     assert read_committed(cluster.bootstrap, "erased", [0]) == [b"later"]
     cli(cluster, "topics", "delete", "erased")

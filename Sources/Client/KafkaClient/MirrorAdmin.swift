@@ -57,9 +57,11 @@ package final class MirrorAdmin {
     return MirrorStatus.all(reports, askedAt: askedAt)
   }
 
-  /// Those of the brokers that answer and have a bucket.
-  package func bucketReports() async throws(BrokerError) -> [BucketReport] {
-    try await askAll(of: state(ofTopics: [])) { _ in DescribeLogDirsRequest.forMirrors }.compactMap { $0?.bucket }
+  /// Those of the brokers that have a bucket. Nil if a living broker does not answer.
+  package func bucketReports() async throws(BrokerError) -> [BucketReport]? {
+    guard try await nodes.call({ $0.version(for: DescribeLogDirsRequest.self) ?? 0 }) >= 2 else { return [] }
+    let responses = try await askAll(of: state(ofTopics: [])) { _ in DescribeLogDirsRequest.forMirrors }
+    return responses.contains { $0 == nil } ? nil : responses.compactMap { $0?.bucket }
   }
 
   /// Without their logins, which brokers never tell.

@@ -168,6 +168,9 @@ package struct Uploader: Sendable {
   /// A write of the manifest has failed, or somebody else has changed it.
   package mutating func doubt() { (manifest, draft, nextSweep) = (nil, nil, .zero) }
 
+  /// Whether objects may exist that the manifest has dropped.
+  package var mayHaveLeftovers: Bool { nextSweep == .zero && manifest?.revision != 0 }
+
   /// An object could not be deleted.
   package mutating func sweepSoon() { nextSweep = .zero }
 

@@ -9,6 +9,7 @@ import Results
 import SQLiteResults
 import Sinks
 import Social
+import Wire
 
 /// A real cluster with its mirrors and results. Use it on a thread of its own.
 final class ClusterSite: ErasureSite, @unchecked Sendable {
@@ -146,7 +147,34 @@ final class ClusterSite: ErasureSite, @unchecked Sendable {
 
   func deleteRecords(before offsets: [LogName: Int64]) throws {
     try checkStop()
+    // The events leave a backup at once. So it must have their history first.
+    if offsets.keys.contains(where: { if case .events = $0 { true } else { false } }) {
+      try waitForBuckets("has the history") { report, waited in report.backupLag < waited }
+    }
     try cluster.deleteRecords(before: Dictionary(uniqueKeysWithValues: offsets.map { ($0.place, $1) }))
+    try waitForDeletedObjects()
+  }
+
+  private func waitForDeletedObjects() throws {
+    try waitForBuckets("has deleted the old records") { report, _ in report.pendingDeletions == 0 }
+  }
+
+  /// `isDone` also gets the milliseconds between this call and the question.
+  private func waitForBuckets(_ goal: String, until isDone: (BucketReport, Int64) -> Bool) throws {
+    let began = now
+    for view in [cluster] + (options.isStandby ? [] : try mirrors.all()) {
+      while true {
+        let waited = now - began
+        let reports = view === cluster ? try view.bucketReports() : try mirrors.asking(view, view.bucketReports)
+        if reports?.allSatisfy({ isDone($0, waited) }) == true { break }
+        guard waited < options.periods.forDisks else {
+          throw Eraser.Refusal(
+            description: "it is not sure that the bucket \(goal). See why: streamsocial status -b \(view.servers)")
+        }
+        if reports != nil { report("waiting until the bucket \(goal)") }
+        try pause(milliseconds: 250)
+      }
+    }
   }
 
   // MARK: - Readers
@@ -210,7 +238,10 @@ final class ClusterSite: ErasureSite, @unchecked Sendable {
   }
 
   /// Apache Kafka has only renamed the files when it stops counting them.
-  func waitForDeletedFiles() throws { try pause(milliseconds: Self.deleteDelay + 500) }
+  func waitForDeletedFiles() throws {
+    try pause(milliseconds: Self.deleteDelay + 500)
+    try waitForDeletedObjects()
+  }
 }
 
 extension LogName {

@@ -32,6 +32,10 @@ final class ClusterView: @unchecked Sendable {
     }
   }
 
+  func bucketReports() throws -> [BucketReport]? {
+    try WorkerThread.wait { [self] in try await mirrors.bucketReports() }
+  }
+
   // MARK: - Settings
 
   func settings(of topic: String) throws -> [String: String] {

@@ -17,6 +17,7 @@ final class LeaderUploads {
   private var lastProducers: (end: Offset, table: ProducerStateTable)?
   /// A later leader has written the manifest.
   private(set) var isHalted = false
+  private var isDeleting = false
   private let began: Int64
 
   private var partition: HostedPartition { tier.partition }
@@ -114,10 +115,16 @@ final class LeaderUploads {
       tag = answer.tag
       let dropped = core.published(next)
       if isCurrent { tier.reader.use(next) }
-      bucket.delete(keys(dropped)) { [self] failure in
-        if failure != nil { core.sweepSoon() }
-        done(failure)
-      }
+      delete(keys(dropped), done)
+    }
+  }
+
+  private func delete(_ keys: ArraySlice<String>, _ done: @escaping PartitionTier.Done) {
+    isDeleting = true
+    bucket.delete(keys) { [self] failure in
+      isDeleting = false
+      if failure != nil { core.sweepSoon() }
+      done(failure)
     }
   }
 
@@ -131,10 +138,7 @@ final class LeaderUploads {
       guard case .success(let answer) = result, isCurrent else { return done(result.failure) }
       saw(tag: answer.entries.first { $0.name == "manifest" }?.tag)
       guard manifest != nil else { return done(ObjectFailure(.conflict, "somebody else has changed the manifest")) }
-      bucket.delete(core.listed(answer.entries, at: data.now).map { folder + $0 }[...]) { [self] failure in
-        if failure != nil { core.sweepSoon() }
-        done(failure)
-      }
+      delete(core.listed(answer.entries, at: data.now).map { folder + $0 }[...], done)
     }
   }
 
@@ -235,8 +239,8 @@ final class LeaderUploads {
 
   func add(to figures: inout Tiers.Figures) {
     figures.storedBytes += manifest?.pieces.reduce(0) { $0 + $1.recordBytes } ?? 0
-    let oldest = manifest.map { $0.pieces.first?.base ?? log.logStartOffset } ?? .zero
-    if oldest < log.logStartOffset { figures.pendingDeletions += 1 }
+    let start = log.logStartOffset
+    if start > .zero, manifest?.pieces.first?.base ?? start < start || isDeleting || core.mayHaveLeftovers { figures.pendingDeletions += 1 }
     guard log.config.mayUpload, tier.tiers.backsUp || log.config.isTiered else { return }
     figures.pendingRecords += max(0, partition.highWatermark - max(log.localStartOffset, manifest?.end ?? .zero))
     figures.backupLag = figures.backupLag.map { max($0, data.loop.wallClock.subtracting(clamping: reached?.at ?? began)) }

@@ -87,7 +87,7 @@ package struct BucketRun: Sendable {
     report("waiting for the first backup")
     let (admin, began) = (MirrorAdmin(servers: cluster.bootstrapServers, patience: DemoRun.limit), ContinuousClock.now)
     while began.duration(to: .now) < DemoRun.limit {
-      let reports = try await admin.bucketReports()
+      let reports = try await admin.bucketReports() ?? []
       if let problem = reports.flatMap(\.problems).first { throw LabError("the bucket cannot be used: \(problem)") }
       let waited = Int64(began.duration(to: .now) / .milliseconds(1))
       if !reports.isEmpty, reports.allSatisfy({ $0.backupLag < waited }) { return }
