@@ -38,14 +38,22 @@ public enum GatewayAccess {
   public static let jwtUserClaim = Option.text(
     "jwt-user-claim", "NAME", default: "sub", help: "The claim of your app's JWTs that has the user's id")
 
-  public static let options = [
-    address.spec, hosts.spec, origins.spec, tokens.spec, keyFile.spec, jwtKeys.spec, jwtSecrets.spec, jwtIssuer.spec,
-    jwtAudiences.spec, jwtUserClaim.spec, visitors.spec, streams.spec,
-  ]
+  public static let jwtModerators = checked(
+    Option.repeated(
+      "jwt-moderator", "CLAIM=VALUE", help: "What makes the user of a JWT a moderator, such as roles=moderator"),
+    "must be a claim and its value, such as roles=moderator"
+  ) { $0.dropFirst().contains("=") && !$0.hasSuffix("=") }
+
+  public static let options =
+    [
+      address.spec, hosts.spec, origins.spec, tokens.spec, keyFile.spec, jwtKeys.spec, jwtSecrets.spec, jwtIssuer.spec,
+      jwtAudiences.spec, jwtUserClaim.spec, jwtModerators.spec, visitors.spec, streams.spec,
+    ] + TextOptions.options
 
   /// Whether the app's JWTs are accepted. Throws if only some of the necessary options are given.
   @discardableResult
   public static func checkLogin(_ arguments: Arguments) throws(UsageError) -> Bool {
+    try TextOptions.check(arguments)
     if arguments[visitors], arguments[tokens] == "optional" {
       throw UsageError(
         "with --tokens optional, visitors could write as anybody. Leave it out to use --visitors", path: arguments.path)
@@ -54,7 +62,8 @@ public enum GatewayAccess {
       !(arguments[jwtKeys] + arguments[jwtSecrets]).isEmpty, !arguments[jwtIssuer].isEmpty,
       !arguments[jwtAudiences].isEmpty,
     ]
-    guard given.contains(false), given.contains(true) || arguments.has(jwtUserClaim) else { return given[0] }
+    guard given.contains(false), given.contains(true) || arguments.has(jwtUserClaim) || arguments.has(jwtModerators)
+    else { return given[0] }
     throw UsageError(
       "to accept JWTs, give --jwt-key or --jwt-secret together with --jwt-issuer and --jwt-audience",
       path: arguments.path)
@@ -63,9 +72,9 @@ public enum GatewayAccess {
   /// The options that were given, as arguments for another process.
   public static func words(_ arguments: Arguments) -> [String] {
     let single = [address, tokens, keyFile, jwtIssuer, jwtUserClaim, streams].filter(arguments.has)
-    let repeated = [hosts, origins, jwtKeys, jwtSecrets, jwtAudiences]
+    let repeated = [hosts, origins, jwtKeys, jwtSecrets, jwtAudiences, jwtModerators]
     let flags = arguments[visitors] ? ["--visitors"] : []
-    return flags + single.flatMap { ["--\($0.spec.name)", arguments[$0]] }
+    return flags + TextOptions.words(arguments) + single.flatMap { ["--\($0.spec.name)", arguments[$0]] }
       + repeated.flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
   }
 

@@ -34,6 +34,9 @@ static const struct gateway_web_file files[] = {
     {"/me.js", "text/javascript; charset=utf-8", (text){
 #embed "../Gateway/Web/me.js" suffix(, 0)
     }},
+    {"/moderation.js", "text/javascript; charset=utf-8", (text){
+#embed "../Gateway/Web/moderation.js" suffix(, 0)
+    }},
     {"/names.js", "text/javascript; charset=utf-8", (text){
 #embed "../Gateway/Web/names.js" suffix(, 0)
     }},
@@ -51,6 +54,9 @@ static const struct gateway_web_file files[] = {
     }},
     {"/posts.js", "text/javascript; charset=utf-8", (text){
 #embed "../Gateway/Web/posts.js" suffix(, 0)
+    }},
+    {"/reasons.js", "text/javascript; charset=utf-8", (text){
+#embed "../Gateway/Web/reasons.js" suffix(, 0)
     }},
 };
 

@@ -18,21 +18,24 @@ struct Feed {
   }
 
   func show(_ posts: [PostFacts?]) throws(DatabaseError) -> [VisiblePost?] {
-    var reactions: [Reaction] = []
-    var existing: Set<PostID> = []
+    var (shares, comments) = ([Reaction](), [PostFacts]())
     for case let post? in posts {
-      reactions += post.reactions
-      if post.share != nil { existing.insert(post.post) }
+      if let share = post.share { shares.append(share) }
+      if post.about != nil { comments.append(post) }
     }
-    let around = try relations(for: reactions, existing: existing)
+    let around = try relations(for: shares, comments: comments)
     return posts.map { post in post.flatMap { viewer.show($0, given: around) } }
   }
 
-  /// What decides whether these reactions count. The `existing` posts are known not to be deleted.
-  func relations(for reactions: [Reaction], existing: Set<PostID>) throws(DatabaseError) -> Relations {
-    let open = cleared?.open(reactions) { .reaction($0) } ?? reactions
-    let around = try view.relations(for: open, deletionsOf: open.compactMap(\.post).filter { !existing.contains($0) })
-    for reaction in open { cleared?.note(.reaction(reaction), isClear: around.counts(reaction)) }
+  /// What decides whether these count. The shared posts are known not to be deleted.
+  func relations(for shares: [Reaction], comments: [PostFacts] = []) throws(DatabaseError) -> Relations {
+    func check(_ comment: PostFacts) -> ClearedChecks.Check { .comment(comment.post, comment.edited ?? comment.stamp) }
+    let shares = cleared?.open(shares) { .reaction($0) } ?? shares
+    let comments = cleared?.open(comments, check) ?? comments
+    let around = try view.relations(
+      for: shares + comments.compactMap(\.reaction), deletionsOf: comments.compactMap(\.about), comments: comments)
+    for share in shares { cleared?.note(.reaction(share), isClear: around.counts(share)) }
+    for comment in comments { cleared?.note(check(comment), isClear: around.admits(comment)) }
     return around
   }
 
@@ -58,7 +61,6 @@ struct Feed {
     return posts
   }
 
-  /// A reaction and the block in its way are in different partitions, so the stored counts include it.
   private func subtractBlockedReactions(from posts: inout [VisiblePost]) throws(DatabaseError) {
     let totals: [Int64] = posts.map { $0.likes + $0.comments + $0.shares }
     let ids = posts.map(\.post)
@@ -66,18 +68,51 @@ struct Feed {
     func check(_ place: Int) -> ClearedChecks.Check { .tally(ids[place], min(totals[place], 20)) }
     let reacted = ids.indices.filter { totals[$0] > 0 }
     let open = cleared?.open(reacted, check) ?? reacted
-    let blocks = try view.blocks(around: Array(Set(open.map { ids[$0].author })))
-    let found = try view.reactions(to: open.map { ids[$0] }, by: blocks.estranged)
+    if open.isEmpty { return }
+    let inThreads = open.filter { posts[$0].about != nil && posts[$0].comments > 0 }.map { ids[$0] }
+    let found = try barredReactions(to: open.map { ids[$0] }, inThreads: inThreads)
     for place in open {
-      let written = found.posts.filter { $0.about == ids[place] }
-      let likes = found.likes.count { $0.post == ids[place] && !blocks.counts($0) }
-      let comments = written.filter { !$0.isShare }.compactMap(\.reaction).count { !blocks.counts($0) }
-      let shares = written.filter(\.isShare).compactMap(\.reaction).people(withNoneThat: blocks.counts)
-      posts[place].likes = max(0, posts[place].likes - Int64(likes))
-      posts[place].comments = max(0, posts[place].comments - Int64(comments))
-      posts[place].shares = max(0, posts[place].shares - Int64(shares))
-      cleared?.note(check(place), isClear: likes + comments + shares == 0)
+      let barred = found[ids[place]] ?? Barred()
+      posts[place].likes = max(0, posts[place].likes - Int64(barred.likes))
+      posts[place].comments = max(0, posts[place].comments - Int64(barred.comments.count))
+      posts[place].shares = max(0, posts[place].shares - Int64(barred.sharers))
+      cleared?.note(check(place), isClear: barred == Barred())
     }
+  }
+
+  /// The stored reactions to a post that are across a block, or that a keeper has hidden.
+  struct Barred: Equatable {
+    var likes = 0
+    var comments: [PostID] = []
+    var sharers = 0
+  }
+
+  /// A reaction and the block in its way are in different partitions, so the stored counts include it. `inThreads` are
+  /// those of the posts that may be comments with replies.
+  func barredReactions(to posts: [PostID], inThreads: [PostID]) throws(DatabaseError) -> [PostID: Barred] {
+    if posts.isEmpty { return [:] }
+    let threads = try view.threads(above: inThreads)
+    let keepers = Set(posts.map(\.author) + inThreads.map { threads.top(of: $0).author })
+    var around = try view.blocks(around: Array(keepers), withHides: true)
+    if around.bonds.isEmpty { return [:] }
+    around.threads = threads
+    let suspects = around.estranged.merging(around.hiddenAuthors) { $0.union($1) }
+    var people: [UserID: Set<UserID>] = [:]
+    for post in posts {
+      for case let some? in around.keepers(below: post).map({ suspects[$0] }) {
+        people[post.author, default: []].formUnion(some)
+      }
+    }
+    let found = try view.reactions(to: posts, by: people)
+    var barred: [PostID: Barred] = [:]
+    for like in found.likes where !around.counts(like) {
+      if let post = like.post { barred[post, default: Barred()].likes += 1 }
+    }
+    for case (let post?, let written) in Dictionary(grouping: found.posts, by: \.about) {
+      barred[post, default: Barred()].comments = written.filter { !$0.isShare && !around.admits($0) }.map(\.post)
+      barred[post]?.sharers = written.filter(\.isShare).compactMap(\.reaction).people(withNoneThat: around.counts)
+    }
+    return barred
   }
 }
 

@@ -1,5 +1,6 @@
 import Database
 import Language
+import Primitives
 import Sinks
 import Social
 import Visibility
@@ -10,9 +11,25 @@ extension FeedReader {
     -> Page<Notice, EventID>
   {
     try results.inbox { rows throws(DatabaseError) in
-      if try rows.isGone(user) { return Page() }
-      return try read(as: user) { feed throws(DatabaseError) in
-        try Inbox(user: user, rows: rows, feed: feed).page(limit: limit, before: before ?? .afterAll)
+      try read(as: user) { feed throws(DatabaseError) in
+        guard let mark = try feed.view.readMark(of: user) else { return Page() }
+        var page = try Inbox(user: user, rows: rows, feed: feed).page(limit: limit, before: before ?? .afterAll)
+        for place in page.items.indices { page.items[place].isUnread = page.items[place].newest.milliseconds > mark }
+        return page
+      }
+    }
+  }
+
+  /// The mentions among the entities of each post, with the times at which they came into it. Only the notifications'
+  /// tables know these for edited posts.
+  public func mentions(in posts: [VisiblePost], _ entities: [[Entity]]) throws(DatabaseError) -> [[Mention?]] {
+    let edited = zip(posts, entities).filter { $0.edited != nil && $1.contains { $0.kind == .mention } }.map(\.0.post)
+    let times = edited.isEmpty ? [:] : try results.inbox { rows throws(DatabaseError) in try rows.mentionTimes(in: edited) }
+    return zip(posts, entities).map { post, all in
+      all.map { entity in
+        guard entity.kind == .mention else { return nil }
+        let added = post.edited.map { times[post.post]?[entity.key] ?? $0 }
+        return Mention(entity, at: added ?? post.post.id.milliseconds)
       }
     }
   }
@@ -54,12 +71,14 @@ private struct Inbox {
 
   private func visible(_ notices: [Notice], keys: [String]) throws(DatabaseError) -> [Notice?] {
     let ids = notices.compactMap(\.post)
-    let (posts, timeline) = try view.storedWithProgress(ids)
+    let (posts, timeline) = try view.storedWithProgress(ids + notices.compactMap(\.comment))
     let missing = ids.filter { posts[$0] == nil }
     let own = try rows.progress(around: Set(missing.map(\.author)))
     let deleted = try rows.deleted(among: missing)
-    let shown = try feed.show(notices.filter { $0.kind == .mention }.compactMap(\.post).map { posts[$0] })
-    let mentioning = try naming(shown.compactMap { $0 }, keys: keys)
+    let absences = try view.absences(among: missing.map(\.author))
+    let mentions = notices.filter { $0.kind == .mention }
+    let shown = try feed.show(mentions.map { $0.post.flatMap { posts[$0] } })
+    let mentioning = try naming(zip(mentions, shown).compactMap { notice, post in post.map { ($0, notice.newest) } }, keys: keys)
     return notices.map { notice -> Notice? in
       guard let id = notice.post else { return notice }
       if notice.kind == .mention {
@@ -70,22 +89,25 @@ private struct Inbox {
       }
       if let post = posts[id] {
         // The author of a post already hears of each comment.
-        return notice.kind == .mention && (post.about?.author == user || !mentioning.contains(id)) ? nil : notice
+        if notice.kind == .mention ? post.about?.author == user || !mentioning.contains(id) : post.isSanctioned { return nil }
+        var notice = notice
+        notice.text = posts[notice.comment ?? id]?.text
+        return notice
       }
       // It was deleted, it never existed, or the timeline's consumer is late.
-      if deleted.contains(id) { return nil }
+      if deleted.contains(id) || absences[id.author] != nil { return nil }
       guard let own = own[id.author], let timeline = timeline[id.author] else { return notice }
       return timeline.next >= own.next || timeline.time > notice.newest.milliseconds + 1000 ? nil : notice
     }
   }
 
   /// Those of the posts that mention the user. The table has only keys, which `Alice` and `alice` share, so the text decides.
-  private func naming(_ posts: [VisiblePost], keys: [String]) throws(DatabaseError) -> Set<PostID> {
-    let mentions = posts.map { post in
-      Entity.allMentions(in: post.text).filter { keys.contains($0.key) }.map { Mention($0, in: post.post) }
+  private func naming(_ posts: [(post: VisiblePost, added: EventID)], keys: [String]) throws(DatabaseError) -> Set<PostID> {
+    let mentions = posts.map { post, added in
+      Entity.allMentions(in: post.text).filter { keys.contains($0.key) }.map { Mention($0, at: added.milliseconds) }
     }
     let meant = try view.users(mentionedAs: Set(mentions.joined()))
-    return Set(zip(posts, mentions).filter { $1.contains { meant[$0] == user } }.map { $0.0.post })
+    return Set(zip(posts, mentions).filter { $1.contains { meant[$0] == user } }.map { $0.0.post.post })
   }
 
   // MARK: - Reactions
@@ -95,9 +117,13 @@ private struct Inbox {
     var found: [Entry] = []
     var end = InboxView.slot(before) + 1
     while found.count < count, let first = try rows.slot(of: user, groups: count, before: end) {
+      var groups = Array(try rows.groups(of: user, in: first..<end))
       // Without its hidden people, a group can only be older.
-      var rest = try rows.groups(of: user, in: first..<end).filter { $0.value.newest < before || !viewer.estranged.isEmpty }
-        .sorted { $0.value.newest > $1.value.newest }[...]
+      if viewer.estranged.isEmpty {
+        let barred = try barredReactions(in: groups.filter { $0.value.newest >= before })
+        groups.removeAll { $0.value.newest >= before && barred.ids[$0.key.about] == nil }
+      }
+      var rest = groups.sorted { $0.value.newest > $1.value.newest }[...]
       while let next = rest.first, found.count < count || found[count - 1].notice.newest < next.value.newest {
         found += try notices(Array(rest.prefix(count))).filter { $0.newest < before }.map(Entry.init)
         found.sort(by: >)
@@ -112,6 +138,10 @@ private struct Inbox {
   private func notices(_ groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> [Notice] {
     var notices: [Notice] = []
     var (open, depth) = (groups, 4)
+    let barred = try barredReactions(in: groups)
+    func heeds(_ told: InboxView.Told, _ group: Group) -> Bool {
+      viewer.heeds(told.reaction) && (barred.isEmpty || !barred.contains(told, in: group))
+    }
     // Someone may have reacted many times, or be hidden. So read deeper until three people are found.
     while !open.isEmpty {
       let lists = try rows.newest(in: open.map(\.key), count: depth)
@@ -121,7 +151,7 @@ private struct Inbox {
         let (group, sum) = entry
         let list = all.sorted { $0.id > $1.id }.prefix(depth)
         var met: Set<UserID> = []
-        let people = list.filter { viewer.heeds($0.reaction) && met.insert($0.reaction.user).inserted }
+        let people = list.filter { heeds($0, group) && met.insert($0.reaction.user).inserted }
         for told in list where viewer.hides(told.reaction.user) { met.insert(told.reaction.user) }
         let isWhole = list.count < depth || met.count == Int(sum.people)
         let isLarge = people.count >= 3 && Int(sum.people) > 2 * viewer.estranged.count
@@ -136,12 +166,43 @@ private struct Inbox {
         if isWhole { notices.append(notice) } else { large.append((group, notice)) }
       }
       // A small group was read whole. In a large one, each hidden person is looked up.
-      let doubtful = try rows.reactions(in: large.map(\.group), by: viewer.estranged)
-      for place in large.indices { large[place].notice.people -= Int64(doubtful[place].people(withNoneThat: viewer.heeds)) }
+      let suspects = viewer.estranged.union(large.flatMap { barred.ids[$0.group.about] ?? [] }.map(\.author))
+      for (place, doubtful) in try rows.reactions(in: large.map(\.group), by: suspects).enumerated() {
+        let heeded = doubtful.filter { heeds($0, large[place].group) }
+        large[place].notice.people -= Int64(Set(doubtful.map(\.reaction.user)).subtracting(heeded.map(\.reaction.user)).count)
+      }
       notices += large.map(\.notice)
       open = deeper
       depth *= 8
     }
     return notices
+  }
+
+  /// The reactions that count for nobody, as far as the viewer's own blocks do not tell.
+  private func barredReactions(in groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> BarredReactions {
+    if flaw("what moderation hides still notifies") { return BarredReactions() }
+    var ids = try view.withheld(from: groups.map(\.key.about))
+    let commented = groups.filter { $0.key.kind == .comment }.compactMap { group, sum in group.post.map { ($0, sum.newest) } }
+    let open = feed.cleared?.open(commented) { .comments($0.0, $0.1) } ?? commented
+    let posts = Array(Set(open.map(\.0)))
+    let found = try feed.barredReactions(to: posts, inThreads: posts)
+    for (post, newest) in open {
+      let comments = found[post]?.comments ?? []
+      feed.cleared?.note(.comments(post, newest), isClear: comments.isEmpty)
+      if !comments.isEmpty { ids[.post(post), default: []].formUnion(comments) }
+    }
+    return BarredReactions(ids: ids)
+  }
+}
+
+private struct BarredReactions {
+  /// By what they are about. Likes and follows have no ids of their own.
+  var ids: [Bond.Target: Set<PostID>] = [:]
+
+  var isEmpty: Bool { ids.isEmpty }
+
+  func contains(_ told: InboxView.Told, in group: InboxView.Group) -> Bool {
+    let id = group.kind == .like || group.kind == .follow ? TimelineView.idOfBonds : told.id
+    return ids[group.about]?.contains(PostID(author: told.reaction.user, id: id)) ?? false
   }
 }

@@ -1,4 +1,5 @@
 import Database
+import Language
 import Sinks
 import Social
 import Visibility
@@ -11,10 +12,13 @@ public struct Profile: Sendable, Equatable {
   public var following: Int64
   /// Whether the viewer follows, has muted or has blocked the user. Nil without a viewer.
   public var bonds: Set<Bond.Kind>?
+  /// Only the user gets the profile then.
+  public var isSuspended = false
 }
 
 extension FeedReader {
-  /// Nil if the user has deleted the account or blocked the viewer. Users need not register, so all others exist.
+  /// Nil if the user has deleted the account, is suspended or has blocked the viewer. Users need not register, so all
+  /// others exist.
   public func profile(of user: UserID, as viewer: UserID? = nil) throws(DatabaseError) -> Profile? {
     try read(as: viewer) { feed throws(DatabaseError) in try feed.profile(of: user) }
   }
@@ -33,10 +37,10 @@ extension FeedReader {
     }
   }
 
-  /// Followed users who are not hidden and have not deleted their accounts, at most as many as a timeline considers.
+  /// Followed users who are not hidden, suspended or deleted, at most as many as a timeline considers.
   public func followed(by user: UserID) throws(DatabaseError) -> [UserID] {
     try read(as: user, follows: Feed.maximumFollowed) { feed throws(DatabaseError) in
-      try feed.view.living(feed.followed(by: user))
+      try feed.present(feed.followed(by: user))
     }
   }
 
@@ -49,14 +53,67 @@ extension FeedReader {
   public func followers(of user: UserID, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
     throws(DatabaseError) -> Page<UserID, EventID>
   {
-    try read(as: viewer) { feed throws(DatabaseError) in try feed.followers(of: user, limit: limit, before: before) }
+    try read(as: viewer) { feed throws(DatabaseError) in
+      try feed.present([user]).isEmpty ? Page() : feed.fans(of: .user(user), limit: limit, before: before)
+    }
+  }
+
+  /// Those who like a post, the newest first. Nil if it is missing or hidden.
+  public func likers(of reference: PostReference, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
+    throws(DatabaseError) -> Page<UserID, EventID>?
+  {
+    try read(as: viewer) { feed throws(DatabaseError) in
+      guard let post = try feed.post(reference) else { return nil }
+      return try feed.fans(of: .post(post.post), limit: limit, before: before)
+    }
+  }
+
+  /// The profile of a handle's owner.
+  public func profile(withHandle handle: String, as viewer: UserID? = nil) throws(DatabaseError) -> Profile? {
+    try read(as: viewer) { feed throws(DatabaseError) in
+      guard let owner = HandleClaim.winner(of: try feed.view.claims(toHandles: [handle])[0]) else { return nil }
+      return try feed.profile(of: owner.user)
+    }
+  }
+
+  /// People whose handles begin with a text, or whose names have words that begin with all of its words. An exact
+  /// handle or id comes first, and then those with the most followers.
+  public func people(matching text: String, as viewer: UserID? = nil, limit: Int) throws(DatabaseError) -> [UserID] {
+    try read(as: viewer) { feed throws(DatabaseError) in Array(try feed.people(matching: text).prefix(limit)) }
   }
 }
 
 extension Feed {
+  /// Those who are not hidden, suspended or deleted.
+  func present(_ users: [UserID]) throws(DatabaseError) -> [UserID] {
+    let absences = try view.absences(among: users)
+    return users.filter { absences[$0] != .deleted && viewer.lists($0, isSuspended: absences[$0] != nil) }
+  }
+
+  fileprivate func people(matching text: String) throws(DatabaseError) -> [UserID] {
+    let handle = text.split(whereSeparator: \.isWhitespace).joined(separator: " ").drop { $0 == "@" || $0 == "＠" }
+    let key = Entity.key(of: String(handle))
+    guard !key.isEmpty, !key.utf8.contains(0) else { return [] }
+    let words = PersonTables.words(of: String(handle)).sorted { $0.utf8.count > $1.utf8.count }
+    let found = try view.users(handle: key, words: words.first.map { ($0, words.dropFirst().first ?? $0) }, count: 200)
+    var exact: Set<UserID> = []
+    let matches = try people(present(Array(found)), withBio: false).filter { person in
+      let own = person.parts[.handle].map(Entity.key) ?? ""
+      if own == key || person.user.description == key { return exact.insert(person.user).inserted }
+      let name = PersonTables.words(of: person.parts[.name] ?? "")
+      return own.utf8.starts(with: key.utf8)
+        || !words.isEmpty && words.allSatisfy { word in name.contains { $0.utf8.starts(with: word.utf8) } }
+    }
+    let users = matches.map(\.user)
+    let ranks = zip(users, try view.followerCounts(of: users)).map { (exact.contains($0) ? Int64.min : -$1, $0) }
+    return ranks.sorted(by: <).map(\.1)
+  }
+
   /// Without the people whom the viewer may not see, and without handles that belong to others.
   fileprivate func people(_ users: [UserID], withBio: Bool) throws(DatabaseError) -> [Person] {
-    let stored = try view.people(users.filter { viewer.access(toProfileOf: $0) == .whole }, withBio: withBio)
+    // Only a whole profile has the biography, and its caller has asked about the suspension.
+    let shown = users.filter { viewer.access(toProfileOf: $0) == .whole }
+    let stored = try view.people(shown, withBio: withBio, withSuspended: withBio)
     let handles: [String] = stored.map { $0.parts[.handle] ?? "" }
     func check(_ place: Int) -> ClearedChecks.Check { .handle(stored[place].user, handles[place]) }
     let named = stored.indices.filter { !handles[$0].isEmpty }
@@ -71,28 +128,34 @@ extension Feed {
     return people
   }
 
-  /// Those whose stored follow of a user is not in force.
+  /// Those whose stored follow of a user is not in force, unless they are suspended.
   private func barredFollowers(of user: UserID, _ blocks: Relations) throws(DatabaseError) -> Set<UserID> {
     let stored = try view.follows(of: user, by: blocks.estranged[user] ?? [])
-    return Set(stored.filter { !blocks.isInForce(follow: $0) }.map(\.user))
+    let barred = stored.filter { !blocks.isInForce(follow: $0) }.map(\.user)
+    return Set(barred).subtracting(try view.absences(among: barred).keys)
   }
 
-  fileprivate func followers(of user: UserID, limit: Int, before: EventID?) throws(DatabaseError) -> Page<
+  fileprivate func fans(of target: Bond.Target, limit: Int, before: EventID?) throws(DatabaseError) -> Page<
     UserID, EventID
   > {
-    guard !viewer.hides(user), try view.living([user]) == [user] else { return Page() }
-    let barred = try barredFollowers(of: user, view.blocks(around: [user]))
-    let list = Merge<PostID>(count: limit + 5) { _, last, count throws(DatabaseError) in
-      try view.followers(of: user, before: last?.id ?? before ?? .afterAll, count: count)
+    let blocks = try view.blocks(around: [target.user])
+    let list = Merge<Fan>(count: limit + 5) { _, last, count throws(DatabaseError) in
+      try view.fans(of: target, before: last?.id ?? before ?? .afterAll, count: count)
     }
-    return try .filled(to: limit, from: list, position: \.id) {
-      $0.map { barred.contains($0.author) || viewer.hides($0.author) ? nil : $0.author }
+    return try .filled(to: limit, from: list, position: \.id) { fans in
+      fans.map { fan in
+        let counts = target.post == nil ? blocks.isInForce(follow: fan.reaction) : blocks.counts(fan.reaction)
+        return counts && viewer.lists(fan.reaction.user, isSuspended: fan.isSuspended) ? fan.reaction.user : nil
+      }
     }
   }
 
   fileprivate func profile(of user: UserID) throws(DatabaseError) -> Profile? {
-    guard viewer.access(toProfileOf: user) != .nothing, try view.living([user]) == [user] else { return nil }
-    var profile = Profile(person: Person(user: user), posts: 0, followers: 0, following: 0)
+    let absence = try view.absences(among: [user])[user]
+    guard absence != .deleted, viewer.access(toProfileOf: user, isSuspended: absence != nil) != .nothing else {
+      return nil
+    }
+    var profile = Profile(person: Person(user: user), posts: 0, followers: 0, following: 0, isSuspended: absence != nil)
     if let own = viewer.user {
       var bonds = Set([Bond.Kind.mute, .block].filter { viewer.relations.holds(own, $0, user) })
       if let follow = try view.follows(of: user, by: [own]).first, viewer.relations.counts(follow) {
@@ -107,7 +170,7 @@ extension Feed {
     profile.person = person
     profile.posts = counts.posts
     profile.followers = try counts.followers - Int64(barredFollowers(of: user, blocks).count)
-    profile.following = try Int64(view.living(followed.map(\.recipient)).count)
+    profile.following = try Int64(followed.count - view.absences(among: followed.map(\.recipient)).count)
     return profile
   }
 }

@@ -26,9 +26,9 @@ extension FeedReader {
       feed throws(DatabaseError) -> (Set<UserID>, [UserID], Set<UserID>) in
       let hidden = feed.viewer.estranged.filter { feed.viewer.hides($0) }
       let all = feed.follows.filter { feed.viewer.heeds($0) }.map(\.recipient)
-      // Deleted users must not appear as a reason, either.
-      let fit = try Set(feed.view.living(authors)).subtracting(hidden)
-      return (fit, try feed.view.living(Array(all.prefix(200))), hidden.union(all + [user]))
+      // Deleted and suspended users must not appear as a reason, either.
+      let fit = try Set(feed.present(authors))
+      return (fit, try feed.present(Array(all.prefix(200))), hidden.union(all + [user]))
     }
     let tastes = authors.enumerated().filter { fit.contains($1) }.map { ($1, ItemModel.weight(after: $0)) }
     var found = tastes.count >= 3 ? try living(modelled(tastes, excluded), limit) : []
@@ -73,13 +73,13 @@ extension FeedReader {
     return order.map { Recommendation(user: $0.key, reason: .followedBy($0.value.by)) }
   }
 
-  /// The first of these who have not deleted their accounts.
+  /// The first of these who are not suspended or deleted.
   private func living(_ all: [Recommendation], _ limit: Int) throws(DatabaseError) -> [Recommendation] {
     var (found, rest) = ([Recommendation](), all[...])
     while found.count < limit, !rest.isEmpty {
       let next = rest.prefix(limit)
-      let lost = try results.gone(next.map(\.user))
-      found += next.filter { !lost.contains($0.user) }
+      let lost = try results.view { view throws(DatabaseError) in try view.absences(among: next.map(\.user)) }
+      found += next.filter { lost[$0.user] == nil }
       rest = rest.dropFirst(limit)
     }
     return Array(found.prefix(limit))

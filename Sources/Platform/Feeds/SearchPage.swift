@@ -39,8 +39,10 @@ extension Feed {
   /// the index has the text.
   private func facts(of hits: [SearchHit]) throws(DatabaseError) -> [PostFacts?] {
     let (posts, progress) = try view.storedWithProgress(hits.map(\.post.post))
+    let absences = try view.absences(among: Array(progress.keys))
     return hits.map { hit -> PostFacts? in
       if let post = posts[hit.post.post] { return post }
+      if absences[hit.post.post.author] != nil { return nil }
       let reached = progress[hit.post.post.author]?.next ?? 0
       return hit.position.offset < reached ? nil : hit.post
     }

@@ -21,18 +21,6 @@ extension FeedReader {
       try feed.page(of: feed.viewer.hides(user) ? [] : [user], limit: limit, before: before)
     }
   }
-
-  /// A post with a page of its comments. Nil if it is missing or hidden.
-  public func thread(_ reference: PostReference, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
-    throws(DatabaseError) -> (post: VisiblePost, comments: TimelinePage)?
-  {
-    try read(as: viewer) { feed throws(DatabaseError) in
-      guard let id = try feed.view.find([reference])[reference], let post = try feed.visible([id])[0] else { return nil }
-      let comments = try feed.comments(on: post.post, limit: limit, before: before)
-      let all = try feed.counted([post] + comments.items)
-      return (all[0], Page(items: Array(all.dropFirst()), next: comments.next))
-    }
-  }
 }
 
 extension Feed {
@@ -69,15 +57,7 @@ extension Feed {
   {
     let written = posts.filter { $0.post.id >= start && $0.about == nil && people.contains($0.post.author) }
     let shares = try view.shares(of: posts.map(\.post), by: people, from: start)
-    let around = try relations(for: shares, existing: Set(posts.map(\.post)))
+    let around = try relations(for: shares)
     return Set(written.map(\.post)).union(shares.filter { around.counts($0) }.compactMap(\.post))
-  }
-
-  /// Without counts.
-  fileprivate func comments(on post: PostID, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
-    let list = Merge<PostID>(count: limit + 5) { _, last, count throws(DatabaseError) in
-      try view.comments(on: post, before: last?.id ?? before ?? .afterAll, count: count)
-    }
-    return try .filled(to: limit, from: list, position: \.id, visible)
   }
 }

@@ -28,9 +28,35 @@ extension Question {
       try out.thread(post, comments)
     case .profile(let user, let viewer):
       guard let profile = try reader.profile(of: user, as: viewer) else {
-        return Answer(refusal: Refusal(404, "not_found", "there is no such user, or the account was deleted"))
+        return Answer(refusal: Self.noSuchUser)
       }
       out.profile(profile)
+    case .handle(let handle, let viewer):
+      let bare = String(handle.unicodeScalars.drop { $0 == "@" })
+      guard let profile = try reader.profile(withHandle: bare, as: viewer) else { return Answer(refusal: Self.noSuchUser) }
+      out.profile(profile)
+    case .people(let text, let viewer): try out.users("people", reader.people(matching: text, as: viewer, limit: limit))
+    case .thread(let reference, let before, let viewer):
+      guard let thread = try reader.wholeThread(reference, as: viewer, limit: limit, before: before) else {
+        return Answer(refusal: try Self.missing(reference, reader))
+      }
+      try out.thread(thread)
+    case .likes(let reference, let before, let viewer):
+      guard let page = try reader.likers(of: reference, as: viewer, limit: limit, before: before) else {
+        return Answer(refusal: try Self.missing(reference, reader))
+      }
+      try out.users("likes", page.items)
+      out.json.member("next", page.next?.description)
+    case .views(let reference, let viewer):
+      guard let post = try reader.post(reference, as: viewer) else { return Answer(refusal: try Self.missing(reference, reader)) }
+      out.views(try reader.results.views(of: post.post, now: now))
+    case .hidden(let user, let before): try out.page(reader.hiddenReplies(of: user, limit: limit, before: before))
+    case .queue(let before, let moderator):
+      if let moderator, try reader.isAbsent(moderator) { return Answer(refusal: Self.formerModerator) }
+      try out.queue(reader.queue(limit: limit, before: before))
+    case .decisions(let user, let before, let moderator):
+      if let moderator, try reader.isAbsent(moderator) { return Answer(refusal: Self.formerModerator) }
+      try out.decisions(reader.decisions(about: user, limit: limit, before: before))
     case .followers(let user, let before, let viewer):
       let page = try reader.followers(of: user, as: viewer, limit: limit, before: before)
       try out.users("followers", page.items)
@@ -41,18 +67,21 @@ extension Question {
     case .notifications(let user, let before):
       try out.notices(reader.notifications(of: user, limit: limit, before: before))
     case .recommendations(let user): try out.recommendations(reader.recommendations(for: user, limit: limit))
-    case .trends(let minutes): try out.trends(reader.results.trends(minutes: minutes, now: now, limit: limit))
+    case .trends(let minutes): try out.trends(reader.trends(minutes: minutes, now: now, limit: limit))
     case .counts(let minutes): try out.counts(reader.results.counts(minutes: minutes, now: now))
     }
     return Answer(members: out.json.bytes)
   }
+
+  private static let noSuchUser = Refusal(404, "not_found", "there is no such user, or the account was deleted or suspended")
+  private static let formerModerator = Refusal(403, "forbidden", "this moderator's account is suspended or deleted")
 
   private static func missing(_ reference: PostReference, _ reader: FeedReader) throws(DatabaseError) -> Refusal {
     // Programs expect 400 for a text that is no post's id. Most apps' ids are numbers or UUIDs.
     guard case .app(let text, _) = reference, !text.allSatisfy(\.isNumber), text.utf8.count != 36,
       try reader.results.originals([reference]).isEmpty
     else {
-      return Refusal(404, "not_found", "there is no such post, or it was deleted")
+      return Refusal(404, "not_found", "there is no such post, or it was deleted or taken down")
     }
     return .invalid("post", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post")
   }

@@ -11,8 +11,11 @@ struct AnswerWriter {
   /// Only the first users of a long list get profiles.
   private static let maximumProfiles = 1000
 
+  /// How many characters of a text a notification has.
+  private static let excerptCount = 200
+
   var json = JSONWriter(reserving: 16 << 10)
-  private let reader: FeedReader
+  let reader: FeedReader
   private let viewer: UserID?
   /// The users whom the mentions of the answer mean.
   private var mentioned: [Mention: UserID] = [:]
@@ -23,6 +26,9 @@ struct AnswerWriter {
   }
 
   // MARK: - Posts
+
+  /// An entity, with what it mentions.
+  typealias Part = (entity: Entity, mention: Mention?)
 
   mutating func page(_ page: Page<VisiblePost, some CustomStringConvertible>) throws(DatabaseError) {
     let entities = try introduce(page.items)
@@ -38,32 +44,52 @@ struct AnswerWriter {
     json.member("next", comments.next?.description)
   }
 
-  /// Writes the profiles of these posts. Returns the entities of each.
-  private mutating func introduce(_ posts: [VisiblePost]) throws(DatabaseError) -> [[Entity]] {
-    let entities = posts.map { Entity.all(in: $0.text) }
-    let users = posts.flatMap { [$0.post.author, $0.sharedBy, $0.about?.author].compactMap(\.self) }
-    let mentions = zip(posts, entities).flatMap { post, all in
-      all.filter { $0.kind == .mention }.map { Mention($0, in: post.post) }
+  mutating func thread(_ thread: WholeThread) throws(DatabaseError) {
+    let entities = try introduce([thread.post] + thread.above + thread.replies.items)
+    posts("above", zip(thread.above, entities.dropFirst()))
+    json.name("post")
+    post(thread.post, entities[0])
+    json.name("replies")
+    json.open("[")
+    var depths: [PostID?: Int] = [:]
+    for (reply, parts) in zip(thread.replies.items, entities.dropFirst(1 + thread.above.count)) {
+      let depth = (depths[reply.about] ?? 0) + 1
+      depths[reply.post] = depth
+      post(reply, parts) { json in
+        json.member("depth", depth)
+        if thread.cut.contains(reply.post) { json.member("more", true) }
+      }
     }
-    try profiles(of: users, mentions: mentions)
-    return entities
+    json.close("]")
+    json.member("next", thread.replies.next?.description)
   }
 
-  private mutating func posts(_ name: StaticString, _ posts: some Sequence<(VisiblePost, [Entity])>) {
+  /// Writes the profiles of these posts. Returns the entities of each.
+  private mutating func introduce(_ posts: [VisiblePost]) throws(DatabaseError) -> [[Part]] {
+    let entities = posts.map { Entity.all(in: $0.text) }
+    let users = posts.flatMap {
+      $0.isPlaceholder ? [] : [$0.post.author, $0.sharedBy, $0.about?.author].compactMap(\.self)
+    }
+    let mentions = try reader.mentions(in: posts, entities)
+    try profiles(of: users, mentions: mentions.joined().compactMap(\.self))
+    return zip(entities, mentions).map { $0.isEmpty ? [] : Array(zip($0, $1)) }
+  }
+
+  private mutating func posts(_ name: StaticString, _ posts: some Sequence<(VisiblePost, [Part])>) {
     json.name(name)
     json.open("[")
     for (one, entities) in posts { post(one, entities) }
     json.close("]")
   }
 
-  private mutating func post(_ post: VisiblePost, _ entities: [Entity]) {
+  private mutating func post(_ post: VisiblePost, _ entities: [Part], more: (inout JSONWriter) -> Void = { _ in }) {
     json.open("{")
     json.member("post_id", post.post.description)
     json.member("user_id", post.post.author)
     json.member("time", post.post.id.milliseconds)
     json.member("text", post.text)
     json.name("entities")
-    json.list(entities) { [mentioned] in Self.write($1, mentioned[Mention($1, in: post.post)], to: &$0) }
+    json.list(entities) { [mentioned] in Self.write($1.entity, $1.mention.flatMap { mentioned[$0] }, to: &$0) }
     json.member("likes", post.likes)
     json.member("comments", post.comments)
     json.member("shares", post.shares)
@@ -79,6 +105,8 @@ struct AnswerWriter {
       json.member("liked", marks.isLiked)
       json.member("shared", marks.isShared)
     }
+    if post.isPlaceholder { json.member("placeholder", true) }
+    more(&json)
     json.close("}")
   }
 
@@ -107,7 +135,7 @@ struct AnswerWriter {
     }
   }
 
-  private static func write(_ person: Person, _ parts: [ProfileField], to json: inout JSONWriter) {
+  static func write(_ person: Person, _ parts: [ProfileField], to json: inout JSONWriter) {
     json.member("user_id", person.user)
     for part in parts {
       json.name(escaping: part.rawValue)
@@ -122,6 +150,7 @@ struct AnswerWriter {
     json.member("posts", profile.posts)
     json.member("followers", profile.followers)
     json.member("following", profile.following)
+    if profile.isSuspended { json.member("suspended", true) }
     if let bonds = profile.bonds {
       json.member("followed", bonds.contains(.follow))
       json.member("muted", bonds.contains(.mute))
@@ -144,10 +173,21 @@ struct AnswerWriter {
       json.member("people", notice.people)
       json.member("names", notice.names)
       json.member("time", notice.newest.milliseconds)
+      json.member("unread", notice.isUnread)
+      if let comment = notice.comment { json.member("comment_id", comment.description) }
+      if let text = notice.text { json.member("text", Self.excerpt(of: text)) }
       json.close("}")
     }
     json.member("next", page.next?.description)
     try profiles(of: page.items.flatMap(\.names))
+  }
+
+  private static func excerpt(of text: String) -> String {
+    guard text.utf8.count > excerptCount, case let start = text.prefix(excerptCount), start.endIndex < text.endIndex
+    else {
+      return text
+    }
+    return start + "…"
   }
 
   mutating func recommendations(_ all: [Recommendation]) throws(DatabaseError) {
@@ -179,6 +219,17 @@ struct AnswerWriter {
       json.member("people", trend.people)
       json.name("usual")
       json.splice((trend.usual.isFinite ? "\((trend.usual * 100).rounded() / 100)" : "null").utf8)
+      json.close("}")
+    }
+  }
+
+  mutating func views(_ hours: [(time: Int64, views: Int64)]) {
+    json.member("views", hours.reduce(0) { $0 + $1.views })
+    json.name("hours")
+    json.list(hours) { json, hour in
+      json.open("{")
+      json.member("time", hour.time)
+      json.member("views", hour.views)
       json.close("}")
     }
   }

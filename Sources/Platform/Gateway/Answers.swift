@@ -263,7 +263,7 @@ final class Answers {
         ask(patient.waiting)
       } else if !Self.has(patient.place, progress ?? [:]) {
         rest.append(patient)
-      } else if sink == .timeline || sink == .analytics {
+      } else if sink == .timeline || patient.place.partition.topic != .userActions || !patient.waiting.key.question.needsTimeline {
         ask(patient.waiting)
       } else {
         // The timeline's results say what is blocked, muted, edited or deleted, so they must have the event, too.

@@ -40,7 +40,7 @@ struct Batch {
             references[entries.count] = .id(post)
             ownShares.insert(accepted.event.postID)
           case .unshare(let post): references[entries.count] = .id(post)
-          case .like(let post), .unlike(let post), .comment(let post, _):
+          case .like(let post), .unlike(let post), .comment(let post, _), .report(.post(let post), _):
             if shares.mayContain(post) || ownShares.contains(post) { references[entries.count] = .id(post) }
           default: break
           }
@@ -49,7 +49,7 @@ struct Batch {
           guard case .app(let text, _) = reference else { break }
           references[entries.count] = .app(text, author: Self.amender(bytes))
         case .failure(let refusal) where refusal.code == "account_deleted":
-          if let event = try? Event(json: bytes, withoutID: newID) { gone.insert(event.user) }
+          if let event = try? Event(json: bytes, withoutID: newID) { gone.insert(event.actor) }
         default: break
         }
         entries.append(Entry(range: range, newID: newID, result: result))
@@ -98,6 +98,13 @@ struct Batch {
       entries[number].result = .failure(found)
     }
   }
+
+  /// The JSON of an accepted event, as it will be written.
+  func value(of number: Int) -> [UInt8] {
+    (try? entries[number].result.get())?.value ?? Array(body[entries[number].range])
+  }
+
+  mutating func refuse(_ number: Int, with refusal: Refusal) { entries[number].result = .failure(refusal) }
 
   private static let noSuchPost = Refusal.invalid(
     "post_id", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post")

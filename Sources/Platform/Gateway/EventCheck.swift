@@ -11,6 +11,7 @@ struct EventCheck {
   var caller = Caller.anyone
   /// Users who have deleted their accounts.
   var gone: Set<UserID> = []
+  var limits = TextLimits()
 
   struct Accepted: Equatable {
     var event: Event
@@ -24,16 +25,18 @@ struct EventCheck {
     guard bytes.count <= Event.maximumBytes else { return .failure(Self.tooLarge(bytes.count)) }
     let event: Event
     do throws(EventError) { event = try Event(json: bytes, withoutID: made) } catch { return .failure(Refusal(error)) }
-    guard caller.mayAct(as: event.user) else {
+    guard caller.mayAct(as: event.actor) else {
       return .failure(.forbidden("user_id", to: caller))
     }
+    guard event.ruling == nil || caller.mayModerate else { return .failure(.notAModerator) }
+    if let refusal = limits.refusal(of: event) { return .failure(refusal) }
     if let field = PrivacyMark.field(in: bytes, of: event.type) {
       return .failure(.invalid(field, "says that this is not public, but everybody can read all posts and profiles"))
     }
     if event.isImported, caller != .anyone {
       return .failure(Refusal(403, "forbidden", "only a server's token may import events", field: "imported"))
     }
-    if gone.contains(event.user), event.type != .accountDeleted {
+    if gone.contains(event.actor), event.type != .accountDeleted {
       return .failure(.accountDeleted)
     }
     let time = event.id.milliseconds
@@ -70,8 +73,17 @@ enum Caller: Equatable, Sendable {
   /// Any user: for other servers, and if no tokens are needed.
   case anyone
   case user(UserID)
+  /// A user who can also moderate.
+  case moderator(UserID)
 
-  var user: UserID? { if case .user(let own) = self { own } else { nil } }
+  var user: UserID? {
+    switch self {
+    case .anyone: nil
+    case .user(let own), .moderator(let own): own
+    }
+  }
+
+  var mayModerate: Bool { if case .user = self { false } else { true } }
 
   func mayAct(as user: UserID) -> Bool { self.user.map { $0 == user } ?? true }
 }

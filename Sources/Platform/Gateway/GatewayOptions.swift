@@ -18,12 +18,17 @@ public struct GatewayOptions: Sendable {
   public var tokenKey: [UInt8]?
   /// Checks the tokens of the app's own login. Nil if there is none.
   public var login: AppLogin?
+  /// What makes the user of such a token a moderator.
+  public var moderatorClaims: [RoleClaim] = []
   /// Which requests need a token. Nil for the usual rule of the address.
   public var tokenRule: TokenRule?
   /// Whether public posts and profiles can be read without a token.
   public var admitsVisitors = false
   /// A gateway without streams does not read the log.
   public var servesStreams = true
+  public var textLimits = TextLimits()
+  /// Nil if the app checks no texts.
+  public var webhook: TextWebhook?
   public var bootstrapServers: String
   public var results: ResultPlace
   /// Tells this gateway from the others that use the database.

@@ -57,12 +57,13 @@ public final class GatewayServer: Sendable {
   }
 
   private static func access(_ options: GatewayOptions) -> AccessPolicy {
-    let (key, login) = (options.tokenKey, options.login)
+    let (key, login, roles) = (options.tokenKey, options.login, options.moderatorClaims)
     return AccessPolicy(
       .tokens { token in
         let now = WallClock.milliseconds
-        let own = key.flatMap { AccessToken.caller(of: token, key: $0, now: now / 1000) }
-        return (own ?? login?.user(of: token, now: Double(now) / 1000).map(Caller.user))?.owner
+        if let own = key.flatMap({ AccessToken.caller(of: token, key: $0, now: now / 1000) }) { return own.owner }
+        guard let user = login?.user(of: token, now: Double(now) / 1000) else { return nil }
+        return (RoleClaim.isAny(of: roles, in: token) ? Caller.moderator(user) : .user(user)).owner
       },
       tokenRule: options.effectiveTokenRule,
       hosts: options.hosts, publicPaths: ["/health/live", "/health/ready", "/health/readable"], ownPagesOnly: ["v1"],

@@ -20,6 +20,8 @@ final class GatewayService: @unchecked Sendable {
   private let facts: KnownFacts
   private let bootstrapServers: String
   private let servesStreams: Bool
+  private let textLimits: TextLimits
+  private let textCheck: TextCheck?
   private let say: @Sendable (String) -> Void
   private let failed: @Sendable (GatewayError) -> Void
 
@@ -48,6 +50,8 @@ final class GatewayService: @unchecked Sendable {
     self.say = say
     self.failed = failed
     bootstrapServers = options.bootstrapServers
+    textLimits = options.textLimits
+    textCheck = options.webhook.map { TextCheck(loop, $0, say: say) }
     servesStreams = options.servesStreams
     facts = KnownFacts(loop, options.results, readsLog: servesStreams)
     probe = Probe(loop, reader, answers, name: options.name, say: say)
@@ -76,11 +80,14 @@ final class GatewayService: @unchecked Sendable {
       probe.cluster = (producer, counts)
       copies = UserCopies(servers: bootstrapServers, counts, reader) { [loop] in loop.submit($0) }
       intake = Intake(loop, producer, counts, facts)
+      intake?.textLimits = textLimits
+      intake?.textCheck = textCheck
       guard servesStreams else { return doWithoutLog(counts) }
       deletionSearch = Task.detached { [deletions, servers = bootstrapServers] in
         await deletions.run(servers: servers, counts: counts)
       }
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
+      streams?.reviews.mayBeSanctioned = facts.mayBeSanctioned
     case .asked(.ends(let ends, let askedAt)):
       for (partition, end) in ends where answers.freshness.learn(end: end, of: partition, askedAt: askedAt) {
         facts.asked?.truncated(partition, at: end)
@@ -166,6 +173,11 @@ final class GatewayService: @unchecked Sendable {
         guard let copies = service.copies else { return responder.respond(Refusal.notReady(service.trouble).response) }
         copies.answer(request, responder)
       },
+      Route(method: .get, path: "/v1/me") { _, request, responder in
+        let caller = Caller(request.user)
+        let answer = JSON.object([("user_id", caller.user.json), ("moderator", caller.mayModerate.json)])
+        responder.respond(.json(Array(answer.text().utf8)))
+      },
       Route(method: .get, path: "/health/live") { _, _, responder in
         responder.respond(.json(Array(#"{"live":true}"#.utf8)))
       },
@@ -175,7 +187,10 @@ final class GatewayService: @unchecked Sendable {
         let streams = service.servesStreams ? "" : #","streams":false"#
         responder.respond(.json(Array(#"{"readable":\#(isReadable)\#(streams)}"#.utf8), status: isReadable ? 200 : 503))
       },
-      Route(method: .get, path: "/metrics") { service, _, responder in service.tellMetrics(responder) },
+      Route(method: .get, path: "/metrics") { service, request, responder in
+        guard Caller(request.user).mayModerate else { return responder.respond(Refusal.notAModerator.response) }
+        service.tellMetrics(responder)
+      },
     ]
     + Read.all.map { read in
       Route(method: .get, path: read.path, parameters: read.parameters) { service, request, responder in
@@ -205,6 +220,7 @@ final class GatewayService: @unchecked Sendable {
       let parameters = Parameters(request: request)
       let question = try read.question(parameters)
       let caller = Caller(request.user)
+      if question.isForModerators, !caller.mayModerate { throw Refusal.notAModerator }
       if let owner = question.owner, !caller.mayAct(as: owner) { throw Refusal.forbidden("user", to: caller) }
       answers.answer(question, limit: try parameters.limit(), after: try parameters.after(), responder)
     } catch { responder.respond(error.response) }

@@ -46,6 +46,8 @@ final class Intake {
   private let counts: PartitionCounts
   private let limits: Limits
   private let facts: KnownFacts
+  var textLimits = TextLimits()
+  var textCheck: TextCheck?
   private var ids: AscendingIDs
   /// The events under way that decide about later ones, by the numbers of their records.
   private var deciding: [Int: (event: Event, arrival: Int64)] = [:]
@@ -129,7 +131,7 @@ final class Intake {
     }
     guard eventsUnderWay + list.ranges.count <= limits.events else { throw overload }
     let began = Instant(nanoseconds: MonotonicClock.nanoseconds)
-    if case .user(let user) = caller {
+    if let user = caller.user {
       let wait = rates.wait(user, events: list.ranges.count, now: began.nanoseconds)
       if wait > 0 { throw Self.tooFast(wait) }
     }
@@ -159,11 +161,13 @@ final class Intake {
   }
 
   private func admit(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
-    facts.applyRules(to: batch) { [self] in accept($0, began: began, responder) }
+    // The rules come last, because much can happen while the app checks.
+    let applyRules = { [self] (batch: Batch) in facts.applyRules(to: batch) { [self] in accept($0, began: began, responder) } }
+    if let textCheck { textCheck.check(batch, then: applyRules) } else { applyRules(batch) }
   }
 
   private func check(_ caller: Caller, at now: Int64) -> EventCheck {
-    EventCheck(counts: counts, now: now, caller: caller, gone: facts.gone.users)
+    EventCheck(counts: counts, now: now, caller: caller, gone: facts.gone.users, limits: textLimits)
   }
 
   private func accept(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {

@@ -61,7 +61,9 @@ final class KnownFacts: @unchecked Sendable {
       let own = SocialReader(reader.place)
       return try? Stored(
         progress: progress, gone: own.allGone(), shares: own.reduceShares(into: ShareFilter()) { $0.insert($1) },
-        barriers: own.reduceBarriers(into: WriteGuard.Barriers()) { $0.add($1, $2) })
+        barriers: own.reduceSanctioned(into: own.reduceBarriers(into: WriteGuard.Barriers()) { $0.add($1, $2) }) {
+          $0.add(sanctioned: $1)
+        })
     } then: { [self] stored in
       isLoading = false
       guard let stored else { return }
@@ -95,6 +97,9 @@ final class KnownFacts: @unchecked Sendable {
     if case .share(let post) = event.action { noteShare(event.postID, of: post) }
     writeGuard.note(event, arrival: arrival)
   }
+
+  /// False only if no post of the user was ever taken down, and the user was never suspended.
+  func mayBeSanctioned(_ user: UserID) -> Bool { !hasLoadedAll || writeGuard.mayBeSanctioned(user) }
 
   /// Refuses the events that the rules are known to forbid. Any others of this kind count for nobody.
   func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {

@@ -16,6 +16,15 @@ enum Question: Hashable, Sendable {
   case blocks(UserID)
   case notifications(UserID, before: EventID?)
   case recommendations(UserID)
+  case thread(PostReference, before: EventID?, viewer: UserID?)
+  case likes(PostReference, before: EventID?, viewer: UserID?)
+  case views(PostReference, viewer: UserID?)
+  case people(String, viewer: UserID?)
+  case handle(String, viewer: UserID?)
+  case hidden(UserID, before: EventID?)
+  /// `moderator` is nil for a server.
+  case queue(before: EventID?, moderator: UserID?)
+  case decisions(about: UserID?, before: EventID?, moderator: UserID?)
   case trends(minutes: Int)
   case counts(minutes: Int)
 
@@ -24,9 +33,10 @@ enum Question: Hashable, Sendable {
     switch self {
     case .search: .searchIndex
     case .timeline, .post, .profile, .posts, .followers, .following, .mutes, .blocks: .timeline
+    case .thread, .likes, .people, .handle, .hidden, .queue, .decisions: .timeline
     case .notifications: .notifications
     case .recommendations: .recommendations
-    case .trends, .counts: .analytics
+    case .trends, .counts, .views: .analytics
     }
   }
 }
@@ -39,6 +49,16 @@ extension Question {
     default: false
     }
   }
+
+  /// The counts would tell users of reports.
+  var isForModerators: Bool {
+    switch self {
+    case .queue, .decisions, .counts: true
+    default: false
+    }
+  }
+
+  var needsTimeline: Bool { if case .counts = self { false } else { true } }
 }
 
 extension Question {
@@ -46,12 +66,13 @@ extension Question {
   var owner: UserID? {
     switch self {
     case .timeline(let user, _), .following(let user), .mutes(let user), .blocks(let user),
-      .notifications(let user, _), .recommendations(let user):
+      .notifications(let user, _), .recommendations(let user), .hidden(let user, _):
       user
     case .search(_, _, let viewer), .post(_, _, let viewer), .profile(_, let viewer), .posts(_, _, let viewer),
-      .followers(_, _, let viewer):
+      .followers(_, _, let viewer), .thread(_, _, let viewer), .likes(_, _, let viewer), .views(_, let viewer),
+      .people(_, let viewer), .handle(_, let viewer):
       viewer
-    case .trends, .counts: nil
+    case .trends, .counts, .queue, .decisions: nil
     }
   }
 }
@@ -100,6 +121,12 @@ struct Parameters {
   }
 
   var post: PostReference { PostReference(request.parameters["post"] ?? "") }
+
+  /// A text that the database can compare.
+  func text(_ text: String?, _ name: String) throws(Refusal) -> String {
+    guard let text, text.utf8.count <= 400, !text.utf8.contains(0) else { throw .invalid(name, "must be a text of at most 400 bytes") }
+    return text
+  }
 
   func limit() throws(Refusal) -> Int {
     guard let text = request.query("limit") else { return 50 }

@@ -43,6 +43,9 @@ struct Refusal: Error, Equatable {
     case .blocked: self.init(403, "blocked", "there is a block between this user and the post's author", field: "post_id")
     case .postDeleted: self.init(403, "post_deleted", "this post was deleted", field: "post_id")
     case .handleTaken: self.init(409, "handle_taken", "another user has this handle; choose another one", field: "handle")
+    case .suspended: self.init(403, "suspended", "this account is suspended", field: "user_id")
+    case .takenDown: self.init(403, "post_unavailable", "this post was taken down, or its author is suspended", field: "post_id")
+    case .notOwnThread: self.init(403, "forbidden", "only replies below the user's own posts can be hidden", field: "post_id")
     }
   }
 
@@ -52,9 +55,11 @@ struct Refusal: Error, Equatable {
 
   static func forbidden(_ field: String, to caller: Caller) -> Refusal {
     var refusal = Refusal(403, "forbidden", "the token belongs to another user", field: field)
-    if case .user(let own) = caller { refusal.user = own }
+    refusal.user = caller.user
     return refusal
   }
+
+  static let notAModerator = Refusal(403, "forbidden", "this needs the token of a moderator or a server")
 
   /// The client can send the same request again later.
   static func busy(_ message: String) -> Refusal {

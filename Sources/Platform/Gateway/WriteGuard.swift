@@ -4,12 +4,13 @@ import Visibility
 /// Collects the facts by which the gateway refuses events. It knows the recent ones, which the results may lack, and
 /// tells for which few events the results must be asked.
 struct WriteGuard: Sendable {
-  /// All blocks and deletions.
+  /// All blocks, deletions and sanctions.
   struct Barriers: Sendable {
     fileprivate enum Key: Hashable {
       case deleted(Bond.Target)
       case blocked(UserID)
       case between(UserID, UserID)
+      case sanctioned(UserID)
     }
 
     fileprivate var keys = BloomFilter<Key>(bitCount: 1 << 24)
@@ -21,15 +22,22 @@ struct WriteGuard: Sendable {
       keys.insert(.between(min(user, other), max(user, other)))
     }
 
+    mutating func add(sanctioned user: UserID) { keys.insert(.sanctioned(user)) }
+
     fileprivate mutating func add(_ event: Event) {
+      if event.sanction != nil { add(sanctioned: event.user) }
       if let target = event.removal { add(event.user, target) }
       if case .block(let other) = event.action { add(event.user, .user(other)) }
     }
 
     fileprivate func mayStop(_ event: Event) -> Bool {
-      if event.type == .edit || event.type == .comment && keys.mayContain(.blocked(event.user)) { return true }
+      if event.needsGoodStanding, keys.mayContain(.sanctioned(event.actor)) { return true }
+      if event.type == .edit || event.type == .hide || event.type == .comment && keys.mayContain(.blocked(event.user)) {
+        return true
+      }
       guard let post = Reaction(event, at: 0)?.post else { return false }
-      return keys.mayContain(.deleted(.post(post))) || keys.mayContain(.deleted(.user(post.author)))
+      return keys.mayContain(.sanctioned(post.author)) || keys.mayContain(.deleted(.post(post)))
+        || keys.mayContain(.deleted(.user(post.author)))
         || keys.mayContain(.between(min(event.user, post.author), max(event.user, post.author)))
     }
   }
@@ -41,6 +49,8 @@ struct WriteGuard: Sendable {
   private var before = WriteFacts()
 
   mutating func add(stored: Barriers) { barriers.keys.formUnion(stored.keys) }
+
+  func mayBeSanctioned(_ user: UserID) -> Bool { barriers.keys.mayContain(.sanctioned(user)) }
 
   /// For an event that is in the log.
   mutating func note(_ event: Event, arrival: Int64) {

@@ -100,6 +100,10 @@ public final class HistoryImport {
         output.events = try withdrawal.nextDeletions().map { ($0, $0.json) }
         return !output.events.isEmpty
       }
+      steps.append { output in
+        output.events = try withdrawal.suspensions.next().map { ($0, $0.json) }
+        return !output.events.isEmpty
+      }
     }
     let conversion = try Conversion(files, ledger, now: options.now)
     for (number, file) in files.enumerated() {

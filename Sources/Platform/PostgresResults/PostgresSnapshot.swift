@@ -18,6 +18,8 @@ public final class PostgresSnapshot: Sendable {
 
   private let generation: PostgresGeneration
   private let cursors: [PartitionName: Int64]
+  /// Whether release 0.3 has begun these results.
+  private let isInherited: Bool
   private let spool: Mutex<Spool>
 
   /// A post that a search would not find counts as missing. `@>` is quick for short lists, but quadratic.
@@ -34,6 +36,10 @@ public final class PostgresSnapshot: Sendable {
     let ready = try store.generations(of: sink).filter(\.isReady)
     guard let generation = ready.last else { return nil }
     try store.addBarriers(to: generation)
+    isInherited = try store.pool.with { server throws(DatabaseError) in
+      try server.run("SELECT 1 WHERE to_regclass($1::text) IS NOT NULL", "\(generation.schema).inherited".parameter)
+        .count == 1
+    }
     let file = try Connection(path: "", .write)
     try file.execute("CREATE TABLE row(partition INTEGER, name TEXT, text TEXT); BEGIN")
     let insert = try file.prepare("INSERT INTO row VALUES (?, ?, ?)")
@@ -72,7 +78,7 @@ public final class PostgresSnapshot: Sendable {
   /// Without the tables in `counts`.
   public func contents(of partition: PartitionName) throws(DatabaseError) -> PartitionContents? {
     guard let next = cursors[partition] else { return nil }
-    var tables: [String: Set<String>] = [:]
+    var tables: [String: Set<String>] = isInherited ? ["inherited": []] : [:]
     for table in generation.sink.allTables where table.owner != .everybody { tables[table.name] = [] }
     let number = Int64(PartitionNumbers(generation.counts).number(of: partition))
     try spool.withLock { spool throws(DatabaseError) in

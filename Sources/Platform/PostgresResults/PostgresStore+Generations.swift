@@ -166,7 +166,7 @@ extension PostgresStore {
     for unfinished in all where !unfinished.isReady { try drop(unfinished, server) }
   }
 
-  /// Adds the table that a timeline of an earlier release lacks.
+  /// Adds the tables that a timeline of an earlier release lacks.
   func addBarriers(to generation: PostgresGeneration) throws(DatabaseError) {
     func isNeeded(_ server: PostgresConnection) throws(DatabaseError) -> Bool {
       let names = ["bond", "barrier"].map { "\(generation.schema).\($0)".parameter }
@@ -178,8 +178,25 @@ extension PostgresStore {
     guard isMissing else { return }
     try change { server throws(DatabaseError) in
       guard try isNeeded(server) else { return }
-      let table = PostgresSQL.dialect(TimelineTables.barriers.postgresSchema + TimelineTables.barrierIndex)
-      try server.execute("SET LOCAL search_path = \(generation.schema); \(table)")
+      // The index of all likes may take long.
+      let patience = server.patienceMilliseconds
+      server.patienceMilliseconds = .max
+      defer { server.patienceMilliseconds = patience }
+      try server.execute(
+        """
+        SET LOCAL search_path = \(generation.schema); SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '8s';
+        SET LOCAL idle_in_transaction_session_timeout = '10min'
+        """)
+      try server.execute(PostgresSQL.dialect(TimelineTables.upgrade(\.postgresSchema)))
+      let words = ParameterArrays([.bytea, .text])
+      try server.scan(PostgresSQL.dialect(TimelineTables.namesQuery)) { row in
+        for word in PersonTables.words(of: row.text(1)) {
+          words.bind(1, row.user(0))
+          words.bind(2, word)
+        }
+      }
+      let insert = "INSERT INTO word SELECT * FROM unnest($1::bytea[], $2::text[]) ON CONFLICT DO NOTHING"
+      _ = try server.run([PostgresQuery(insert, words.arrays.map(\.bytes))])
     }
   }
 

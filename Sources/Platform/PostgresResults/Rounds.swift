@@ -13,6 +13,7 @@ final class Rounds {
     case post(PostID)
     case bond(Bond)
     case profile(UserID)
+    case rulings(Bond.Target)
   }
 
   /// The runs of one statement.
@@ -61,7 +62,7 @@ final class Rounds {
     let first =
       event.type == .profile || event.type == .accountDeleted
       ? Subject.profile(event.user) : Precedence.post(of: event).map(Subject.post)
-    let second = Bond.of(event).map { Subject.bond($0.bond) }
+    let second = Bond.of(event).map { Subject.bond($0.bond) } ?? event.ruling.map { Subject.rulings($0.target) }
     current = max(first.flatMap { lastRounds[$0] } ?? -1, second.flatMap { lastRounds[$0] } ?? -1) + 1
     // It reads all rows of its user.
     if event.type == .accountDeleted { current = max(current, count - 1) }

@@ -18,14 +18,23 @@ struct Migration {
     try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN ('cursor', 'amend')") == 1
   }
 
-  /// Adds the table that a timeline of an earlier release lacks. `connection` may be one for reading.
+  /// Adds the tables that a timeline of an earlier release lacks. `connection` may be one for reading.
   static func addBarriers(_ connection: Connection) throws(DatabaseError) {
     let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', 'barrier')"
     guard try connection.integer(count) == 1 else { return }
     let writer = try Connection(path: connection.path, .write)
     try writer.transaction { () throws(DatabaseError) in
       guard try writer.integer(count) == 1 else { return }
-      try writer.execute(TimelineTables.barriers.sqliteSchema + TimelineTables.barrierIndex)
+      try writer.execute(TimelineTables.upgrade(\.sqliteSchema))
+      let names = try writer.prepare(TimelineTables.namesQuery)
+      let insert = try writer.prepare("INSERT OR IGNORE INTO word VALUES (?, ?)")
+      try names.eachRow { () throws(DatabaseError) in
+        for word in PersonTables.words(of: names.text(1)) {
+          insert.bind(1, names.user(0))
+          insert.bind(2, word)
+          try insert.run()
+        }
+      }
     }
   }
 
@@ -55,6 +64,7 @@ struct Migration {
     ).all { $0.text(0) }
     for table in old { try connection.execute("ALTER TABLE \(table) RENAME TO old_\(table)") }
     try connection.execute(sink.schema + "INSERT INTO gone SELECT user FROM old_gone")
+    if sink == .timeline { try connection.execute("CREATE TABLE inherited(n int PRIMARY KEY)") }
     try copy()
     for table in old { try connection.execute("DROP TABLE old_\(table)") }
   }

@@ -126,6 +126,15 @@ package struct WriteSQL: Sendable {
   }
 }
 
+extension WriteSQL {
+  /// For a statement that both stores understand. It follows `WITH given AS (…)`, which has one row in SQLite.
+  init(given columns: String, _ sql: String) {
+    let names = columns.split(separator: ",").map { $0.split(separator: " ")[0] }
+    let row = names.enumerated().map { "?\($0 + 1) AS \($1)" }.joined(separator: ", ")
+    self.init(sqlite: "WITH given AS (SELECT \(row)) \(sql)", columns: columns, postgres: sql)
+  }
+}
+
 /// Compiles a statement. Within one event, statements must run in the order in which they were compiled.
 package typealias Prepare = (WriteSQL) throws(DatabaseError) -> any RowWrite
 

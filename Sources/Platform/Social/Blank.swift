@@ -105,11 +105,12 @@ extension Event {
     case .post: appID == nil ? .stub : .ids
     case .profile(let parts): parts[.handle] == nil ? .stub : .ids
     case .share, .unshare, .like, .unlike, .edit, .follow, .unfollow, .mute, .unmute: .stub
+    case .report, .hide, .unhide, .markRead, .rule: .stub
     }
   }
 
-  /// Whether its user gets it in an export.
-  package var isInCopy: Bool { true }
+  /// Whether its user gets it in an export. A ruling would tell the moderator, the reason, and that there was a report.
+  package var isInCopy: Bool { ruling == nil }
 
   /// Whether it ends content that the log still has.
   package var needsErasure: Bool { removal != nil || type == .edit }
@@ -124,7 +125,7 @@ extension Event.Action {
     case .react(let post, _): .react(post, Blank.text)
     case .profile(let parts): .profile([.handle: parts[.handle].map { $0.isEmpty ? "" : pseudonym($0) } ?? ""])
     case .share, .unshare, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock,
-      .deleteAccount, .view, .click, .save, .system:
+      .deleteAccount, .view, .click, .save, .system, .report, .hide, .unhide, .markRead, .rule:
       self
     }
   }

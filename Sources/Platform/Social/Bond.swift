@@ -8,6 +8,8 @@ public struct Bond: Hashable, Sendable {
     case block
     /// A post's attachments, which an edit with others ends. No event begins it.
     case attachments
+    /// The user has hidden a reply.
+    case hide
   }
 
   public enum Target: Hashable, Sendable {

@@ -27,6 +27,11 @@ extension Event {
     if [.post, .comment, .share, .edit, .profile].contains(type) { try members.requirePublic() }
     if type == .post || type == .comment || type == .edit { attachments = members.json(.attachments) }
     action = try members.action(type, user: user)
+    if case .rule(let ruling) = action { user = ruling.target.user }
+    // A time in the wrong unit would mark all future notifications as read.
+    if case .markRead(let until?) = action, until > self.id.milliseconds + 10 * 60_000 {
+      throw .invalid(field: "until", problem: "is in the future. It must be a notification's time in milliseconds")
+    }
     isImported = type.topic == .userActions && members.isLiteral(.imported, "true")
     if isImported, type == .post || type == .comment { appID = members.name(.appID) }
   }

@@ -7,7 +7,7 @@ extension Event {
     body.open("{")
     body.member(.id, id.description)
     body.member(.type, type.rawValue)
-    if topic != .systemEvents { body.member(.userID, user) }
+    if topic != .systemEvents { body.member(.userID, actor) }
     if let about {
       body.member(.postID, about.description)
     } else if let other {
@@ -17,6 +17,9 @@ extension Event {
     case .post(let text), .comment(_, let text), .edit(_, let text): body.member(.text, text)
     case .profile(let parts):
       for part in ProfileField.allCases { if let text = parts[part] { body.member(part.field, text) } }
+    case .report(_, let reason): body.member(.reason, reason)
+    case .rule(let ruling): body.member(.reason, ruling.reason)
+    case .markRead(let until?): body.member(.until, until)
     case .view(_, let milliseconds): body.member(.millis, milliseconds)
     case .react(_, let reaction): body.member(.reaction, reaction)
     case .system(_, let host, let detail):

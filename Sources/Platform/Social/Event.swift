@@ -1,7 +1,7 @@
 /// An event whose fields have all been checked. `Event(json:)` creates one from a record's value.
 public struct Event: Sendable, Equatable {
   public var id: EventID
-  /// The acting user, or nobody in system events.
+  /// The acting user, or nobody in system events. In a `Ruling` it is the user whom it concerns.
   public var user: UserID
   public var action: Action
   /// The app's own JSON value in a post, comment or edit, as it came.
@@ -32,6 +32,14 @@ public struct Event: Sendable, Equatable {
     /// An empty text removes a part.
     case profile([ProfileField: String])
     case deleteAccount
+    /// Asks the moderators to look at a post or a user.
+    case report(Bond.Target, reason: String)
+    /// Hides a reply below the user's own post or comment.
+    case hide(PostID)
+    case unhide(PostID)
+    /// The user has seen the notifications up to this time, or else up to the event's own.
+    case markRead(until: Int64?)
+    indirect case rule(Ruling)
     case view(PostID, milliseconds: Int64)
     case click(PostID)
     case save(PostID)
@@ -58,8 +66,10 @@ public struct Event: Sendable, Equatable {
     switch action {
     case .comment(let post, _), .share(let post), .like(let post), .unlike(let post), .delete(let post),
       .edit(let post, _), .unshare(let post), .view(let post, _), .click(let post), .save(let post),
-      .react(let post, _):
+      .react(let post, _), .hide(let post), .unhide(let post):
       post
+    case .report(let target, _): target.post
+    case .rule(let ruling): ruling.target.post
     default: nil
     }
   }
@@ -70,6 +80,8 @@ public struct Event: Sendable, Equatable {
     case .follow(let user), .unfollow(let user), .mute(let user), .unmute(let user), .block(let user),
       .unblock(let user):
       user
+    case .report(let target, _): target.user
+    case .rule(let ruling): ruling.target.user
     default: about?.author
     }
   }
@@ -114,6 +126,11 @@ public struct Event: Sendable, Equatable {
     case .unblock: .unblock
     case .profile: .profile
     case .deleteAccount: .accountDeleted
+    case .report: .report
+    case .hide: .hide
+    case .unhide: .unhide
+    case .markRead: .markRead
+    case .rule(let ruling): ruling.type
     case .view: .view
     case .click: .click
     case .save: .save

@@ -171,6 +171,33 @@ struct EventMembers {
     return number
   }
 
+  private func reason() throws(EventError) -> String {
+    let reason = try text(.reason)
+    guard reason.utf8.count <= Ruling.maximumReasonBytes else {
+      throw .invalid(field: "reason", problem: "has more than \(Ruling.maximumReasonBytes) bytes")
+    }
+    return reason
+  }
+
+  private func postOrTarget(_ user: UserID) throws(EventError) -> Bond.Target {
+    guard isMissing(.postID) != isMissing(.targetID) else {
+      throw .invalid(field: "target_id", problem: "give either post_id or target_id")
+    }
+    return isMissing(.postID) ? .user(try target(user)) : .post(try post())
+  }
+
+  private func rule(_ kind: Ruling.Kind, _ target: Bond.Target, by user: UserID) throws(EventError) -> Event.Action {
+    .rule(Ruling(kind, target, by: user, reason: try reason()))
+  }
+
+  private func until() throws(EventError) -> Int64? {
+    if isMissing(.until) { return nil }
+    guard case .integer(let time) = try value(.until), time >= 0 else {
+      throw .invalid(field: "until", problem: "must be a notification's time in milliseconds")
+    }
+    return time
+  }
+
   func action(_ type: EventType, user: UserID) throws(EventError) -> Event.Action {
     switch type {
     case .post: .post(text: try words(of: type))
@@ -189,6 +216,15 @@ struct EventMembers {
     case .unblock: .unblock(try target(user))
     case .profile: .profile(try profile())
     case .accountDeleted: .deleteAccount
+    case .report: .report(try postOrTarget(user), reason: try reason())
+    case .hide: .hide(try post())
+    case .unhide: .unhide(try post())
+    case .markRead: .markRead(until: try until())
+    case .takeDown: try rule(.impose, .post(try post()), by: user)
+    case .restore: try rule(.lift, .post(try post()), by: user)
+    case .suspend: try rule(.impose, .user(try target(user)), by: user)
+    case .unsuspend: try rule(.lift, .user(try target(user)), by: user)
+    case .dismiss: try rule(.dismiss, try postOrTarget(user), by: user)
     case .view: .view(try post(), milliseconds: try milliseconds())
     case .click: .click(try post())
     case .save: .save(try post())

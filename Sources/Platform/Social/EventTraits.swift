@@ -12,6 +12,10 @@ public struct EventTraits: Sendable {
     case servers
     /// Only the app's servers, and not while they read for the user whom it concerns.
     case secret
+    /// Only the app's servers, and not while they read for any user.
+    case moderators
+    /// Those who may have the post or the user's posts, because it hides them or shows them again.
+    case readers
   }
 
   /// The results that an event can change. Analytics also counts every event that is not imported.
@@ -29,9 +33,10 @@ public struct EventTraits: Sendable {
     public static let tastes = Results(rawValue: 32)
   }
 
-  /// Which fields an event has besides `id` and `type`.
+  /// Which fields of an event users may get besides `id` and `type`.
   enum Shape: Sendable {
-    case user, target, post, share, text, reply, profile, view, reaction, system
+    case user, target, post, share, text, reply, profile, view, reaction, system, mark, postRuling, userRuling,
+      confidential
 
     var fields: [EventField] {
       switch self {
@@ -45,6 +50,10 @@ public struct EventTraits: Sendable {
       case .view: [.userID, .postID, .millis]
       case .reaction: [.userID, .postID, .reaction]
       case .system: [.host, .detail]
+      case .mark: [.userID, .until]
+      case .postRuling: [.postID]
+      case .userRuling: [.targetID]
+      case .confidential: []
       }
     }
   }
@@ -88,6 +97,12 @@ extension EventType {
     case .unblock: EventTraits(.target, .secret, .timeline, bond: (.block, false))
     case .profile: EventTraits(.profile, .followers, .timeline)
     case .accountDeleted: EventTraits(.user, .followers, [.timeline, .inbox, .search, .trends, .tastes])
+    case .report, .dismiss: EventTraits(.confidential, .moderators, .timeline)
+    case .hide: EventTraits(.post, .readers, .timeline, bond: (.hide, true))
+    case .unhide: EventTraits(.post, .readers, .timeline, bond: (.hide, false))
+    case .markRead: EventTraits(.mark, .servers, .timeline)
+    case .takeDown, .restore: EventTraits(.postRuling, .readers, .timeline)
+    case .suspend, .unsuspend: EventTraits(.userRuling, .readers, .timeline)
     case .view: EventTraits(.view, .servers, topic: .contentInteractions)
     case .click, .save: EventTraits(.post, .servers, topic: .contentInteractions)
     case .react: EventTraits(.reaction, .servers, topic: .contentInteractions)

@@ -6,6 +6,10 @@ public enum EventType: String, CaseIterable, Sendable {
   case post, comment, share, like, unlike, delete, follow, unfollow, mute, unmute
   case edit, unshare, block, unblock, profile
   case accountDeleted = "account_deleted"
+  case report, hide, unhide
+  case markRead = "mark_read"
+  case takeDown = "take_down"
+  case restore, suspend, unsuspend, dismiss
   case view, click, save, react
   case sessionStarted = "session_started"
   case notificationSent = "notification_sent"
@@ -24,4 +28,5 @@ public enum EventField: String, CaseIterable, Sendable {
   case text, millis, reaction, host, detail
   case name, handle, picture, bio, attachments, visibility, imported
   case appID = "app_id"
+  case reason, until
 }

@@ -17,6 +17,9 @@ public struct Revision: Sendable, Equatable {
     return event.writing.map { Bond.Target.post($0.post) }
   }
 
+  /// The stamp of a post's newest edit.
+  public var edited: Int64? { versions[.text]?.stamp }
+
   /// With equal stamps, the later call wins.
   public mutating func set(_ field: EventField, json: [UInt8], stamp: Int64) {
     if stamp >= versions[field]?.stamp ?? .min { versions[field] = Version(stamp: stamp, json: json) }

@@ -17,6 +17,9 @@ public struct PostFacts: Sendable, Equatable {
   /// Its id in the app from which it was imported.
   public var appID: String?
   public var isShare = false
+  public var isTakenDown = false
+  /// Whether its author is suspended, or the user whose share brought it here.
+  public var isSuspended = false
 
   public init(_ post: PostID, text: String, about: PostID?, stamp: Int64) {
     self.post = post
@@ -28,11 +31,13 @@ public struct PostFacts: Sendable, Equatable {
   /// Nil for a post that is about no other.
   public var reaction: Reaction? { about.map { Reaction(post.author, to: .post($0), at: stamp) } }
 
+  public var isSanctioned: Bool { isTakenDown || isSuspended }
+
   /// The reactions that must count for it to be shown.
   public var reactions: [Reaction] { about == nil && share == nil ? [] : [reaction, share].compactMap { $0 } }
 }
 
-/// A post or comment that its viewer may see. Only `Viewer.show` makes one, so a page cannot forget the rules.
+/// A post or comment that its viewer may see. Only the rules make one, so a page cannot forget them.
 public struct VisiblePost: Sendable, Equatable {
   public struct Marks: Sendable, Equatable {
     public var isLiked = false
@@ -48,6 +53,8 @@ public struct VisiblePost: Sendable, Equatable {
   public let edited: Int64?
   public let attachments: String?
   public let appID: String?
+  /// It stands for a post that is not shown, and only leads to the replies below it.
+  public internal(set) var isPlaceholder = false
   public var likes: Int64 = 0
   public var comments: Int64 = 0
   /// The number of people who shared it.

@@ -22,20 +22,14 @@ public struct Reaction: Hashable, Sendable {
     }
   }
 
-  public var post: PostID? { if case .post(let post) = target { post } else { nil } }
-
-  public var recipient: UserID {
-    switch target {
-    case .post(let post): post.author
-    case .user(let user): user
-    }
-  }
+  public var post: PostID? { target.post }
+  public var recipient: UserID { target.user }
 
   /// The two blocks that could stand in its way.
   public var blocks: [Bond] { [Bond(recipient, .block, .user(user)), Bond(user, .block, .user(recipient))] }
 }
 
-/// What is known about some users: their follows, mutes and blocks, and when they deleted what. Tables and a stream's
+/// What is known about some users: their bonds, their sanctions, and when they deleted what. Tables and a stream's
 /// events fill the same value.
 public struct Relations: Sendable, Equatable {
   public struct State: Sendable, Equatable {
@@ -58,7 +52,16 @@ public struct Relations: Sendable, Equatable {
   /// When the deletions of posts and accounts reached the log.
   public private(set) var deletions: [Bond.Target: Int64] = [:]
 
+  /// Takedowns and suspensions.
+  public private(set) var sanctions: [Bond.Target: State] = [:]
+  public var threads = Threads()
+
   public init() {}
+
+  /// A late change does nothing.
+  public mutating func learn(sanctionOf target: Bond.Target, _ state: State) {
+    if state.stamp >= sanctions[target]?.stamp ?? .min { sanctions[target] = state }
+  }
 
   /// A late change does nothing.
   public mutating func learn(_ bond: Bond, _ state: State) {
@@ -92,6 +95,13 @@ public struct Relations: Sendable, Equatable {
 
   /// When the post or its author's account was deleted.
   public func deletion(of post: PostID) -> Int64? { deletions[.post(post)] ?? deletions[.user(post.author)] }
+
+  /// For each user, the authors of the replies that the user has hidden.
+  public var hiddenAuthors: [UserID: Set<UserID>] {
+    var all: [UserID: Set<UserID>] = [:]
+    for bond in bonds.keys where bond.kind == .hide { all[bond.user, default: []].insert(bond.target.user) }
+    return all
+  }
 
   /// For each user, those with whom there is or was a block or a mute, in either direction.
   public var estranged: [UserID: Set<UserID>] {

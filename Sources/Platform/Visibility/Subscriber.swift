@@ -3,9 +3,9 @@ import Social
 
 /// What a stream must know about an event, and the event itself does not tell.
 public struct EventFacts: Sendable, Equatable {
-  /// The post or comment that it writes, edits or shares.
+  /// The post or comment that it writes, edits, shares or hides.
   public var subject: PostFacts?
-  /// The blocks and deletions around the event and its subject.
+  /// The blocks, deletions and sanctions around the event and its subject.
   public var relations = Relations()
   /// A newer action of its user holds instead.
   public var isOverruled = false

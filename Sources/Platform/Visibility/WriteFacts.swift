@@ -3,8 +3,6 @@ import Social
 /// What a gateway knows about the posts, people and handles that some new events concern.
 public struct WriteFacts: Sendable {
   public var relations = Relations()
-  /// For comments, the posts that they are about.
-  public var parents: [PostID: PostID] = [:]
   /// The events that are in the results already, so that these are retries.
   public var stored: Set<EventID> = []
   /// For wanted handles, the users who have them.
@@ -14,12 +12,11 @@ public struct WriteFacts: Sendable {
   /// When users last changed their handles.
   private(set) var renames: [UserID: Int64] = [:]
 
-  /// The most comments between a reply and the post at the top.
-  public static let deepestThread = 32
-
   public init() {}
 
-  public var count: Int { relations.bonds.count + relations.deletions.count + renames.count }
+  public var count: Int {
+    relations.bonds.count + relations.deletions.count + relations.sanctions.count + renames.count
+  }
 
   /// The handle that an event asks for.
   public static func handle(in event: Event) -> String? {
@@ -28,7 +25,7 @@ public struct WriteFacts: Sendable {
 
   /// Whether `learn` has a use for the event.
   public static func learns(from event: Event) -> Bool {
-    event.type.traits.bond?.kind == .block || event.removal != nil || handle(in: event) != nil
+    event.type.traits.bond?.kind == .block || event.removal != nil || event.sanction != nil || handle(in: event) != nil
   }
 
   public mutating func learn(_ event: Event, arrival: Int64) {
@@ -36,6 +33,9 @@ public struct WriteFacts: Sendable {
       learn(bond, Relations.State(stamp: event.stamp(arrival: arrival), holds: begins))
     }
     if let target = event.removal { relations.addDeletion(of: target, at: arrival) }
+    if let (target, holds) = event.sanction {
+      relations.learn(sanctionOf: target, Relations.State(stamp: event.stamp(arrival: arrival), holds: holds))
+    }
     if event.type == .accountDeleted || Self.handle(in: event) != nil { renames[event.user] = arrival }
   }
 
@@ -46,6 +46,9 @@ public struct WriteFacts: Sendable {
 
   /// Takes what more recent facts say about an event.
   public mutating func adopt(_ recent: WriteFacts, for event: Event) {
+    for target in Self.sanctionable(in: event) {
+      if let state = recent.relations.sanctions[target] { relations.learn(sanctionOf: target, state) }
+    }
     for post in posts(above: event) {
       for bond in Reaction(event.user, to: .post(post), at: 0).blocks {
         if let state = recent.relations.bonds[bond] { learn(bond, state) }
@@ -57,13 +60,18 @@ public struct WriteFacts: Sendable {
     }
   }
 
+  /// The accounts and posts whose sanctions can stop an event.
+  public static func sanctionable(in event: Event) -> [Bond.Target] {
+    guard event.needsGoodStanding else { return [] }
+    guard event.isPublishing, let post = event.about else { return [.user(event.actor)] }
+    return [.user(event.actor), .user(post.author), .post(post)]
+  }
+
   /// The post that an event reacts to, and for a text also the post at the top of its thread.
   public func posts(above event: Event) -> [PostID] {
     guard let about = event.about else { return [] }
     guard event.writing != nil else { return Reaction(event, at: 0) == nil ? [] : [about] }
-    guard let parent: PostID = event.type == .edit ? parents[about] : about else { return [] }
-    var top = parent
-    for _ in 0..<Self.deepestThread { top = parents[top] ?? top }
-    return [parent, top]
+    guard let parent: PostID = event.type == .edit ? relations.threads.parents[about] : about else { return [] }
+    return [parent, relations.threads.top(of: parent)]
   }
 }

@@ -4,6 +4,7 @@ import Consumers
 import Gateway
 import Libc
 import PostgresResults
+import Primitives
 import ProcessResources
 import Sinks
 import WebTokens
@@ -43,6 +44,7 @@ enum GatewayCommand {
     // A long query, or one that waits for the database, must not hold up those of other sinks.
     setenv("UV_THREADPOOL_SIZE", "8", 0)
     try applyAccess(arguments, to: &options)
+    try applyTextOptions(arguments, to: &options)
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
@@ -60,6 +62,22 @@ enum GatewayCommand {
     return .success
   }
 
+  private static func applyTextOptions(_ arguments: Arguments, to options: inout GatewayOptions) throws {
+    let limits = [TextOptions.length, TextOptions.mentions].map { arguments.has($0) ? arguments[$0] : nil }
+    options.textLimits = TextLimits(length: limits[0], mentions: limits[1])
+    guard arguments.has(TextOptions.url) else { return }
+    var secret: [UInt8]?
+    if arguments.has(TextOptions.secret) {
+      secret = SmallFile.bytes(of: arguments[TextOptions.secret]).map { Array($0.reversed().drop { $0 <= 0x20 }.reversed()) }
+      guard secret?.isEmpty == false else {
+        throw UsageError("--check-secret: \(arguments[TextOptions.secret]) is empty or cannot be read", path: arguments.path)
+      }
+    }
+    options.webhook = TextWebhook(
+      url: arguments[TextOptions.url], timeoutMilliseconds: arguments[TextOptions.timeout],
+      publishesWhenAway: arguments[TextOptions.whenAway] == "publish", secret: secret)
+  }
+
   private static func applyAccess(_ arguments: Arguments, to options: inout GatewayOptions) throws {
     options.address = arguments[GatewayAccess.address]
     options.hosts = arguments[GatewayAccess.hosts]
@@ -73,6 +91,7 @@ enum GatewayCommand {
       ) { ServiceLog.say("gateway", $0) }
     }
     options.servesStreams = arguments[GatewayAccess.streams] == "on"
+    options.moderatorClaims = arguments[GatewayAccess.jwtModerators].compactMap { RoleClaim($0) }
     options.admitsVisitors = arguments[GatewayAccess.visitors]
     let hasKeys = arguments.has(GatewayAccess.keyFile) || options.login != nil || options.admitsVisitors
     options.tokenRule = .init(rawValue: arguments[GatewayAccess.tokens]) ?? (hasKeys ? .always : nil)

@@ -8,6 +8,7 @@ import Social
 enum TokenCommand {
   private static let keyFile = GatewayAccess.keyFile
   private static let user = Option.text("user", "ID", help: "The user of the token; any: another server, for all its users").required()
+  private static let moderator = Option.flag("moderator", help: "The user can also read reports, take down posts and suspend accounts")
   private static let days = Option.integer("days", in: 1...3650, default: 30, help: "How many days it is valid")
 
   static let command: Command = Command(
@@ -17,15 +18,17 @@ enum TokenCommand {
       in its address; the browser then remembers it. It is valid only for this user. To make all tokens invalid, delete
       the key file and restart the gateways.
       """,
-    options: [user.spec, days.spec, ConsumerCommand.dataDirectory.spec, keyFile.spec],
+    options: [user.spec, moderator.spec, days.spec, ConsumerCommand.dataDirectory.spec, keyFile.spec],
     examples: [
       Example("streamsocial-platform token --user 7", "for user 7, for 30 days"),
+      Example("streamsocial-platform token --user 3 --moderator --days 1", "for a moderator"),
       Example("streamsocial-platform token --user any --days 365", "for a server that acts for all its users"),
     ]
   ) { arguments in
     guard let owner = UserID(arguments[user]) else { throw UsageError("--user \(UserID.rule)", path: arguments.path) }
     let expires = WallClock.milliseconds / 1000 + Int64(arguments[days]) * 86_400
-    Terminal.print(AccessToken.make(for: owner.name == "any" ? nil : owner, expires: expires, key: try key(arguments)))
+    let holder = owner.name == "any" ? nil : owner
+    Terminal.print(AccessToken.make(for: holder, isModerator: arguments[moderator], expires: expires, key: try key(arguments)))
     return .success
   }
 

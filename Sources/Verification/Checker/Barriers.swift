@@ -36,7 +36,11 @@ struct Barriers {
   }
 
   func wereBlocked(_ one: CheckedUser, _ other: CheckedUser, at stamp: Int64) -> Bool {
-    blocks.contains { Set([$0.user, $0.target]) == [one, other] && $0.since < stamp && stamp < $0.until ?? .max }
+    hadBlocked(one, other, at: stamp) || hadBlocked(other, one, at: stamp)
+  }
+
+  func hadBlocked(_ user: CheckedUser, _ target: CheckedUser, at stamp: Int64) -> Bool {
+    blocks.contains { $0.user == user && $0.target == target && $0.since < stamp && stamp < $0.until ?? .max }
   }
 
   func wasDeleted(_ post: String, of author: CheckedUser, before stamp: Int64 = .max) -> Bool {

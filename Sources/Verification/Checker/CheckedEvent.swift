@@ -30,7 +30,11 @@ struct CheckedEvent {
   var type: String
   /// Its 32 hexadecimal digits.
   var id: String
+  /// In a moderator's decision, the user whom it concerns.
   var user = CheckedUser()
+  var moderator: CheckedUser?
+  var reason = ""
+  var until: Int64?
   /// The post that the event is about, as hexadecimal digits with its author. Empty if there is none.
   var about = ""
   var other = CheckedUser()
@@ -58,9 +62,12 @@ struct CheckedEvent {
     let all: [(topic: String, types: [String], fields: [String])] = [
       ("user-actions", ["post"], ["user_id", "text"]),
       ("user-actions", ["comment", "edit"], ["user_id", "post_id", "text"]),
-      ("user-actions", ["share", "unshare", "like", "unlike", "delete"], ["user_id", "post_id"]),
+      ("user-actions", ["share", "unshare", "like", "unlike", "delete", "hide", "unhide"], ["user_id", "post_id"]),
+      ("user-actions", ["take_down", "restore"], ["user_id", "post_id", "reason"]),
+      ("user-actions", ["suspend", "unsuspend"], ["user_id", "target_id", "reason"]),
+      ("user-actions", ["report", "dismiss"], ["user_id", "reason"]),
       ("user-actions", ["follow", "unfollow", "mute", "unmute", "block", "unblock"], ["user_id", "target_id"]),
-      ("user-actions", ["account_deleted", "profile"], ["user_id"]),
+      ("user-actions", ["account_deleted", "profile", "mark_read"], ["user_id"]),
       ("content-interactions", ["view"], ["user_id", "post_id", "millis"]),
       ("content-interactions", ["click", "save"], ["user_id", "post_id"]),
       ("content-interactions", ["react"], ["user_id", "post_id", "reaction"]),
@@ -82,6 +89,7 @@ struct CheckedEvent {
     guard let need = Self.needs[type] else { return nil }
     if need.fields.contains("text"), case .json(let json) = fields["attachments"] { attachments = json }
     for field in need.fields { guard take(field, fields[field]) else { return nil } }
+    if !takeModeration(fields) { return nil }
     if ["delete", "edit"].contains(type), other != user { return nil }
     if ["post", "comment", "share", "edit", "profile"].contains(type), !Self.isPublic(fields["visibility"]) {
       return nil
@@ -109,9 +117,25 @@ struct CheckedEvent {
     case ("text", nil): return isAttached && type != "edit"
     case (_, .text(let words)) where field != "millis":
       if field == "text" { text = words }
+      if field == "reason" { reason = words }
       return !words.utf8.contains(0) && (!words.isEmpty || isAttached)
     default: return false
     }
+  }
+
+  private mutating func takeModeration(_ fields: [String: Expected.Value]) -> Bool {
+    if type == "report" || type == "dismiss" {
+      let given = ["post_id", "target_id"].filter { fields[$0] != nil }
+      guard given.count == 1, take(given[0], fields[given[0]]) else { return false }
+    }
+    if ["take_down", "restore", "suspend", "unsuspend", "dismiss"].contains(type) { (moderator, user) = (user, other) }
+    if type == "mark_read", let value = fields["until"] {
+      guard case .json(let digits) = value, let number = Int64(digits), (0...time + 600_000).contains(number) else {
+        return false
+      }
+      until = number
+    }
+    return reason.utf8.count <= 2000
   }
 
   private mutating func takeProfile(_ fields: [String: Expected.Value]) -> Bool {

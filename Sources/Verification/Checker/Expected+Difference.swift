@@ -25,6 +25,10 @@ extension Expected {
     wanted["unknown"] = Set(unknown.map { "\($0.key)|\($0.value)" })
     var found = tables
     found["skip"] = nil
+    // Release 0.3 has begun these results, and did not write these rows.
+    if found.removeValue(forKey: "inherited") != nil {
+      for table in ["barrier", "stub", "unshared", "word", "former"] { wanted[table]?.formIntersection(found[table] ?? []) }
+    }
     found["doc"] = found["doc"].map { rows in
       Set(rows.map { row in "\((Int64(row.prefix { $0 != "|" }) ?? 0) >> 20)\(row.drop { $0 != "|" })" })
     }
@@ -90,9 +94,9 @@ extension Expected {
     return nil
   }
 
-  /// Whether results that an earlier release has written lack such a row. `ExpectedAnswers` notices if ours do.
+  /// The stamp of a post's attachments, which release 0.3 did not store. `ExpectedAnswers` notices if we lose one.
   private static func isNewer(_ row: String, in table: String) -> Bool {
-    table == "barrier" || table == "ended" && row.split(separator: "|").dropLast(2).last == "7"
+    table == "ended" && row.split(separator: "|").dropLast(2).last == "7"
   }
 
   private static func columns(_ row: String, _ numbers: ClosedRange<Int>) -> String {

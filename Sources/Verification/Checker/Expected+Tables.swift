@@ -49,7 +49,7 @@ extension Expected {
       "bond": Set(bonds.filter { $0.key.kind != 5 }.map { "\($0.user)|\($0.kind)|\($0.target)|\($1.id)|\($1.stamp)" }),
       "barrier": Barriers(events).rows,
       "tally": Self.counted(counted + posts.filter { $0.type == "comment" }.map { "\($0.about)|4" }),
-    ]
+    ].merging(moderation(posts: posts, bonds: Array(bonds.values))) { $1 }.merging(people) { $1 }.merging(traces) { $1 }
   }
 
   private var profiles: (Set<String>, formerHandles: Set<String>) {
@@ -59,8 +59,12 @@ extension Expected {
       let isLast = event.type == "account_deleted"
       for (part, value) in isLast ? ["handle": ""] : event.profile {
         let name = Array("\(event.user)|\(part)".utf8)
-        guard isLast || parts[name]?.stamp ?? .min <= event.stamp else { continue }
         let key = part == "handle" && !value.isEmpty ? grammar.key(value) : nil
+        if !isLast, let newer = parts[name], newer.stamp > event.stamp {
+          guard let key, key != newer.key ?? "", !event.isImported else { continue }
+          former.merge(["\(event.user)|\(key)|\(newer.stamp)": "\(event.arrival)|\(value)"]) { first, _ in first }
+          continue
+        }
         if let old = parts[name], let was = old.key, was != key ?? "" {
           let until = event.isImported ? event.stamp : event.arrival
           former.merge(["\(event.user)|\(was)|\(until)": "\(old.since)|\(old.value)"]) { first, _ in first }
@@ -114,7 +118,7 @@ extension Expected {
 
   func analytics(_ outcomes: Outcomes) -> [String: Set<String>] {
     let counted = events.filter { !$0.isImported }
-    let days = Set(counted.filter { !gone.contains($0.user) && topic == "user-actions" && $0.type != "erased" }.map { [$0.user: $0.time / 86_400_000] })
+    let days = Set(counted.filter { !gone.contains($0.user) && $0.moderator == nil && topic == "user-actions" && $0.type != "erased" }.map { [$0.user: $0.time / 86_400_000] })
     var uses: Set<String> = []
     for (post, versions) in versions(outcomes) {
       guard let last = versions.last else { continue }

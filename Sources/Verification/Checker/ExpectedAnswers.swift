@@ -8,10 +8,13 @@ public struct ExpectedAnswers {
   let outcomes: Outcomes
   let barriers: Barriers
   let gone: Set<CheckedUser>
+  let sanctions: Sanctions
+  /// All posts and comments, also deleted ones, the newest first.
+  let written: [CheckedEvent]
   /// The events that were not undone, the newest first.
   let lasting: [CheckedEvent]
   /// The newest event of each bond that holds.
-  private var bonds: [Outcomes.Bond: CheckedEvent] = [:]
+  private(set) var bonds: [Outcomes.Bond: CheckedEvent] = [:]
   /// The user who asks. Nobody has no bytes.
   private(set) var viewer = CheckedUser()
 
@@ -23,6 +26,8 @@ public struct ExpectedAnswers {
     self.outcomes = outcomes
     barriers = Barriers(logs.flatMap(\.events))
     gone = Set(logs.flatMap(\.gone))
+    sanctions = Sanctions(living)
+    written = logs.flatMap(\.events).filter { ["post", "comment"].contains($0.type) }.sorted { $0.id > $1.id }
     lasting = living.filter(outcomes.lasts).sorted { $0.id > $1.id }
     for event in lasting.reversed() {
       if let bond = Outcomes.bond(of: event) { bonds[bond] = event }
@@ -62,24 +67,47 @@ public struct ExpectedAnswers {
     return lasting.first { $0.id == id && ["post", "comment"].contains($0.type) }
   }
 
+  /// Whether a user is suspended or has deleted the account.
+  func isAbsent(_ user: CheckedUser) -> Bool { gone.contains(user) || sanctions.isSuspended(user) }
+
+  /// The authors of the post above a comment, and of the highest known post of its thread.
+  func keepers(of comment: CheckedEvent) -> [CheckedUser] {
+    var highest = comment
+    while let parent = written.first(where: { $0.post == highest.about }), parent.type == "comment" { highest = parent }
+    return [comment.other, highest.other]
+  }
+
+  /// Whether a post, comment, share, like or follow exists for anybody.
+  func counts(_ event: CheckedEvent) -> Bool {
+    guard !sanctions.hide(event), event.type == "post" || barriers.allow(event) else { return false }
+    guard event.type == "comment" else { return true }
+    let keepers = keepers(of: event)
+    if bonds.values.contains(where: { $0.type == "hide" && $0.about == event.post && keepers.contains($0.user) }) {
+      return false
+    }
+    return ![event.stamp, outcomes.edited(event).edited ?? event.stamp].contains { stamp in
+      barriers.wereBlocked(event.user, event.other, at: stamp) || barriers.hadBlocked(keepers[1], event.user, at: stamp)
+    }
+  }
+
   /// For a post, comment or share that exists.
   func shows(_ event: CheckedEvent) -> Bool {
-    if hides(event.user) { return false }
+    if hides(event.user) || !counts(event) { return false }
     switch event.type {
-    case "comment": return barriers.allow(event) && (event.user == viewer || !hides(event.other))
-    case "share": return barriers.allow(event) && post(event.about).map(shows) == true
+    case "comment": return event.user == viewer || !hides(event.other)
+    case "share": return post(event.about).map(shows) == true
     default: return true
     }
   }
 
-  private func line(_ post: CheckedEvent, sharedBy sharer: CheckedUser? = nil) -> String {
+  func line(_ post: CheckedEvent, sharedBy sharer: CheckedUser? = nil) -> String {
     let name = post.post
-    let likers = bonds.values.filter { $0.type == "like" && $0.about == name && barriers.allow($0) }.map(\.user)
-    let reactions = lasting.filter { $0.about == name && barriers.allow($0) }
-    let sharers = Set(reactions.filter { $0.type == "share" }.map(\.user))
-    let comments = reactions.count { $0.type == "comment" }
-    return "\(post.id)|\(content(of: post))|\(sharer?.description ?? "")|\(likers.count)|\(comments)|\(sharers.count)|"
-      + "\(likers.contains(viewer))|\(sharers.contains(viewer))"
+    let likes = bonds.values.filter { $0.type == "like" && $0.about == name && barriers.allow($0) }
+    let shares = lasting.filter { $0.type == "share" && $0.about == name && barriers.allow($0) }
+    let sharers = Set(shares.filter(counts).map(\.user))
+    let comments = lasting.count { $0.type == "comment" && $0.about == name && counts($0) }
+    return "\(post.id)|\(content(of: post))|\(sharer?.description ?? "")|\(likes.count(where: counts))|\(comments)|"
+      + "\(sharers.count)|\(likes.contains { $0.user == viewer })|\(shares.contains { $0.user == viewer })"
   }
 
   func content(of post: CheckedEvent) -> String {
@@ -103,12 +131,6 @@ public struct ExpectedAnswers {
     }
   }
 
-  /// The post, and then its comments.
-  public func thread(_ id: String) -> [String] {
-    guard let first = post(id), shows(first) else { return [] }
-    return ([first] + lasting.filter { $0.type == "comment" && $0.about.hasSuffix(id) && shows($0) }).map { line($0) }
-  }
-
   /// A search for a word that all texts have.
   public var search: [String] {
     lasting.filter { ["post", "comment"].contains($0.type) && shows($0) }.map { line($0) }
@@ -117,17 +139,18 @@ public struct ExpectedAnswers {
   /// For answers whose consumers have read more or less than this log: whether they must not have a post.
   public func forbids(post id: String, by author: String) -> Bool {
     let user = Self.user(author)
-    return hides(user) || barriers.wasDeleted(user.digits + id, of: user) || post(id).map(shows) == false
+    return hides(user) || sanctions.isSuspended(user) || barriers.wasDeleted(user.digits + id, of: user)
+      || post(id).map(shows) == false
   }
 
   // MARK: - People
 
   public func hides(user: String) -> Bool { hides(Self.user(user)) }
 
-  public func isGone(_ user: String) -> Bool { gone.contains(Self.user(user)) }
+  public func isAbsent(_ user: String) -> Bool { isAbsent(Self.user(user)) }
 
   public var following: [String] {
-    follows.filter { $0.user == viewer && !hides($0.other) && !gone.contains($0.other) }.map { "\($0.other)" }.sorted()
+    follows.filter { $0.user == viewer && !hides($0.other) && !isAbsent($0.other) }.map { "\($0.other)" }.sorted()
   }
 
   /// The users whom the viewer has muted or blocked.
@@ -137,18 +160,18 @@ public struct ExpectedAnswers {
   }
 
   public func followers(of name: String) -> [String] {
-    if hides(user: name) || isGone(name) { return [] }
-    return follows.filter { $0.other == Self.user(name) && !hides($0.user) }.map { "\($0.user)" }
+    if hides(user: name) || isAbsent(name) { return [] }
+    return follows.filter { $0.other == Self.user(name) && !hides($0.user) && counts($0) }.map { "\($0.user)" }
   }
 
   /// The name, the handle, and the numbers of posts, followers and followed users.
   public func profile(of name: String) -> [String] {
     let user = Self.user(name)
-    if gone.contains(user) { return [] }
+    if gone.contains(user) || sanctions.isSuspended(user) && user != viewer { return [] }
     if has(user, "block", viewer) { return has(viewer, "block", user) ? ["||0|0|0"] : [] }
-    let posts = lasting.count { $0.type == "post" && $0.user == user }
-    let followers = follows.count { $0.other == user }
-    let following = follows.count { $0.user == user && !gone.contains($0.other) }
+    let posts = lasting.count { $0.type == "post" && $0.user == user && !sanctions.isTakenDown($0.post) }
+    let followers = follows.count { $0.other == user && counts($0) }
+    let following = follows.count { $0.user == user && !isAbsent($0.other) }
     return ["\(part("name", of: user))|\(handle(of: user))|\(posts)|\(followers)|\(following)"]
   }
 
@@ -157,7 +180,7 @@ public struct ExpectedAnswers {
   }
 
   /// Empty if another user has wanted it for longer.
-  private func handle(of user: CheckedUser) -> String {
+  func handle(of user: CheckedUser) -> String {
     let wanted = part("handle", of: user)
     var queue: [CheckedUser] = []
     for event in lasting.reversed() {
@@ -181,8 +204,8 @@ public struct ExpectedAnswers {
   public var notifications: [String] {
     var groups: [String: [String]] = [:]
     for event in lasting where ["like", "comment", "share", "follow"].contains(event.type) && event.other == viewer {
-      guard event.user != viewer, !hides(event.user), barriers.allow(event),
-        event.type == "follow" || post(event.about) != nil
+      guard event.user != viewer, !hides(event.user), counts(event),
+        event.type == "follow" || post(event.about).map(sanctions.hide) == false
       else { continue }
       let group = "\(event.type)|\(event.about.suffix(32))"
       if groups[group]?.contains("\(event.user)") != true { groups[group, default: []].append("\(event.user)") }

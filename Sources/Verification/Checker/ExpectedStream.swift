@@ -21,6 +21,7 @@ public struct ExpectedStream {
     let (duty, name) = (duty(event, answers), "the \(event.type) \(id) of \(event.user)")
     guard let sent else { return duty == .must && !hasGap ? "\(name) is missing" : nil }
     if duty == .mustNot { return "\(name) was sent" }
+    if sent["reason"] != nil || event.moderator != nil && sent["user_id"] != nil { return "\(name) tells who and why" }
     if let part = sent["name"], part != .text(answers.part("name", of: event.user)) {
       return "\(name) has a replaced name"
     }
@@ -34,12 +35,32 @@ public struct ExpectedStream {
 
   private func duty(_ event: CheckedEvent, _ answers: ExpectedAnswers) -> Duty {
     guard exists(event, answers) else { return .mustNot }
+    if ["take_down", "restore", "suspend", "unsuspend", "hide", "unhide"].contains(event.type) {
+      return duty(toTellOf: event, answers)
+    }
     let isRemoval = event.type == "delete" || event.type == "account_deleted"
     let hasText = event.type == "account_deleted" ? texts.values.contains(event.user) : texts[event.about] != nil
     let isFollowUp = isRemoval || event.type == "edit"
     guard isFollowUp && hasText || isFor(event, answers) else { return isFollowUp && wasResumed ? .may : .mustNot }
     // A newer action may have overruled it.
     return event.time < event.arrival || !answers.outcomes.lasts(event) ? .may : .must
+  }
+
+  /// For an event that hides texts, or shows them again.
+  private func duty(toTellOf event: CheckedEvent, _ answers: ExpectedAnswers) -> Duty {
+    var isCertain = event.time == event.arrival
+    if event.moderator == nil {
+      guard let reply = answers.post(event.about), reply.type == "comment",
+        answers.keepers(of: reply).contains(event.user)
+      else {
+        return .mustNot
+      }
+      isCertain = isCertain && answers.outcomes.lasts(event)
+    }
+    let hasText = event.about.isEmpty ? texts.values.contains(event.other) : texts[event.about] != nil
+    if hasText || event.user == answers.viewer || event.other == answers.viewer { return isCertain ? .must : .may }
+    let isFollowed = answers.follows.contains { $0.user == answers.viewer && $0.other == event.other }
+    return wasResumed || !answers.hides(event.other) && (!isHome || isFollowed) ? .may : .mustNot
   }
 
   /// Whether reads show what the event has made.
@@ -49,8 +70,10 @@ public struct ExpectedStream {
     case "post", "comment": return answers.post(event.id).map(answers.shows) ?? false
     case "edit": return answers.post(event.about).map(answers.shows) ?? false
     case "share": return answers.shows(event)
-    case "like": return answers.barriers.allow(event) && answers.post(event.about) != nil
-    case "follow": return answers.barriers.allow(event)
+    case "like": return answers.counts(event) && answers.post(event.about).map(answers.sanctions.hide) == false
+    case "follow": return answers.counts(event)
+    case "profile": return !answers.isAbsent(event.user)
+    case "report", "dismiss": return false
     default: return true
     }
   }

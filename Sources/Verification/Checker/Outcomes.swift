@@ -20,7 +20,7 @@ struct Outcomes {
     var attachments: String? { attaching?.attachments }
   }
 
-  private static let kinds = ["like": 1, "follow": 2, "mute": 3, "share": 5, "block": 6]
+  private static let kinds = ["like": 1, "follow": 2, "mute": 3, "share": 5, "block": 6, "hide": 8]
 
   /// The newest end of each bond, as its stamp and offset.
   private var ends: [Bond: (Int64, Int64)] = [:]

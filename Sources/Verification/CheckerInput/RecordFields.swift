@@ -8,7 +8,7 @@ package enum RecordFields {
   private static let longest = 65_536
   private static let names: Set<String> = [
     "id", "type", "user_id", "post_id", "target_id", "text", "millis", "reaction", "host", "detail", "name", "handle",
-    "picture", "bio", "attachments", "visibility", "imported", "app_id",
+    "picture", "bio", "attachments", "visibility", "imported", "app_id", "reason", "until",
   ]
 
   /// Nil if the value is not a JSON object, is too long or too deeply nested, or has a known field twice.

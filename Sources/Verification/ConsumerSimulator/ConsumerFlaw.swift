@@ -35,6 +35,21 @@ extension ConsumerSimulation: FlawedSimulation {
     answerFlaw("only followers learn what becomes of a text"),
     answerFlaw("a resumed stream forgets its texts"),
     answerFlaw("a late edit loses its attachments"),
+    answerFlaw("a takedown hides nothing"),
+    answerFlaw("a suspension hides no posts"),
+    answerFlaw("a suspended user has a profile"),
+    answerFlaw("lists have suspended people"),
+    answerFlaw("counts include what sanctions hide"),
+    answerFlaw("what moderation hides still notifies"),
+    answerFlaw("a hidden reply is shown"),
+    answerFlaw("a thread's author has no say below comments"),
+    answerFlaw("an edit crosses a block"),
+    answerFlaw("a deleted comment cuts off its replies"),
+    answerFlaw("a decision closes no report"),
+    answerFlaw("streams show reports"),
+    answerFlaw("users learn who decided and why"),
+    answerFlaw("streams ignore suspensions"),
+    answerFlaw("anybody hides replies in streams"),
   ]
 }
 

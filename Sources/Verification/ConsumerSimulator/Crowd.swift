@@ -60,7 +60,8 @@ struct Crowd {
     event.id = EventID(milliseconds: (now + 90_000 - Int64(age)) / 60_000 * 60_000, using: &random)
     // Only the author changes a post, and nobody follows themselves.
     if event.type == .delete || event.type == .edit { event.user = event.other ?? event.user }
-    while event.about == nil, event.other == event.user { event.user = pick(Self.users) }
+    if let ruling = event.ruling { event.user = ruling.target.user }
+    while event.about == nil, event.ruling == nil, event.other == event.user { event.user = pick(Self.users) }
     if event.topic == .systemEvents { event.user = .nobody }
     if event.writing != nil, random.chance(0.3) {
       event.attachments = Array(pick([#"[{"url": "a|b"}]"#, "null", #""é""#, "1.50"]).utf8)
@@ -75,6 +76,7 @@ struct Crowd {
     let text =
       "\(pick(["Rain", "雨です", "über \"all\" 🌧"])) \(pick(["#Rain", "#ｒａｉｎ #sun", "a#b", "#caf\u{e9}", "#cafe\u{301}", ""])) "
       + "\(pick(["@ada", "@Ada @3", "", ""])) \(random.next() % 50)"
+    if random.chance(0.15) { return moderation(post, user) }
     return switch random.next() % 100 {
     case 0..<12: .post(text: text)
     case 12..<21: .like(post)
@@ -98,6 +100,17 @@ struct Crowd {
     case 94: .save(post)
     case 95..<97: .react(post, "heart")
     default: .system(.jobFailed, host: "a", detail: "b")
+    }
+  }
+
+  private mutating func moderation(_ post: PostID, _ user: UserID) -> Event.Action {
+    let target = pick([Bond.Target.post(post), .user(user)])
+    return switch random.next() % 10 {
+    case 0: .report(target, reason: "a|b é")
+    case 1: .hide(post)
+    case 2: .unhide(post)
+    case 3: .markRead(until: pick([nil, now - 500 * 86_400_000]))
+    default: .rule(Ruling(pick([.impose, .impose, .lift, .dismiss]), target, by: 9, reason: "rule 1"))
     }
   }
 

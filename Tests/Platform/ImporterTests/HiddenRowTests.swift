@@ -94,8 +94,11 @@ func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
   _ = try bench.run("user_id,post_id,deleted\n8,1,f\n8,1,t", as: "likes.csv")
   #expect(bench.log.map(\.action) == [.unlike(ids[0]), .like(ids[0])])
   #expect(try bench.run("id,user_id,deleted\n31,7,t", as: "profiles.csv").isEmpty)
-  let banned = try bench.run("id,banned\n7,t", as: "users.csv").map(\.action)
-  #expect(banned.contains(.delete(ids[0])) && !banned.contains(.deleteAccount))
+  let banned = try bench.run("id,banned\n7,t\n9,t", as: "users.csv")
+  #expect(banned.map(\.type) == [.suspend] && banned.first?.user == 7, "nothing of 9 was ever published")
+  #expect(try bench.run("id,banned\n7,t", as: "users.csv") == banned, "a copy undoes no moderator's decision")
+  let lifted = try bench.run("id,banned\n7,f", as: "users.csv").filter { $0.ruling != nil }
+  #expect(lifted.map(\.type) == [.unsuspend] && lifted[0].id > banned[0].id)
   #expect(try bench.run("id,deleted\n7,t", as: "users.csv").map(\.action).contains(.deleteAccount))
 }
 

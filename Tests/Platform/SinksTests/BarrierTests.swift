@@ -47,21 +47,39 @@ import Visibility
   #expect(try world.reader.reduceBarriers(into: [Bond.Target]()) { $0.append($2) } == [.post(deleted), .user(2)])
 }
 
-@Test(arguments: Store.allCases) func resultsWithoutTheTableOfBarriersGetIt(_ store: Store) throws {
+/// Runs statements on the timeline's results.
+private func change(_ world: World, _ sql: String) throws {
+  if let database = world.database {
+    return try database.pool.connect().execute(
+      "SET search_path = \(database.generations(of: .timeline)[0].schema); \(sql)")
+  }
+  for number in 0...1 {
+    try Connection(path: world.folder.path + "/timeline/user-actions-\(number).1.db", .write).execute(sql)
+  }
+}
+
+@Test(arguments: Store.allCases) func resultsOfTheLastReleaseGetTheNewTables(_ store: Store) throws {
   let world = try World(store)
   let post = try world.add(1, .post(text: "a"))
-  try world.add(1, .delete(try world.add(1, .post(text: "b"))))
+  try world.add(1, .delete(try world.add(1, .comment(post, text: "b"))))
+  try world.add(3, .profile([.name: "Ada Lovelace"]))
+  try world.add(3, .like(post))
   try world.add(1, .block(2))
   try world.add(2, .like(post))
-  if let database = world.database {
-    try database.pool.connect().execute("DROP TABLE \(database.generations(of: .timeline)[0].schema).barrier")
-  } else {
-    try Connection(path: world.folder.path + "/timeline/user-actions-1.1.db", .write).execute("DROP TABLE barrier")
-  }
-  #expect(try world.post(post)?.likes == 0)
+  let tables = ["barrier", "stub", "unshared", "mark", "word", "report", "ruling", "sanction", "withheld"]
+  try change(world, tables.map { "DROP TABLE \($0);" }.joined() + "DROP INDEX bond_liker")
+  #expect(try world.post(post)?.likes == 1)
+  #expect(try world.reader.feeds.people(matching: "love", limit: 5) == [3])
   try world.add(1, .unblock(2))
-  #expect(try world.post(post)?.likes == 0)
+  #expect(try world.reader.feeds.likers(of: .id(post), limit: 5)?.items == [3])
   #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func newResultsMayLackNoBarrier(_ store: Store) throws {
+  let world = try World(store)
+  try world.add(1, .delete(try world.add(1, .post(text: "a"))))
+  try change(world, "DELETE FROM barrier")
+  #expect(try world.differences().contains { $0.contains("barrier: missing 1") })
 }
 
 @Test func aClearedCheckIsRepeatedAfterTwoSecondsOrOnRequest() throws {

@@ -69,8 +69,9 @@ func someTextsAreNoUsers(_ name: String) { #expect(UserID(name) == nil) }
 @Test func trafficNeverActsAsThePagesUser() throws {
   let traffic = Traffic(seed: 1, run: 1, startMilliseconds: 1_750_000_000_000, rate: 1000)
   let events = (0..<60_000).map { traffic.event($0).event }
+  let byHand: [EventType] = [.report, .hide, .unhide, .markRead, .takeDown, .restore, .suspend, .unsuspend, .dismiss]
   #expect(!events.contains { $0.user == 7 || $0.other == 7 })
-  #expect(Set(events.map(\.type)) == Set(EventType.allCases))
+  #expect(Set(events.map(\.type)) == Set(EventType.allCases).subtracting(byHand))
   for number: Int64 in 1...64 {
     let profile = traffic.introduction(of: UserID(number: number))
     #expect(try Event(json: profile.json) == profile)

@@ -95,7 +95,7 @@ package final class Listener {
     guard let event = entry.event else { return send(event: entry.lines) }
     var facts = EventFacts()
     facts.isComplete = true
-    if let reviews, filter.needsReview(entry) {
+    if let reviews, filter.needsReview(entry, reviews) {
       guard let known = reviews[entry] else {
         doubted = entry
         onDoubt?()
@@ -109,7 +109,7 @@ package final class Listener {
     case .unknown: return sayGap()
     case .show:
       filter.subscriber.noteDelivery(of: event, now: time)
-      return send(event: filter.subscriber.getsRawRecords ? entry.lines : entry.lines(after: facts.revision))
+      return send(event: filter.subscriber.getsRawRecord(of: event) ? entry.lines : entry.lines(after: facts.revision))
     }
   }
 
@@ -124,7 +124,7 @@ package final class Listener {
     var next = Array(backlog.prefix(200))
     if let number, number >= ring.first { for later in number..<min(ring.end, number + 200) { next.append(ring[later]) } }
     var trial = filter
-    return [doubted] + next.filter { filter.needsReview($0) && reviews?[$0] == nil && trial.takes($0) }
+    return [doubted] + next.filter { filter.needsReview($0, reviews) && reviews?[$0] == nil && trial.takes($0) }
   }
 
   /// A client's retry may store an event again.

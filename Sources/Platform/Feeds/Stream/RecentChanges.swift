@@ -1,7 +1,8 @@
 import Social
 import Visibility
 
-/// The deletions, edits and blocks among the entries of a ring. The results may not have them yet.
+/// The deletions, edits, blocks, hidden replies and sanctions among the entries of a ring. The results may not have
+/// them yet.
 final class RecentChanges {
   /// What some entries have done to a post or a profile.
   private struct Fate {
@@ -12,6 +13,7 @@ final class RecentChanges {
 
   private var fates: [Bond.Target: Fate] = [:]
   private var blocks: [Bond: ArraySlice<Relations.State>] = [:]
+  private var sanctions: [Bond.Target: ArraySlice<Relations.State>] = [:]
 
   private static func changed(by event: Event) -> Bond.Target? {
     event.type == .edit || event.type == .profile ? Revision.subject(of: event) : event.removal
@@ -19,8 +21,11 @@ final class RecentChanges {
 
   func add(_ entry: StreamEntry) {
     guard let event = entry.event else { return }
-    if let (bond, begins) = Bond.of(event), bond.kind == .block {
+    if let (bond, begins) = Bond.of(event), bond.kind == .block || bond.kind == .hide {
       blocks[bond, default: []].append(Relations.State(stamp: entry.stamp, holds: begins))
+    }
+    if let (target, holds) = event.sanction {
+      sanctions[target, default: []].append(Relations.State(stamp: entry.stamp, holds: holds))
     }
     guard let target = Self.changed(by: event) else { return }
     var fate = fates[target] ?? Fate()
@@ -36,6 +41,9 @@ final class RecentChanges {
     if let bond = Bond.of(event)?.bond, let rest = blocks[bond]?.dropFirst() {
       blocks[bond] = rest.isEmpty ? nil : rest
     }
+    if let target = event.sanction?.target, let rest = sanctions[target]?.dropFirst() {
+      sanctions[target] = rest.isEmpty ? nil : rest
+    }
     guard let target = Self.changed(by: event) else { return }
     fates[target]?.entries -= 1
     if fates[target]?.entries == 0 { fates[target] = nil }
@@ -47,11 +55,14 @@ final class RecentChanges {
     return fates[.user(event.user)]?.deletedAt != nil || entry.post.flatMap { fates[.post($0)]?.deletedAt } != nil
   }
 
+  func hasBond(where test: (Bond) -> Bool) -> Bool { blocks.keys.contains(where: test) }
+
   /// Adds them to what the results know about an event.
   func update(_ facts: inout EventFacts, for event: Event) {
     if let subject = Revision.subject(of: event), let fate = fates[subject] {
       facts.revision.merge(later: fate.revision)
     }
+    addModeration(to: &facts, for: event)
     for case let reaction? in [Reaction(event, at: 0), facts.subject?.reaction] {
       for bond in reaction.blocks {
         for state in blocks[bond] ?? [] { facts.relations.learn(bond, state) }
@@ -59,6 +70,23 @@ final class RecentChanges {
       guard let post = reaction.post, let time = fates[.post(post)]?.deletedAt ?? fates[.user(post.author)]?.deletedAt
       else { continue }
       facts.relations.addDeletion(of: .post(post), at: time)
+    }
+  }
+
+  private func addModeration(to facts: inout EventFacts, for event: Event) {
+    if !sanctions.isEmpty {
+      let posts = [event.writing?.post, event.about, facts.subject?.post].compactMap { $0 }
+      for target in [Bond.Target.user(event.user)] + posts.flatMap({ [.post($0), .user($0.author)] }) {
+        for state in sanctions[target] ?? [] { facts.relations.learn(sanctionOf: target, state) }
+      }
+    }
+    guard let comment = facts.subject, let parent = comment.about else { return }
+    let edits = [comment.edited, facts.revision.edited, fates[.post(comment.post)]?.revision.edited]
+    facts.subject?.edited = edits.compactMap { $0 }.max()
+    for keeper in facts.relations.keepers(below: parent) {
+      for bond in [Bond(keeper, .block, .user(comment.post.author)), Bond(keeper, .hide, .post(comment.post))] {
+        for state in blocks[bond] ?? [] { facts.relations.learn(bond, state) }
+      }
     }
   }
 }

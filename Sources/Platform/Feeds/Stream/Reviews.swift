@@ -18,6 +18,9 @@ package final class Reviews {
   private let counts: PartitionCounts
   private var known: [Key: EventFacts] = [:]
 
+  /// False only for a user of whom the results have no sanction. Most users' posts then need no review.
+  package var mayBeSanctioned: (UserID) -> Bool = { _ in true }
+
   package init(_ counts: PartitionCounts) { self.counts = counts }
 
   subscript(entry: StreamEntry) -> EventFacts? { known[Key(entry)] }
@@ -44,14 +47,26 @@ package final class Reviews {
     if entry.isLate, reached < entry.next { return false }
     // An edit may be between the results and the ring.
     if entry.isReplayed, reached < ring.needed[entry.partition] { return false }
-    guard event.type == .edit || event.type == .share, let post = event.about, review.facts.subject == nil,
-      review.facts.relations.deletion(of: post) == nil
-    else { return true }
-    if event.type == .edit { return reached >= entry.next }
-    // The shared post is in another partition, which the gateway may read later.
+    guard let post = missingPost(review.facts, event, ring), review.facts.relations.deletion(of: post) == nil else {
+      return true
+    }
+    if event.type == .edit, post == event.about { return reached >= entry.next }
+    // The post is in another partition, which the gateway may read later.
     guard isLastTry, let other = review.progress[post.author] else { return false }
     let end = ring.next[Int(post.author.partition(of: counts[.userActions]))] ?? .max
     return other.next >= end || other.time > entry.arrival
+  }
+
+  /// The event's subject, or the next post above it if the author of the thread may have a say.
+  private func missingPost(_ facts: EventFacts, _ event: Event, _ ring: EventRing) -> PostID? {
+    guard let subject = facts.subject else { return event.hasStoredSubject ? event.about : nil }
+    let threads = facts.relations.threads
+    guard let top = subject.about.map(threads.top), !threads.tops.contains(top), threads.parents[top] == nil else {
+      return nil
+    }
+    let targets: [Bond.Target] = [.user(subject.post.author), .post(subject.post)]
+    let isBarred = { (bond: Bond) in targets.contains(bond.target) }
+    return facts.relations.bonds.keys.contains(where: isBarred) || ring.changes.hasBond(where: isBarred) ? top : nil
   }
 }
 

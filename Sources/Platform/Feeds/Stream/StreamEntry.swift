@@ -6,7 +6,7 @@ import Social
 /// A record for streams: the values for filters, and the lines to send.
 ///
 /// A record is decoded only when a stream needs it, because most are never needed. Those that change what others mean,
-/// such as deletions, edits and blocks, are decoded at once.
+/// such as deletions, edits, blocks and sanctions, are decoded at once.
 package struct StreamEntry: Sendable {
   /// The partition's number.
   package var partition: Int
@@ -53,10 +53,11 @@ package struct StreamEntry: Sendable {
   private static func mayChangeOthers(_ value: [UInt8]) -> Bool {
     value.withUnsafeBytes { bytes in
       bytes.indices.dropLast(3).contains { start in
-        // The four bytes `dele`, `hare`, `edit`, `prof`, `lock` and `\u00`.
+        // The four bytes `dele`, `hare`, `edit`, `prof`, `lock`, `\u00`, `hide`, `e_do`, `"res` and `susp`.
         let word = UInt32(bigEndian: bytes.loadUnaligned(fromByteOffset: start, as: UInt32.self))
         return word == 0x6465_6c65 || word == 0x6861_7265 || word == 0x6564_6974 || word == 0x7072_6f66
-          || word == 0x6c6f_636b || word == 0x5c75_3030
+          || word == 0x6c6f_636b || word == 0x5c75_3030 || word == 0x6869_6465 || word == 0x655f_646f
+          || word == 0x2272_6573 || word == 0x7375_7370
       }
     }
   }

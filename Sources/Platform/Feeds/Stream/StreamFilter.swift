@@ -47,10 +47,11 @@ package struct StreamFilter: Equatable {
   }
 
   /// Whether the results must be asked about an entry that `takes` has let pass.
-  func needsReview(_ entry: StreamEntry) -> Bool {
+  func needsReview(_ entry: StreamEntry, _ reviews: Reviews?) -> Bool {
     guard let event = entry.event, !entry.lines.isEmpty else { return false }
     guard subscriber.viewer.user != nil, !entry.isLate else { return entry.isLate }
-    if event.type == .edit || Reaction(event, at: 0)?.post != nil { return true }
+    if event.hasStoredSubject || Reaction(event, at: 0)?.post != nil { return true }
+    if event.isPublishing, reviews?.mayBeSanctioned(event.user) == true { return true }
     return entry.isReplayed && !subscriber.isServer && Revision.subject(of: event) != nil
   }
 

@@ -6,6 +6,9 @@ extension AccessPolicy.Visitors {
   ///
   /// They count as a user whom no token can name, so they never have the rights of a server.
   static let ofPlatform = Self(
-    paths: ["/v1/search", "/v1/trends", "/v1/posts/*", "/v1/users/*", "/v1/users/*/posts", "/v1/users/*/followers"],
+    paths: [
+      "/v1/search", "/v1/trends", "/v1/posts/*", "/v1/users/*", "/v1/users/*/posts", "/v1/users/*/followers",
+      "/v1/posts/*/thread", "/v1/posts/*/likes", "/v1/posts/*/views", "/v1/people", "/v1/handles/*",
+    ],
     closedParameters: ["as"], user: UserID.nobody.description)
 }

@@ -63,6 +63,7 @@ final class Streams: @unchecked Sendable {
     queue.answered = { [weak self] in self?.resume() }
   }
 
+  var reviews: Reviews { queue.reviews }
   /// Whether every partition has been read, so that streams can have a position.
   var isReady: Bool { ring.position != nil }
   var count: Int { open.count }

@@ -1,10 +1,12 @@
 import { Problem } from "./api.js";
 import { make, say, tellTimes } from "./dom.js";
 import { become, me } from "./me.js";
+import { moderation } from "./moderation.js";
 import { pathOf } from "./names.js";
 import { drain, forget, outbox, send, waiting } from "./outbox.js";
 import * as pages from "./pages.js";
-import { people, suggested, user } from "./people.js";
+import { likes, people, suggested, user } from "./people.js";
+import { learnRole, role } from "./reasons.js";
 
 const element = (id) => document.getElementById(id);
 const [view, beside, composer, text, trouble, room] = ["view", "beside", "composer", "text", "trouble", "room"].map(element);
@@ -13,6 +15,9 @@ const [view, beside, composer, text, trouble, room] = ["view", "beside", "compos
 
 let page;
 let others = [];
+/** What an empty home page shows instead. */
+let discovery;
+let isRoleKnown = false;
 
 function open() {
   const [path, search] = location.hash.slice(2).split("?");
@@ -23,6 +28,8 @@ function open() {
   document.title = `${page.title} · StreamSocial`;
   composer.hidden = !page.composer;
   view.replaceChildren(...page.elements);
+  discovery = null;
+  element("discover").replaceChildren();
   element("mine").href = `#/user/${pathOf(me())}`;
   for (const link of document.querySelectorAll("nav a")) {
     if (link.getAttribute("href") === `#/${path}`) link.setAttribute("aria-current", "page");
@@ -34,7 +41,7 @@ function open() {
   refresh();
 }
 
-const routes = { search: pages.search, trends: pages.trends, inbox: pages.inbox, people, post: pages.post, user };
+const routes = { search: pages.search, trends: pages.trends, inbox: pages.inbox, people, post: pages.post, likes, user, moderation };
 
 /** A part of the address, which can be any text. */
 function decoded(text) {
@@ -74,7 +81,11 @@ async function refresh(after = "") {
     const [place, begun] = [wanted, performance.now()];
     wanted = null;
     try {
+      if (!isRoleKnown) await learnRole();
+      isRoleKnown = true;
+      element("moderate").hidden = !role.isModerator;
       await mine.refresh(place);
+      if (reading === mine) await discover(mine.composer && mine.count() === 0);
       showUnread(await pages.unread(place));
       for (const other of beyond) if (reading === mine && beside.offsetParent) await other.refresh();
     } catch (problem) {
@@ -92,6 +103,19 @@ async function refresh(after = "") {
     duration = performance.now() - begun;
   }
   if (reading === mine) reading = null;
+}
+
+/** On a narrow screen, it also has the trends and people from the side. */
+async function discover(isNeeded) {
+  if (!isNeeded) {
+    discovery = null;
+    return element("discover").replaceChildren();
+  }
+  if (!discovery) {
+    discovery = [...(beside.offsetParent ? [] : [pages.trends(), suggested()]), pages.recent()];
+    element("discover").replaceChildren(...discovery.flatMap((part) => part.elements));
+  }
+  await Promise.all(discovery.map((part) => part.refresh()));
 }
 
 function showUnread(number) {

@@ -3,7 +3,7 @@
 import { make } from "./dom.js";
 
 /** @typedef {string | number} User */
-/** @typedef {{ user_id: User, name?: string | null, handle?: string | null, picture?: string | null }} Profile */
+/** @typedef {{ user_id: User, name?: string | null, handle?: string | null, picture?: string | null, bio?: string | null }} Profile */
 
 /** @type {Map<string, Profile>} */
 const profiles = new Map();
@@ -21,6 +21,12 @@ export function nameOf(id) {
   const profile = profiles.get(String(id));
   return profile?.name || profile?.handle || (/^\d+$/.test(String(id)) ? `user ${id}` : String(id));
 }
+
+/**
+ * Only the answers for moderators bring it.
+ * @param {User} id
+ */
+export const bioOf = (id) => profiles.get(String(id))?.bio;
 
 /**
  * Changes whenever the user must be drawn again.

@@ -18,8 +18,15 @@ export function posts(path, parameters, empty) {
 }
 
 export function home() {
-  const hint = ["Nothing here yet. ", make("a", { href: "#/people" }, "Follow somebody"), ", or read ", make("a", { href: "#/search" }, "all posts"), "."];
+  const hint = [make("a", { href: "#/people" }, "Follow somebody"), " to fill your timeline."];
   return { title: "Home", composer: true, ...posts(`users/${pathOf(me())}/timeline`, {}, hint) };
+}
+
+/** Other people's newest posts. */
+export function recent() {
+  const items = (answer) => answer.posts.filter((post) => String(post.user_id) !== me());
+  const all = paged({ path: "search", parameters: { as: me() }, items, key: postID, list: make("div", { class: "posts" }), draw: showPosts, empty: "Nobody else has posted yet.", older: "Older posts", waits: () => true });
+  return { elements: [make("h2", {}, "Recent posts from everybody"), ...all.elements], refresh: all.refresh };
 }
 
 export function search(_, parameters) {
@@ -53,14 +60,20 @@ export function search(_, parameters) {
 }
 
 export function post([id]) {
-  const thread = make("div", { class: "posts" });
+  const thread = make("div", { class: "posts thread" });
+  const figures = make("p", { class: "counts" });
+  let shown;
   const comments = paged({
-    path: `posts/${pathOf(id)}`, parameters: { as: me() }, key: postID, list: make("div", { class: "posts comments" }), draw: showPosts, empty: "No comments yet.", older: "Older comments",
+    path: `posts/${pathOf(id)}/thread`, parameters: { as: me() }, key: postID, list: make("div", { class: "posts comments" }), draw: showPosts, empty: "No comments yet.", older: "Older comments",
     items(answer) {
       // The address may have a share, or an imported post's own id.
       id = answer.post.post_id;
-      showPosts(thread, [answer.post]);
-      return answer.comments;
+      if (!shown && !answer.post.placeholder) send({ type: "view", user_id: me(), post_id: id, millis: 0 });
+      shown = answer.post;
+      const all = [...answer.above, answer.post];
+      const keeper = String(all[0].user_id);
+      showPosts(thread, all.map((one) => ({ ...one, keeper })));
+      return answer.replies.map((one) => ({ ...one, keeper }));
     },
   });
   const below = make("div", { class: "posts" });
@@ -84,6 +97,12 @@ export function post([id]) {
     try {
       await comments.refresh(after);
       below.hidden = false;
+      figures.hidden = write.hidden = Boolean(shown.placeholder);
+      if (shown.placeholder) return;
+      const { views } = await ask(query(`posts/${pathOf(id)}/views`, { as: me(), after }));
+      const likes = make("a", { href: `#/likes/${pathOf(id)}` }, count(shown.likes, "like"));
+      const fresh = make("p", {}, likes, make("span", {}, `${count(views, "view")} in 7 days`));
+      if (fresh.textContent !== figures.textContent) figures.replaceChildren(...fresh.childNodes);
     } catch (problem) {
       // 400 means that the address has no post's id.
       if (problem.status !== 404 && problem.status !== 400) throw problem;
@@ -91,38 +110,46 @@ export function post([id]) {
       below.hidden = true;
     }
   }
-  below.append(write, ...comments.elements);
+  below.append(figures, write, ...comments.elements);
   return { title: "Post", elements: [thread, below], refresh };
 }
 
 /** A list of lines. A line that changes is created again. */
-function lines(path, name, key, empty, line) {
+export function lines(path, name, key, empty, line) {
   return paged({ path, items: (answer) => answer[name], key, list: make("ul", { class: "rows" }), draw: (list, items) => show(list, items, JSON.stringify, line), empty });
 }
 
 const did = { like: "liked", comment: "commented on", share: "shared", mention: "mentioned you in", follow: "followed you" };
 const inboxPath = () => `users/${pathOf(me())}/notifications`;
 const noticeKey = ({ kind, post_id: id, time }) => `${time} ${kind} ${id}`;
-/** The notifications that the user has seen in this browser. A time is not enough, because events can arrive late. */
-const seen = () => new Set(JSON.parse(localStorage.getItem(`read:${me()}`) ?? "[]"));
 
 /** The number of unread notifications, up to 10. */
 export async function unread(after) {
   const { notifications } = await ask(query(inboxPath(), { after, limit: 10 }));
-  const read = seen();
-  return notifications.filter((notice) => !read.has(noticeKey(notice))).length;
+  return notifications.filter((notice) => notice.unread).length;
 }
 
 export function inbox() {
-  const [user, before] = [me(), seen()];
+  const user = me();
+  /** Notifications keep their badges while the page is open. */
+  const fresh = new Set();
+  let [newest, marked] = [0, 0];
   const notices = lines(inboxPath(), "notifications", noticeKey, "Nobody has reacted yet.", (notice) => {
-    const { kind, post_id: id, people, names, time } = notice;
-    if (user === me()) localStorage.setItem(`read:${user}`, JSON.stringify([...seen().add(noticeKey(notice))].sort().slice(-500)));
+    const { kind, post_id: id, people, names, time, text } = notice;
+    if (notice.unread) {
+      fresh.add(noticeKey(notice));
+      newest = Math.max(newest, time);
+    }
     const who = [person(names[0]), people > 1 && ` and ${count(people - 1, "other")}`];
     const what = id ? [` ${did[kind]} `, make("a", { href: `#/post/${pathOf(id)}` }, kind === "mention" ? "a post" : "your post")] : ` ${did[kind]}`;
-    return make("li", {}, face(names[0]), make("div", {}, who, what, make("small", {}, when(time))), !before.has(noticeKey(notice)) && make("span", { class: "badge" }, "new"));
+    const body = make("div", {}, who, what, text ? make("p", { class: "excerpt", dir: "auto" }, text) : null, make("small", {}, when(time)));
+    return make("li", {}, face(names[0]), body, fresh.has(noticeKey(notice)) && make("span", { class: "badge" }, "new"));
   });
-  return card("Inbox", notices);
+  async function refresh(after) {
+    await notices.refresh(after);
+    if (newest > marked && notices.elements[0].isConnected && !document.hidden) send({ type: "mark_read", user_id: user, until: (marked = newest) });
+  }
+  return card("Inbox", { elements: notices.elements, refresh });
 }
 
 export function trends() {

@@ -1,4 +1,4 @@
-// The pages about people: a profile, its followers, and whom to follow.
+// The pages about people: a profile, its followers, who liked a post, and whom to follow.
 
 import { ask, query } from "./api.js";
 import { count, make, show } from "./dom.js";
@@ -6,7 +6,8 @@ import { paged } from "./lists.js";
 import { act, isDone, me } from "./me.js";
 import { face, handle, lookOf, nameOf, pathOf, person, remember } from "./names.js";
 import { send } from "./outbox.js";
-import { card, posts } from "./pages.js";
+import { card, lines, posts } from "./pages.js";
+import { role, withReason } from "./reasons.js";
 
 /** @typedef {import("./names.js").User} User */
 
@@ -60,7 +61,7 @@ export function user([id = "", part]) {
   const about = make("div");
   const does = make("div", { class: "buttons" }, buttons);
   const head = make("section", { class: "card profile" }, about, does);
-  const below = part === "followers" ? followers(path) : posts(`${path}/posts`, { as: me() }, "No posts to show.");
+  const below = part === "followers" ? users("Followers", path, "followers", "No followers yet.") : posts(`${path}/posts`, { as: me() }, "No posts to show.");
   const lists = make("div", { class: "posts" }, below.elements);
   let look = "";
 
@@ -78,23 +79,70 @@ export function user([id = "", part]) {
     remember([{ user_id: id, name: profile.name, handle: profile.handle, picture: profile.picture }]);
     [profile.followed, profile.muted, profile.blocked].forEach((told, index) => buttons[index]?.update(told));
     if (isMe && !does.firstChild) does.append(profileForm(profile));
+    if (!isMe && does.children.length === buttons.length) {
+      does.append(withReason("report", { target_id: id }), role.isModerator ? withReason("suspend", { target_id: id }) : "");
+    }
     if (look !== (look = JSON.stringify(profile))) {
       document.title = `${nameOf(id)} · StreamSocial`;
       const counts = make("p", { class: "counts" }, make("a", { href: `#/user/${pathOf(id)}` }, count(profile.posts, "post")), make("a", { href: `#/user/${pathOf(id)}/followers` }, count(profile.followers, "follower")), `${profile.following.toLocaleString("en")} following`);
       about.replaceChildren(face(id), make("h2", {}, make("bdi", {}, nameOf(id))), handle(id) ?? "", make("p", { class: "bio", dir: "auto" }, profile.bio), counts);
+      if (profile.suspended) about.append(make("p", { class: "waiting" }, "Your account is suspended. Nobody sees you or your posts."));
     }
     await below.refresh(after);
   }
   return { title: "Profile", elements: [head, lists], refresh };
 }
 
-/** @param {string} path */
-function followers(path) {
-  return card("Followers", paged({
-    path: `${path}/followers`, parameters: { as: me() }, items: (answer) => /** @type {User[]} */ (answer.followers), key: String,
-    list: make("ul", { class: "rows" }), empty: "No followers yet.",
-    draw: (list, users) => show(list, users, (/** @type {User} */ id) => id + lookOf(id), (/** @type {User} */ id) => row(id, handle(id))),
+/** @param {HTMLElement} list @param {User[]} all */
+const showUsers = (list, all) => show(list, all, (/** @type {User} */ id) => id + lookOf(id), (/** @type {User} */ id) => row(id, handle(id)));
+
+/** @param {string} title @param {string} path @param {string} name the list's name in addresses and answers @param {string} empty */
+function users(title, path, name, empty) {
+  return card(title, paged({
+    path: `${path}/${name}`, parameters: { as: me() }, items: (answer) => /** @type {User[]} */ (answer[name]), key: String,
+    list: make("ul", { class: "rows" }), empty, draw: showUsers,
   }));
+}
+
+/** @param {string[]} parts the post's id */
+export const likes = ([id = ""]) => users("Liked by", `posts/${pathOf(id)}`, "likes", "Nobody has liked it yet.");
+
+/** A field that finds people while the user types. */
+function finder() {
+  const field = make("input", { id: "query", type: "search", autocomplete: "off", dir: "auto", maxlength: 100, placeholder: "Name or @handle" });
+  const list = make("ul", { class: "rows" });
+  const nothing = make("p", { class: "empty", hidden: true }, "Nobody has this name or handle.");
+  async function refresh() {
+    const q = field.value.trim();
+    const found = q ? (await ask(query("people", { q, as: me(), limit: 20 }))).people : [];
+    // Ignore the answer if the user has typed more meanwhile.
+    if (q !== field.value.trim()) return;
+    showUsers(list, found);
+    nothing.hidden = !q || found.length > 0;
+  }
+  let pause = 0;
+  field.oninput = () => {
+    clearTimeout(pause);
+    pause = setTimeout(refresh, 120);
+  };
+  const search = make("div", { id: "find", role: "search" }, make("label", { for: "query" }, "Find people"), field);
+  return { elements: [make("section", { class: "card" }, search, list, nothing)], refresh };
+}
+
+/** The replies that the user has hidden. */
+function hiddenReplies() {
+  /** @typedef {{ post_id: string, user_id: User, text: string }} Reply */
+  const all = lines(`users/${pathOf(me())}/hidden`, "posts", (/** @type {Reply} */ reply) => reply.post_id, "", (/** @type {Reply} */ reply) =>
+    row(reply.user_id, make("bdi", { class: "excerpt" }, reply.text), make("button", { type: "button", onclick: () => act("unhide", { post_id: reply.post_id }) }, "Show again"))
+  );
+  const { elements } = card("Hidden replies", all);
+  elements[0].hidden = true;
+  /** @param {string} after */
+  async function refresh(after) {
+    await all.refresh(after);
+    elements[0].hidden = all.count() === 0;
+  }
+  return { elements, refresh };
 }
 
 /** @typedef {{ user_id: User, because?: User, followed_by?: User }} Suggestion */
@@ -145,7 +193,7 @@ function hidden(kind, title) {
 }
 
 export function people() {
-  const parts = [hidden("mute", "Muted"), hidden("block", "Blocked"), suggested()];
+  const parts = [finder(), hidden("mute", "Muted"), hidden("block", "Blocked"), hiddenReplies(), suggested()];
   const refresh = (/** @type {string} */ after) => Promise.all(parts.map((part) => part.refresh(after)));
   return { title: "Who to follow", elements: parts.flatMap((part) => part.elements), refresh };
 }

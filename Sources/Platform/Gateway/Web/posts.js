@@ -3,6 +3,7 @@ import { authorOf } from "./ids.js";
 import { act, isDone, isHidden, me } from "./me.js";
 import { face, handle, lookOf, nameOf, pathOf, person, picture } from "./names.js";
 import { send } from "./outbox.js";
+import { role, withReason } from "./reasons.js";
 
 export const searchFor = (words) => `#/search?q=${encodeURIComponent(words)}`;
 
@@ -21,12 +22,33 @@ function words({ text, entities }) {
 }
 
 /** Attachments are the app's own. This page shows those of the form `[{"type": "image", "url", "alt"}]`, and links to other types. */
-function pictures({ attachments }) {
+export function pictures({ attachments }) {
   const all = Array.isArray(attachments) ? attachments.filter((one) => typeof one?.url === "string") : [];
   return all.slice(0, 4).flatMap(({ type, url, alt }) => {
     if (type === "image") return picture(url, String(alt ?? "")) ?? [];
     return /^https?:\/\//i.test(url) ? make("a", { href: url, dir: "ltr", target: "_blank", rel: "noopener nofollow ugc" }, url) : [];
   });
+}
+
+/** Cuts a long text short. Returns the button that shows all of it, or "" if it is short. */
+export function fold(element, text) {
+  const isLong = text.length > 700 || text.split("\n", 13).length > 12;
+  element.classList.toggle("folded", isLong);
+  const onclick = () => (button.textContent = element.classList.toggle("folded") ? "Read more" : "Read less");
+  const button = make("button", { type: "button", class: "unfold", onclick }, "Read more");
+  return isLong ? button : "";
+}
+
+/** Rarer actions. `items` makes them when the menu opens for the first time. */
+function menu(items) {
+  const list = make("div", { class: "card" });
+  const ontoggle = () => list.firstChild || list.append(...items().filter(Boolean));
+  return make("details", { class: "menu", name: "menu", ontoggle }, make("summary", { "aria-label": "More", title: "More" }, icon("more")), list);
+}
+
+/** Stands for a post that is not shown, but has replies. */
+function placeholder() {
+  return make("article", { class: "placeholder" }, make("p", {}, "This was deleted or hidden."));
 }
 
 function action(name, label, onclick) {
@@ -81,9 +103,15 @@ export function card(first) {
       : [
           action("mute", "Mute the author", () => leave("mute", { target_id: author })),
           action("block", "Block the author", () => confirm(`Block ${nameOf(author)}? You will no longer see each other.`) && leave("block", { target_id: author })),
+          menu(() => [
+            shown.about && [authorOf(shown.about), shown.keeper].includes(me()) && make("button", { type: "button", onclick: () => leave("hide", { post_id: id }) }, "Hide this reply"),
+            withReason("report", { post_id: id }),
+            role.isModerator && withReason("take_down", { post_id: id }),
+          ]),
         ];
   const [above, by, text, images] = [make("p", { class: "above" }), make("p", { class: "by" }), make("p", { class: "words", dir: "auto" }), make("div", { class: "images" })];
-  const element = make("article", {}, above, make("span"), make("div", {}, by, text, images, make("div", { class: "does" }, comment, share, like, make("span", { class: "gap" }), rest)));
+  const [unfold, more] = [make("div"), make("a", { href: address, hidden: true }, "More replies")];
+  const element = make("article", {}, above, make("span"), make("div", {}, by, text, unfold, images, make("div", { class: "does" }, comment, share, like, make("span", { class: "gap" }), rest), more));
 
   /** Elements are replaced only after a change, so that a selection and the focus stay. */
   function draw(post) {
@@ -98,11 +126,13 @@ export function card(first) {
     above.hidden = !above.firstChild;
     by.replaceChildren(person(author), handle(author) ?? "", make("a", { class: "time", href: address }, when(post.time)), post.edited ? "edited" : "");
     text.replaceChildren(...words(post));
+    unfold.replaceChildren(fold(text, post.text));
     images.replaceChildren(...pictures(post));
   }
   element.update = (post) => {
     shown = post;
     draw(post);
+    more.hidden = !post.more;
     comment.querySelector("span").textContent = post.comments || "";
     comment.setAttribute("aria-label", count(post.comments, "comment"));
     for (const [button, number, kind, told] of [[like, post.likes, "like", post.liked], [share, post.shares, "share", post.shared]]) {
@@ -119,6 +149,10 @@ export function card(first) {
 
 /** What the user has just deleted, muted or blocked is left out, also while that action waits to be sent. */
 export function showPosts(list, posts) {
-  const rest = posts.filter((post) => !isDone("delete", post.post_id) && !isHidden(post.user_id));
-  show(list, rest, (post) => post.post_id, card);
+  const rest = posts.filter((post) => post.placeholder || (!isDone("delete", post.post_id) && !isHidden(post.user_id)));
+  show(list, rest, (post) => post.post_id + (post.placeholder ? " placeholder" : ""), (post) => {
+    const element = post.placeholder ? placeholder() : card(post);
+    if (post.depth > 1) element.style.setProperty("--depth", Math.min(post.depth - 1, 4));
+    return element;
+  });
 }

@@ -18,6 +18,7 @@ final class LedgerFile {
     "deleted": "id TEXT PRIMARY KEY",
     "member": "id TEXT PRIMARY KEY",
     "hidden_user": "id TEXT PRIMARY KEY, cause TEXT NOT NULL",
+    "suspension": "id TEXT PRIMARY KEY, event TEXT NOT NULL",
     "fact": "text TEXT PRIMARY KEY",
   ]
 

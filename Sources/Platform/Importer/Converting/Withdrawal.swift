@@ -8,10 +8,12 @@ import Social
 final class Withdrawal {
   private let ledger: Ledger
   private let now: Int64
+  let suspensions: Suspensions
   private var hasCollected = false
 
   init(_ ledger: Ledger, now: Int64) throws {
     (self.ledger, self.now) = (ledger, now)
+    suspensions = try Suspensions(ledger, now: now)
     try ledger.file.run("CREATE TEMP TABLE leaving_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try ledger.file.run("CREATE TEMP TABLE leaving_post(id TEXT PRIMARY KEY) WITHOUT ROWID")
   }
@@ -61,10 +63,12 @@ final class Withdrawal {
     case .like: return try draft.about.flatMap { try ledger.post($0.id, $0.kind) }.map { .unlike($0) }
     case .follow: return draft.target.flatMap { UserID($0) }.flatMap { $0 == draft.user ? nil : .unfollow($0) }
     case .profile:
+      guard mark.weight == .deleted else {
+        try suspensions.note(draft.user)
+        return nil
+      }
       try ledger.file.run("INSERT OR IGNORE INTO leaving_user VALUES (?)", draft.user.description)
-      guard try ledger.file.has("SELECT 1 FROM member WHERE id = ?", draft.user.description) else { return nil }
-      // The handle stays, so that nobody else can take it.
-      return mark.weight == .deleted ? .deleteAccount : .profile([.name: "", .picture: "", .bio: ""])
+      return try ledger.file.has("SELECT 1 FROM member WHERE id = ?", draft.user.description) ? .deleteAccount : nil
     default: return nil
     }
   }

@@ -20,7 +20,11 @@ extension SocialReader {
 
   /// Trends of the last minutes, the most unusual first. `now`: Unix milliseconds. This reads every use of a tag in the
   /// period, so call it every few seconds and not for every visitor.
-  public func trends(minutes: Int, now: Int64, limit: Int = 10) throws(DatabaseError) -> [Trend] {
+  ///
+  /// `hidden` finds those of some posts that nobody may see. They do not count.
+  public func trends(
+    minutes: Int, now: Int64, limit: Int = 10, hidden: ([PostID]) throws(DatabaseError) -> Set<PostID> = { _ in [] }
+  ) throws(DatabaseError) -> [Trend] {
     let minutes = Int64(min(max(1, minutes), 120))
     let (first, hour) = (now / AnalyticsTables.minute - minutes + 1, now / AnalyticsTables.hour)
     return try store.read(.analytics) { rows throws(DatabaseError) in
@@ -29,14 +33,66 @@ extension SocialReader {
         "SELECT tag, count(DISTINCT user), min(shown) FROM tag_use WHERE minute >= ?1 AND minute < ?2 GROUP BY tag",
         first, first + minutes
       ) { (tag: $0.text(0), people: $0.integer(1), shown: $0.text(2)) }
-      let people = Dictionary(uses.map { ($0.tag, $0.people) }, uniquingKeysWith: +)
+      var people = Dictionary(uses.map { ($0.tag, $0.people) }, uniquingKeysWith: +)
       let shown = Dictionary(uses.map { ($0.tag, $0.shown) }, uniquingKeysWith: min)
       let before = try rows.all(
         "SELECT tag, CAST(sum(n) AS bigint) FROM tag_hour WHERE hour >= ?1 AND hour < ?2 GROUP BY tag", hour - 24, hour
       ) { ($0.text(0), $0.integer(1)) }
-      return Self.trends(people, Dictionary(before, uniquingKeysWith: +), minutes: minutes, limit: limit).map {
-        Trend(tag: shown[$0.tag] ?? $0.tag, people: $0.people, usual: $0.usual)
+      let usual = Dictionary(before, uniquingKeysWith: +)
+      var checked: Set<String> = []
+      while true {
+        let trends = Self.trends(people, usual, minutes: minutes, limit: limit)
+        let tags = Array(trends.map(\.tag).filter { !checked.contains($0) }.prefix(Self.tagsOfAQuery))
+        if tags.isEmpty { return trends.map { Trend(tag: shown[$0.tag] ?? $0.tag, people: $0.people, usual: $0.usual) } }
+        checked.formUnion(tags)
+        for (tag, posts) in try Self.uses(of: tags, in: first..<first + minutes, rows) {
+          people[tag]? -= try Self.people(withOnly: hidden, among: posts)
+        }
       }
+    }
+  }
+
+  private static let tagsOfAQuery = 16
+
+  private static func uses(of tags: [String], in minutes: Range<Int64>, _ rows: any SinkRows) throws(DatabaseError)
+    -> [String: [PostID]]
+  {
+    let list = (0..<tagsOfAQuery).map { "?\($0 + 3)" }.joined(separator: ", ")
+    var key: [any QueryValue] = [minutes.lowerBound, minutes.upperBound]
+    for place in 0..<tagsOfAQuery { key.append(tags[place % tags.count]) }
+    var uses: [String: [PostID]] = [:]
+    let sql = "SELECT user, post, tag FROM tag_use WHERE minute >= ?1 AND minute < ?2 AND tag IN (\(list))"
+    try rows.lookUp(sql, [key], isOwn: false) { _, row in
+      if let post = row.entry(0) { uses[row.text(2), default: []].append(post) }
+    }
+    return uses
+  }
+
+  /// The number of people whose posts are all hidden. It looks at 100 people at a time, until it finds none among them.
+  private static func people(withOnly hidden: ([PostID]) throws(DatabaseError) -> Set<PostID>, among posts: [PostID])
+    throws(DatabaseError) -> Int64
+  {
+    var rest = Array(Dictionary(grouping: posts, by: \.author).values)[...]
+    var count = 0
+    while !rest.isEmpty {
+      let next = rest.prefix(100)
+      let found = try hidden(Array(next.joined()))
+      if found.isEmpty { break }
+      count += next.count { $0.allSatisfy(found.contains) }
+      rest = rest.dropFirst(100)
+    }
+    return Int64(count)
+  }
+
+  /// How often a post was viewed in each hour of the last 7 days, the oldest first. Hours without views are missing.
+  public func views(of post: PostID, now: Int64) throws(DatabaseError) -> [(time: Int64, views: Int64)] {
+    // The table is ordered by hours, and a list of them spares reading other posts' rows. Clocks may be ahead.
+    let hours = (-1..<AnalyticsTables.memory / AnalyticsTables.hour).map { "?2 + (\(-$0))" }.joined(separator: ", ")
+    return try store.read(.analytics) { rows throws(DatabaseError) in
+      let found = try rows.all("SELECT hour, n FROM views WHERE post = ?1 AND hour IN (\(hours))", post, now / AnalyticsTables.hour) {
+        (time: $0.integer(0) * AnalyticsTables.hour, views: $0.integer(1))
+      }
+      return found.sorted { $0.time < $1.time }
     }
   }
 

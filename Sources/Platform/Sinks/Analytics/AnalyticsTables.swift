@@ -56,7 +56,7 @@ final class AnalyticsTables: SinkTables {
     amounts[Key(time: time / Self.minute, subject: event.type), default: 0] += 1
     switch event.action {
     case .view(let post, _): views[Key(time: time / Self.hour, subject: post), default: 0] += 1
-    case .click, .save, .react, .system: break
+    case .click, .save, .react, .system, .rule: break
     // These events are in their user's partition, so they are deleted together with the account.
     default: active.insert(Key(time: time / Self.day, subject: event.user))
     }

@@ -15,6 +15,13 @@ public struct Notice: Sendable, Equatable {
   public var names: [UserID]
   /// The newest event. Its time is the time of the notification.
   public var newest: EventID
+  /// The text of the post, or for `comment` of the newest comment. Nil if the timeline's results do not have it yet.
+  public var text: String?
+  /// Whether it is newer than the user's read mark.
+  public var isUnread = true
+
+  /// The newest comment, if it is about comments.
+  public var comment: PostID? { kind == .comment ? names.first.map { PostID(author: $0, id: newest) } : nil }
 
   package init(kind: Kind, post: PostID?, people: Int64, names: [UserID], newest: EventID) {
     self.kind = kind
@@ -31,7 +38,7 @@ package struct InboxView {
   package struct Group: Hashable {
     var slot: Int64
     var storedKind: NotificationTables.Kind
-    var about: Bond.Target
+    package var about: Bond.Target
 
     package var post: PostID? { if case .post(let post) = about { post } else { nil } }
 
@@ -54,8 +61,6 @@ package struct InboxView {
 
   package static func slot(_ id: EventID) -> Int64 { NotificationTables.slot(id) }
 
-  package func isGone(_ user: UserID) throws(DatabaseError) -> Bool { try rows.isGone(user) }
-
   package func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress] {
     try rows.progress(around: users)
   }
@@ -75,6 +80,17 @@ package struct InboxView {
       guard let post = $0.entry(0), let id = $0.eventID(2) else { return nil }
       return Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id)
     }
+  }
+
+  /// For each post, when the names with these keys came into it.
+  package func mentionTimes(in posts: [PostID]) throws(DatabaseError) -> [PostID: [String: Int64]] {
+    var times: [PostID: [String: Int64]] = [:]
+    try rows.lookUp(
+      "SELECT key, id FROM mention WHERE user = ?1 AND post = ?2", posts.map { [$0.author, $0.id] }, isOwn: true
+    ) {
+      times[posts[$0], default: [:]][$1.text(0)] = max(posts[$0].id.milliseconds, $1.eventID(1)?.milliseconds ?? 0)
+    }
+    return times
   }
 
   /// The half day in which about so many groups are reached, or the last one with a group.
@@ -123,17 +139,18 @@ package struct InboxView {
   }
 
   /// The reactions of these people in each group.
-  package func reactions(in groups: [Group], by people: Set<UserID>) throws(DatabaseError) -> [[Reaction]] {
+  package func reactions(in groups: [Group], by people: Set<UserID>) throws(DatabaseError) -> [[Told]] {
     var keys: [[any QueryValue]] = []
     for group in groups {
       for user in people { keys.append([user, group.about, group.storedKind.rawValue, group.slot]) }
     }
-    var lists = [[Reaction]](repeating: [], count: groups.count)
+    var lists = [[Told]](repeating: [], count: groups.count)
     try rows.lookUp(
-      "SELECT user, stamp FROM told WHERE user = ?1 AND about = ?2 AND kind = ?3 AND slot = ?4", keys, isOwn: true
+      "SELECT user, stamp, id FROM told WHERE user = ?1 AND about = ?2 AND kind = ?3 AND slot = ?4", keys, isOwn: true
     ) { number, row in
       let place = number / people.count
-      lists[place].append(Reaction(row.user(0), to: groups[place].about, at: row.integer(1)))
+      guard let id = row.eventID(2) else { return }
+      lists[place].append((id, Reaction(row.user(0), to: groups[place].about, at: row.integer(1))))
     }
     return lists
   }

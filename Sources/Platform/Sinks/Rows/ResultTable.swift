@@ -100,6 +100,7 @@ extension DefaultStringInterpolation {
   mutating func appendInterpolation(post kind: TimelineTables.PostKind) { appendInterpolation(kind.rawValue) }
   mutating func appendInterpolation(tally kind: TimelineTables.TallyKind) { appendInterpolation(kind.rawValue) }
   mutating func appendInterpolation(barrier kind: TimelineTables.BarrierKind) { appendInterpolation(kind.rawValue) }
+  mutating func appendInterpolation(target kind: ModerationTables.TargetKind) { appendInterpolation(kind.rawValue) }
   mutating func appendInterpolation(bond kind: Bond.Kind) { appendInterpolation(kind.rawValue) }
   mutating func appendInterpolation(told kind: NotificationTables.Kind) { appendInterpolation(kind.rawValue) }
 }

@@ -85,8 +85,6 @@ extension SinkRows {
   func gone(among users: some Sequence<UserID>) throws(DatabaseError) -> Set<UserID> {
     Set(try own("SELECT 1 FROM gone WHERE user = ?1", each: users, { [$0] }) { user, _ in user })
   }
-
-  func isGone(_ user: UserID) throws(DatabaseError) -> Bool { try !gone(among: [user]).isEmpty }
 }
 
 /// A parameter of a query.

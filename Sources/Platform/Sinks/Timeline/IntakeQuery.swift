@@ -5,13 +5,14 @@ import Visibility
 
 /// What a gateway asks before it writes an event.
 extension SocialReader {
-  /// Adds the id of every share to a summary, in little memory.
+  /// Adds the id of every share, also of undone ones, to a summary, in little memory.
   public func reduceShares<Summary: Sendable>(into initial: Summary, _ add: (inout Summary, PostID) -> Void)
     throws(DatabaseError) -> Summary
   {
     try view { view throws(DatabaseError) in
       var summary = initial
-      try view.rows.scan("SELECT user, id FROM post INDEXED BY post_share WHERE kind = \(post: .share)") { row in
+      let shares = "SELECT user, id FROM post INDEXED BY post_share WHERE kind = \(post: .share)"
+      try view.rows.scan(shares + " UNION ALL SELECT user, id FROM unshared") { row in
         if let share = row.entry(0) { add(&summary, share) }
       }
       return summary
@@ -53,6 +54,7 @@ extension SocialReader {
       let kinds = try view.rows.own(
         """
         SELECT kind FROM post WHERE user = ?1 AND id = ?2
+        UNION ALL SELECT \(post: .share) FROM unshared WHERE user = ?1 AND id = ?2
         UNION ALL SELECT 0 FROM amend WHERE user = ?1 AND id = ?2 AND text IS NULL UNION ALL SELECT 0 FROM gone WHERE user = ?1
         """, each: ids, { [$0.author, $0.id] },
         read: { id, row in (id: id, isShare: row.integer(0) == TimelineTables.PostKind.share.rawValue) })
@@ -60,7 +62,7 @@ extension SocialReader {
     }
     let rest = references.subtracting(ids.map(PostReference.id)).union(kinds.filter(\.isShare).map { .id($0.id) })
     var posts = rest.isEmpty ? [:] : try originals(rest)
-    for (id, isShare) in kinds where !isShare { posts[.id(id)] = id }
+    for (id, isShare) in kinds where !isShare && posts[.id(id)] == nil { posts[.id(id)] = id }
     return Originals(posts: posts, progress: progress)
   }
 
@@ -76,21 +78,19 @@ extension SocialReader {
 extension TimelineView {
   fileprivate func facts(forWriting events: [Event]) throws(DatabaseError) -> WriteFacts {
     var facts = WriteFacts()
-    var open = events.filter { $0.writing != nil }.compactMap(\.about)
-    for _ in 0..<WriteFacts.deepestThread where !open.isEmpty {
-      let posts = try stored(open).values
-      for post in posts { facts.parents[post.post] = post.about }
-      open = posts.compactMap(\.about)
-    }
+    let threads = try threads(above: events.filter { $0.writing != nil || $0.type == .hide }.compactMap(\.about))
+    facts.relations.threads = threads
     let reactions = events.flatMap { event in
       facts.posts(above: event).map { Reaction(event.user, to: .post($0), at: 0) }
     }
-    facts.relations = try relations(for: reactions, deletionsOf: reactions.compactMap(\.post))
+    facts.relations = try relations(
+      for: reactions, deletionsOf: reactions.compactMap(\.post), sanctionsOf: events.flatMap(WriteFacts.sanctionable))
+    facts.relations.threads = threads
     let retries = try rows.own(
       """
       SELECT 1 FROM post WHERE user = ?1 AND id = ?2
       UNION ALL SELECT 1 FROM bond WHERE user = ?1 AND kind = \(bond: .like) AND target = ?3 AND id = ?2
-      """, each: events.filter { $0.about != nil }, { [$0.user, $0.id, ($0.about ?? $0.postID) as PostID] },
+      """, each: events.filter(\.isPublishing), { [$0.user, $0.id, ($0.about ?? $0.postID) as PostID] },
       read: { event, _ in event.id })
     facts.stored = Set(retries)
 

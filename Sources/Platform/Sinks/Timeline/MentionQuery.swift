@@ -10,10 +10,8 @@ public struct Mention: Hashable, Sendable {
 
   public init(_ text: String, at time: Int64 = .max) { (self.text, self.time) = (text, time) }
 
-  /// An edit does not change whom it means.
-  public init(_ entity: Entity, in post: PostID) {
-    self.init(entity.text, at: post.id.milliseconds)
-  }
+  /// `time`: when the name came into its post. Later edits do not change whom it means.
+  public init(_ entity: Entity, at time: Int64) { self.init(entity.text, at: time) }
 }
 
 /// The names that mean a user now.

@@ -9,6 +9,11 @@ package struct Review: Sendable {
   package var progress: [UserID: SocialReader.Progress] = [:]
 }
 
+extension Event {
+  /// Whether streams must look up the post that it is about.
+  package var hasStoredSubject: Bool { type == .edit || type == .share || type.traits.bond?.kind == .hide }
+}
+
 extension SocialReader {
   /// Only a late event can be overruled.
   package func review(_ events: [(event: Event, stamp: Int64, isLate: Bool)]) throws(DatabaseError) -> [Review] {
@@ -19,8 +24,10 @@ extension SocialReader {
 extension TimelineView {
   fileprivate func review(_ events: [(event: Event, stamp: Int64, isLate: Bool)]) throws(DatabaseError) -> [Review] {
     let all = events.map { $0.event }
-    let progress = try rows.progress(around: Set(all.map(\.user) + all.compactMap(\.other)))
-    let posts = try originals(all.filter { $0.type == .edit || $0.type == .share }.compactMap(\.about))
+    var progress = try rows.progress(around: Set(all.map(\.user) + all.compactMap(\.other)))
+    var posts = try originals(all.filter(\.hasStoredSubject).compactMap(\.about))
+    // The ring may have newer sanctions, so these are loaded with their stamps.
+    for place in posts.indices { (posts.values[place].isTakenDown, posts.values[place].isSuspended) = (false, false) }
     let newest = try revisions(of: Set(all.compactMap { Revision.subject(of: $0) }))
     var reviews: [Review] = []
     var reactions: [Reaction] = []
@@ -29,7 +36,8 @@ extension TimelineView {
       switch event.action {
       case .post(let text), .comment(_, let text):
         facts.subject = PostFacts(event.postID, text: text, about: event.about, stamp: stamp)
-      case .edit(let post, _) where posts[post]?.share == nil: facts.subject = posts[post]
+      case .edit(let post, _), .hide(let post), .unhide(let post):
+        if posts[post]?.share == nil { facts.subject = posts[post] }
       case .share(let post):
         facts.subject = posts[post]
         facts.subject?.share = Reaction(event.user, to: .post(posts[post]?.post ?? post), at: stamp)
@@ -39,12 +47,27 @@ extension TimelineView {
       if let subject = Revision.subject(of: event), let revision = newest[subject] { facts.revision = revision }
       reactions += facts.subject?.reactions ?? []
       if let reaction = Reaction(event, at: stamp) { reactions.append(reaction) }
-      reviews.append(Review(facts: facts, progress: progress))
+      reviews.append(Review(facts: facts))
     }
     let named: [PostID] = reactions.compactMap(\.post) + all.compactMap { $0.writing?.post }
-    let around = try relations(for: reactions, deletionsOf: named)
-    for place in reviews.indices { reviews[place].facts.relations = around }
-    return reviews
+    let subjects = reviews.compactMap(\.facts.subject)
+    let sanctionable = (named + subjects.map(\.post)).flatMap { [Bond.Target.post($0), .user($0.author)] }
+    let comments = subjects.filter { $0.about != nil }
+    let found = RelationRows()
+    found.relations = try relations(
+      for: reactions, deletionsOf: named + all.filter(\.hasStoredSubject).compactMap(\.about), comments: comments,
+      sanctionsOf: sanctionable + all.map { .user($0.user) })
+    // If the top of a thread is missing, streams must know why, and whether it could matter.
+    let threads = found.relations.threads
+    let open = comments.compactMap { comment in comment.about.map { (comment.post.author, threads.top(of: $0)) } }
+      .filter { !threads.tops.contains($0.1) }
+    try rows.run([found.deletions(of: open.map(\.1)), found.blocks(of: open.map(\.0))])
+    progress.merge(try rows.progress(around: Set(open.map(\.1.author)))) { first, _ in first }
+    return reviews.map { review in
+      var facts = review.facts
+      facts.relations = found.relations
+      return Review(facts: facts, progress: progress)
+    }
   }
 
   private func revisions(of subjects: Set<Bond.Target>) throws(DatabaseError) -> [Bond.Target: Revision] {
@@ -87,6 +110,9 @@ extension TimelineView {
           WHERE ?2 = \(bond: .share) AND user = ?1 AND kind = \(post: .share) AND about = ?3
         """, bond.user, bond.kind.rawValue, bond.target
       ) { $0.integer(0) }
+    }
+    if let target = event.sanction?.target {
+      stamps += try relations(for: [], deletionsOf: [], sanctionsOf: [target]).sanctions.values.map(\.stamp)
     }
     let isTextEdit = event.type == .edit && event.attachments == nil
     if event.type != .delete, let post = Precedence.post(of: event) {

@@ -9,34 +9,50 @@ extension TimelineTables {
   /// folded form, and `since` says when the user took it. `former` has the handles that users have given up, and `erased`
   /// the ids of imported posts that were deleted. Both outlast their accounts, so old mentions and ids pass to nobody
   /// else.
-  static let all: [ResultTable] = [
-    ResultTable(
-      "post",
-      [
-        "user": .user, "id": .id, "kind": .kind, "about": .post, "text": .text, "stamp": .number, "edited": .number,
-        "attachments": .text, "app_id": .rawText,
-      ],
-      optional: ["about", "edited", "attachments", "app_id"], key: "user, id", postgresRemoval: removePosts("TRUE")),
-    ResultTable(
-      "bond", ["user": .user, "kind": .kind, "target": ResultTable.bondTarget, "id": .id, "stamp": .number],
-      key: "user, kind, target", postgresRemoval: removeBonds("TRUE")),
-    ResultTable(
-      "profile", ["user": .user, "part": .text, "value": .text, "stamp": .number, "key": .key, "since": .number],
-      optional: ["key", "since"], key: "user, part"),
-    ResultTable(
-      "former", ["user": .user, "key": .key, "until": .number, "since": .number, "value": .text],
-      key: "user, until, key", owner: .userForGood),
-    ResultTable(
-      "erased", ["user": .user, "id": .id, "kind": .kind, "app_id": .rawText], key: "user, id", owner: .userForGood),
-    ResultTable(
-      "tally", ["target": .target(userKinds: [TallyKind.followers.rawValue]), "kind": .kind, "n": .number],
-      key: "target, kind", owner: .everybody, fillFactor: 70),
-    barriers,
-  ]
+  static let all: [ResultTable] =
+    [
+      ResultTable(
+        "post",
+        [
+          "user": .user, "id": .id, "kind": .kind, "about": .post, "text": .text, "stamp": .number, "edited": .number,
+          "attachments": .text, "app_id": .rawText,
+        ],
+        optional: ["about", "edited", "attachments", "app_id"], key: "user, id", postgresRemoval: removePosts("TRUE")),
+      ResultTable(
+        "bond", ["user": .user, "kind": .kind, "target": ResultTable.bondTarget, "id": .id, "stamp": .number],
+        key: "user, kind, target", postgresRemoval: removeBonds("TRUE")),
+      ResultTable(
+        "profile", ["user": .user, "part": .text, "value": .text, "stamp": .number, "key": .key, "since": .number],
+        optional: ["key", "since"], key: "user, part"),
+      ResultTable(
+        "former", ["user": .user, "key": .key, "until": .number, "since": .number, "value": .text],
+        key: "user, until, key", owner: .userForGood),
+      ResultTable(
+        "erased", ["user": .user, "id": .id, "kind": .kind, "app_id": .rawText], key: "user, id", owner: .userForGood),
+      ResultTable(
+        "tally", ["target": .target(userKinds: [TallyKind.followers.rawValue]), "kind": .kind, "n": .number],
+        key: "target, kind", owner: .everybody, fillFactor: 70),
+    ] + added
+
+  /// The tables that release 0.3 did not have. Its results get them empty, except for `word`. It can go on using them.
+  private static let added = [barriers] + TraceTables.all + PersonTables.all + ModerationTables.all
+  /// The condition on `id` keeps PostgreSQL from reading all likes of a post to find that of one user.
+  private static let addedIndexes = """
+    CREATE INDEX barrier_blocker ON barrier(target) WHERE kind = \(barrier: .block);
+    CREATE INDEX bond_liker ON bond(target, id) WHERE kind = \(bond: .like) AND id IS NOT NULL;
+    \(TraceTables.indexes) \(PersonTables.indexes) \(ModerationTables.indexes)
+    """
+
+  /// Adds these tables, and the empty table `inherited`, which tells `verify` that they may lack rows.
+  package static func upgrade(_ schema: (ResultTable) -> String) -> String {
+    (added.map(schema).joined() + addedIndexes + "CREATE TABLE inherited(n int PRIMARY KEY);")
+  }
+  /// The users and names from which an upgrade fills `word`.
+  package static let namesQuery = "SELECT user, value FROM profile WHERE part = 'name'"
 
   /// The times in which reactions did not count: blocks that have ended or were repeated, and deletions, whose `until`
-  /// is 0. Results of earlier releases get this table empty. These releases can go on using them.
-  package static let barriers = ResultTable(
+  /// is 0.
+  private static let barriers = ResultTable(
     "barrier",
     [
       "user": .user, "kind": .kind,
@@ -44,7 +60,6 @@ extension TimelineTables {
       "until": .number,
     ],
     key: "user, kind, target, since, until", owner: .userForGood)
-  package static let barrierIndex = "CREATE INDEX barrier_blocker ON barrier(target) WHERE kind = \(barrier: .block);"
 
   /// With the triggers, which only count.
   static let sqliteIndexes = """
@@ -57,7 +72,7 @@ extension TimelineTables {
     CREATE INDEX profile_handle ON profile(key, since) WHERE key NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
     CREATE INDEX erased_app ON erased(app_id);
-    \(barrierIndex)
+    \(addedIndexes)
     CREATE TRIGGER post_insert AFTER INSERT ON post WHEN new.kind = \(post: .comment) OR new.kind = \(post: .share) AND NOT EXISTS (
       SELECT 1 FROM post INDEXED BY post_share WHERE kind = \(post: .share) AND about = new.about AND user = new.user AND id <> new.id)
     BEGIN
@@ -88,7 +103,7 @@ extension TimelineTables {
     CREATE INDEX profile_handle ON profile(key, since) WHERE key IS NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
     CREATE INDEX erased_app ON erased USING hash (app_id);
-    \(barrierIndex)
+    \(addedIndexes)
     """
 
   /// A user no longer counts as one who shared if all the user's shares of that post were removed.
@@ -216,6 +231,15 @@ extension WriteSQL {
       INSERT INTO former SELECT p.user, p.key, until, since, value FROM given g JOIN profile p USING (user)
       WHERE part = 'handle' AND p.key <> g.key AND p.stamp <= g.stamp ON CONFLICT DO NOTHING
       """)
+
+  /// A handle that arrives after a newer one was the user's until then.
+  static let keepLateHandle = WriteSQL(
+    given: "user bytea, key text, stamp bigint, since bigint, value text",
+    """
+    INSERT INTO former SELECT g.user, g.key, p.stamp, g.since, g.value FROM given g CROSS JOIN profile p
+    WHERE p.user = g.user AND p.part = 'handle' AND p.stamp > g.stamp AND coalesce(p.key, '') <> g.key
+    ON CONFLICT DO NOTHING
+    """)
 
   static let describe = WriteSQL(
     sqlite: """

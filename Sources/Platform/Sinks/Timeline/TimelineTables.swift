@@ -35,11 +35,16 @@ package struct TimelineTables: SinkTables {
   private let keepAllBlocks: any RowWrite
   private let keepDeletion: any RowWrite
   private let keepHandle: any RowWrite
+  private let keepLateHandle: any RowWrite
   private let describe: any RowWrite
+  private let traces: TraceTables
+  private let people: PersonTables
+  private let moderation: ModerationTables
 
   init(_ prepare: Prepare) throws(DatabaseError) {
     insertPost = try prepare(.insertPost)
     editPost = try prepare(.editPost)
+    traces = try TraceTables(prepare)
     keepAppID = try prepare(.keepAppID)
     deletePost = try prepare(.deletePost)
     deleteShares = try prepare(.deleteShares)
@@ -50,10 +55,20 @@ package struct TimelineTables: SinkTables {
     keepAllBlocks = try prepare(.keepAllBlocks)
     keepDeletion = try prepare(.keepDeletion)
     keepHandle = try prepare(.keepHandle)
+    keepLateHandle = try prepare(.keepLateHandle)
     describe = try prepare(.describe)
+    people = try PersonTables(prepare)
+    moderation = try ModerationTables(prepare)
   }
 
   package func apply(_ change: Change) throws(DatabaseError) {
+    try traces.apply(change)
+    try applyToOwnTables(change)
+    try people.apply(change)
+    try moderation.apply(change)
+  }
+
+  private func applyToOwnTables(_ change: Change) throws(DatabaseError) {
     switch change.event.action {
     case .post(let text): try write(change, .post, text)
     case .comment(_, let text): try write(change, .comment, text)
@@ -140,6 +155,15 @@ package struct TimelineTables: SinkTables {
   private func describe(_ change: Change, _ part: ProfileField, _ value: String) throws(DatabaseError) {
     let key = part == .handle && !value.isEmpty ? Entity.key(of: value) : nil
     if part == .handle { try giveUpHandle(change, for: key ?? "", notAfter: change.stamp) }
+    // An import may be repeated, and must change nothing then.
+    if let key, !change.event.isImported {
+      keepLateHandle.bind(1, change.event.user)
+      keepLateHandle.bind(2, key)
+      keepLateHandle.bind(3, change.stamp)
+      keepLateHandle.bind(4, change.arrival)
+      keepLateHandle.bind(5, value)
+      try keepLateHandle.run()
+    }
     describe.bind(1, change.event.user)
     describe.bind(2, part.rawValue)
     describe.bind(3, value)

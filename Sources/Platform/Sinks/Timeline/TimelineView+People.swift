@@ -12,9 +12,12 @@ public struct Person: Sendable, Equatable {
 }
 
 extension TimelineView {
-  package func people(_ users: [UserID], withBio: Bool) throws(DatabaseError) -> [Person] {
+  /// `withSuspended`: whether suspended users have their parts, too.
+  package func people(_ users: [UserID], withBio: Bool, withSuspended: Bool = true) throws(DatabaseError) -> [Person] {
     var people = users.map { Person(user: $0) }
-    let sql = "SELECT part, value FROM profile WHERE user = ?1 AND value <> ''" + (withBio ? "" : " AND part > 'bio'")
+    let sql =
+      "SELECT part, value FROM profile WHERE user = ?1 AND value <> ''" + (withBio ? "" : " AND part > 'bio'")
+      + (withSuspended ? "" : " AND NOT \(ModerationTables.isSuspended("?1"))")
     try rows.lookUp(sql, users.map { [$0] }, isOwn: true) { place, row in
       if let part = ProfileField(rawValue: row.text(0)) { people[place].parts[part] = row.text(1) }
     }
@@ -36,17 +39,26 @@ extension TimelineView {
     return claims
   }
 
-  /// The numbers of a user's posts, and of all stored follows of the user.
+  /// The numbers of a user's posts, and of all stored follows of the user, without those that sanctions hide.
   package func counts(of user: UserID) throws(DatabaseError) -> (posts: Int64, followers: Int64) {
     var (posts, followers) = (Int64(0), Int64(0))
-    let written = "post INDEXED BY post_shown WHERE user = ?1 AND kind <> \(post: .comment) AND kind = \(post: .post)"
+    let written = """
+      SELECT count(*) FROM post INDEXED BY post_shown WHERE user = ?1 AND kind <> \(post: .comment) AND kind = \(post: .post)
+      UNION ALL SELECT -count(*) FROM sanction s WHERE user = ?1 AND kind = \(target: .post) AND holds = 1
+        AND EXISTS (SELECT 1 FROM post p WHERE p.user = ?1 AND p.id = s.id AND p.kind = \(post: .post))
+      """
     try rows.run([
-      LookUp("SELECT count(*) FROM \(written)", [[user]], isOwn: true) { posts += $1.integer(0) },
-      LookUp("SELECT n FROM tally WHERE target = ?1 AND kind = \(tally: .followers)", [[user]], isOwn: false) {
-        followers += $1.integer(0)
-      },
+      LookUp(written, [[user]], isOwn: true) { posts += $1.integer(0) },
+      LookUp(Self.countsQuery, [[user]], isOwn: false) { followers += $1.integer(1) },
     ])
     return (posts, followers)
+  }
+
+  /// With the follows across blocks.
+  package func followerCounts(of users: [UserID]) throws(DatabaseError) -> [Int64] {
+    var counts = [Int64](repeating: 0, count: users.count)
+    try rows.lookUp(Self.countsQuery, users.map { [$0] }, isOwn: false) { counts[$0] += $1.integer(1) }
+    return counts
   }
 
   /// Those who have a profile, a post or a bond.
@@ -62,6 +74,52 @@ extension TimelineView {
   package func living(_ users: [UserID]) throws(DatabaseError) -> [UserID] {
     let gone = try rows.gone(among: users)
     return users.filter { !gone.contains($0) }
+  }
+
+  package enum Absence { case deleted, suspended }
+
+  private static let absenceQuery = """
+    SELECT 0 FROM gone WHERE user = ?1
+    UNION ALL SELECT 1 FROM sanction WHERE user = ?1 AND kind = \(target: .user) AND holds = 1
+    """
+
+  /// Those who have deleted their accounts or are suspended.
+  package func absences(among users: [UserID]) throws(DatabaseError) -> [UserID: Absence] {
+    var found: [UserID: Absence] = [:]
+    try rows.lookUp(Self.absenceQuery, users.map { [$0] }, isOwn: true) {
+      found[users[$0]] = $1.integer(0) == 0 ? .deleted : .suspended
+    }
+    return found
+  }
+
+  /// The time up to which a user has read the notifications. Nil if the account was deleted.
+  package func readMark(of user: UserID) throws(DatabaseError) -> Int64? {
+    let found = try rows.own(
+      "SELECT until FROM mark WHERE user = ?1 UNION ALL SELECT -1 FROM gone WHERE user = ?1", user
+    ) {
+      $0.integer(0)
+    }
+    return found.contains(-1) ? nil : found.first ?? -1
+  }
+
+  /// Some users whose handles begin like a key, and some whose names have words that begin like both of two others.
+  package func users(handle key: String, words: (String, String)?, count: Int) throws(DatabaseError) -> Set<UserID> {
+    func range(_ start: String) -> [any QueryValue] { [start, start + "\u{10ffff}"] }
+    var users: Set<UserID> = []
+    let add: (Int, any ResultRow) -> Void = { users.insert($1.user(0)) }
+    let named = """
+      SELECT user FROM word w WHERE key >= ?1 AND key < ?2
+      AND EXISTS (SELECT 1 FROM word o WHERE o.user = w.user AND o.key >= ?3 AND o.key < ?4) ORDER BY key LIMIT ?5
+      """
+    try rows.run([
+      LookUp(
+        "SELECT user FROM profile WHERE key >= ?1 AND key < ?2 ORDER BY key LIMIT ?3", [range(key) + [count]],
+        isOwn: false,
+        row: add),
+      LookUp(named, words.map { [range($0.0) + range($0.1) + [count]] } ?? [], isOwn: false, row: add),
+    ])
+    if let user = UserID(key), try !active(among: [user]).isEmpty { users.insert(user) }
+    return users
   }
 }
 

@@ -4,7 +4,7 @@ import Visibility
 
 /// Collects the rows of several look-ups in one `Relations`.
 final class RelationRows {
-  private(set) var relations = Relations()
+  var relations = Relations()
 
   /// An ended block moves from one table to the other, so one statement must read both.
   private static func blocks(bonds: String, barriers: String) -> String {
@@ -21,9 +21,13 @@ final class RelationRows {
     bonds: "bond WHERE user = ?1 AND target = ?2 AND kind = \(bond: .block)",
     barriers: "barrier WHERE user = ?1 AND target = ?2")
 
+  private static let ofHider =
+    "SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .hide)"
+
   private func add(_ row: any ResultRow) {
     guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
-    let bond = Bond(row.user(0), kind, .user(row.user(2)))
+    let hidden = kind == .hide ? row.postID(2) : nil
+    let bond = Bond(row.user(0), kind, hidden.map(Bond.Target.post) ?? .user(row.user(2)))
     if row.integer(4) < 0 {
       relations.bonds[bond] = Relations.State(stamp: row.integer(3), holds: true)
     } else {
@@ -43,6 +47,24 @@ final class RelationRows {
 
   func blocks(_ bonds: Set<Bond>) -> LookUp {
     LookUp(Self.ofPair, bonds.map { [$0.user, $0.target] }, isOwn: true) { self.add($1) }
+  }
+
+  /// All blocks of these users by others.
+  func blocks(of users: [UserID]) -> LookUp { LookUp(Self.ofTarget, users.map { [$0] }, isOwn: false) { self.add($1) } }
+
+  /// The replies that these users have hidden.
+  func hides(by users: Set<UserID>) -> LookUp {
+    LookUp(Self.ofHider, users.map { [$0] }, isOwn: true) { self.add($1) }
+  }
+
+  func sanctions(of targets: some Sequence<Bond.Target>) -> LookUp {
+    let all = Array(Set(targets))
+    let keys: [[any QueryValue]] = all.map {
+      [$0.user, ModerationTables.TargetKind($0).rawValue, $0.post?.id ?? ModerationTables.noID]
+    }
+    return LookUp("SELECT stamp, holds FROM sanction WHERE user = ?1 AND kind = ?2 AND id = ?3", keys, isOwn: true) {
+      self.relations.learn(sanctionOf: all[$0], Relations.State(stamp: $1.integer(0), holds: $1.integer(1) == 1))
+    }
   }
 
   /// Earlier releases stored no time for a deletion. It then counts as later than all reactions.
@@ -91,21 +113,34 @@ extension TimelineView {
     return Viewer(user, found.relations)
   }
 
-  /// All present and former blocks by these users and of them.
-  package func blocks(around users: [UserID]) throws(DatabaseError) -> Relations {
+  /// All present and former blocks by these users and of them, and perhaps the replies that they have hidden.
+  package func blocks(around users: [UserID], withHides: Bool = false) throws(DatabaseError) -> Relations {
     if users.isEmpty { return Relations() }
     let found = RelationRows()
-    try rows.run(found.around(users, kinds: [.block]))
+    try rows.run(found.around(users, kinds: withHides ? [.block, .hide] : [.block]))
     return found.relations
   }
 
-  /// The blocks between the people of these reactions, and the deletions of these posts.
-  package func relations(for reactions: [Reaction], deletionsOf posts: [PostID]) throws(DatabaseError) -> Relations {
-    if reactions.isEmpty, posts.isEmpty { return Relations() }
+  /// The blocks between the people of these reactions, the deletions of these posts, and the sanctions of these targets.
+  /// For `comments`, also their threads, and what the keepers of these have blocked and hidden.
+  package func relations(
+    for reactions: [Reaction], deletionsOf posts: [PostID], comments: [PostFacts] = [],
+    sanctionsOf targets: [Bond.Target] = []
+  ) throws(DatabaseError) -> Relations {
+    if reactions.isEmpty, posts.isEmpty, comments.isEmpty, targets.isEmpty { return Relations() }
     let found = RelationRows()
+    found.relations.threads = try threads(above: comments.compactMap(\.about))
+    var blocks = Set(reactions.filter { $0.user != $0.recipient }.flatMap(\.blocks))
+    var keepers: Set<UserID> = []
+    for comment in comments {
+      for keeper in comment.about.map(found.relations.keepers) ?? [] {
+        keepers.insert(keeper)
+        if keeper != comment.post.author { blocks.insert(Bond(keeper, .block, .user(comment.post.author))) }
+      }
+    }
     try rows.run([
-      found.blocks(Set(reactions.filter { $0.user != $0.recipient }.flatMap(\.blocks))),
-      found.deletions(of: Array(Set(posts))),
+      found.blocks(blocks), found.deletions(of: Array(Set(posts))), found.hides(by: keepers),
+      found.sanctions(of: targets),
     ])
     return found.relations
   }
@@ -128,12 +163,35 @@ extension TimelineView {
       read: { Reaction($0, to: .user(user), at: $1.integer(0)) })
   }
 
-  /// At least the newest `count` followers, each with the id of the follow.
-  package func followers(of user: UserID, before: EventID, count: Int) throws(DatabaseError) -> [PostID] {
-    try rows.all(
-      "SELECT user, id FROM bond WHERE target = ?1 AND id < ?2 AND kind = \(bond: .follow) ORDER BY id DESC LIMIT ?3",
-      user,
-      before, count
-    ) { $0.entry(0) }
+  private static func fansQuery(_ kind: Bond.Kind) -> String {
+    """
+    SELECT user, id, stamp, CASE WHEN \(ModerationTables.isSuspended("b.user")) THEN 1 ELSE 0 END FROM bond b
+    WHERE target = ?1 AND id < ?2 AND kind = \(bond: kind) ORDER BY id DESC LIMIT ?3
+    """
   }
+  private static let fansQueries = (followers: fansQuery(.follow), likers: fansQuery(.like))
+
+  /// At least the newest `count` followers of a user, or likers of a post.
+  package func fans(of target: Bond.Target, before: EventID, count: Int) throws(DatabaseError) -> [Fan] {
+    let sql = target.post == nil ? Self.fansQueries.followers : Self.fansQueries.likers
+    return try rows.all(sql, target, before, count) { row in
+      row.eventID(1).map {
+        Fan(id: $0, reaction: Reaction(row.user(0), to: target, at: row.integer(2)), isSuspended: row.integer(3) == 1)
+      }
+    }
+  }
+
+  /// All replies that a user has hidden.
+  package func hidden(by user: UserID) throws(DatabaseError) -> [PostID] {
+    try rows.own("SELECT target FROM bond WHERE user = ?1 AND kind = \(bond: .hide)", user) { $0.postID(0) }
+  }
+}
+
+/// A follow or a like, with the id of its event.
+package struct Fan: Comparable {
+  package var id: EventID
+  package var reaction: Reaction
+  package var isSuspended: Bool
+
+  package static func < (a: Fan, b: Fan) -> Bool { a.id < b.id }
 }

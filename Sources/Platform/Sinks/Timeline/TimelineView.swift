@@ -18,19 +18,28 @@ package struct TimelineView {
   /// The longest chain of shares of shares that leads to a post.
   private static let longestChain = 32
 
+  /// Most authors have never had a sanction, and one look-up tells that.
+  private static let postQuery = """
+    SELECT kind, about, text, edited, attachments, app_id, stamp,
+      CASE WHEN EXISTS (SELECT 1 FROM sanction s WHERE s.user = ?1)
+        THEN CASE WHEN \(ModerationTables.isTakenDown("?1", "?2")) THEN 1 ELSE 0 END
+          + CASE WHEN \(ModerationTables.isSuspended("?1")) THEN 2 ELSE 0 END
+        ELSE 0 END
+    FROM post WHERE user = ?1 AND id = ?2
+    """
+
   /// Posts, comments and shares. Those that were deleted or have not arrived yet are missing.
   package func stored(_ ids: [PostID]) throws(DatabaseError) -> [PostID: PostFacts] {
     let keys = Array(Set(ids))
     var found = [PostID: PostFacts](minimumCapacity: keys.count)
-    try rows.lookUp(
-      "SELECT kind, about, text, edited, attachments, app_id, stamp FROM post WHERE user = ?1 AND id = ?2",
-      keys.map { [$0.author, $0.id] }, isOwn: true
-    ) { number, row in
+    try rows.lookUp(Self.postQuery, keys.map { [$0.author, $0.id] }, isOwn: true) { number, row in
       var post = PostFacts(keys[number], text: row.text(2), about: row.postID(1), stamp: row.integer(6))
       post.edited = row.optionalInteger(3)
       post.attachments = row.optionalText(4)
       post.appID = row.optionalText(5)
       post.isShare = row.integer(0) == TimelineTables.PostKind.share.rawValue
+      let sanctions = row.integer(7)
+      (post.isTakenDown, post.isSuspended) = (sanctions & 1 != 0, sanctions & 2 != 0)
       found[post.post] = post
     }
     return found
@@ -62,6 +71,8 @@ package struct TimelineView {
         var next = share.about.flatMap { known[$0] }
         let stamp = share.share?.stamp ?? share.stamp
         if let post = next?.post { next?.share = Reaction(id.author, to: .post(post), at: stamp) }
+        if share.isSuspended { next?.isSuspended = true }
+        if share.isTakenDown { next?.isTakenDown = true }
         found[id] = next
       }
     }
@@ -88,13 +99,37 @@ package struct TimelineView {
     return try newest + read(unfinished, from: floor, count: count)
   }
 
-  /// At least the newest `count` comments on a post.
-  package func comments(on post: PostID, before: EventID, count: Int) throws(DatabaseError) -> [PostID] {
-    try rows.all(
-      "SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment) ORDER BY id DESC LIMIT ?3",
-      post,
-      before, count
-    ) { $0.entry(0) }
+  private static let commentsQuery = """
+    SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment)
+    UNION ALL SELECT user, id FROM stub WHERE about = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3
+    """
+
+  /// At least the newest `count` comments on each post, also deleted ones.
+  package func comments(on posts: [PostID], before: EventID = .afterAll, count: Int) throws(DatabaseError) -> [[PostID]]
+  {
+    var lists = [[PostID]](repeating: [], count: posts.count)
+    try rows.lookUp(Self.commentsQuery, posts.map { [$0, before, count] }, isOwn: false) { place, row in
+      if let comment = row.entry(0) { lists[place].append(comment) }
+    }
+    return lists
+  }
+
+  /// All that these posts stand below.
+  package func threads(above posts: [PostID]) throws(DatabaseError) -> Threads {
+    var (threads, met) = (Threads(), Set<PostID>())
+    var open = posts.filter { met.insert($0).inserted }
+    for _ in 0...Threads.deepest where !open.isEmpty {
+      var next: [PostID] = []
+      try rows.lookUp(
+        "SELECT about FROM post WHERE user = ?1 AND id = ?2 UNION ALL SELECT about FROM stub WHERE user = ?1 AND id = ?2",
+        open.map { [$0.author, $0.id] }, isOwn: true
+      ) { place, row in
+        threads.parents[open[place]] = row.postID(0)
+        if let parent = row.postID(0) { next.append(parent) } else { threads.tops.insert(open[place]) }
+      }
+      open = next.filter { met.insert($0).inserted }
+    }
+    return threads
   }
 
   /// What references stand for. An app's id means the imported post with this id, even a deleted one, or else the comment.
@@ -127,11 +162,16 @@ extension SocialReader {
   }
 
   /// The posts that these references stand for; for a share it is the shared post. Unknown ids of the app are missing.
+  /// The share may have been undone.
   public func originals(_ references: Set<PostReference>) throws(DatabaseError) -> [PostReference: PostID] {
     try view { view throws(DatabaseError) in
       let ids = try view.find(references)
       let originals = try view.originals(Array(ids.values))
-      return ids.mapValues { originals[$0]?.post ?? $0 }
+      let undone = try view.rows.own(
+        "SELECT about FROM unshared WHERE user = ?1 AND id = ?2", each: ids.values.filter { originals[$0] == nil },
+        { [$0.author, $0.id] }, read: { share, row in row.postID(0).map { (share, $0) } })
+      let shared = Dictionary(undone) { first, _ in first }
+      return ids.mapValues { originals[$0]?.post ?? shared[$0] ?? $0 }
     }
   }
 

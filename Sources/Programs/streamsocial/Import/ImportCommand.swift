@@ -29,6 +29,7 @@ enum ImportCommand {
       Shares, mutes and blocks work like likes and follows. The ids are the app's own, and rows may have any order.
       All files are read first. If a column or a file's name may mean "hidden", nothing is stored until you explain it.
       Hidden rows are left out. If an earlier import has published them, they are deleted, which cannot be undone.
+      A user who is now private or banned is only suspended.
 
       DIR/platform/import.db remembers the ids for later imports. You can repeat an import, also after an interruption:
       nothing counts twice. It causes no notifications or trends. Exit code 1: lines were left out, or nothing was stored.

@@ -31,7 +31,7 @@ final class AnswerHistory {
   func run() throws {
     startGateway()
     for device in devices { try device.connect(to: &ring) }
-    for _ in 0..<120 {
+    for _ in 0..<140 {
       write()
       try results.advance(pick(LaggingResults.sinks), pick(LaggingResults.partitions), by: pick([1, 2, 8]))
       try stream()

@@ -1,5 +1,6 @@
 import Primitives
 import Social
+import Visibility
 
 /// Five users who often answer, block and forgive each other. No gateway refuses their events.
 struct Neighbours {
@@ -13,6 +14,8 @@ struct Neighbours {
   private var living = users
   private var blocks: [(user: UserID, target: UserID)] = [(1, 2)]
   private var count: Int64 = 0
+  private var threads = Threads()
+  private var sanctioned: [Bond.Target] = []
 
   init(seed: UInt64) { random = RandomSource(seed: seed).stream("neighbours") }
 
@@ -31,6 +34,8 @@ struct Neighbours {
     if event.writing != nil, random.chance(0.4) { event.attachments = Array("[\(count)]".utf8) }
     if event.type == .post || event.type == .comment { posts.append(event.postID) }
     if case .block(let target) = action { blocks.append((user, target)) }
+    if let about = event.about, event.type == .comment { threads.parents[event.postID] = about }
+    if let ruling = event.ruling, ruling.kind == .impose { sanctioned.append(ruling.target) }
     if action == .deleteAccount { living.removeAll { $0 == user } }
     return event
   }
@@ -42,6 +47,7 @@ struct Neighbours {
     if posts.isEmpty { return (user, .post(text: text)) }
     let post = pick(Array(posts.suffix(6)))
     let block = pick(Array(blocks.suffix(3)))
+    if random.chance(0.2) { return moderation(by: user, of: other, post) }
     switch random.next() % 100 {
     case 0..<10: return (user, .post(text: text))
     case 10..<24: return (user, .comment(post, text: text))
@@ -60,6 +66,23 @@ struct Neighbours {
     case 88..<94: return (block.user, .unblock(block.target))
     case 94 where random.chance(0.5): return (5, .deleteAccount)
     default: return (user, .profile([.name: "name \(count)", .handle: pick(["ada", "ADA", "grace"])]))
+    }
+  }
+
+  private mutating func moderation(by user: UserID, of other: UserID, _ post: PostID) -> (UserID, Event.Action) {
+    func rule(_ kind: Ruling.Kind, _ target: Bond.Target) -> (UserID, Event.Action) {
+      (target.user, .rule(Ruling(kind, target, by: 9, reason: "rule \(count)")))
+    }
+    let target: Bond.Target = random.chance(0.6) ? .post(post) : .user(other)
+    let hider = pick([threads.parents[post]?.author ?? user, threads.top(of: post).author, user])
+    switch random.next() % 20 {
+    case 0..<4: return (user, .report(target, reason: "spam \(count)"))
+    case 4..<6: return rule(.dismiss, target)
+    case 6..<10: return rule(.impose, target)
+    case 10..<14: return rule(.lift, pick([sanctioned.last { $0.post == nil } ?? target, sanctioned.last ?? target]))
+    case 14..<18: return (hider, .hide(post))
+    case 18: return (hider, .unhide(post))
+    default: return (user, .markRead(until: nil))
     }
   }
 }

@@ -23,7 +23,12 @@ struct PageCheck {
     let found = try all { try feeds.search(Neighbours.word, as: viewer, limit: limit, before: $0) }
     try compare("hidden posts in a search", found.map(\.post).filter(isForbidden).map(\.description), [])
     if isCurrent { try compare("a search", found.map(Self.line), expected.search) }
-    guard let viewer else { return }
+    for word in ["name", "ad"] {
+      let people = try feeds.people(matching: word, as: viewer, limit: 50).map(\.description).sorted()
+      try compare(
+        "the people like \(word)", people, expected.people(matching: word, among: Neighbours.users.map(\.description)))
+    }
+    guard let viewer else { return try checkModeration() }
     try checkOwnLists(of: viewer)
     try checkInbox(of: viewer, isCurrent: isCurrent)
   }
@@ -45,6 +50,23 @@ struct PageCheck {
       posts = [first.post] + comments
     }
     try compare("the thread of \(post)", posts.map(Self.line), expected.thread(post.id.digits))
+    let replies = try all { try feeds.wholeThread(.id(post), as: viewer, limit: limit, before: $0)?.replies }
+    try compare(
+      "the whole thread of \(post)", (posts.prefix(1) + replies).map(Self.line), expected.wholeThread(post.id.digits))
+    let likers = try all { try feeds.likers(of: .id(post), as: viewer, limit: limit, before: $0) }
+    try compare("the likers of \(post)", likers.map(\.description), expected.likers(of: post.id.digits))
+  }
+
+  private func checkModeration() throws {
+    let queue = try all { try feeds.queue(limit: limit, before: $0) }.map { item in
+      "\(item.subject.target.post?.id.digits ?? "\(item.subject.target.user)")|\(item.reports.map(\.reporter.description).sorted())"
+    }
+    try compare("the queue", queue, expected.queue)
+    let decisions = try all { try feeds.decisions(about: nil, limit: limit, before: $0) }.map(\.decision)
+    let lines = decisions.map {
+      "\($0.id.digits)|\($0.ruling.type.rawValue)|\($0.ruling.moderator)|\($0.ruling.reason)"
+    }
+    try compare("the decisions", lines, expected.decisions)
   }
 
   private func checkOwnLists(of user: UserID) throws {
@@ -55,13 +77,15 @@ struct PageCheck {
     try compare("the blocks", feeds.targets(of: user, .block).map(\.description), expected.targets("block"))
     let people = try feeds.recommendations(for: user).map(\.user.description)
     try compare(
-      "hidden people in recommendations", people.filter { expected.hides(user: $0) || expected.isGone($0) }, [])
+      "hidden people in recommendations", people.filter { expected.hides(user: $0) || expected.isAbsent($0) }, [])
   }
 
   private func checkInbox(of user: UserID, isCurrent: Bool) throws {
     let notices = try all { try feeds.notifications(of: user, limit: limit, before: $0) }
     let names = notices.flatMap(\.names).map(\.description)
     try compare("hidden people in the inbox", names.filter { expected.hides(user: $0) }, [])
+    let misread = notices.filter { $0.isUnread != ($0.newest.milliseconds > expected.readMark) }
+    try compare("notifications with a wrong mark", misread.map(\.newest.description), [])
     let mentions = notices.filter { $0.kind == .mention }.compactMap(\.post)
     try compare("hidden posts in the inbox", mentions.filter(isForbidden).map(\.description), [])
     let lines = notices.map { "\($0.kind)|\($0.post?.id.digits ?? "")|\($0.people)|\($0.names.map(\.description))" }
@@ -91,6 +115,7 @@ struct PageCheck {
   }
 
   private static func line(_ post: VisiblePost) -> String {
+    if post.isPlaceholder { return "\(post.post.id.digits)|placeholder\(post.text)" }
     let marks = post.marks ?? VisiblePost.Marks()
     return "\(post.post.id.digits)|\(post.text)|\(post.attachments ?? "")|\(post.sharedBy?.description ?? "")|"
       + "\(post.likes)|\(post.comments)|\(post.shares)|\(marks.isLiked)|\(marks.isShared)"

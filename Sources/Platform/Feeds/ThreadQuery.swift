@@ -1,0 +1,144 @@
+import Database
+import Primitives
+import Sinks
+import Social
+import Visibility
+
+/// A post with all that stands above and below it.
+public struct WholeThread: Sendable, Equatable {
+  /// The post at the top comes first.
+  public var above: [VisiblePost]
+  public var post: VisiblePost
+  /// Each comment is followed by the replies to it, the oldest first.
+  public var replies: TimelinePage
+  /// The comments whose replies did not all fit.
+  public var cut: Set<PostID> = []
+}
+
+extension FeedReader {
+  /// A post with a page of its comments. Nil if it is missing or hidden. A comment that is not shown has a placeholder
+  /// while replies below it are.
+  public func thread(_ reference: PostReference, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
+    throws(DatabaseError) -> (post: VisiblePost, comments: TimelinePage)?
+  {
+    try read(as: viewer) { feed throws(DatabaseError) in
+      guard let post = try feed.head(reference) else { return nil }
+      let comments = try feed.comments(on: post.post, limit: limit, before: before)
+      let all = try feed.counted([post] + comments.items)
+      return (all[0], Page(items: Array(all.dropFirst()), next: comments.next))
+    }
+  }
+
+  /// The same with the posts above it, and with the replies below each comment of the page.
+  public func wholeThread(_ reference: PostReference, as viewer: UserID? = nil, limit: Int, before: EventID? = nil)
+    throws(DatabaseError) -> WholeThread?
+  {
+    try read(as: viewer) { feed throws(DatabaseError) in
+      guard let post = try feed.head(reference) else { return nil }
+      let comments = try feed.comments(on: post.post, limit: limit, before: before)
+      let (above, below) = (try feed.posts(above: post), try feed.replies(below: comments.items))
+      let all = try feed.counted(above + [post] + below.posts)
+      let replies = Page(items: Array(all.dropFirst(above.count + 1)), next: comments.next)
+      return WholeThread(
+        above: Array(all.prefix(above.count)), post: all[above.count], replies: replies, cut: below.cut)
+    }
+  }
+
+  /// The replies that a user has hidden, the newest first.
+  public func hiddenReplies(of user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError) -> TimelinePage {
+    try read(as: user) { feed throws(DatabaseError) in
+      let all = try feed.view.hidden(by: user)
+      let list = Merge<PostID>(count: limit + 5) { _, last, _ in all.filter { $0.id < last?.id ?? before ?? .afterAll }
+      }
+      let page = try TimelinePage.filled(to: limit, from: list, position: \.id) { ids throws(DatabaseError) in
+        let posts = try feed.view.stored(ids)
+        return ids.map { id in posts[id].flatMap { $0.about == nil ? nil : feed.viewer.show(hidden: $0) } }
+      }
+      return try feed.counted(page)
+    }
+  }
+
+  /// The post that a reference stands for. Nil if it is missing or hidden.
+  public func post(_ reference: PostReference, as viewer: UserID?) throws(DatabaseError) -> VisiblePost? {
+    try read(as: viewer) { feed throws(DatabaseError) in try feed.post(reference) }
+  }
+}
+
+extension Feed {
+  /// The most replies to one comment in a whole thread, and the most that one page looks at below its comments.
+  private static let mostReplies = (ofOne: 50, ofAll: 1000)
+
+  func post(_ reference: PostReference) throws(DatabaseError) -> VisiblePost? {
+    guard let id = try view.find([reference])[reference] else { return nil }
+    return try visible([id])[0]
+  }
+
+  fileprivate func head(_ reference: PostReference) throws(DatabaseError) -> VisiblePost? {
+    guard let id = try view.find([reference])[reference] else { return nil }
+    if let post = try visible([id])[0] { return post }
+    guard let parent = try view.threads(above: [id]).parents[id] else { return nil }
+    return try shownOrHeld([(id, parent)])[0]
+  }
+
+  /// Without counts.
+  fileprivate func comments(on post: PostID, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
+    let list = Merge<PostID>(count: limit + 5) { _, last, count throws(DatabaseError) in
+      try view.comments(on: [post], before: last?.id ?? before ?? .afterAll, count: count)[0]
+    }
+    return try .filled(to: limit, from: list, position: \.id) { ids throws(DatabaseError) in
+      try shownOrHeld(ids.map { ($0, post) })
+    }
+  }
+
+  /// For each comment itself, a placeholder if it leads to a reply that is shown, or nil.
+  private func shownOrHeld(_ comments: [(id: PostID, parent: PostID)], depth: Int = 0) throws(DatabaseError)
+    -> [VisiblePost?]
+  {
+    var shown = try visible(comments.map(\.id))
+    guard depth < Threads.deepest, !flaw("a deleted comment cuts off its replies") else { return shown }
+    let holes = comments.indices.filter { shown[$0] == nil }.compactMap { place in
+      viewer.placeholder(for: comments[place].id, about: comments[place].parent).map { (place: place, post: $0) }
+    }
+    if holes.isEmpty { return shown }
+    let lists = try view.comments(on: holes.map(\.post.post), count: Page<PostID, Int>.maximumCount)
+    let replies = zip(holes, lists).flatMap { hole, list in list.map { (id: $0, parent: hole.post.post) } }
+    let leading = Set(
+      try shownOrHeld(Array(replies.prefix(5 * Self.mostReplies.ofAll)), depth: depth + 1).map { $0?.about })
+    for hole in holes where leading.contains(hole.post.post) { shown[hole.place] = hole.post }
+    return shown
+  }
+
+  fileprivate func posts(above post: VisiblePost) throws(DatabaseError) -> [VisiblePost] {
+    guard let parent = post.about else { return [] }
+    let parents = try view.threads(above: [parent]).parents
+    let ids = Array(sequence(first: parent) { parents[$0] }.prefix(Threads.deepest + 1).reversed())
+    return zip(ids, try visible(ids)).compactMap { $1 ?? viewer.placeholder(for: $0, about: parents[$0]) }
+  }
+
+  /// The comments, each followed by all below it.
+  fileprivate func replies(below comments: [VisiblePost]) throws(DatabaseError) -> (
+    posts: [VisiblePost], cut: Set<PostID>
+  ) {
+    var children: [PostID: [VisiblePost]] = [:]
+    var cut: Set<PostID> = []
+    var (level, room) = (comments.map(\.post), Self.mostReplies.ofAll)
+    // Programs that write to the log themselves can make a circle of comments.
+    var met = Set(level + comments.compactMap(\.about))
+    for depth in 0...Threads.deepest where !level.isEmpty {
+      var replies: [(id: PostID, parent: PostID)] = []
+      for (parent, list) in zip(level, try view.comments(on: level, count: Self.mostReplies.ofOne + 1)) {
+        let taken = list.sorted().suffix(depth == Threads.deepest ? 0 : min(room, Self.mostReplies.ofOne))
+        if taken.count < list.count { cut.insert(parent) }
+        room -= taken.count
+        replies += taken.filter { met.insert($0).inserted }.map { ($0, parent) }
+      }
+      level = []
+      for case (let reply, let post?) in zip(replies, try shownOrHeld(replies)) {
+        children[reply.parent, default: []].append(post)
+        level.append(post.post)
+      }
+    }
+    func branch(_ post: VisiblePost) -> [VisiblePost] { [post] + (children[post.post] ?? []).flatMap(branch) }
+    return (comments.flatMap(branch), cut)
+  }
+}

@@ -1,0 +1,75 @@
+import Database
+import Feeds
+import JSON
+import Sinks
+import Social
+import Visibility
+
+/// The answers that only moderators get.
+extension AnswerWriter {
+  /// The most reports that an item of the queue lists.
+  private static let listedReports = 20
+
+  mutating func queue(_ page: Page<Case, EventID>) throws(DatabaseError) {
+    json.name("queue")
+    json.list(page.items) { json, item in
+      json.open("{")
+      Self.write(item.subject, to: &json)
+      json.member("people", item.reports.count)
+      json.name("reports")
+      json.list(Array(item.reports.prefix(Self.listedReports))) { json, report in
+        json.open("{")
+        Self.write(report.id, by: report.reporter, reason: report.reason, to: &json)
+        json.close("}")
+      }
+      json.close("}")
+    }
+    let reporters = page.items.flatMap { $0.reports.prefix(Self.listedReports).map(\.reporter) }
+    try finish(next: page.next, people: page.items.map(\.subject.target.user) + reporters)
+  }
+
+  mutating func decisions(_ page: Page<PastDecision, EventID>) throws(DatabaseError) {
+    json.name("decisions")
+    json.list(page.items) { json, item in
+      let ruling = item.decision.ruling
+      json.open("{")
+      json.member("type", ruling.type.rawValue)
+      Self.write(item.decision.id, by: ruling.moderator, reason: ruling.reason, to: &json)
+      Self.write(item.subject, to: &json)
+      json.close("}")
+    }
+    try finish(next: page.next, people: page.items.flatMap { [$0.subject.target.user, $0.decision.ruling.moderator] })
+  }
+
+  private static func write(_ id: EventID, by user: UserID, reason: String, to json: inout JSONWriter) {
+    json.member("id", id.description)
+    json.member("time", id.milliseconds)
+    json.member("user_id", user)
+    json.member("reason", reason)
+  }
+
+  private static func write(_ subject: Moderated, to json: inout JSONWriter) {
+    json.member("target_id", subject.target.user)
+    json.member("suspended", subject.isSuspended)
+    guard let id = subject.target.post else { return }
+    json.member("post_id", id.description)
+    json.member("taken_down", subject.isTakenDown)
+    json.member("text", subject.post?.text)
+    if let about = subject.post?.about { json.member("about", about.description) }
+    if let edited = subject.post?.edited { json.member("edited", edited) }
+    if let attachments = subject.post?.attachments {
+      json.name("attachments")
+      json.splice(attachments.utf8)
+    }
+  }
+
+  private mutating func finish(next: EventID?, people: [UserID]) throws(DatabaseError) {
+    json.member("next", next?.description)
+    json.name("profiles")
+    json.list(try reader.peopleForModerators(Set(people))) { json, person in
+      json.open("{")
+      Self.write(person, ProfileField.allCases, to: &json)
+      json.close("}")
+    }
+  }
+}

@@ -1,0 +1,121 @@
+import EventLoop
+import JSON
+import KafkaClient
+import Libc
+import Signatures
+import Social
+import WebClient
+
+/// The app's webhook, which sees each text before it is published.
+public struct TextWebhook: Sendable {
+  public var url: String
+  public var timeoutMilliseconds: Int
+  /// What happens to texts while it gives no valid answer in time.
+  public var publishesWhenAway: Bool
+  /// Signs the requests. Nil if they are not signed.
+  public var secret: [UInt8]?
+
+  public init(url: String, timeoutMilliseconds: Int, publishesWhenAway: Bool, secret: [UInt8]?) {
+    self.url = url
+    self.timeoutMilliseconds = timeoutMilliseconds
+    self.publishesWhenAway = publishesWhenAway
+    self.secret = secret
+  }
+
+  struct Trouble: Error, Equatable {
+    var reason: String
+  }
+
+  /// For each event, nil or its refusal. Blocks.
+  fileprivate func ask(about events: [[UInt8]], over connections: WebConnections) throws(Trouble) -> [Refusal?] {
+    let body = Array(#"{"events":["#.utf8) + Array(events.joined(separator: ",".utf8)) + Array("]}".utf8)
+    var request = WebRequest(url: url, patience: .milliseconds(timeoutMilliseconds))
+    request.body = body
+    request.headers = ["Content-Type: application/json", "User-Agent: streamsocial-gateway"]
+    if let secret { request.headers.append("X-StreamSocial-Signature: sha256=" + Signature.of(body, key: secret)) }
+    request.usesProxies = !KeySource.isLoopback(url)
+    request.authorities = environmentVariable("SSL_CERT_FILE")
+    request.answerBytesMax = 4 << 20
+    let answer: WebRequest.Answer
+    do throws(WebRequest.Failure) { answer = try request.send(over: connections) } catch {
+      throw Trouble(reason: error.isTimeout ? "it did not answer within \(timeoutMilliseconds) ms" : error.reason)
+    }
+    guard answer.status == 200 else { throw Trouble(reason: "it answers with \(answer.status)") }
+    if let reason = answer.interruption { throw Trouble(reason: reason) }
+    return try Self.refusals(in: answer.body, count: events.count)
+  }
+
+  static func refusals(in body: [UInt8], count: Int) throws(Trouble) -> [Refusal?] {
+    guard case .array(let verdicts)? = (try? JSON(parsing: String(decoding: body, as: UTF8.self)))?["verdicts"],
+      verdicts.count == count, verdicts.allSatisfy({ $0["allow"]?.bool != nil })
+    else {
+      throw Trouble(reason: #"its answer must be {"verdicts": [{"allow": true}, …]}, with one verdict for each event"#)
+    }
+    return verdicts.map { verdict in
+      let reason = verdict["message"]?.string.map { String($0.prefix(1000)) } ?? "the app does not allow this text"
+      return verdict["allow"]?.bool == true ? nil : Refusal(422, "rejected", reason)
+    }
+  }
+}
+
+/// Asks the webhook about the texts of each request. It runs on the loop's thread. Each call has a thread of its own, so
+/// a slow webhook holds up no reads and no other events.
+final class TextCheck: @unchecked Sendable {
+  private static let mostCalls = 256
+  private static let complainingNanoseconds: Int64 = 10_000_000_000
+
+  private let loop: EventLoop
+  private let webhook: TextWebhook
+  private let connections = WebConnections()
+  private let say: @Sendable (String) -> Void
+  private var calls: [Int: (Result<[Refusal?], TextWebhook.Trouble>) -> Void] = [:]
+  private var serial = 0
+  private var complainedAt: Int64?
+
+  init(_ loop: EventLoop, _ webhook: TextWebhook, say: @escaping @Sendable (String) -> Void) {
+    self.loop = loop
+    self.webhook = webhook
+    self.say = say
+  }
+
+  func check(_ batch: Batch, then done: @escaping (Batch) -> Void) {
+    let numbers = batch.entries.indices.filter { number in
+      guard let event = try? batch.entries[number].result.get().event else { return false }
+      return !event.isImported && (event.writing != nil || event.type == .profile)
+    }
+    if numbers.isEmpty { return done(batch) }
+    func finish(_ refusals: [Refusal?]) {
+      var batch = batch
+      for case (let number, let refusal?) in zip(numbers, refusals) { batch.refuse(number, with: refusal) }
+      done(batch)
+    }
+    // A flood must not get texts past the check.
+    guard calls.count < Self.mostCalls else {
+      return finish(
+        numbers.map { _ in .busy("too many texts are waiting for their check; send this again after a second") })
+    }
+    serial += 1
+    calls[serial] = { [self] in finish(refusals(after: $0, count: numbers.count)) }
+    WorkerThread.start { [self, serial, events = numbers.map(batch.value)] in
+      let result = Result { () throws(TextWebhook.Trouble) in try webhook.ask(about: events, over: connections) }
+      loop.submit { [self] in calls.removeValue(forKey: serial)?(result) }
+    }
+  }
+
+  private func refusals(after result: Result<[Refusal?], TextWebhook.Trouble>, count: Int) -> [Refusal?] {
+    switch result {
+    case .success(let refusals): return refusals
+    case .failure(let trouble):
+      let now = MonotonicClock.nanoseconds
+      if complainedAt.map({ now - $0 >= Self.complainingNanoseconds }) ?? true {
+        complainedAt = now
+        say(
+          "texts are \(webhook.publishesWhenAway ? "published unchecked" : "refused"), because --check-url fails: \(trouble.reason)"
+        )
+      }
+      var refusal = Refusal(503, "unchecked", "the text cannot be checked now, and was not stored; send it again later")
+      refusal.retryAfterSeconds = 1
+      return Array(repeating: webhook.publishesWhenAway ? nil : refusal, count: count)
+    }
+  }
+}

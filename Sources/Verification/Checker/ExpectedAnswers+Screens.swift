@@ -1,0 +1,70 @@
+extension ExpectedAnswers {
+  // MARK: - Threads
+
+  private func isShown(_ event: CheckedEvent) -> Bool { post(event.id) != nil && shows(event) }
+
+  private func comments(on event: CheckedEvent) -> [CheckedEvent] { written.filter { $0.about == event.post } }
+
+  /// A post's line, or that of its placeholder. Nil if it has neither.
+  private func entry(_ event: CheckedEvent) -> String? {
+    if isShown(event) { return line(event) }
+    guard event.type == "comment", !hides(event.user), !hides(event.other) else { return nil }
+    return comments(on: event).contains { entry($0) != nil } ? "\(event.id)|placeholder" : nil
+  }
+
+  /// The post, and then its comments.
+  public func thread(_ id: String) -> [String] {
+    guard let first = written.first(where: { $0.id == id }), let line = entry(first) else { return [] }
+    return [line] + comments(on: first).compactMap(entry)
+  }
+
+  /// The same with the replies below each comment.
+  public func wholeThread(_ id: String) -> [String] {
+    func branch(_ event: CheckedEvent) -> [String] {
+      entry(event).map { [$0] + comments(on: event).reversed().flatMap(branch) } ?? []
+    }
+    guard let first = written.first(where: { $0.id == id }), let line = entry(first) else { return [] }
+    return [line] + comments(on: first).flatMap(branch)
+  }
+
+  public func likers(of id: String) -> [String] {
+    guard let liked = post(id), shows(liked) else { return [] }
+    let likes = bonds.values.filter { $0.type == "like" && $0.about == liked.post && counts($0) && !hides($0.user) }
+    return likes.sorted { $0.id > $1.id }.map { "\($0.user)" }
+  }
+
+  // MARK: - People
+
+  /// Those of some users whose handle or name begins with a word in lower case, sorted.
+  public func people(matching word: String, among users: [String]) -> [String] {
+    users.sorted().filter { name in
+      let user = Self.user(name)
+      return !hides(user) && !isAbsent(user)
+        && [handle(of: user), part("name", of: user)].contains { $0.lowercased().hasPrefix(word) }
+    }
+  }
+
+  /// The time up to which the viewer has read the notifications.
+  public var readMark: Int64 {
+    lasting.filter { $0.type == "mark_read" && $0.user == viewer }.map { $0.until ?? $0.stamp }.max() ?? -1
+  }
+
+  // MARK: - Moderation
+
+  /// For each reported post or user, its name and those whose reports are open.
+  public var queue: [String] {
+    let open = lasting.filter { report in
+      report.type == "report" && !isAbsent(report.other)
+        && (report.about.isEmpty || post(report.about).map(sanctions.hide) == false)
+        && !lasting.contains { $0.moderator != nil && $0.target == report.target && $0.arrival > report.arrival }
+    }
+    var met: Set<String> = []
+    return open.filter { met.insert($0.target).inserted }.map { newest in
+      "\(newest.target.suffix(32))|\(Set(open.filter { $0.target == newest.target }.map { "\($0.user)" }).sorted())"
+    }
+  }
+
+  public var decisions: [String] {
+    lasting.compactMap { event in event.moderator.map { "\(event.id)|\(event.type)|\($0)|\(event.reason)" } }
+  }
+}
