@@ -18,6 +18,7 @@ BENCHMARKS = {
     "gateway": ("gateway", "the gateway's processor time for an event"),
     "sinks": ("sinks", "the consumers' processor time for an event, without a cluster"),
     "latency": ("latency", "how long the platform's users wait under load"),
+    "scale": ("scale", "an event's bytes and processor time in each part, and what 100 million users would need"),
     "database": ("database", "the platform on PostgreSQL"),
     "import": ("importing", "the time and memory of an import"),
     "erasure": ("erasure", "the time and memory of an erasure"),

@@ -1,10 +1,11 @@
 """Measures three of our brokers, then three of Apache Kafka, and prints the table of docs/reference/benchmarks.md.
 
   KAFKA_HOME=/opt/kafka scripts/benchmark compare
-  scripts/benchmark compare --binaries .build/release --binaries OLD --rows small,bulk --rounds 5
+  scripts/benchmark compare --binaries .build/release --binaries OLD --rows spread,eager,full --rounds 5
 
 Apache Kafka repeats each row until its JIT has settled, which takes long on few cores. The second command compares two
-builds. The ratio is the first column divided by the second. It needs cc, a JDK, and 3 GB in TMPDIR.
+builds. The ratio is the first column divided by the second. The column "floor" is a C program that makes the same
+socket and file calls and decides nothing. It needs cc, a JDK, and 3 GB in TMPDIR.
 """
 
 import argparse
@@ -17,7 +18,7 @@ from support.meter import OtherWork, describe_machine
 from support.paths import RELEASE
 from support.report import Failure, Report
 
-from . import jit
+from . import floor, jit
 from .engines import ENGINES, Engine, temporary_folder
 from .jit import Figures
 from .options import WRONG_USAGE, announce, between, some_of
@@ -31,7 +32,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--engines", type=some_of(ENGINES), help="streamsocial, kafka or both (default: both; ours with --binaries)")
     add("--binaries", action="append", default=[], metavar="FOLDER", help="a build of ours; repeat it for more columns")
     add("--rows", type=some_of(ROWS), default=list(ROWS), help=f"some of {','.join(ROWS)} (default: all)")
-    add("--seconds", type=between(0.1, 600, float), default=8, help="for each row; bulk writes 50 MB for each (8)")
+    add("--seconds", type=between(0.1, 600, float), default=8, help="for each row; full speed: 50 MB for each (8)")
     add("--warm-up", type=between(0, 7200), default=1200, metavar="SECONDS", help="at most, for each row (1200)")
     add("--rounds", type=between(1, 100), default=1, help="the engines take turns; shows median and range (1)")
 
@@ -74,6 +75,7 @@ def measure_round(engine: Engine, generator: Generator, options: argparse.Namesp
 def measure(options: argparse.Namespace, report: Report) -> None:
     engines = find_engines(options)
     results: dict[str, list[Figures]] = {engine.name: [] for engine in engines}
+    floors: list[Figures] = []
     with temporary_folder() as folder:
         generator = Generator(folder)
         for number in range(options.rounds):
@@ -81,9 +83,11 @@ def measure(options: argparse.Namespace, report: Report) -> None:
             # No engine always runs on a machine that another one has just used.
             for engine in reversed(engines) if number % 2 else engines:
                 results[engine.name].append(measure_round(engine, generator, options, report))
+            floors.append(floor.measure(options.rows, options.seconds, report))
     columns = [{"name": name, "medians": medians(rounds), "rounds": rounds} for name, rounds in results.items()]
     report.has_ratio = True
     report.document = {"machine": describe_machine(), "seconds": options.seconds, "engines": columns}
+    report.document["floor"] = {"medians": medians(floors), "rounds": floors}
 
 
 def medians(rounds: list[Figures]) -> Figures:

@@ -1,15 +1,17 @@
 """The measurements on one cluster, and the rows of the table that they fill."""
 
+import contextlib
 import dataclasses
 import itertools
 
 from support.cluster import Cluster
 from support.load import Generator
 from support.meter import Meter
+from support.report import Failure
 
 from .engines import PARTITIONS, operate
 from .jit import Figures
-from .options import rest
+from .options import Pace, rest
 
 # Each run deletes its topic. With the default of a minute, its files would be removed during a later run.
 PROPERTIES = ("log.segment.delete.delay.ms=100",)
@@ -35,6 +37,18 @@ ROWS = {
         "bulk_write_cpu_seconds": "bulk: processor time to write a GB, s",
         "bulk_read_cpu_seconds": "bulk: processor time to read a GB, s",
     },
+    "full": {"full_write_cpu_seconds": "full: processor time to write a GB, s"},
+    "spread": {
+        "spread_cores": "spread: cores",
+        "spread_p50_ms": "spread: latency p50, ms",
+        "spread_p99_ms": "spread: latency p99, ms",
+    },
+    "followed": {
+        "followed_cores": "followed: cores",
+        "followed_p50_ms": "followed: latency p50, ms",
+        "followed_p99_ms": "followed: latency p99, ms",
+    },
+    "transaction": {"transaction_cpu_microseconds": "transaction: processor time, µs"},
 }
 
 
@@ -45,6 +59,16 @@ class Load:
     properties: tuple[str, ...]
     # Without a schedule, `events_per_second` only determines how many events there are.
     has_schedule: bool = True
+    most_partitions: int = PARTITIONS
+    # How many consumer groups read the events while they are written.
+    groups: int = 0
+
+    @property
+    def partitions(self) -> int:
+        return min(self.most_partitions, 60) if Pace.is_tiny else self.most_partitions
+
+    def events(self, seconds: float) -> int:
+        return max(1, round(self.events_per_second * seconds))
 
 
 LOADS = {
@@ -52,7 +76,11 @@ LOADS = {
     "eager": Load(300, 10_000, ("linger.ms=0",)),
     "small": Load(300, 500, ("linger.ms=0", "batch.num.messages=1")),
     "bulk": Load(1_000, 50_000, ("linger.ms=50",), has_schedule=False),
+    "full": Load(300, 160_000, ("linger.ms=50",), has_schedule=False),
+    "spread": Load(300, 3_500, ("linger.ms=5",), most_partitions=1_000),
+    "followed": Load(300, 3_500, ("linger.ms=5",), most_partitions=1_000, groups=5),
 }
+TRANSACTORS = 32
 
 
 class Trial:
@@ -74,29 +102,58 @@ class Trial:
             rest(seconds / 2)
             cores = self.meter.cores(seconds / 2)
             return {"seconds": seconds, "cores": cores, "megabytes": self.meter.resident_bytes() / 1e6}
-        return self.drive(LOADS[row], seconds)
+        return self.transact(seconds) if row == "transaction" else self.drive(LOADS[row], seconds)
 
-    def create_topic(self) -> str:
+    def create_topic(self, partitions: int = PARTITIONS) -> str:
         topic = next(self.topics)
+        if partitions != PARTITIONS:
+            with self.cluster.connect_to_any() as connection:
+                error, message = connection.create_topic(topic, partitions, 3, ())
+            if error:
+                raise Failure(f"cannot create a topic with {partitions} partitions: error {error}, {message}")
         self.generator.run("create", self.cluster.bootstrap, topic)
         return topic
+
+    def delete_topic(self, topic: str) -> None:
+        operate(self.cluster, "topics", "delete", topic)
+        rest(1)
+
+    def transact(self, seconds: float) -> Figures:
+        topic = self.create_topic()
+        words = (self.cluster.bootstrap, topic, 2 if Pace.is_tiny else TRANSACTORS, 300, round(seconds * 1000))
+        with self.generator.started("transact", *words) as process:
+            self.generator.await_readiness(process)
+            before = self.meter.processor_seconds()
+            done = self.generator.result(process)
+            spent = self.meter.processor_seconds() - before
+        self.delete_topic(topic)
+        return done | {"cpu_microseconds": spent / done["commits"] * 1e6}
 
     def drive(self, load: Load, seconds: float) -> Figures:
         """Writes to a new topic, and checks all of it."""
         # The generator does not measure the first event of each partition.
-        measured = max(1, round(load.events_per_second * seconds))
-        topic = self.create_topic()
-        events = (self.cluster.bootstrap, topic, PARTITIONS + measured, load.event_bytes)
+        measured = load.events(seconds)
+        topic = self.create_topic(load.partitions)
+        events = (self.cluster.bootstrap, topic, load.partitions + measured, load.event_bytes)
         rate = load.events_per_second if load.has_schedule else 0
 
-        before = self.meter.processor_seconds()
-        written = self.generator.run("write", *events, rate, *load.properties)
-        between = self.meter.processor_seconds()
+        with contextlib.ExitStack() as stack:
+            groups = (self.generator.started("follow", *events, f"{topic}-{one}") for one in range(load.groups))
+            members = [stack.enter_context(group) for group in groups]
+            for member in members:
+                self.generator.await_readiness(member)
+            if load.partitions > PARTITIONS:
+                # The brokers finish creating the logs, and the groups find their offsets.
+                rest(2)
+            before = self.meter.processor_seconds()
+            written = self.generator.run("write", *events, rate, *load.properties)
+            for member in members:
+                self.generator.result(member)
+            between = self.meter.processor_seconds()
         self.generator.run("read", *events)
         write_cpu, read_cpu = between - before, self.meter.processor_seconds() - between
         megabytes = self.meter.resident_bytes() / 1e6
-        operate(self.cluster, "topics", "delete", topic)
-        rest(1)
+        self.delete_topic(topic)
 
         gigabytes = measured * load.event_bytes / 1e9
         return written | {

@@ -1,4 +1,4 @@
-// The load generator of the benchmarks. Each command prints one JSON object.
+// The load generator of the benchmarks. Each command ends with one JSON object.
 //
 //   load create SERVERS TOPIC
 //       Waits until the brokers have created the topic, and all its replicas are in sync.
@@ -6,6 +6,10 @@
 //       Writes the events to a new topic, RATE of them a second. With 0, as fast as the brokers take them.
 //   load read SERVERS TOPIC EVENTS BYTES
 //       Checks that the topic has exactly these events, in order.
+//   load follow SERVERS TOPIC EVENTS BYTES GROUP
+//       Joins the group, and prints a line when it has its partitions. Then checks the events while they are written.
+//   load transact SERVERS TOPIC PRODUCERS BYTES MILLISECONDS
+//       Prints a line when the producers are ready. Then each commits transactions with events in two partitions.
 //
 // The number of an event determines its partition, its offset and its bytes. So `read` needs no list from `write`.
 // The brokers must create topics by themselves, with three replicas.
@@ -205,6 +209,117 @@ static void read_events(rd_kafka_conf_t *settings) {
   printf("{\"events\": %ld}\n", found);
 }
 
+static void announce_readiness(void) {
+  puts("ready");
+  fflush(stdout);
+}
+
+/// A consumer with librdkafka's default settings, as an application has it.
+static void follow_events(rd_kafka_conf_t *settings, const char *group) {
+  set(settings, "group.id", group);
+  set(settings, "auto.offset.reset", "earliest");
+  rd_kafka_t *client = new_client(RD_KAFKA_CONSUMER, settings);
+  await_topic(client);
+  rd_kafka_poll_set_consumer(client);
+  rd_kafka_topic_partition_list_t *topics = rd_kafka_topic_partition_list_new(1);
+  rd_kafka_topic_partition_list_add(topics, topic_name, RD_KAFKA_PARTITION_UA);
+  if (rd_kafka_subscribe(client, topics)) fail(FAILED, "cannot subscribe to %s", topic_name);
+  char *expected = allocate(event_bytes);
+  long *next_numbers = allocate(partitions * sizeof *next_numbers);
+  for (int partition = 0; partition < partitions; partition++) next_numbers[partition] = partition;
+
+  bool is_ready = false;
+  int64_t last_news = now();
+  for (long found = 0; found < event_count;) {
+    rd_kafka_message_t *message = rd_kafka_consumer_poll(client, 100);
+    rd_kafka_topic_partition_list_t *assigned;
+    if (!is_ready && !rd_kafka_assignment(client, &assigned)) {
+      if ((is_ready = assigned->cnt == partitions)) announce_readiness();
+      rd_kafka_topic_partition_list_destroy(assigned);
+    }
+    if (!message) {
+      if (now() - last_news < (int64_t)PATIENCE_MS * MILLISECOND) continue;
+      fail(FAILED, "group %s got nothing of %s for %d s", group, topic_name, PATIENCE_MS / 1000);
+    }
+    if (message->err) fail(FAILED, "cannot read %s: %s", topic_name, rd_kafka_message_errstr(message));
+    check_event(message, next_numbers[message->partition], expected);
+    next_numbers[message->partition] += partitions;
+    found++;
+    last_news = now();
+    rd_kafka_message_destroy(message);
+  }
+  printf("{\"events\": %ld}\n", event_count);
+}
+
+// Transactions
+
+struct transactor {
+  pthread_t thread;
+  rd_kafka_t *client;
+  int number;
+  long commits;
+};
+
+static pthread_barrier_t all_ready;
+static int64_t transacting_time;
+
+static void require(rd_kafka_error_t *error) {
+  if (error) fail(FAILED, "a transaction failed: %s", rd_kafka_error_string(error));
+}
+
+static void commit_two_events(struct transactor *self, rd_kafka_topic_t *topic, char *event) {
+  require(rd_kafka_begin_transaction(self->client));
+  for (int step = 0; step < 2; step++) {
+    int partition = (self->number + step) % partitions;
+    if (rd_kafka_produce(topic, partition, RD_KAFKA_MSG_F_COPY, event, event_bytes, NULL, 0, NULL)) {
+      fail(FAILED, "an event was not sent: %s", rd_kafka_err2str(rd_kafka_last_error()));
+    }
+  }
+  require(rd_kafka_commit_transaction(self->client, -1));
+}
+
+static void *transact(void *argument) {
+  struct transactor *self = argument;
+  rd_kafka_topic_t *topic = rd_kafka_topic_new(self->client, topic_name, NULL);
+  char *event = allocate(event_bytes);
+  fill_event(event, self->number);
+  require(rd_kafka_init_transactions(self->client, PATIENCE_MS));
+  // The first transaction waits for connections. It is not measured.
+  commit_two_events(self, topic, event);
+  pthread_barrier_wait(&all_ready);
+  int64_t end = now() + transacting_time;
+  do {
+    commit_two_events(self, topic, event);
+    self->commits++;
+  } while (now() < end);
+  return NULL;
+}
+
+static void run_transactors(rd_kafka_conf_t *settings, long count, long milliseconds) {
+  await_topic(new_client(RD_KAFKA_PRODUCER, rd_kafka_conf_dup(settings)));
+  set(settings, "linger.ms", "0");
+  transacting_time = milliseconds * MILLISECOND;
+  pthread_barrier_init(&all_ready, NULL, count + 1);
+  struct transactor *all = allocate(count * sizeof *all);
+  for (int number = 0; number < count; number++) {
+    char id[300];
+    snprintf(id, sizeof id, "%s-%d", topic_name, number);
+    set(settings, "transactional.id", id);
+    rd_kafka_t *client = new_client(RD_KAFKA_PRODUCER, rd_kafka_conf_dup(settings));
+    all[number] = (struct transactor){.client = client, .number = number};
+    if (pthread_create(&all[number].thread, NULL, transact, &all[number])) fail(FAILED, "cannot start a thread");
+  }
+  pthread_barrier_wait(&all_ready);
+  announce_readiness();
+  int64_t began = now();
+  long commits = 0;
+  for (int number = 0; number < count; number++) {
+    pthread_join(all[number].thread, NULL);
+    commits += all[number].commits;
+  }
+  printf("{\"seconds\": %.6f, \"commits\": %ld}\n", (double)(now() - began) / SECOND, commits);
+}
+
 // The command line
 
 static long number_from(const char *text, long least) {
@@ -220,7 +335,11 @@ int main(int count, char **words) {
   bool creates = count == 4 && !strcmp(words[1], "create");
   bool writes = count >= 7 && !strcmp(words[1], "write");
   bool reads = count == 6 && !strcmp(words[1], "read");
-  if (!creates && !writes && !reads) fail(WRONG_USAGE, "wrong arguments; the first lines of load.c describe them");
+  bool follows = count == 7 && !strcmp(words[1], "follow");
+  bool transacts = count == 7 && !strcmp(words[1], "transact");
+  if (!creates && !writes && !reads && !follows && !transacts) {
+    fail(WRONG_USAGE, "wrong arguments; the first lines of load.c describe them");
+  }
   topic_name = words[3];
   if (!creates) {
     event_count = number_from(words[4], 1);
@@ -244,6 +363,10 @@ int main(int count, char **words) {
       set(settings, words[index], equals + 1);
     }
     write_events(settings, number_from(words[6], 0));
+  } else if (follows) {
+    follow_events(settings, words[6]);
+  } else if (transacts) {
+    run_transactors(settings, number_from(words[4], 1), number_from(words[6], 0));
   } else {
     read_events(settings);
   }

@@ -21,24 +21,48 @@ def background(*words: object) -> Iterator[subprocess.Popen[bytes]]:
             process.kill()
 
 
-class Generator:
-    """Compiles load.c into a folder, and runs it."""
+class CProgram:
+    """Compiles a C file into a folder, and runs it. The program ends with one JSON object."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
-        self.program = folder / "load"
-        source = pathlib.Path(__file__).with_name("load.c")
+    def __init__(self, source: pathlib.Path, folder: pathlib.Path, *packages: str) -> None:
+        self.program = folder / source.stem
         try:
-            library = subprocess.check_output(["pkg-config", "--cflags", "--libs", "rdkafka"], text=True).split()
-            subprocess.run(["cc", "-O2", "-Wall", "-pthread", "-o", self.program, source, *library], check=True)
+            flags = subprocess.check_output(["pkg-config", "--cflags", "--libs", *packages]).split() if packages else []
+            subprocess.run(["cc", "-O2", "-Wall", "-pthread", "-o", self.program, source, *flags], check=True)
         except (OSError, subprocess.CalledProcessError) as error:
             raise Failure(f"cannot compile {source.name}. Install cc and run scripts/setup. ({error})") from None
 
     def run(self, *words: object) -> dict[str, float]:
-        done = subprocess.run([self.program, *map(str, words)], capture_output=True, text=True)
-        if done.returncode != 0:
-            reason = done.stderr.strip() or f"the load generator ended with status {done.returncode}"
-            raise Failure(reason, WRONG_EVENTS if done.returncode == WRONG_EVENTS else 1)
-        return dict(json.loads(done.stdout))
+        with self.started(*words) as process:
+            return self.result(process)
+
+    @contextlib.contextmanager
+    def started(self, *words: object) -> Iterator[subprocess.Popen[bytes]]:
+        # Without a buffer, `await_readiness` takes nothing of the result.
+        command, pipe = [str(word) for word in (self.program, *words)], subprocess.PIPE
+        with subprocess.Popen(command, bufsize=0, stdout=pipe, stderr=pipe) as process:
+            try:
+                yield process
+            finally:
+                process.kill()
+
+    def await_readiness(self, process: subprocess.Popen[bytes]) -> None:
+        if not (process.stdout and process.stdout.readline()):
+            self.result(process)
+
+    def result(self, process: subprocess.Popen[bytes]) -> dict[str, float]:
+        output, errors = process.communicate()
+        if process.returncode != 0:
+            reason = errors.decode(errors="replace").strip() or f"{self.program.name} ended with {process.returncode}"
+            raise Failure(reason, WRONG_EVENTS if process.returncode == WRONG_EVENTS else 1)
+        return dict(json.loads(output))
+
+
+class Generator(CProgram):
+    """The load generator, load.c."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        super().__init__(pathlib.Path(__file__).with_name("load.c"), folder, "rdkafka")
 
 
 class Demo:
@@ -63,10 +87,10 @@ class Demo:
 
 
 @contextlib.contextmanager
-def crowd(gateway_port: int, rate: int) -> Iterator[None]:
+def crowd(gateway_port: int, rate: int, seed: int = 1) -> Iterator[None]:
     """Simulated users who write through a gateway during the block."""
     gateway = f"http://127.0.0.1:{gateway_port}"
-    with background(PROGRAM, "traffic", "--gateway", gateway, "--rate", rate, "--seed", 1) as process:
+    with background(PROGRAM, "traffic", "--gateway", gateway, "--rate", rate, "--seed", seed) as process:
         yield
         if process.poll() is not None:
             raise Failure("`streamsocial traffic` has ended too early; see its message above")

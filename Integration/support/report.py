@@ -85,7 +85,7 @@ class Report:
             if any(len(values) > 1 for values in rounds):
                 for head, place in (("least", 0), ("most", -1)):
                     columns.append([head, *(rounded(sorted(one)[place]) if one[1:] else "" for one in rounds)])
-        if self.has_ratio and len(names) == 2:
+        if self.has_ratio and len(names) >= 2:
             pairs = ((row.medians.get(names[0]), row.medians.get(names[1])) for row in rows)
             columns.append(["ratio", *(rounded(one / other) if one and other else "" for one, other in pairs)])
         if any(row.limit for row in rows):

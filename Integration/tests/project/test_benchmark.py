@@ -52,7 +52,12 @@ def labels(table):
 def test_the_table_has_the_rows_of_the_manual(compare):
     page = (ROOT / "docs" / "reference" / "benchmarks.md").read_text()
     first_table = re.search(r"(^\|.*\n)+", page, re.MULTILINE)[0]
-    assert labels(output(compare("--tiny"))) == labels(first_table)
+    table = output(compare("--tiny"))
+    shown = len(labels(first_table))
+    assert labels(table)[:shown] == labels(first_table)
+    assert all(f"- **{label.split(':')[0][2:].title()}** " in page for label in labels(table)[shown:])
+    floors = [line.split("|") for line in table.splitlines()[2:] if line.startswith("|") and line.split("|")[3].strip()]
+    assert [cells[1].split(":")[0].strip() for cells in floors if float(cells[3]) > 0] == ["full", "spread"]
 
 
 def test_two_builds_take_turns(compare):

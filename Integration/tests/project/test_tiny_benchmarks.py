@@ -15,7 +15,7 @@ from support.report import Report
 
 sys.path.append(str(ROOT / "Benchmarks"))
 
-from suite import BENCHMARKS, jit  # noqa: E402
+from suite import BENCHMARKS, jit, projection, scale  # noqa: E402
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 IN_SWIFT = ("sinks", "recommendations")
@@ -40,7 +40,7 @@ def test_a_tiny_run_reports_and_leaves_nothing(name, tmp_path):
 def test_the_older_commands_and_the_manual_have_all_benchmarks():
     page = (ROOT / "docs/reference/benchmarks.md").read_text()
     assert [name for name in BENCHMARKS if f"scripts/benchmark {name}" not in page] == []
-    for name in BENCHMARKS.keys() - {"sinks"}:
+    for name in BENCHMARKS.keys() - {"sinks", "scale"}:
         command = ROOT / "Benchmarks" / name.replace("failover", "run")
         assert subprocess.check_output([command, "--help"], text=True).startswith(f"usage: scripts/benchmark {name}")
 
@@ -75,3 +75,12 @@ def test_the_meter_sees_what_a_process_has_used_also_after_its_end():
 def test_a_jit_has_settled_only_after_two_quiet_runs_in_a_row():
     assert jit.is_settled([1.5, 0.04, 0.01])
     assert not any(map(jit.is_settled, [[0.01], [0.01, 0.6, 0.01], [0.01, 0.01, 0.6]]))
+
+
+def test_the_page_on_growth_follows_from_the_published_measurements():
+    page = scale.GROWTH_PAGE.read_text()
+    assert scale.read_table(page, projection.HEAD)[0].strip() == projection.markdown(scale.published())
+    # 100 million events a day with 100 bytes each, in three copies.
+    needs = projection.needs(dict.fromkeys(scale.published(), 100) | {projection.ACTIONS_SHARE: 1}, 10**6)
+    assert needs["`user-actions`, kept forever, three copies, TB a year"] == pytest.approx(10.95)
+    assert needs["cores of the brokers then"] == pytest.approx(0.347, abs=0.001)
