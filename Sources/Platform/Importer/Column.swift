@@ -72,7 +72,7 @@ enum Column: Int, CaseIterable {
         "is_private", "private", "protected", "is_draft", "draft", "post_password", "removed", "is_removed",
         "removed_at", "hidden", "is_hidden", "banned", "is_banned", "suspended", "is_suspended", "suspended_at",
       ]
-    case .isPublic: ["is_public", "public", "is_published", "published"]
+    case .isPublic: ["is_public", "public", "is_published", "published", "publish_at", "publish_date"]
     case .state: ["status", "state", "post_status"]
     }
   }

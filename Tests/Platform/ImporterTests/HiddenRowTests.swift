@@ -8,6 +8,7 @@ import Testing
   ("approved", "t", "f"), ("approved_at", "2022-01-01", ""), ("reach", "all", "friends"), ("stufe", "offen", "zu"),
   ("recipient_id", "", "812"), ("to_user_id", "", "812"), ("published", "t", ""), ("category", "news", "private"),
   ("comment_type", "1", "4"), ("followers_only", "f", "t"), ("min_role", "0", "2"), ("author_visible", "t", "f"),
+  ("last_deleted_at", "", "2022-01-01"), ("secret_key", "", "a8f3e"), ("to_ids", "", #""{4,5}""#),
   ("meta", #""{""muffled"":false}""#, #""{""muffled"":true}""#),
 ])
 func aColumnThatMayHideRowsStopsTheImportUntilItIsExplained(_ column: String, _ shown: String, _ hidden: String) throws
@@ -26,6 +27,26 @@ func aHarmlessColumnIsNamedAndStopsNothing(_ column: String, _ first: String, _ 
   let bench = Bench()
   #expect(try bench.run(posts(column, [first, first, second])).count == 3)
   #expect(bench.plan.notes == ["posts.csv: these fields are not imported: “\(column)”"])
+}
+
+@Test(arguments: ["published_at", "published", "publish_at"])
+func aScheduledPostStaysOut(_ column: String) throws {
+  #expect(
+    try Bench().run(posts(column, ["2021-04-02 10:00", "2025-06-15 14:00", "2025-06-15 18:00", "2099-01-01"])).texts
+      == ["p1", "p2"])
+}
+
+@Test func aFileThatMayHideRowsOfOthersStopsTheImport() throws {
+  let bench = Bench()
+  #expect(
+    try bench.run(files: ["posts.csv": posts("lang", ["en"]), "bans.csv": "user_id,created_at\n7,2022-01-01"]).isEmpty)
+  #expect(bench.plan.questions.map(\.file) == ["bans.csv"])
+}
+
+@Test func aStatusBesideAPostsOwnIDIsACode() throws {
+  let bench = Bench()
+  bench.options.types.all = .post
+  #expect(try bench.run(posts("status_id", ["9", "9", "4"])).isEmpty && bench.answers.first == "post:status_id=9")
 }
 
 @Test func aMissingMemberIsAMissingValue() throws {
@@ -47,7 +68,10 @@ func aFileWhoseNameMayMeanHiddenNeedsAType(_ name: String) throws {
   #expect(try bench.run(file, as: name).count == 1)
 }
 
-@Test(arguments: [("score", "1", "-1"), ("is_upvote", "t", "f"), ("emoji", "👍", "👎"), ("richtung", "1", "-1")])
+@Test(arguments: [
+  ("score", "1", "-1"), ("is_upvote", "t", "f"), ("emoji", "👍", "👎"), ("richtung", "1", "-1"),
+  ("reaction_id", "1", "6"),
+])
 func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
   let bench = Bench()
   let files: KeyValuePairs = [

@@ -46,15 +46,17 @@ struct ColumnValues {
     let words = Vocabulary.words(in: column.name.split(separator: ".").last ?? "")
     let (set, isAlwaysSet) = (setValues, filled - falses >= rows)
     let unset = values.filter(Vocabulary.isFalse) + (filled < rows || falses == 0 ? ["NULL"] : [])
-    if type == .like, filled > 0, hasNegative || Vocabulary.voting.hasAny(of: words.suffix(1)) {
+    // Unlike the id of a row, that of a kind of reaction has few values.
+    let namesReaction = !hasMore && ["reactionid", "emojiid", "ratingid"].contains(column.key)
+    if type == .like, filled > 0, hasNegative || Vocabulary.voting.hasAny(of: words.suffix(1)) || namesReaction {
       let likes = values.filter { Vocabulary.isTrue($0) || Vocabulary.likes.has($0.lowercased()) }
       return likes.count == counts.count && isAlwaysSet ? nil : likes.isEmpty ? ["1"] : likes
     }
-    if Vocabulary.measuring.hasAny(of: words) || type != .like && words == ["downvotes"] { return nil }
+    if Self.measures(words, type) || type != .like && words == ["downvotes"] { return nil }
     // A locked account is private, but a locked post only takes no comments.
     let isLock = words.contains("locked")
     if isLock, type != .profile, !column.isInner { return nil }
-    let isAddressed = column.place?.column == .target && type == .post
+    let isAddressed = type == .post && (column.place?.column == .target || ["to", "cc", "bcc"].contains(words.first))
     if isLock || isAddressed || Vocabulary.hiding.hasAny(of: words) { return filled > falses ? unset : nil }
     let isHarmless = Vocabulary.isHarmless(words) || column.key == "column1" || column.place?.column == .type
     if Vocabulary.showing.hasAny(of: words), !isHarmless {
@@ -82,6 +84,12 @@ struct ColumnValues {
     let areDigits = set.allSatisfy { Int($0).map { (-9...9).contains($0) } ?? false }
     let repeats = counts.count < filled && (counts.count > 1 || filled < rows)
     return areDigits || repeats || set.contains(where: Self.isOrdinary) ? likelyPublic(type, or: unset) : nil
+  }
+
+  /// `last_active` and a user's `private_key` hide nothing, but `last_banned_at` and a post's `secret_key` may.
+  private static func measures(_ words: [String], _ type: EventType) -> Bool {
+    let weak = Vocabulary.hiding.hasAny(of: words) ? ["last"] + (type == .profile ? [] : ["key"]) : []
+    return Vocabulary.measuring.hasAny(of: words.filter { !weak.contains($0) })
   }
 
   private static func saysHidden(_ value: String, _ type: EventType) -> Bool {

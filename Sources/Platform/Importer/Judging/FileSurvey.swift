@@ -16,12 +16,16 @@ struct FileSurvey {
   /// By the index of the column: whether a value of it was used, and whether one was dropped.
   private var fates: [(isUsed: Bool, isDropped: Bool)] = []
   private var reliesOnName = false
+  private var hasRowsWithoutType = false
   private var firstBroken: (line: Int, reason: String)?
 
   init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
 
   mutating func add(_ row: Row, _ fields: [Field]) {
-    guard let type = row.type else { return }
+    guard let type = row.type else {
+      hasRowsWithoutType = hasRowsWithoutType || row[.type] == nil
+      return
+    }
     let table = tables[type] ?? Table()
     if table.rows == 0 { tables[type] = table }
     table.rows += 1
@@ -49,6 +53,8 @@ struct FileSurvey {
     guard let place = field.column.place(for: type) else { return false }
     if place.column.isMark { return true }
     if place.column == .handle, row[.user] ?? row[.follower] == nil { return true }
+    // Beside a post's own id, `status_id` is a code.
+    if place.column == .post, type == .post, let id = row[.id], row[.post] ?? id != id { return false }
     if place.column == .type, columns.givenType != nil, row[.type].flatMap(Draft.type) == nil { return false }
     return place.column.isUsed(by: type) && (row[place.column] == nil || row.hasValue(of: place))
   }
@@ -92,13 +98,21 @@ struct FileSurvey {
 
   private func questionAboutName(among others: [FileName]) -> ImportPlan.Question? {
     let fileName = FileName(name)
+    if hasRowsWithoutType, let word = fileName.hidingWord {
+      return ImportPlan.Question(
+        file: name,
+        text:
+          "\(Mistake.quoted(word)) in its name may mean that it hides rows of other files, which the import cannot apply. "
+          + "Mark those rows in their own files, as with a column “removed”, and leave this one out")
+    }
     guard columns.givenType == nil, let type = sortedTables.first(where: { $0.publishes && $1.publicRows > 0 })?.type,
       let word = fileName.hidingWord ?? (reliesOnName ? fileName.qualifier(among: others) : nil)
     else { return nil }
+    // Without the file, nothing would say that these users' posts are hidden.
+    let advice = type == .profile ? "add a column “hidden” with the value true" : "leave the file out"
     return ImportPlan.Question(
       file: name,
-      text:
-        "\(Mistake.quoted(word)) in its name may mean that these are no public \(type.rowName)s. If so, leave the file out",
+      text: "\(Mistake.quoted(word)) in its name may mean that these are no public \(type.rowName)s. If so, \(advice)",
       answers: [.init(option: "type", value: "\(name)=\(type.rowName)", meaning: "everybody may see them")])
   }
 

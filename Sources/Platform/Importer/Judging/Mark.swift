@@ -30,6 +30,9 @@ struct Mark {
   }
 
   private static func weight(of value: String, in column: FileColumn, _ type: EventType) -> Weight? {
+    let isPublication = column.isTimeOfPublication || column.place?.column == .isPublic
+    // The app has only scheduled it.
+    if isPublication, type == .post, isTime(value), column.isInTheFuture(value) { return .hidden }
     if column.isTimeOfPublication {
       return type == .post && (value.isEmpty || Vocabulary.isFalse(value)) ? .hidden : nil
     }
@@ -64,7 +67,9 @@ struct Mark {
   }
 
   var mistake: Mistake {
-    let shown = value.isEmpty || column.isTimeOfPublication && weight == .hidden ? "empty" : Mistake.quoted(value)
+    let shown =
+      value.isEmpty || column.isTimeOfPublication && Vocabulary.isFalse(value) && weight == .hidden
+      ? "empty" : Mistake.quoted(value)
     switch weight {
     case .doubtful:
       return Mistake(

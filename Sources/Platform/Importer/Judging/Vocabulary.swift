@@ -85,7 +85,7 @@ enum Vocabulary {
     state status type visibility
     """
   static let voting: List =
-    "content direction emoji like liked positive rating reaction score star up upvote value vote weight"
+    "content direction emoji like liked point positive rating reaction score star up upvote value vote weight"
   /// These make a name harmless whatever else it has, as in `spam_count` and `last_active`.
   static let measuring: List = "count email key last notification num number total uri url"
 

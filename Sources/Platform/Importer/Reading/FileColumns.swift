@@ -17,12 +17,15 @@ final class FileColumn {
   var hadPublicValue = false
   /// Its meaning in a user's row, where `name` is no title, and `creator_id` is somebody else.
   private let placeForUsers: (column: Column, rank: Int)?
+  private let options: ImportOptions
+  private lazy var times = TimeReader(zone: options.zone, order: options.dateOrder)
 
   init(_ name: String, index: Int, place: (column: Column, rank: Int)?, isInner: Bool, _ options: ImportOptions) {
     let key = ColumnNames.plain(name)
     let rules = options.publicValues.filter { $0.column == key }
     (self.name, self.index, self.key, self.isInner, self.rules) = (name, index, key, isInner, rules)
     self.place = place?.column == .type && !rules.isEmpty ? nil : place
+    self.options = options
     isIgnored = options.names.isIgnored(name)
     isTimeOfPublication = place.map { $0.column.names[$0.rank] == "published_at" } ?? false
     let isOther = place.map { ["creator_id", "person_id"].contains($0.column.names[$0.rank]) } ?? false
@@ -30,6 +33,13 @@ final class FileColumn {
   }
 
   var canMark: Bool { !rules.isEmpty || isTimeOfPublication || place?.column.isMark == true }
+
+  func isInTheFuture(_ time: String) -> Bool {
+    // Most times begin with a year that is over, and need not be read.
+    let earlierYears = 1900..<1970 + options.now / (366 * 86_400_000)
+    if Int64(time.prefix(4)).map(earlierYears.contains) == true, Int64(time) == nil { return false }
+    return (try? times?.milliseconds(time)).map { $0 > options.now + 5 * 60_000 } ?? false
+  }
 
   func place(for type: EventType?) -> (column: Column, rank: Int)? { type == .profile ? placeForUsers : place }
 
