@@ -4,6 +4,7 @@
 #   docker compose --profile monitoring up    also Prometheus and Grafana
 #   docker compose --profile grow up          also a fourth broker
 #   docker compose --profile failover up      also three platforms on PostgreSQL behind HAProxy, at :8082 and :8083
+#   BUCKET=true docker compose --profile bucket up    also a SeaweedFS, for the backup and for old records
 #
 # Social platform  http://127.0.0.1:8081     Prometheus  http://127.0.0.1:9090
 # Dashboard        http://127.0.0.1:8080     Grafana     http://127.0.0.1:3000
@@ -47,6 +48,9 @@ x-common-settings: &common-settings
   KAFKA_DEFAULT_REPLICATION_FACTOR: '3'
   KAFKA_MIN_INSYNC_REPLICAS: '2'
   KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3'
+  KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE: ${BUCKET:-false}
+  KAFKA_STREAMSOCIAL_REMOTE_URL: http://bucket:8333/streamsocial
+  KAFKA_STREAMSOCIAL_REMOTE_KEYS_LOCATION: /keys/keys
 
 x-settings: &settings
   <<: *common-settings
@@ -103,7 +107,7 @@ services:
       KAFKA_NODE_ID: '1'
       KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-1:19092,HOST://127.0.0.1:${BROKER_1_PORT:-9092}
     ports: ['127.0.0.1:${BROKER_1_PORT:-9092}:9092']
-    volumes: ['broker-1:/var/lib/streamsocial']
+    volumes: ['broker-1:/var/lib/streamsocial', 'bucket-keys:/keys:ro']
 
   broker-2:
     <<: *broker
@@ -112,7 +116,7 @@ services:
       KAFKA_NODE_ID: '2'
       KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-2:19092,HOST://127.0.0.1:${BROKER_2_PORT:-9093}
     ports: ['127.0.0.1:${BROKER_2_PORT:-9093}:9092']
-    volumes: ['broker-2:/var/lib/streamsocial']
+    volumes: ['broker-2:/var/lib/streamsocial', 'bucket-keys:/keys:ro']
 
   broker-3:
     <<: *broker
@@ -121,7 +125,7 @@ services:
       KAFKA_NODE_ID: '3'
       KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-3:19092,HOST://127.0.0.1:${BROKER_3_PORT:-9094}
     ports: ['127.0.0.1:${BROKER_3_PORT:-9094}:9092']
-    volumes: ['broker-3:/var/lib/streamsocial']
+    volumes: ['broker-3:/var/lib/streamsocial', 'bucket-keys:/keys:ro']
 
   # Only a broker. It joins the running cluster, which then moves a share of the replicas to it.
   broker-4:
@@ -137,7 +141,7 @@ services:
       KAFKA_LISTENERS: INTERNAL://0.0.0.0:19092,HOST://0.0.0.0:9092
       KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-4:19092,HOST://127.0.0.1:${BROKER_4_PORT:-9095}
     ports: ['127.0.0.1:${BROKER_4_PORT:-9095}:9092']
-    volumes: ['broker-4:/var/lib/streamsocial']
+    volumes: ['broker-4:/var/lib/streamsocial', 'bucket-keys:/keys:ro']
 
   platform:
     <<: *program
@@ -212,6 +216,17 @@ services:
       <<: *health
       test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:3000/api/health']
 
+  bucket:
+    image: docker.io/chrislusf/seaweedfs:4.18
+    profiles: [bucket]
+    restart: unless-stopped
+    entrypoint: [sh, /start-bucket]
+    command: []
+    volumes: ['./deploy/compose/start-bucket:/start-bucket:ro', 'bucket:/data', 'bucket-keys:/keys']
+    healthcheck:
+      <<: *health
+      test: [CMD, test, -e, /data/has-bucket]
+
   database-1:
     <<: *database
     build: deploy/failover
@@ -264,6 +279,8 @@ services:
       test: [CMD, health-check, '8080', /health/live]
 
 volumes:
+  bucket:
+  bucket-keys:
   database-1:
   database-2:
   database-3:
