@@ -74,8 +74,8 @@ def seaweedfs() -> Iterator[Iterator[Bucket]]:
         identity = {"name": "test", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
         (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
         words = [str(PROGRAM), "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false"]
-        words += ["-master.peers=none", "-master.volumeSizeLimitMB=1000", "-volume.max=200", "-s3", "-s3.config=s3.json"]
-        words += ["-s3.port.iceberg=0", "-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock"]
+        words += ["-master.peers=none", "-master.volumeSizeLimitMB=1000", "-volume.max=200", "-s3.config=s3.json"]
+        words += ["-s3", "-s3.port.iceberg=0", "-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock"]
         for number, part in enumerate(("s3", "master", "volume", "filer")):
             port = ports.first + 2 * number
             words += [f"-{part}.port={port}", f"-{part}.port.grpc={port + 1}"]
@@ -94,7 +94,7 @@ def seaweedfs() -> Iterator[Iterator[Bucket]]:
                 yield bucket
 
         with open(folder / "log", "w") as log:
-            server = subprocess.Popen(words, cwd=folder, env=variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            server = subprocess.Popen(words, cwd=folder, env=variables, stdout=log, stderr=log)
         try:
             yield buckets()
         finally:

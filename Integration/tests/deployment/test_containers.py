@@ -43,7 +43,8 @@ def test_one_command_starts_everything_on_loopback():
     listed = run(*compose_command(), "--profile", "monitoring", "--profile", "grow", "config", directory=ROOT)
     assert listed.returncode == 0, listed.stderr
     services = yaml.safe_load(listed.stdout)["services"]
-    services = {name: service for name, service in services.items() if service.get("profiles") not in (["failover"], ["bucket"])}
+    others = (["failover"], ["bucket"])
+    services = {name: service for name, service in services.items() if service.get("profiles") not in others}
     assert {name for name in services if "profiles" in services[name]} == {"broker-4", "prometheus", "grafana"}
     assert set(services) == {*(f"broker-{id}" for id in range(1, 5)), "platform", "dashboard", "prometheus", "grafana"}
     assert [name for name in services if "build" in services[name]] == ["broker-1"]

@@ -29,8 +29,8 @@ pytestmark = [
     pytest.mark.skipif(not store.PROGRAM.exists(), reason=f"skipped: {store.MISSING}"),
 ]
 
-QUICK = ["streamsocial.backup.interval.ms=1000", "log.retention.check.interval.ms=300", "offsets.topic.num.partitions=1"]
-QUICK += ["transaction.state.log.num.partitions=1"]
+QUICK = ["streamsocial.backup.interval.ms=1000", "log.retention.check.interval.ms=300"]
+QUICK += ["offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1"]
 TIERED = [("remote.storage.enable", "true"), ("local.retention.ms", "100"), ("retention.ms", "-1")]
 EARLIEST, LARGEST_TIME, EARLIEST_LOCAL, LATEST_TIERED = -2, -3, -4, -5
 
@@ -162,7 +162,8 @@ def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
         assert status["verdict"] == "degraded" and "403" in status["sentence"]
         assert "BucketFailing" in json.dumps(status["alerts"])
         page = metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(cluster.leader('waiting'))}/metrics")
-        assert page.get("streamsocial_bucket_failed_requests_total") > 0 and "streamsocial_bucket_problems" in page.types
+        assert page.get("streamsocial_bucket_failed_requests_total") > 0
+        assert "streamsocial_bucket_problems" in page.types
         assert all(cluster.log_size(broker, "waiting") > 0 for broker in cluster.founders)
     finally:
         bucket.write_keys(store.SECRET)

@@ -23,7 +23,8 @@ struct BucketCommand {
 
   func run(_ configuration: BrokerConfiguration) throws {
     guard configuration.sources.flag(.remoteLogStorageSystemEnable) else {
-      throw ConfigurationError("the node has no bucket. Set remote.log.storage.system.enable and streamsocial.remote.url")
+      throw ConfigurationError(
+        "the node has no bucket. Set remote.log.storage.system.enable and streamsocial.remote.url")
     }
     let own = try BucketSettings(configuration.sources)
     let store = try BrokerProcess.open(own)
@@ -47,7 +48,9 @@ struct BucketCommand {
       return print(isJSON ? json.text() : text)
     }
     var restoration = Restoration(configuration, store, bench)
-    if let other = try values["--from"].map({ try BucketSettings(configuration.sources, url: $0) }), other.url != own.url {
+    if let other = try values["--from"].map({ try BucketSettings(configuration.sources, url: $0) }),
+      other.url != own.url
+    {
       restoration.source = S3Store(other)
     }
     (restoration.cluster, restoration.allowsLoss) = (values["--cluster"], allowsLoss)

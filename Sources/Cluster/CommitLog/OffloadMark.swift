@@ -41,7 +41,9 @@ struct OffloadMark {
     }
     let names = try io { () throws(FileError) in try files.list(folder) }
     let first = names.compactMap { LogOpener.offset(of: $0, suffix: ".log") }.min() ?? .zero
-    let text = (try? files.contents(of: folder + "/leader-epoch-checkpoint")).map { String(decoding: $0, as: UTF8.self) }
+    let text = (try? files.contents(of: folder + "/leader-epoch-checkpoint")).map {
+      String(decoding: $0, as: UTF8.self)
+    }
     var epochs = text.flatMap(EpochCache.init(checkpoint:)) ?? EpochCache()
     epochs.truncate(to: first)
     return OffloadMark(start: .zero, upTo: first, epochs: epochs)
@@ -67,7 +69,9 @@ struct OffloadMark {
   func epochs(followedBy local: EpochCache) -> EpochCache {
     var all = epochs
     if all.entries.isEmpty, let first = local.epoch(at: upTo) { all.assign(first, startOffset: upTo) }
-    for entry in local.entries where entry.startOffset >= upTo { all.assign(entry.epoch, startOffset: entry.startOffset) }
+    for entry in local.entries where entry.startOffset >= upTo {
+      all.assign(entry.epoch, startOffset: entry.startOffset)
+    }
     return all
   }
 }

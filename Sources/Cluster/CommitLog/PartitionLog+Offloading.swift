@@ -100,7 +100,9 @@ extension PartitionLog {
   /// Removes up to `limit` segments of a committed draft whose `sync` has succeeded. Returns whether there are more.
   package func removeSegments(of draft: OffloadDraft, limit: Int) throws(LogError) -> Bool {
     try checkUsable()
-    var isLeft: Bool { offloadedBelow == draft.mark.upTo && segments.count > 1 && segments[0].baseOffset < offloadedBelow }
+    var isLeft: Bool {
+      offloadedBelow == draft.mark.upTo && segments.count > 1 && segments[0].baseOffset < offloadedBelow
+    }
     for _ in 0..<limit where isLeft {
       (isDirectoryDirty, isDirty) = (true, true)
       try afterFailureStop { () throws(LogError) in try segments.removeFirst().delete() }
@@ -140,7 +142,9 @@ extension PartitionLog {
       let index = segments.lastIndex { $0.file === slice.file } ?? segments.count - 1
       let (segment, after) = (segments[index], slice.position + slice.length)
       var next = index + 1 < segments.count ? segments[index + 1].baseOffset : logEndOffset
-      if after < segment.size { next = try BatchReader(segment.file).header(at: after, end: segment.size)?.baseOffset ?? .none }
+      if after < segment.size {
+        next = try BatchReader(segment.file).header(at: after, end: segment.size)?.baseOffset ?? .none
+      }
       guard next > excerpt.end else {
         throw .damaged(segment: segment.baseOffset.rawValue, position: after, reason: "no batch follows")
       }

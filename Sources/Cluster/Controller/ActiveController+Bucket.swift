@@ -13,7 +13,8 @@ extension ActiveController {
 
   func tierConflict(in settings: [String: String], of topic: String) -> String? {
     guard configuration.hasBucket else { return nil }
-    return TopicSettings.tierConflict(settings, before: image.configs[.topic(topic)] ?? [:], compacts: compacts(settings))
+    return TopicSettings.tierConflict(
+      settings, before: image.configs[.topic(topic)] ?? [:], compacts: compacts(settings))
   }
 
   /// Carries out `streamsocial.remote.new.topics`. The topic gets a setting of its own, so that no later change of a

@@ -31,7 +31,8 @@ extension HostedPartition {
     let epoch = LeaderEpoch(wanted.currentLeaderEpoch)
     let offset = Offset(wanted.fetchOffset)
     switch replica.consumerFetch(currentLeaderEpoch: epoch, offset: offset, log: ReplicaLogAdapter(log)) {
-    case .error(let code): return .error(code == .offsetOutOfRange && awaitsBucketUntil != nil ? .offsetNotAvailable : code)
+    case .error(let code):
+      return .error(code == .offsetOutOfRange && awaitsBucketUntil != nil ? .offsetNotAvailable : code)
     case .read(let from, let upTo, _, _):
       if isLeader, !rack.isEmpty, let nearest = nearestReplica(rack) { return .preferred(nearest) }
       let end = isReadCommitted ? min(upTo, log.lastStableOffset(highWatermark: upTo)) : upTo

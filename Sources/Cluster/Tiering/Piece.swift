@@ -102,7 +102,9 @@ extension Piece {
     let index = try PieceIndex(Array(object[indexRange]), of: self)
     for number in index.blocks.indices {
       let bytes = object[index.range(ofBlock: number)]
-      guard bytes.withUnsafeBytes({ Block.batchEnds(in: $0, index.blocks[number]) }) != nil else { throw .damaged(name) }
+      guard bytes.withUnsafeBytes({ Block.batchEnds(in: $0, index.blocks[number]) }) != nil else {
+        throw .damaged(name)
+      }
     }
     return index
   }

@@ -41,7 +41,9 @@ package struct PieceIndex: Sendable {
   package func markers(for table: ProducerStateTable, after piece: Piece, now: Int64) -> [[UInt8]] {
     table.producers.sorted { $0.key < $1.key }.compactMap { id, producer in
       guard producer.currentTransactionFirstOffset != nil else { return nil }
-      let isAborted = aborted.contains { $0.producerID == id && $0.firstOffset < piece.end && $0.lastOffset >= piece.end }
+      let isAborted = aborted.contains {
+        $0.producerID == id && $0.firstOffset < piece.end && $0.lastOffset >= piece.end
+      }
       let marker = EndTransactionMarker(isCommit: !isAborted, coordinatorEpoch: max(0, producer.coordinatorEpoch))
       return try? marker.batch(producerID: id, producerEpoch: producer.epoch, timestamp: now)
     }
@@ -93,7 +95,8 @@ package struct PieceIndex: Sendable {
     }
     producers = fields.string()
     let positions = [0] + blocks.map(\.position)
-    try fields.finish(zip(positions, positions.dropFirst()).allSatisfy { $0 < $1 } && positions.last == piece.recordBytes)
+    try fields.finish(
+      zip(positions, positions.dropFirst()).allSatisfy { $0 < $1 } && positions.last == piece.recordBytes)
   }
 }
 
@@ -117,7 +120,8 @@ package final class Block: StoredFile, Sendable {
   package var end: Offset { ends.last?.offset ?? .zero }
 
   /// As `PartitionLog.locate`. `isLast` tells whether the slice reaches the block's end.
-  package func locate(from: Offset, maxBytes: Int, upTo: Offset, minOneBatch: Bool) -> (slice: LogSlice, isLast: Bool)? {
+  package func locate(from: Offset, maxBytes: Int, upTo: Offset, minOneBatch: Bool) -> (slice: LogSlice, isLast: Bool)?
+  {
     let first = ends.binarySearch { $0.offset > from }
     let start = first > 0 ? ends[first - 1].position : 0
     var limit = ends.binarySearch { $0.position - start > maxBytes }

@@ -94,7 +94,8 @@ package struct Uploader: Sendable {
     let isStored = manifest.revision > 0
     // An earlier leader may have written the first manifest since the claim.
     if !isStored, log.start > manifest.start { return .claim }
-    let hasExpired = !manifest.setAside.isEmpty && asideMs >= 0 && wallClock.subtracting(clamping: manifest.setAsideAt) > asideMs
+    let hasExpired =
+      !manifest.setAside.isEmpty && asideMs >= 0 && wallClock.subtracting(clamping: manifest.setAsideAt) > asideMs
     if isStored, log.start > manifest.start && !flaw("deleted records stay in the bucket") || hasExpired {
       if hasExpired { manifest.setAside = [] }
       return .publish(successor(of: manifest, log))

@@ -67,7 +67,8 @@ extension RequestSigner {
       let id = values["aws_access_key_id"], let secret = values["aws_secret_access_key"]
     else {
       let place = profiles.count > 1 ? " under [default]" : ""
-      throw ObjectFailure(.unavailable, "\(file) needs the lines aws_access_key_id=… and aws_secret_access_key=…\(place)")
+      throw ObjectFailure(
+        .unavailable, "\(file) needs the lines aws_access_key_id=… and aws_secret_access_key=…\(place)")
     }
     self.init(id: id, secret: secret, token: values["aws_session_token"])
   }

@@ -36,14 +36,18 @@ struct S3Reply {
 
   /// One page of a listing, and the token for the next one.
   func page() throws(ObjectFailure) -> (objects: [(key: String, tag: String)], folders: [String], next: String?) {
-    func first(_ name: String, in part: ArraySlice<UInt8>) -> String? { Self.elements(name, in: part).first.map(Self.text) }
+    func first(_ name: String, in part: ArraySlice<UInt8>) -> String? {
+      Self.elements(name, in: part).first.map(Self.text)
+    }
     let all = answer.body[...]
     let next = first("NextContinuationToken", in: all)
     // Anything but a whole listing would look as if objects were missing.
     guard let isTruncated = first("IsTruncated", in: all), isTruncated == "false" || next != nil else {
       throw ObjectFailure(.unavailable, "the answer is not a listing of a bucket; check streamsocial.remote.url")
     }
-    let objects = Self.elements("Contents", in: all).map { (first("Key", in: $0) ?? "", Self.tag(first("ETag", in: $0) ?? "")) }
+    let objects = Self.elements("Contents", in: all).map {
+      (first("Key", in: $0) ?? "", Self.tag(first("ETag", in: $0) ?? ""))
+    }
     let folders = Self.elements("CommonPrefixes", in: all).compactMap { first("Prefix", in: $0) }
     return (objects, folders, isTruncated == "false" ? nil : next)
   }

@@ -31,7 +31,8 @@ package final class S3Store: ObjectStore {
   /// Throws if the file with the keys cannot be used.
   package func checkKeys() throws(ObjectFailure) { _ = try signer() }
 
-  package func send(_ request: ObjectRequest, _ done: @escaping @Sendable (Result<ObjectAnswer, ObjectFailure>) -> Void) {
+  package func send(_ request: ObjectRequest, _ done: @escaping @Sendable (Result<ObjectAnswer, ObjectFailure>) -> Void)
+  {
     let needsThread = work.withLock { work in
       work.waiting.append { done(self.perform(request)) }
       guard work.threads < Self.mostThreads else { return false }
@@ -81,7 +82,9 @@ package final class S3Store: ObjectStore {
       headers[tag == nil ? "if-none-match" : "if-match"] = tag.map { "\"\($0)\"" } ?? "*"
     }
     let tag = try ask("PUT", key, headers: headers, body: bytes, isConditional: condition != .always).tag
-    guard !tag.isEmpty else { throw ObjectFailure(.unavailable, "the answer has no ETag; check streamsocial.remote.url") }
+    guard !tag.isEmpty else {
+      throw ObjectFailure(.unavailable, "the answer has no ETag; check streamsocial.remote.url")
+    }
     return ObjectAnswer(tag: tag)
   }
 
@@ -125,7 +128,8 @@ package final class S3Store: ObjectStore {
         throw error
       }
       throw ObjectFailure(
-        .unavailable, "the store ignores If-Match or If-None-Match, so leaders could undo each other's work; use another")
+        .unavailable,
+        "the store ignores If-Match or If-None-Match, so leaders could undo each other's work; use another")
     }
     let refusesWrongSum = (try? put(key, bytes, .always, Self.header(.crc32c, of: [0]))) == nil
     let isChecked = refusesWrongSum && (try? put(key, bytes, .always, Self.header(.crc32c, of: bytes))) != nil
@@ -168,6 +172,7 @@ package final class S3Store: ObjectStore {
       throw ObjectFailure(.unavailable, "\(settings.origin) does not answer: \(error.reason)")
     }
     guard let failure = reply.failure(of: key ?? "", isConditional: isConditional) else { return reply }
-    throw key == nil ? ObjectFailure(.unavailable, failure.kind == .missing ? "there is no such bucket" : "\(failure)") : failure
+    throw key == nil
+      ? ObjectFailure(.unavailable, failure.kind == .missing ? "there is no such bucket" : "\(failure)") : failure
   }
 }

@@ -70,9 +70,11 @@ package struct BucketSettings: Equatable, Sendable {
     guard !url.contains("@") else { throw wrong("must have no keys, which belong into their own file") }
     var parts = url.dropFirst(isEncrypted ? 8 : 7).split(separator: "/")[...]
     let isPlain = { (part: Substring, signs: String) in
-      part.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || signs.contains($0)) } && part != "." && part != ".."
+      part.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || signs.contains($0)) } && part != "."
+        && part != ".."
     }
-    guard let name = parts.popFirst()?.lowercased(), isPlain(name[...], "-._:[]"), parts.allSatisfy({ isPlain($0, "-._=") })
+    guard let name = parts.popFirst()?.lowercased(), isPlain(name[...], "-._:[]"),
+      parts.allSatisfy({ isPlain($0, "-._=") })
     else { throw wrong("may have only letters, digits and - . _ = between its slashes") }
     let usualPort = isEncrypted ? ":443" : ":80"
     host = name.hasSuffix(usualPort) ? String(name.dropLast(usualPort.count)) : name
@@ -85,7 +87,8 @@ package struct BucketSettings: Equatable, Sendable {
     let named = service.flatMap { $0 < labels.count - 3 ? String(labels[labels.count - 3]) : nil }
     region = text(.streamsocialRemoteRegion) ?? named ?? "us-east-1"
     guard isPlain(region[...], "-_") else {
-      throw Problem(setting: .streamsocialRemoteRegion, description: "a region's name has only letters, digits and dashes")
+      throw Problem(
+        setting: .streamsocialRemoteRegion, description: "a region's name has only letters, digits and dashes")
     }
     guard let keys = text(.streamsocialRemoteKeysLocation) else {
       throw Problem(
@@ -115,7 +118,8 @@ extension TopicSettings {
     for (local, total) in [(localRetentionMs, retentionMs), (localRetentionBytes, retentionBytes)] {
       guard let part = value(local)?.number, let whole = value(total)?.number, whole >= 0, part == -1 || part > whole
       else { continue }
-      return "Invalid value \(part) for configuration \(local): Value must not be more than \(total) property value: \(whole)"
+      return
+        "Invalid value \(part) for configuration \(local): Value must not be more than \(total) property value: \(whole)"
     }
     return nil
   }

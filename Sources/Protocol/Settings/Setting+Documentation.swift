@@ -35,7 +35,8 @@ extension Setting {
     "local.retention.bytes": "A tiered partition keeps at least this much on the disk. -2 is as much as in the bucket.",
     "local.retention.ms": "A tiered segment leaves the disk when its newest record is this old. -2 is when it expires.",
     "remote.log.copy.disable": "Stops the topic's uploads, also for the backup. What the bucket has stays readable.",
-    "remote.log.delete.on.disable": "Allows turning remote.storage.enable off, which deletes the records that are not local.",
+    "remote.log.delete.on.disable":
+      "Allows turning remote.storage.enable off, which deletes the records that are not local.",
     "remote.storage.enable": "Whether old records are kept only in the cluster's bucket.",
     "max.compaction.lag.ms": "A log is compacted when a record has waited this long for it.",
     "max.message.bytes": "The size of the largest batch that a producer may write.",

@@ -21,7 +21,8 @@ public final class SimulatedBucket: ObjectStore, @unchecked Sendable {
 
   public init(in world: SimulatedWorld, random: RandomSource) { (self.world, self.random) = (world, random) }
 
-  public func send(_ request: ObjectRequest, _ done: @escaping @Sendable (Result<ObjectAnswer, ObjectFailure>) -> Void) {
+  public func send(_ request: ObjectRequest, _ done: @escaping @Sendable (Result<ObjectAnswer, ObjectFailure>) -> Void)
+  {
     after(1...10) { [self] in
       let isDoubtful = random.chance(doubt)
       if isAway { return after(1...100) { done(.failure(Self.noAnswer)) } }
@@ -44,7 +45,9 @@ public final class SimulatedBucket: ObjectStore, @unchecked Sendable {
     switch request {
     case .get(let key, let range):
       return find(key).map { object in
-        range.map { ObjectAnswer(bytes: Array(object.bytes.dropFirst($0.lowerBound).prefix($0.count)), tag: object.tag) }
+        range.map {
+          ObjectAnswer(bytes: Array(object.bytes.dropFirst($0.lowerBound).prefix($0.count)), tag: object.tag)
+        }
           ?? object
       }
     case .head(let key): return find(key).map { ObjectAnswer(tag: $0.tag) }

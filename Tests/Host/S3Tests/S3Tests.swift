@@ -80,7 +80,8 @@ import Testing
 
 @Suite struct AddressTests {
   private func settings(_ url: String) throws -> BucketSettings {
-    try BucketSettings(SettingSources(file: ["streamsocial.remote.url": url, "streamsocial.remote.keys.location": "k"]))
+    try BucketSettings(
+      SettingSources(file: ["streamsocial.remote.url": url, "streamsocial.remote.keys.location": "k"]))
   }
 
   @Test func bothStylesAreUnderstood() throws {

@@ -76,7 +76,8 @@ final class BackupRounds {
     guard keepsCatalog else { return writeReport(moment, catalog: nil, done) }
     let end = partitions.metadata.end
     catalog.store(data.cluster.image, end: end) { [unowned self] failure in
-      writeReport(moment, catalog: failure == nil ? Uploader.Goal(.zero..<end, at: moment) : nil) { [unowned self] second in
+      writeReport(moment, catalog: failure == nil ? Uploader.Goal(.zero..<end, at: moment) : nil) {
+        [unowned self] second in
         catalog.removeDeletedTopics { done(failure ?? second ?? $0) }
       }
     }
@@ -93,7 +94,8 @@ final class BackupRounds {
         writeReport(moment, catalog: catalog, done)
       }
     }
-    wait(tiers.interval / 4, until: { [tiers] in tiers.isIdle }) { [weak self] _ in
+    let isIdle = { [tiers] in tiers.isIdle }
+    wait(tiers.interval / 4, until: isIdle) { [weak self] _ in
       guard let self, var next = report else { return }
       var news = BackupReport()
       (news.writtenAt, news.reached) = (data.loop.wallClock, tiers.reached)
@@ -123,8 +125,12 @@ final class BackupRounds {
     let figures = figures
     var status = BucketReport()
     (status.storedBytes, status.pendingRecords) = (Int64(figures.storedBytes), figures.pendingRecords)
-    (status.backupLag, status.backupInterval) = (figures.backupLag ?? -1, tiers.backsUp ? tiers.interval.milliseconds : -1)
-    (status.problems, status.problemCount) = (Array(figures.problems.prefix(10)), Int32(clamping: figures.problems.count))
+    (status.backupLag, status.backupInterval) = (
+      figures.backupLag ?? -1, tiers.backsUp ? tiers.interval.milliseconds : -1
+    )
+    (status.problems, status.problemCount) = (
+      Array(figures.problems.prefix(10)), Int32(clamping: figures.problems.count)
+    )
     status.pendingDeletions = Int32(clamping: figures.pendingDeletions)
     return status
   }

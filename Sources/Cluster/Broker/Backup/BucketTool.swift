@@ -113,7 +113,8 @@ extension Node {
       let start = min(max(missing.lowerBound, stored?.start ?? .zero), missing.upperBound)
       let bytes = stored?.pieces(in: start..<missing.upperBound).reduce(0) { $0 + $1.recordBytes } ?? 0
       if let free = bench.files.space(at: directory.path)?.freeBytes, free < bytes {
-        throw ConfigurationError("\(name) needs \(bytes) bytes, but the disk of \(directory.path) has only \(free) free")
+        throw ConfigurationError(
+          "\(name) needs \(bytes) bytes, but the disk of \(directory.path) has only \(free) free")
       }
       bench.tell("Downloading \(name): offsets \(start) to \(missing.upperBound - 1), \(bytes / 1_000_000) MB")
       let log = try download.begin(at: start, now: bench.now())

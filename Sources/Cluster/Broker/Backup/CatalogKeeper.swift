@@ -77,7 +77,8 @@ final class CatalogKeeper {
     bucket.send(.folders(bucket.layout.topics)) { [unowned self] result in
       switch result {
       case .failure(let failure): done(failure)
-      case .success(let answer): remove(answer.entries.compactMap { TopicID($0.name) }.filter(deleted.contains)[...], done)
+      case .success(let answer):
+        remove(answer.entries.compactMap { TopicID($0.name) }.filter(deleted.contains)[...], done)
       }
     }
   }

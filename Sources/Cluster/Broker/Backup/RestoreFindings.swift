@@ -25,16 +25,20 @@ package struct RestoreFindings: Sendable {
 
   package var exceptions: [String] {
     partitions.flatMap { partition in
-      partition.lost.map { "\(partition.name): offsets \($0.lowerBound) to \($0.upperBound - 1) are missing or damaged" }
+      partition.lost.map {
+        "\(partition.name): offsets \($0.lowerBound) to \($0.upperBound - 1) are missing or damaged"
+      }
         + (partition.completeAt != nil
-          ? [] : ["\(partition.name): no backup of it was completed; it ends at offset \(partition.offsets.upperBound)"])
+          ? []
+          : ["\(partition.name): no backup of it was completed; it ends at offset \(partition.offsets.upperBound)"])
     }
   }
 
   package var text: String {
     let offsets = partitions.reduce(0) { $0 + ($1.offsets.upperBound - $1.offsets.lowerBound) }
     let topics = Set(partitions.map(\.name.topic)).count
-    let size = "The backup of cluster \(cluster) has \(topics) topics, \(partitions.count) partitions and \(offsets) offsets."
+    let size =
+      "The backup of cluster \(cluster) has \(topics) topics, \(partitions.count) partitions and \(offsets) offsets."
     let moment = completeAt.map { String(decoding: Timestamp.text(milliseconds: $0), as: UTF8.self) }
     let claim =
       moment.map { "Everything that was acknowledged before \($0) is there\(exceptions.isEmpty ? "." : ", except:")" }

@@ -40,7 +40,8 @@ struct RestorePlanner {
       for (number, registration) in topic.partitions.enumerated() {
         let id = TopicIDPartition(topic.id, PartitionID(Int32(clamping: number)))
         var (manifest, lost) = try secure(id, report.reached[id])
-        manifest.writer = LeaderEpoch(max(manifest.writer, registration.leaderEpoch).rawValue.adding(clamping: Self.epochMargin))
+        manifest.writer = LeaderEpoch(
+          max(manifest.writer, registration.leaderEpoch).rawValue.adding(clamping: Self.epochMargin))
         manifest.revision = manifest.revision.adding(clamping: 1)
         manifests[id] = manifest
         let mayUpload = image.setting(TopicSettings.remoteLogCopyDisable, ofTopic: topic.name)?.flag != true
@@ -69,7 +70,9 @@ struct RestorePlanner {
   }
 
   /// The partition's manifest with the pieces that are sound and in the target, and the offsets of the others.
-  private func secure(_ id: TopicIDPartition, _ reached: Uploader.Goal?) throws(ObjectFailure) -> (Manifest, [Range<Offset>]) {
+  private func secure(_ id: TopicIDPartition, _ reached: Uploader.Goal?) throws(ObjectFailure) -> (
+    Manifest, [Range<Offset>]
+  ) {
     var secured: [UInt64: String] = [:]
     var stored = try source.manifest(of: id)
     while var manifest = stored {

@@ -35,7 +35,8 @@ struct RestoredLogs {
         let id = TopicIDPartition(topic.id, PartitionID(Int32(clamping: number)))
         let name = TopicPartition(topic.name, id.partition)
         guard let manifest = try bucket.manifest(of: id), manifest.writer == registration.leaderEpoch else {
-          throw ConfigurationError("the restored cluster already runs. Empty \(directory.path), and just start this node")
+          throw ConfigurationError(
+            "the restored cluster already runs. Empty \(directory.path), and just start this node")
         }
         let log = try restore(name, from: manifest)
         try log.close(clean: true)
@@ -43,7 +44,9 @@ struct RestoredLogs {
       }
     }
     try directory.write(.logStart, offsets.mapValues(\.lowerBound))
-    for kind in [LogDirectory.Checkpoint.recoveryPoint, .replication] { try directory.write(kind, offsets.mapValues(\.upperBound)) }
+    for kind in [LogDirectory.Checkpoint.recoveryPoint, .replication] {
+      try directory.write(kind, offsets.mapValues(\.upperBound))
+    }
     try directory.markCleanShutdown(brokerEpoch: .none)
   }
 
@@ -60,7 +63,8 @@ struct RestoredLogs {
     var commits = CommitsBeyondEnds(ends)
     if config.isTiered, !config.compacts {
       let draft = log.draft(
-        start: manifest.start, upTo: manifest.end, manifest.epochs, producers: index.producers(after: last), in: directory)
+        start: manifest.start, upTo: manifest.end, manifest.epochs, producers: index.producers(after: last),
+        in: directory)
       if let error = draft.write() { throw error }
       _ = try log.commit(draft)
     } else {
@@ -89,9 +93,12 @@ private struct CommitsBeyondEnds {
   mutating func read(_ bytes: UnsafeRawBufferPointer, aborted: [AbortedTransaction]) {
     var batches = RecordBatchSequence(bytes)
     while let (header, batch) = try? batches.next() {
-      let isAborted = header.isTransactional && aborted.contains {
-        $0.producerID == header.producerID && $0.firstOffset <= header.baseOffset && header.baseOffset <= $0.lastOffset
-      }
+      let isAborted =
+        header.isTransactional
+        && aborted.contains {
+          $0.producerID == header.producerID && $0.firstOffset <= header.baseOffset
+            && header.baseOffset <= $0.lastOffset
+        }
       guard !header.isControl, !isAborted, var records = try? RecordIterator(batch: batch) else { continue }
       while let record = try? records.next() {
         if let key = record.key.map(Array.init) { corrected[key] = correction(of: key, record.value.map(Array.init)) }

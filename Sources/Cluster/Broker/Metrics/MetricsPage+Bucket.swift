@@ -12,9 +12,18 @@ extension MetricsPage {
       ("failed_requests_total", .counter, "Requests that were refused or not answered.", Double(counts.failedRequests)),
       ("cache_bytes", .gauge, "Memory for downloaded records.", Double(figures.cacheBytes)),
       ("stored_bytes", .gauge, "Size of the led partitions' records in the bucket.", Double(figures.storedBytes)),
-      ("pending_records", .gauge, "Committed offsets of the led partitions that are not uploaded.", Double(figures.pendingRecords)),
-      ("backup_lag_seconds", .gauge, "What a restore could lose. Absent without a backup.", figures.backupLag.map { Double($0) / 1000 }),
-      ("problems", .gauge, "Partitions and backups whose work in the bucket keeps failing.", Double(figures.problems.count)),
+      (
+        "pending_records", .gauge, "Committed offsets of the led partitions that are not uploaded.",
+        Double(figures.pendingRecords)
+      ),
+      (
+        "backup_lag_seconds", .gauge, "What a restore could lose. Absent without a backup.",
+        figures.backupLag.map { Double($0) / 1000 }
+      ),
+      (
+        "problems", .gauge, "Partitions and backups whose work in the bucket keeps failing.",
+        Double(figures.problems.count)
+      ),
     ]
     for (name, type, help, value) in rows {
       guard let value else { continue }

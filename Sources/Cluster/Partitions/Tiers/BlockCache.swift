@@ -47,7 +47,9 @@ final class BlockCache {
   private static let leastBytes = 32 << 10
   private static let expectation = TimeSpan.seconds(5)
 
-  init(_ bucket: Bucket, _ data: DataLoop, capacity: Int) { (self.bucket, self.data, self.capacity) = (bucket, data, capacity) }
+  init(_ bucket: Bucket, _ data: DataLoop, capacity: Int) {
+    (self.bucket, self.data, self.capacity) = (bucket, data, capacity)
+  }
 
   /// How far a reader may download ahead.
   var window: Int { min(24 << 20, capacity / 2) }
@@ -78,7 +80,9 @@ final class BlockCache {
   }
 
   /// A reader has reached the block's end.
-  func pass(_ piece: Piece, block: Int) { entries[Key(piece: piece.number, block: block)]?.neededUntil = data.turnBegan }
+  func pass(_ piece: Piece, block: Int) {
+    entries[Key(piece: piece.number, block: block)]?.neededUntil = data.turnBegan
+  }
 
   private func download(
     _ range: Range<Int>, of object: String, as key: Key,

@@ -58,7 +58,9 @@ final class BucketReader {
       let limit = min(end, piece.end)
       guard block.locate(from: from, maxBytes: 0, upTo: limit, minOneBatch: true) != nil else {
         // Compaction has left a gap here, and the block's next batch is not the piece's to give.
-        return limit == end ? .local(from: end) : locate(from: limit, maxBytes: maxBytes, upTo: upTo, minOneBatch: minOneBatch, wake: wake)
+        return limit == end
+          ? .local(from: end)
+          : locate(from: limit, maxBytes: maxBytes, upTo: upTo, minOneBatch: minOneBatch, wake: wake)
       }
       let found = block.locate(from: from, maxBytes: maxBytes, upTo: min(upTo, limit), minOneBatch: minOneBatch)
       if found?.isLast == true { tiers.cache.pass(piece, block: number) }
@@ -175,7 +177,8 @@ final class BucketReader {
   private func failed<Value>(_ failure: ObjectFailure) -> Found<Value> {
     let earlier = trouble.flatMap { now - $0.last < .seconds(30) ? $0.setback : nil }
     if earlier == nil {
-      partition.data.log.warn("records cannot be read from the bucket", "partition=\(partition.name) reason=\"\(failure)\"")
+      partition.data.log.warn(
+        "records cannot be read from the bucket", "partition=\(partition.name) reason=\"\(failure)\"")
     }
     trouble = (Setback(failure, after: earlier, at: now, longestPause: .zero), now)
     return .failure

@@ -182,7 +182,9 @@ final class LeaderUploads {
     }
   }
 
-  private func store(_ piece: Piece, _ bytes: [UInt8], _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void) {
+  private func store(
+    _ piece: Piece, _ bytes: [UInt8], _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void
+  ) {
     bucket.send(.put(bucket.layout.key(of: piece, in: core.id), bytes)) { result in
       guard case .success(let answer) = result else { return done(result.failure) }
       var stored = piece
@@ -192,7 +194,9 @@ final class LeaderUploads {
   }
 
   /// The log knows its producers only at the beginnings of its segments. So each piece continues the one before.
-  private func producers(at offset: Offset, _ done: @escaping PartitionTier.Done, next: @escaping (ProducerStateTable) -> Void) {
+  private func producers(
+    at offset: Offset, _ done: @escaping PartitionTier.Done, next: @escaping (ProducerStateTable) -> Void
+  ) {
     if let lastProducers, lastProducers.end == offset { return next(lastProducers.table) }
     guard let piece = manifest?.pieces.last(where: { $0.end == offset }), !core.lost.contains(piece) else {
       return next(ProducerStateTable())
@@ -215,7 +219,9 @@ final class LeaderUploads {
     } then: { [self] result in
       guard isCurrent else { return done(nil) }
       if case .success(let (piece, bytes)) = result { return store(piece, bytes, done, next: replace) }
-      guard let failure = result.failure, failure.isLasting, old.end <= facts.stableEnd else { return done(result.failure) }
+      guard let failure = result.failure, failure.isLasting, old.end <= facts.stableEnd else {
+        return done(result.failure)
+      }
       let excerpt = try? log.excerpt(from: draft.base, upTo: old.end, maxBytes: .max, maxFiles: 256)
       guard let excerpt, excerpt.end == old.end else {
         core.giveUp(old)
@@ -240,9 +246,13 @@ final class LeaderUploads {
   func add(to figures: inout Tiers.Figures) {
     figures.storedBytes += manifest?.pieces.reduce(0) { $0 + $1.recordBytes } ?? 0
     let start = log.logStartOffset
-    if start > .zero, manifest?.pieces.first?.base ?? start < start || isDeleting || core.mayHaveLeftovers { figures.pendingDeletions += 1 }
+    if start > .zero, manifest?.pieces.first?.base ?? start < start || isDeleting || core.mayHaveLeftovers {
+      figures.pendingDeletions += 1
+    }
     guard log.config.mayUpload, tier.tiers.backsUp || log.config.isTiered else { return }
     figures.pendingRecords += max(0, partition.highWatermark - max(log.localStartOffset, manifest?.end ?? .zero))
-    figures.backupLag = figures.backupLag.map { max($0, data.loop.wallClock.subtracting(clamping: reached?.at ?? began)) }
+    figures.backupLag = figures.backupLag.map {
+      max($0, data.loop.wallClock.subtracting(clamping: reached?.at ?? began))
+    }
   }
 }

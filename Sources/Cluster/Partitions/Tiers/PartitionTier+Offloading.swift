@@ -13,7 +13,8 @@ extension PartitionTier {
       ends = try log.offloadableEnds(
         now: data.storage.retentionTime, highWatermark: partition.highWatermark, mayRoll: !data.storage.room.isFull)
     } catch { return failed(error, done) }
-    guard let first = ends.first, first <= uploads?.manifest?.end ?? first || flaw("segments are removed before their upload")
+    guard let first = ends.first,
+      first <= uploads?.manifest?.end ?? first || flaw("segments are removed before their upload")
     else { return done(nil) }
     tiers.bucket.readManifest(of: partition.id) { [self] result in
       guard case .success(let (stored, tag)) = result, partition.isServed else { return done(result.failure) }
@@ -34,9 +35,13 @@ extension PartitionTier {
   }
 
   private func verify(_ pieces: ArraySlice<Piece>, _ done: @escaping Done) {
-    guard let piece = pieces.first, !flaw("objects are not checked before segments are removed") else { return done(nil) }
+    guard let piece = pieces.first, !flaw("objects are not checked before segments are removed") else {
+      return done(nil)
+    }
     tiers.bucket.send(.head(tiers.bucket.layout.key(of: piece, in: partition.id))) { [self] result in
-      guard let failure = result.failure ?? (try? result.get()).flatMap({ piece.has(tag: $0.tag) ? nil : .damaged(piece.name) })
+      guard
+        let failure = result.failure
+          ?? (try? result.get()).flatMap({ piece.has(tag: $0.tag) ? nil : .damaged(piece.name) })
       else { return verify(pieces.dropFirst(), done) }
       if failure.isLasting { uploads?.suspect(piece) }
       done(failure)
@@ -135,7 +140,9 @@ extension PartitionTier {
       let draft = log.draft(
         start: stored.start, upTo: piece.end, stored.epochs, producers: producers ?? ProducerStateTable(),
         in: data.storage.directory)
-      let isUnchanged = { [self] in partition.leaderEpoch == epoch && log.logEndOffset == requiresEnd ?? log.logEndOffset }
+      let isUnchanged = { [self] in
+        partition.leaderEpoch == epoch && log.logEndOffset == requiresEnd ?? log.logEndOffset
+      }
       commit(draft, if: isUnchanged, { done($0, nil) }) { [self] _ in
         reader.use(stored)
         partition.replica.continueAfterBucket(ReplicaLogAdapter(log), into: &partition.effects)

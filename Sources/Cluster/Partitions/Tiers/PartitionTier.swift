@@ -80,7 +80,9 @@ final class PartitionTier {
 
   private func noted(_ failure: ObjectFailure?, after earlier: Setback?) -> Setback? {
     guard let failure else { return nil }
-    if earlier == nil { data.log.warn("work in the bucket failed", "partition=\(partition.name) reason=\"\(failure)\"") }
+    if earlier == nil {
+      data.log.warn("work in the bucket failed", "partition=\(partition.name) reason=\"\(failure)\"")
+    }
     return Setback(failure, after: earlier, at: data.now, longestPause: tiers.longestPause)
   }
 

@@ -12,8 +12,12 @@ enum MirrorWatch {
   ) async -> (mirrors: [MirrorView]?, bucket: BucketView?) {
     let all = observation.answers.filter(\.answered).compactMap { probes[$0.broker] }
     let hasCopies = observation.metadata?.topics.contains { $0.partitions.first?.leaderEpoch ?? 0 >= leastEpoch }
-    let hasNothing = { (response: DescribeLogDirsResponse) in response.mirrors?.isEmpty != false && response.bucket == nil }
-    if hasCopies != true, await responses(of: Array(all.prefix(1)), by: deadline).allSatisfy(hasNothing) { return (nil, nil) }
+    let hasNothing = { (response: DescribeLogDirsResponse) in
+      response.mirrors?.isEmpty != false && response.bucket == nil
+    }
+    if hasCopies != true, await responses(of: Array(all.prefix(1)), by: deadline).allSatisfy(hasNothing) {
+      return (nil, nil)
+    }
     let askedAt = WallClock.milliseconds
     let responses = await responses(of: all, by: deadline)
     let reports = responses.flatMap { $0.mirrors ?? [] }
@@ -21,7 +25,9 @@ enum MirrorWatch {
     return (mirrors, BucketView(responses.compactMap(\.bucket)))
   }
 
-  private static func responses(of probes: [BrokerProbe], by deadline: ContinuousClock.Instant) async -> [DescribeLogDirsResponse] {
+  private static func responses(of probes: [BrokerProbe], by deadline: ContinuousClock.Instant) async
+    -> [DescribeLogDirsResponse]
+  {
     await withTaskGroup(of: [DescribeLogDirsResponse].self) { group in
       for probe in probes {
         group.addTask {

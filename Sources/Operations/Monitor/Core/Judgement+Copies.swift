@@ -1,6 +1,8 @@
 /// Findings about the copies of records: in this cluster, and of other clusters.
 extension Judgement {
-  static func copies(_ facts: Facts) -> [Finding] { losses(facts) + fewReplicas(facts) + mirrors(facts) + bucket(facts) }
+  static func copies(_ facts: Facts) -> [Finding] {
+    losses(facts) + fewReplicas(facts) + mirrors(facts) + bucket(facts)
+  }
 
   private static func bucket(_ facts: Facts) -> [Finding] {
     guard let problem = facts.observation.bucket?.problem else { return [] }

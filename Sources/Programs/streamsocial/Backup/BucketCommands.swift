@@ -6,7 +6,8 @@ import CommandLineTool
 enum BucketCommands {
   private static let config = Option.repeated(
     "config", "FILE", kind: .path, help: "A node's server.properties; by default all nodes in --data-dir")
-  private static let from = Option.text("from", "URL", help: "The address of the backup, if it is not the nodes' own bucket")
+  private static let from = Option.text(
+    "from", "URL", help: "The address of the backup, if it is not the nodes' own bucket")
   private static let cluster = Option.text("cluster", "ID", help: "The old cluster's id, if the bucket has several")
   private static let brokerIDs = Option.text(
     "broker-ids", "1,2,3", help: "The new cluster's brokers; by default those in controller.quorum.voters")

@@ -13,7 +13,8 @@ package struct BucketRun: Sendable {
   private let report: @Sendable (String) -> Void
 
   /// The cluster's directory must not exist yet.
-  package init(_ options: DemoOptions, url: String, keys: String, progress: @escaping @Sendable (String) -> Void) throws {
+  package init(_ options: DemoOptions, url: String, keys: String, progress: @escaping @Sendable (String) -> Void) throws
+  {
     var local = options.cluster
     local.presentNodes = nil
     // Small segments and short intervals, so that most records are only in the bucket even after a short run.
@@ -78,7 +79,8 @@ package struct BucketRun: Sendable {
     result.exceptions = findings["exceptions"]?.array?.compactMap(\.string) ?? []
     report("checking")
     let promised = MonotonicClock.nanoseconds - (WallClock.milliseconds - (result.completeAt ?? 0)) * 1_000_000
-    (result.all, result.promised) = try await phase.check(deliveries, at: servers, options, acknowledgedBefore: promised)
+    (result.all, result.promised) = try await phase.check(
+      deliveries, at: servers, options, acknowledgedBefore: promised)
     return result
   }
 
@@ -99,7 +101,9 @@ package struct BucketRun: Sendable {
   /// Deletes the brokers' data, and returns what the restore prints.
   private func restore() async throws -> JSON {
     let output = "\(cluster.options.dataDirectory)/restore.log"
-    for id in cluster.brokerIDs { try await finish(["/bin/rm", "-r", "\(cluster.options.directory(of: id))/data"], output) }
+    for id in cluster.brokerIDs {
+      try await finish(["/bin/rm", "-r", "\(cluster.options.directory(of: id))/data"], output)
+    }
     for id in cluster.brokerIDs {
       let file = "\(cluster.options.directory(of: id))/server.properties"
       try await finish([BrokerExecutable.path(), "--config", file, "--restore", "--output", "json"], output)
@@ -138,7 +142,8 @@ package struct BucketResult: Sendable {
       "holds": holds.json, "lostAt": lostAt.json, "completeUntil": completeAt.json, "exceptions": exceptions.json,
       "restoreSeconds": restoreSeconds.json, "acknowledged": all.acknowledged.json, "lost": all.lost.json,
       "acknowledgedBeforeCompleteUntil": promised.acknowledged.json, "lostBeforeCompleteUntil": promised.lost.json,
-      "duplicated": all.duplicated.json, "reordered": all.reordered.json, "changed": (all.conflicting + all.corrupted).json,
+      "duplicated": all.duplicated.json, "reordered": all.reordered.json,
+      "changed": (all.conflicting + all.corrupted).json,
     ]
   }
 

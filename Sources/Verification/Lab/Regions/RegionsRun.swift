@@ -119,7 +119,8 @@ public struct RegionsRun: Sendable {
     let servers = west.bootstrapServers
     (result.before, result.promised) = try await first.check(
       first.producer.deliveries, at: servers, options, acknowledgedBefore: promised)
-    result.after = try await second.check(second.producer.deliveries, at: servers, options, acknowledgedBefore: .max).all
+    result.after = try await second.check(second.producer.deliveries, at: servers, options, acknowledgedBefore: .max)
+      .all
     return result
   }
 

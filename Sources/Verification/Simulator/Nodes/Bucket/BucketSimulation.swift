@@ -50,7 +50,8 @@ package struct BucketSimulation: FlawedSimulation {
         seed: seed, traceHash: storm.traceHash.value, violation: storm.invariants.violation, counters: bucket.counters,
         story: storm.cluster.story)
     } catch {
-      return SimulationOutcome(seed: seed, traceHash: 0, violation: "S1: \(error)", counters: BucketCounters(), story: [])
+      return SimulationOutcome(
+        seed: seed, traceHash: 0, violation: "S1: \(error)", counters: BucketCounters(), story: [])
     }
   }
 
@@ -70,7 +71,9 @@ package struct BucketSimulation: FlawedSimulation {
     NodeFlaw("a new follower forgets the producers", noticedBy: ["P14"]) { $0.replace(.loseDisk, every: 500) },
   ]
 
-  @Sendable private static func manyTransactions(_ world: inout NodeWorld) { world.replace(.startTransactor, every: 100) }
+  @Sendable private static func manyTransactions(_ world: inout NodeWorld) {
+    world.replace(.startTransactor, every: 100)
+  }
 }
 
 /// Counts events, to check that all kinds happen in a series of runs.

@@ -107,7 +107,8 @@ final class BucketWorkload {
       counters.manifests += 1
     }
     for piece in manifests[folder]?.pieces ?? [] where bucket.objects[folder + piece.name] == nil {
-      invariants.require(swallowed.contains(folder + piece.name), "B2: \(name)-\(number) names \(piece.name), which is gone")
+      invariants.require(
+        swallowed.contains(folder + piece.name), "B2: \(name)-\(number) names \(piece.name), which is gone")
     }
   }
 
@@ -127,7 +128,9 @@ final class BucketWorkload {
     guard invariants.image.topic(replica.id.topic) != nil else { return false }
     let (folder, end) = (Self.layout.folder(of: replica.id), replica.log.localStartOffset)
     let manifest = manifests[folder]
-    let lacking = manifest?.pieces(in: replica.log.logStartOffset..<end).first { bucket.objects[folder + $0.name] == nil }
+    let lacking = manifest?.pieces(in: replica.log.logStartOffset..<end).first {
+      bucket.objects[folder + $0.name] == nil
+    }
     invariants.require(
       manifest?.end ?? .zero >= end && lacking == nil,
       "B1: a disk has \(replica.name) from \(end) on; the bucket has it up to \(manifest?.end ?? .zero), "
@@ -140,7 +143,9 @@ final class BucketWorkload {
   private func consume() {
     let again = { [weak self] in self?.storm.clients.after(.milliseconds(30)) { [weak self] in self?.consume() } ?? () }
     let node = random.chance(0.2) ? storm.clients.anyNode : storm.clients.leader(of: "events", 0) ?? 0
-    if let known = read.randomElement(using: &random), random.chance(0.2) { return find(known.maxTimestamp, at: node, again) }
+    if let known = read.randomElement(using: &random), random.chance(0.2) {
+      return find(known.maxTimestamp, at: node, again)
+    }
     if random.chance(0.1) { read = [] }
     let position = read.last?.nextOffset ?? .zero
     var (request, topic, wanted) = (FetchRequest(), FetchRequest.FetchTopic(), FetchRequest.FetchPartition())
@@ -183,7 +188,8 @@ final class BucketWorkload {
       guard let self, let row = (try? result.get())?.topics.first?.partitions.first, row.errorCode == 0, row.offset >= 0
       else { return }
       counters.timesFound += 1
-      invariants.require(Offset(row.offset) == right, "B3: the time \(timestamp) is at \(right ?? .none), not \(row.offset)")
+      invariants.require(
+        Offset(row.offset) == right, "B3: the time \(timestamp) is at \(right ?? .none), not \(row.offset)")
     }
   }
 
@@ -206,7 +212,9 @@ final class BucketWorkload {
       let folder = Self.layout.folder(of: replica.id)
       guard let pieces = manifests[folder]?.pieces else { continue }
       if pieces.first?.base ?? Offset(.max) < replica.log.logStartOffset { return "deleted records of \(replica.name)" }
-      if bucket.objects.keys.count(where: { $0.hasPrefix(folder) }) > pieces.count + 1 { return "orphans of \(replica.name)" }
+      if bucket.objects.keys.count(where: { $0.hasPrefix(folder) }) > pieces.count + 1 {
+        return "orphans of \(replica.name)"
+      }
     }
     return nil
   }

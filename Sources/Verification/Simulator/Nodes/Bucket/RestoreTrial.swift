@@ -64,7 +64,9 @@ final class RestoreTrial {
     for _ in 0..<100 where !isWhole { cluster.world.run(for: .milliseconds(100)) }
     guard let findings, isWhole else { return invariants.broken("B5: the restored cluster does not become healthy") }
     for replica in leaders {
-      guard let found = findings.partitions.first(where: { $0.name == replica.name }), found.lost.isEmpty else { continue }
+      guard let found = findings.partitions.first(where: { $0.name == replica.name }), found.lost.isEmpty else {
+        continue
+      }
       check(replica, found, backup)
     }
     checkOffsets(cluster, leaders)
@@ -113,9 +115,13 @@ final class RestoreTrial {
     batch.withUnsafeBytes { try? EndTransactionMarker.read(batch: $0)?.isCommit }
   }
 
-  private func batches(of replica: Node.Replica, _ reader: NodeInvariants) -> [(header: RecordBatchHeader, bytes: [UInt8])] {
+  private func batches(of replica: Node.Replica, _ reader: NodeInvariants) -> [(
+    header: RecordBatchHeader, bytes: [UInt8]
+  )] {
     var all: [(header: RecordBatchHeader, bytes: [UInt8])] = []
-    reader.read(replica, from: replica.log.logStartOffset, upTo: replica.log.logEndOffset) { all.append(($0, Array($1))) }
+    reader.read(replica, from: replica.log.logStartOffset, upTo: replica.log.logEndOffset) {
+      all.append(($0, Array($1)))
+    }
     return all
   }
 
@@ -127,7 +133,8 @@ final class RestoreTrial {
     for row in cluster.hosts.indices.flatMap({ cluster.ask($0, request, version: 5)?.topics.first?.partitions ?? [] }) {
       let end = leaders.first { $0.name == TopicPartition("events", PartitionID(row.partitionIndex)) }?.log.logEndOffset
       invariants.require(
-        Offset(row.committedOffset) <= end ?? .zero, "B6: a restored group is at \(row.committedOffset), beyond \(end ?? .zero)")
+        Offset(row.committedOffset) <= end ?? .zero,
+        "B6: a restored group is at \(row.committedOffset), beyond \(end ?? .zero)")
     }
   }
 }
