@@ -49,8 +49,8 @@ package struct Restoration {
     try files.replace(mark, with: [], durable: true)
     try directory.removeBucketGuard()
     for folder in try directory.partitions() { try directory.removeFolder(named: folder.name) }
-    var random = bench.random
-    _ = try directory.open(clusterID: id, nodeID: configuration.nodeID, newDirectoryID: .random(using: &random))
+    let node = configuration.nodeID
+    _ = try directory.open(clusterID: id, nodeID: node, newDirectoryID: findings.disk(of: node))
     let bucket = BucketTool(store: store, layout: BucketLayout(cluster: id), bench: bench)
     try RestoredLogs(bucket, directory, try MetadataImage(plan), findings, configuration).fill()
     try writeMetadata(plan, cluster: id)

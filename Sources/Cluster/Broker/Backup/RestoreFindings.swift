@@ -23,6 +23,12 @@ package struct RestoreFindings: Sendable {
   /// Everything is there that was acknowledged before this moment, apart from the `exceptions`.
   package var completeAt: Int64? { catalogAt.map { partitions.compactMap(\.completeAt).reduce($0, min) } }
 
+  /// The id of a node's restored directory. The partitions name it, so that a restored empty log may lead.
+  func disk(of node: BrokerID) -> UUID128 {
+    var random = RandomSource(seed: UInt64(bitPattern: restoredAt), number: node.rawValue)
+    return .random(using: &random)
+  }
+
   package var exceptions: [String] {
     partitions.flatMap { partition in
       partition.lost.map {

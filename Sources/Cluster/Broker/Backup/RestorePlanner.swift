@@ -58,7 +58,7 @@ struct RestorePlanner {
     for (id, manifest) in manifests.sorted(by: { $0.key < $1.key }) {
       _ = try target.perform(.put(target.layout.manifest(of: id), manifest.encoded))
     }
-    let snapshot = try MetadataSnapshot.encode(records(of: image, topics, manifests), now: findings.restoredAt)
+    let snapshot = try MetadataSnapshot.encode(records(of: image, manifests, findings), now: findings.restoredAt)
     var plan = Catalog(end: catalog.end + Self.idMargin, topics: topics.map(\.id), snapshot: snapshot)
     plan.restoration = Array(findings.json.text().utf8)
     _ = try target.perform(.put(target.layout.catalog, plan.encoded, .replaces(tag)))
@@ -111,7 +111,7 @@ struct RestorePlanner {
   /// The metadata without the old nodes. No partition has a leader or a replica in sync, so the controller compares the
   /// logs of all replicas, and a node that was not restored cannot lead.
   private func records(
-    of image: MetadataImage, _ topics: [TopicRegistration], _ manifests: [TopicIDPartition: Manifest]
+    of image: MetadataImage, _ manifests: [TopicIDPartition: Manifest], _ findings: RestoreFindings
   ) -> [MetadataRecord] {
     var turn = 0
     var ids = ProducerIdsRecord()
@@ -135,7 +135,7 @@ struct RestorePlanner {
         var new = PartitionRecord()
         (new.topicId, new.partitionId, new.replicas, new.leader) = (old.topicId, old.partitionId, replicas, -1)
         (new.leaderEpoch, new.partitionEpoch) = (manifest.writer.rawValue, old.partitionEpoch)
-        new.directories = replicas.map { _ in .zero }
+        new.directories = replicas.map { findings.disk(of: BrokerID($0)) }
         return .partition(new)
       default: return record
       }
