@@ -85,7 +85,7 @@ public struct ExpectedAnswers {
     if bonds.values.contains(where: { $0.type == "hide" && $0.about == event.post && keepers.contains($0.user) }) {
       return false
     }
-    return ![event.stamp, outcomes.edited(event).edited ?? event.stamp].contains { stamp in
+    return ![event.stamp, outcomes.edited(event).stamp ?? event.stamp].contains { stamp in
       barriers.wereBlocked(event.user, event.other, at: stamp) || barriers.hadBlocked(keepers[1], event.user, at: stamp)
     }
   }
