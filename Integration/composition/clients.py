@@ -34,10 +34,11 @@ class Counter(threading.Thread):
         assert self.acknowledged == self.sent, f"only {self.acknowledged} of {self.sent} records were acknowledged"
 
 
-def read_topic(servers: str, topic: str) -> dict[str, bytes]:
+def read_topic(servers: str, topic: str, settings: dict[str, str] | None = None) -> dict[str, bytes]:
     """Every value by its position, which has the gateway's form: topic-partition@offset."""
     consumer = confluent_kafka.Consumer(
         {"bootstrap.servers": servers, "group.id": "unused", "enable.partition.eof": True, "enable.auto.commit": False}
+        | (settings or {})
     )
     try:
         unread = set(consumer.list_topics(topic, 30).topics[topic].partitions)

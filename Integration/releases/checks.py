@@ -34,6 +34,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
     previous = f"$(scripts/build-release {PREVIOUS_RELEASE})"
     if options.previous:
         previous = shlex.quote(str(options.previous.resolve()))
+    containers = "" if options.containers == "docker" else f" --{options.containers}"
     return {
         "flaws": "scripts/simulate --flaws",
         "seeds-nodes": "scripts/simulate --seeds 1000",
@@ -45,7 +46,8 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "seeds-postgres": "scripts/simulate --postgres --seeds 100",
         "upgrade": f'old={previous} && ./streamsocial --version && scripts/test-upgrade "$old"',
         "packages": "scripts/test-packages",
-        "compose": "scripts/test-compose" + ("" if options.containers == "docker" else f" --{options.containers}"),
+        "compose": f"scripts/test-compose{containers}",
+        "kubernetes": f"scripts/test-kubernetes{containers}",
         "three-hosts": "scripts/test-three-hosts",
         # Without Apache Kafka, most of these tests would be skipped, and the rest would pass.
         "applications": ': "${KAFKA_HOME:?must name a folder with Apache Kafka 4}" && scripts/test-applications',

@@ -13,7 +13,7 @@ PARTITIONS = 3
 class Traffic(threading.Thread):
     """Writes numbered records for each key, idempotent and with acks=all, until it is stopped."""
 
-    def __init__(self, servers, topic):
+    def __init__(self, servers, topic, settings=None):
         super().__init__(daemon=True)
         self.producer = confluent_kafka.Producer(
             {
@@ -24,12 +24,14 @@ class Traffic(threading.Thread):
                 "topic.metadata.refresh.interval.ms": 500,
                 "reconnect.backoff.max.ms": 500,
                 "delivery.timeout.ms": 60_000,
+                **(settings or {}),
             }
         )
         self.topic = topic
         self.sent = collections.Counter()
         self.acknowledged = {}  # (partition, offset) -> (key, number)
         self.last_acknowledged = [0.0] * PARTITIONS
+        self.longest_pause = 0.0  # between two acknowledgements of a partition, in seconds
         self.errors = []
         self.ending = threading.Event()
 
@@ -49,7 +51,9 @@ class Traffic(threading.Thread):
                 self.errors.append(error)
             else:
                 self.acknowledged[message.partition(), message.offset()] = (key, number)
-                self.last_acknowledged[message.partition()] = time.monotonic()
+                now, last = time.monotonic(), self.last_acknowledged[message.partition()]
+                self.longest_pause = max(self.longest_pause, now - (last or now))
+                self.last_acknowledged[message.partition()] = now
 
         self.producer.produce(
             self.topic, str(number).encode(), str(key).encode(), partition=key % PARTITIONS, on_delivery=delivered
@@ -76,10 +80,11 @@ class Traffic(threading.Thread):
         assert len(self.acknowledged) == sum(self.sent.values())
 
 
-def read_everything(servers, topic):
+def read_everything(servers, topic, settings=None):
     """All records from the first to the last offset, read by a new client: (partition, offset) -> (key, number)."""
     consumer = confluent_kafka.Consumer(
         {"bootstrap.servers": servers, "group.id": "unused", "enable.partition.eof": True, "check.crcs": True}
+        | (settings or {})
     )
     consumer.assign([confluent_kafka.TopicPartition(topic, index, 0) for index in range(PARTITIONS)])
     found, ended = {}, set()

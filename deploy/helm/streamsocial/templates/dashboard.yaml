@@ -1,0 +1,54 @@
+{{- if .Values.dashboard.enabled }}
+{{- $name := include "streamsocial.name" . }}
+{{- $domain := include "streamsocial.domain" . }}
+{{- $labels := include "streamsocial.labels" (list . "dashboard") | fromYaml | toJson }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  {{- include "streamsocial.metadata" (list . "dashboard" "-dashboard") | nindent 2 }}
+spec:
+  selector: {matchLabels: {{ $labels }}}
+  template:
+    metadata:
+      labels: {{ $labels }}
+      annotations:
+        {{- include "streamsocial.clientAnnotations" . | nindent 8 }}
+    spec:
+      {{- include "streamsocial.pod" . | nindent 6 }}
+      containers:
+        - name: dashboard
+          {{- include "streamsocial.container" . | nindent 10 }}
+          args:
+            - streamsocial
+            - dashboard
+            - --dashboard-address=0.0.0.0
+            - --token-file=/etc/streamsocial/secrets/dashboard-token
+            {{- include "streamsocial.hostOptions" (list . "dashboard" .Values.dashboard.hosts) | trim | nindent 12 }}
+            {{- range $id := until (int .Values.brokers.replicas) }}
+            - --metrics-url={{ $id }}=http://{{ $name }}-{{ $id }}.{{ $domain }}:9404/metrics
+            {{- end }}
+            {{- if .Values.platform.enabled }}
+            - --gateway=http://{{ $name }}-platform.{{ $domain }}:8081
+            {{- end }}
+            {{- range .Values.dashboard.args }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            {{- include "streamsocial.clientEnv" . | nindent 12 }}
+          ports: [{name: web, containerPort: 8080}]
+          readinessProbe: {httpGet: {path: /health/live, port: web}, periodSeconds: 3, timeoutSeconds: 3}
+          livenessProbe: {httpGet: {path: /health/live, port: web}, timeoutSeconds: 10}
+          resources: {{ toJson .Values.dashboard.resources }}
+          volumeMounts:
+            {{- include "streamsocial.clientMounts" . | nindent 12 }}
+      volumes:
+        {{- include "streamsocial.clientVolumes" (list . "dashboard-token") | nindent 8 }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "streamsocial.metadata" (list . "dashboard" "-dashboard") | nindent 2 }}
+spec:
+  selector: {{ $labels }}
+  ports: [{name: web, port: 8080}]
+{{- end }}

@@ -1,0 +1,76 @@
+{{- if .Values.platform.enabled }}
+{{- $platform := .Values.platform }}
+{{- $labels := include "streamsocial.labels" (list . "platform") | fromYaml | toJson }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  {{- include "streamsocial.metadata" (list . "platform" "-platform") | nindent 2 }}
+spec:
+  replicas: {{ $platform.replicas }}
+  selector: {matchLabels: {{ $labels }}}
+  template:
+    metadata:
+      labels: {{ $labels }}
+      annotations:
+        {{- include "streamsocial.clientAnnotations" . | nindent 8 }}
+    spec:
+      {{- include "streamsocial.pod" . | nindent 6 }}
+      initContainers:
+        # Without brokers the platform ends, and Kubernetes would wait longer before each new attempt.
+        - name: wait-for-brokers
+          {{- include "streamsocial.container" . | nindent 10 }}
+          args: [bash, -c, "until streamsocial nodes list; do sleep 2; done"]
+          env:
+            {{- include "streamsocial.clientEnv" . | nindent 12 }}
+          resources: {{ toJson $platform.resources }}
+          volumeMounts:
+            {{- include "streamsocial.clientMounts" . | nindent 12 }}
+      containers:
+        - name: platform
+          {{- include "streamsocial.container" . | nindent 10 }}
+          args:
+            - streamsocial
+            - platform
+            - --address=0.0.0.0
+            - --token-key=/etc/streamsocial/secrets/token-key
+            {{- include "streamsocial.hostOptions" (list . "platform" $platform.hosts) | trim | nindent 12 }}
+            {{- range $platform.args }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            {{- include "streamsocial.clientEnv" . | nindent 12 }}
+            - name: STREAMSOCIAL_DATABASE
+              valueFrom:
+                secretKeyRef: {name: {{ quote $platform.database.secretName }}, key: {{ quote $platform.database.key }}}
+          ports: [{name: web, containerPort: 8081}]
+          # A gateway serves reads without the brokers, and writes without the database. So either one is enough.
+          readinessProbe:
+            exec: {command: [bash, -c, "health-check 8081 /health/ready || health-check 8081 /health/readable"]}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources: {{ toJson $platform.resources }}
+          volumeMounts:
+            {{- include "streamsocial.clientMounts" . | nindent 12 }}
+            - {name: work, mountPath: /var/lib/streamsocial}
+      volumes:
+        {{- include "streamsocial.clientVolumes" (list . "token-key") | nindent 8 }}
+        - {name: work, emptyDir: {}}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "streamsocial.metadata" (list . "platform" "-platform") | nindent 2 }}
+spec:
+  selector: {{ $labels }}
+  ports: [{name: web, port: 8081}]
+{{- if gt (int $platform.replicas) 1 }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "streamsocial.metadata" (list . "platform" "-platform") | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {{ $labels }}}
+{{- end }}
+{{- end }}

@@ -1,0 +1,30 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "streamsocial.metadata" (list . "broker" "") | nindent 2 }}
+data:
+  server.properties: |
+    {{- include "streamsocial.serverProperties" . | nindent 4 }}
+  client.properties: |
+    {{- include "streamsocial.clientProperties" . | nindent 4 }}
+  start-node: |
+    {{- .Files.Get "files/start-node" | trim | nindent 4 }}
+  find-rack: |
+    {{- .Files.Get "files/find-rack" | trim | nindent 4 }}
+  # The next upgrade's job compares its own values with these.
+  replicas: {{ quote .Values.brokers.replicas }}
+  pod-checksum: {{ include "streamsocial.brokerPod" . | sha256sum | quote }}
+{{- if not .Values.existingSecret }}
+{{- $present := (lookup "v1" "Secret" .Release.Namespace (include "streamsocial.name" .)).data | default dict }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "streamsocial.metadata" (list . "broker" "") | nindent 2 }}
+  # Like the volumes, it outlives `helm uninstall`.
+  annotations: {helm.sh/resource-policy: keep}
+data:
+  {{- range list "admin-password" "node-password" "dashboard-token" "token-key" }}
+  {{ . }}: {{ get $present . | default (randAlphaNum 40 | b64enc) | quote }}
+  {{- end }}
+{{- end }}

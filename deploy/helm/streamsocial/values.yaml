@@ -1,0 +1,114 @@
+# docs/guides/kubernetes.md explains these values.
+
+# The beginning of all objects' names. Empty: the release's name.
+nameOverride: ""
+clusterDomain: cluster.local
+# Empty: made from the namespace and the name. Two clusters that mirror each other need different ids.
+clusterId: ""
+
+image:
+  repository: streamsocial
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # The names of secrets.
+  pullSecrets: []
+
+brokers:
+  # Change it with `helm upgrade`. New brokers get their share, and those that go are drained first.
+  replicas: 3
+  # So many of the first brokers are also the voters. It cannot be changed later.
+  controllers: 3
+  # Further lines for server.properties, such as `log.retention.hours: 24`.
+  settings: {}
+  storage:
+    size: 20Gi
+    # Empty: the default class.
+    className: ""
+  # Set no limit for the processor: a broker that is held up for 1.25 s counts as dead.
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+  # Never two brokers on one machine. If false, they are only spread where that is possible.
+  onePerMachine: false
+  # Lets a drain of Kubernetes' machines evict only one broker at a time, and only while all others are in sync.
+  disruptionBudget: true
+  # Refuses `kubectl scale`, which would stop brokers without draining them. This policy belongs to no namespace.
+  guardScale: true
+  # For files and variables that `settings` names.
+  env: []
+  volumes: []
+  volumeMounts: []
+
+# Spreads the brokers over the values of this label of Kubernetes' machines, and each partition over these racks.
+racks:
+  enabled: false
+  label: topology.kubernetes.io/zone
+
+tls:
+  # A secret with tls.crt and tls.key, for *.NAMESPACE.svc.cluster.local. Empty: no encryption.
+  secretName: ""
+  # The entry of that secret with the authority. Empty: the authorities of the system.
+  authorityKey: ca.crt
+
+# Clients log in with SCRAM-SHA-512, and need rights. The user `admin` may do everything.
+logins:
+  enabled: false
+
+# A secret of your own with admin-password, node-password, dashboard-token and token-key. Empty: the chart makes one.
+existingSecret: ""
+
+# A service for each broker, for clients outside of Kubernetes. {id} stands for the broker's number.
+external:
+  enabled: false
+  # NodePort or LoadBalancer.
+  type: NodePort
+  # What clients are told, such as kafka-{id}.example.com. Empty, with NodePort: the address of the broker's machine.
+  host: ""
+  # With NodePort, broker 0 has this port, and the others the next ones. A LoadBalancer has port 9094.
+  firstNodePort: 30092
+  annotations: {}
+  # A secret with another certificate for these clients.
+  tlsSecretName: ""
+  allowWithoutLogins: false
+
+dashboard:
+  enabled: true
+  # The host names of your ingress.
+  hosts: []
+  # Further options of `streamsocial dashboard`.
+  args: []
+  resources:
+    requests: {cpu: 50m, memory: 128Mi}
+
+platform:
+  enabled: false
+  replicas: 2
+  # A secret with PostgreSQL's address: postgresql://USER:PASSWORD@HOST/DATABASE.
+  database:
+    secretName: ""
+    key: uri
+  hosts: []
+  # Further options of `streamsocial platform`.
+  args: []
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+
+# PodMonitors for Prometheus's operator.
+monitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+# For all pods.
+pods:
+  annotations: {}
+  nodeSelector: {}
+  tolerations: []
+  # OpenShift chooses the three numbers itself; set them to null there.
+  securityContext:
+    runAsUser: 999
+    runAsGroup: 999
+    fsGroup: 999
+    fsGroupChangePolicy: OnRootMismatch
+    runAsNonRoot: true
+    seccompProfile: {type: RuntimeDefault}
