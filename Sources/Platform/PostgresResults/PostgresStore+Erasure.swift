@@ -55,9 +55,13 @@ extension PostgresStore {
 
   /// Those of the present schema that can have users' data.
   private static func tables(_ server: PostgresConnection) throws(DatabaseError) -> [(name: String, bytes: Int64)] {
-    try server.run(
+    // On a coordinator of Citus, the tables of workers are empty.
+    let hasWorkers = try server.run("SELECT FROM pg_extension WHERE extname = 'citus'").count == 1
+    let remote = "(SELECT citus_total_relation_size(logicalrelid) FROM pg_dist_partition WHERE logicalrelid = c.oid)"
+    return try server.run(
       """
-      SELECT quote_ident(c.relname)::text, pg_total_relation_size(c.oid) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+      SELECT quote_ident(c.relname)::text, coalesce(\(hasWorkers ? remote : "NULL"), pg_total_relation_size(c.oid))
+      FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
       WHERE n.nspname = current_schema() AND c.relkind = 'r' AND c.relname NOT IN ('turn', 'cursor', 'seen') ORDER BY 1
       """
     ).all { ($0.text(0), $0.integer(1)) }
@@ -101,7 +105,7 @@ extension PostgresStore {
     // With the turn, it cannot wait in a circle with a consumer. An even number keeps each pair in one transaction.
     let (asides, rest) = (changes.prefix(cleaning.horizons.count), changes.dropFirst(cleaning.horizons.count))
     for part in [asides] + stride(from: 0, to: rest.count, by: 500).map({ rest.dropFirst($0).prefix(500) }) {
-      _ = try server.run([PostgresQuery("UPDATE turn SET n = n + 1")] + part)
+      try server.commit([PostgresQuery("UPDATE turn SET n = n + 1")] + part)
     }
   }
 
