@@ -17,6 +17,7 @@ BENCHMARKS = {
     "monitor": ("monitor", "the cost of the dashboard"),
     "gateway": ("gateway", "the gateway's processor time for an event"),
     "sinks": ("sinks", "the consumers' processor time for an event, without a cluster"),
+    "builds": ("builds", "the processor time of the platform's consumers and reads, beside another build"),
     "latency": ("latency", "how long the platform's users wait under load"),
     "scale": ("scale", "an event's bytes and processor time in each part, and what 100 million users would need"),
     "database": ("database", "the platform on PostgreSQL"),

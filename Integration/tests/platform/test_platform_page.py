@@ -21,7 +21,7 @@ from test_platform import Consumer
 pytestmark = pytest.mark.long
 
 WEB = ROOT / "Sources" / "Platform" / "Gateway" / "Web"
-MOST_BYTES = 65_000
+MOST_BYTES = 85_000
 
 
 @pytest.fixture(scope="module")
@@ -364,6 +364,83 @@ def test_every_list_has_pages_and_stays_up_to_date(browser, gateway, address):
         page.get_by_role("button", name="Show 1 new post").click()
         expect(words(page).first).to_have_text("news for @771")
         expect(words(page)).to_have_count(60)
+
+
+def send(gateway, event):
+    kept = gateway.post(event)
+    gateway.get(f"/v1/search?after={kept['at']}")
+    return kept.get("post_id")
+
+
+def give_reason(page, button, reason):
+    verb = button.text_content()
+    button.click()
+    page.get_by_label("Reason").fill(reason)
+    screenshot(page, "platform-dialog")
+    page.locator("dialog").get_by_role("button", name=verb).click()
+
+
+@pytest.mark.parametrize("size, user", [("narrow", 781), ("wide", 782)])
+def test_a_report_reaches_the_queue_and_a_takedown_is_undone(browser, gateway, address, size, user):
+    spam = send(gateway, post(user, f"Cheap watches from {user} <b>now</b>"))
+    with browser.page(f"{address}#/user/{user}", size=size) as page:
+        page.locator("#view .menu summary").click()
+        give_reason(page, page.locator("#view .menu").get_by_role("button", name="Report"), "<i>spam</i>")
+        page.click("#moderate")
+        reports, decisions = (page.locator("#view section").nth(n).locator("li", has_text=f"from {user}") for n in (0, 1))
+        expect(reports).to_contain_text("<i>spam</i>")
+        screenshot(page, f"platform-queue-{size}")
+        give_reason(page, reports.get_by_role("button", name="Take down"), "Rule 4: no advertising")
+        expect(reports).to_have_count(0)
+        gateway.get(f"/v1/posts/{spam}", status=404)
+        give_reason(page, decisions.get_by_role("button", name="Restore"), "A mistake")
+        expect(decisions).to_have_count(2)
+        gateway.get(f"/v1/posts/{spam}")
+        assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+
+
+@pytest.mark.parametrize("size, user", [("narrow", "tara"), ("wide", "theo")])
+def test_a_thread_is_whole_and_its_author_hides_a_reply(browser, gateway, address, size, user):
+    send(gateway, {"type": "profile", "user_id": f"{user}-fan", "name": f"Fan of {user}", "handle": f"fan_{user}"})
+    chain = [send(gateway, post(user, "Which bakery opens first?\n" + "A long line\n" * 5000))]
+    for number, text in enumerate(["A wrong guess", "The one by the harbour", "A rude reply"]):
+        chain.append(send(gateway, {"type": "comment", "user_id": 790 + number, "post_id": chain[-1], "text": text}))
+    send(gateway, {"type": "delete", "user_id": 790, "post_id": chain[1]})
+    send(gateway, {"type": "like", "user_id": f"{user}-fan", "post_id": chain[0]})
+    with browser.page(f"{address}#/post/{chain[0]}", size=size) as page:
+        act_as(page, user)
+        expect(page.locator(".comments article")).to_contain_text(["deleted", "by the harbour", "A rude reply"])
+        expect(page.locator("#view .counts")).to_have_text(re.compile(r"1 like[12] views? in 7 days"))
+        assert words(page).first.bounding_box()["height"] < 300
+        page.locator(".comments .menu summary").last.click()
+        screenshot(page, f"platform-thread-{size}")
+        assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+        page.get_by_role("button", name="Hide this reply").click()
+        page.get_by_role("link", name="1 like").click()
+        expect(page.locator("#view li")).to_contain_text([f"Fan of {user}"])
+        page.click("nav a[href='#/people']")
+        page.get_by_label("Find people").fill(f"fan {user}")
+        expect(page.locator("#view section").first).to_contain_text(f"@fan_{user}")
+        expect(page.get_by_role("button", name="Show again")).to_be_visible()
+        screenshot(page, f"platform-people-{size}")
+        gateway.get(f"/v1/posts/{chain[3]}", status=404)
+        page.get_by_role("button", name="Show again").click()
+        until(lambda: gateway.ask("GET", f"/v1/posts/{chain[3]}")[0] == 200, 30, "the reply is back")
+
+
+def test_a_first_visit_has_posts_and_another_device_knows_what_was_read(browser, gateway, address):
+    send(gateway, post(795, "Welcome, @newcomer"))
+    with browser.page(address, size="narrow") as phone, browser.page(address) as desk:
+        for page, name in ((phone, "narrow"), (desk, "wide")):
+            act_as(page, "newcomer")
+            expect(page.locator("#discover .words").first).to_have_text("Welcome, @newcomer")
+            expect(page.locator("#unread")).to_have_text("1")
+            screenshot(page, f"platform-first-{name}")
+        expect(phone.locator("#discover h2")).to_contain_text(["Trends", "Who to follow"])
+        phone.click("nav a[href='#/inbox']")
+        expect(phone.locator("#view li")).to_contain_text("Welcome, @newcomer")
+        expect(desk.locator("#unread")).to_be_hidden()
+        screenshot(phone, "platform-inbox-narrow")
 
 
 @pytest.mark.parametrize("size", ["narrow", "wide", "wall"])

@@ -48,9 +48,9 @@ struct Feed {
     var posts = posts
     let tallies = try view.tallies(of: posts.map(\.post), for: viewer.user)
     for (place, tally) in tallies.enumerated() {
-      posts[place].likes = tally.likes
+      posts[place].likes = posts[place].isPlaceholder ? 0 : tally.likes
       posts[place].comments = tally.comments
-      posts[place].shares = tally.shares
+      posts[place].shares = posts[place].isPlaceholder ? 0 : tally.shares
       guard viewer.user != nil else { continue }
       var marks = VisiblePost.Marks()
       marks.isLiked = tally.ownLikes.contains { viewer.relations.counts($0) }

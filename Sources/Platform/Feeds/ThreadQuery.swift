@@ -52,7 +52,9 @@ extension FeedReader {
       }
       let page = try TimelinePage.filled(to: limit, from: list, position: \.id) { ids throws(DatabaseError) in
         let posts = try feed.view.stored(ids)
-        return ids.map { id in posts[id].flatMap { $0.about == nil ? nil : feed.viewer.show(hidden: $0) } }
+        var around = Relations()
+        around.threads = try feed.view.threads(above: ids)
+        return ids.map { id in posts[id].flatMap { feed.viewer.show(hidden: $0, given: around) } }
       }
       return try feed.counted(page)
     }

@@ -38,12 +38,18 @@ extension Feed {
 
   /// Posts and shares of these people. Each post stands once on all pages, at its newest position.
   fileprivate func page(of people: [UserID], limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
+    var people = people
     let list = Merge<PostID>(count: limit + limit / 2 + 5) { _, last, count throws(DatabaseError) in
       try view.entries(of: people, before: last?.id ?? before ?? .afterAll, count: count)
     }
     var seen: Set<PostID> = []
     let page = try TimelinePage.filled(to: limit, from: list, position: \.id) { entries throws(DatabaseError) in
       let posts = try visible(entries).map { post in post.flatMap { seen.insert($0.post).inserted ? $0 : nil } }
+      // A suspended user may have thousands of posts, which need not all be tried.
+      if posts.count(where: { $0 == nil }) > max(20, posts.count / 2) {
+        let absences = try view.absences(among: Array(Set(entries.map(\.author))))
+        people.removeAll { absences[$0] != nil }
+      }
       guard let before else { return posts }
       let earlier = try shown(posts.compactMap(\.self), by: Set(people), from: before)
       return posts.map { post in post.flatMap { earlier.contains($0.post) ? nil : $0 } }

@@ -105,8 +105,9 @@ extension Viewer {
   }
 
   /// A reply that the viewer has hidden, so that this can be undone.
-  public func show(hidden post: PostFacts) -> VisiblePost? {
-    post.isSanctioned || hides(post.post.author) ? nil : VisiblePost(post)
+  public func show(hidden post: PostFacts, given around: Relations) -> VisiblePost? {
+    guard let user, post.about.map(around.keepers)?.contains(user) == true else { return nil }
+    return post.isSanctioned || hides(post.post.author) ? nil : VisiblePost(post)
   }
 
   /// Whether a list of people has a user.

@@ -54,7 +54,7 @@ extension World {
   #expect(try world.post(reply) != nil)
   try world.add(1, .hide(reply))
   #expect(try world.post(reply) == nil)
-  #expect(try world.reader.feeds.hiddenReplies(of: 1, limit: 5).items.map(\.text) == ["c"])
+  #expect(try [1, 4].map { try world.reader.feeds.hiddenReplies(of: $0, limit: 5).items.map(\.text) } == [["c"], []])
 }
 
 @Test(arguments: Store.allCases) func trendsCountOnlyWhatIsShown(_ store: Store) throws {

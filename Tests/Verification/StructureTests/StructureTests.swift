@@ -236,7 +236,7 @@ private func unseeded(_ file: SourceText) -> [Int] {
         }
       })
   }
-  for (modules, simulator) in [(reached + ["Takeover", "Redundancy"], "Simulator"), (["Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Erasure"], "ConsumerSimulator")] {
+  for (modules, simulator) in [(reached + ["Takeover", "Redundancy"], "Simulator"), (["Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Feeds", "Erasure"], "ConsumerSimulator")] {
     let planted = try modules.reduce(into: Set<String>()) { all, module in
       all.formUnion(try names(after: "flaw(", in: module))
     }

@@ -1,0 +1,133 @@
+"""Moderation through the API: roles, what users must not learn, and the app's check of texts."""
+
+import hashlib
+import hmac
+import http.server
+import json
+import subprocess
+import threading
+
+import pytest
+
+from support.ports import free_port
+from support.waiting import until
+from test_app_login import RULES, SECRET, token
+from test_gateway import PROGRAM, Gateway, Stream, post
+from test_platform import Consumer
+
+
+class Webhook(http.server.BaseHTTPRequestHandler):
+    """Rejects texts with “casino”, fails for “crash”, and never answers for “slow”."""
+
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        signature = "sha256=" + hmac.new(SECRET, body, hashlib.sha256).hexdigest()
+        is_signed = self.headers["X-StreamSocial-Signature"] == signature
+        if b"slow" in body:
+            self.rfile.read()
+            return
+        events = json.loads(body)["events"]
+        verdicts = [{"allow": "casino" not in json.dumps(one), "message": "No gambling"} for one in events]
+        self.send_response(200 if is_signed and b"crash" not in body else 500)
+        self.end_headers()
+        self.wfile.write(json.dumps({"verdicts": verdicts}).encode())
+
+
+@pytest.fixture(scope="module")
+def gateway(cluster, scratch):
+    (scratch / "secret").write_bytes(SECRET + b"\n")
+    login = ["--jwt-secret", scratch / "secret", *RULES, "--jwt-moderator", "roles=staff", "--tokens", "optional"]
+    gateway = Gateway(cluster.bootstrap, scratch, "--create-topics", *login)
+    consumers = [Consumer(group, cluster, scratch) for group in ("timeline", "notifications")]
+    for sink in ("timeline", "notifications"):
+        until(lambda sink=sink: gateway.get(f"/v1/users/1/{sink}")["behind_ms"] == 0, 120, "the consumers have begun")
+    yield gateway
+    assert gateway.end() == 0, gateway.log.read_text()
+    for consumer in consumers:
+        assert consumer.end() == 0, consumer.text()
+
+
+def ask(gateway, bearer, target, event=None):
+    headers = {"Authorization": f"Bearer {bearer}"}
+    status, _, answer = gateway.ask("POST" if event else "GET", target, event and json.dumps(event), headers)
+    return status, answer
+
+
+def send(gateway, event):
+    """Returns when the timeline has the event."""
+    kept = gateway.post(event)
+    until(lambda: gateway.get(f"/v1/users/1?after={kept['at']}")["behind_ms"] == 0, 60, "the timeline has it")
+    return kept.get("post_id")
+
+
+def test_only_moderators_read_reports_and_decide(gateway, scratch):
+    made = subprocess.check_output([PROGRAM, "token", "--user", "mod", "--moderator", "--data-dir", scratch], text=True)
+    moderators, user = [made.strip(), token(sub="mod", roles=["staff"])], token(sub="mod", roles=["guest"])
+    spam = send(gateway, post(11, "buy now"))
+    send(gateway, {"type": "report", "user_id": 12, "post_id": spam, "reason": "spam"})
+    takedown = {"type": "take_down", "user_id": "mod", "post_id": spam, "reason": "rule 4"}
+    assert ask(gateway, user, "/v1/events", takedown)[0] == 403
+    for target in ("/v1/moderation/queue", "/v1/moderation/decisions", "/v1/counts", "/metrics"):
+        assert ask(gateway, user, target)[0] == 403
+    for moderator in moderators:
+        assert ask(gateway, moderator, "/v1/me")[1] == {"user_id": "mod", "moderator": True}
+        (item,) = [one for one in ask(gateway, moderator, "/v1/moderation/queue")[1]["queue"] if one["target_id"] == 11]
+        assert (item["text"], item["people"], item["reports"][0]["user_id"]) == ("buy now", 1, 12)
+
+    at = ask(gateway, moderators[1], "/v1/events", takedown)[1]["at"]
+    until(lambda: gateway.ask("GET", f"/v1/posts/{spam}?after={at}")[0] == 404, 60, "the post is gone")
+    refused = gateway.post({"type": "like", "user_id": 12, "post_id": spam}, status=403)
+    assert refused["error"]["code"] == "post_unavailable"
+    send(gateway, takedown | {"type": "restore", "reason": "a mistake"})
+    assert gateway.get(f"/v1/posts/{spam}")["post"]["text"] == "buy now"
+    decisions = gateway.get("/v1/moderation/decisions?user=11")["decisions"]
+    assert [(one["type"], one["user_id"], one["reason"]) for one in decisions] == [
+        ("restore", "mod", "a mistake"), ("take_down", "mod", "rule 4")]
+
+    send(gateway, {"type": "suspend", "user_id": 1, "target_id": "mod", "reason": "abuse"})
+    assert ask(gateway, moderators[0], "/v1/moderation/queue")[0] == 403
+    assert ask(gateway, moderators[0], "/v1/events", takedown)[1]["error"]["code"] == "suspended"
+
+
+def test_a_users_stream_and_export_have_no_reporter_moderator_or_reason(gateway):
+    streams = [Stream(gateway, "/v1/stream?as=21"), Stream(gateway, f"/v1/stream?home=21&token={token(sub='21')}")]
+    own = send(gateway, post(21, "mine"))
+    about = {"post_id": own, "reason": "secret-reason"}
+    send(gateway, {"type": "report", "user_id": "secret-reporter", **about})
+    for kind in ("dismiss", "take_down", "restore"):
+        send(gateway, {"type": kind, "user_id": "secret-moderator", **about})
+    for stream in streams:
+        events = []
+        while not events or events[-1]["type"] != "restore":
+            events.append(stream.next()[1]["event"])
+        assert [one["type"] for one in events if one["type"] != "post"] == ["take_down", "restore"]
+        assert "secret" not in json.dumps(events)
+    exported = json.dumps(gateway.get("/v1/users/21/export"))
+    assert "mine" in exported and "secret" not in exported
+
+
+def test_the_webhook_and_the_limits_decide_before_anything_is_stored(cluster, scratch, gateway):
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Webhook) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        check = ["--check-url", f"http://127.0.0.1:{server.server_port}/", "--check-secret", scratch / "secret"]
+        limits = ["--check-timeout-ms", "4000", "--max-length", "20", "--max-mentions", "1"]
+        strict = Gateway(cluster.bootstrap, scratch, *check, *limits)
+        try:
+            events = [post(31, text) for text in ("hello", "casino", "a" * 21, "@a @b")]
+            answers = strict.post(*events, {"type": "profile", "user_id": 31, "bio": "casino"}, status=207)
+            codes = [answer.get("error", {}).get("code") for answer in answers]
+            assert codes == [None, "rejected", "too_long", "too_many_mentions", "rejected"]
+            assert answers[1]["error"]["message"] == "No gambling"
+            for text in ("crash", "slow"):
+                assert strict.post(post(31, text), status=503)["error"]["code"] == "unchecked"
+        finally:
+            assert strict.end() == 0
+            server.shutdown()
+    away = ["--check-url", f"http://127.0.0.1:{free_port()}/", "--check-when-away", "publish"]
+    lenient = Gateway(cluster.bootstrap, scratch, *away)
+    try:
+        send(lenient, post(31, "unchecked"))
+        assert "published unchecked" in lenient.log.read_text()
+    finally:
+        assert lenient.end() == 0
+    assert [one["text"] for one in gateway.get("/v1/users/31/posts")["posts"]] == ["unchecked", "hello"]
