@@ -34,13 +34,13 @@ class Platform:
     """The gateway of one build, with results of its own."""
 
     def __init__(
-        self, programs: pathlib.Path, folder: pathlib.Path, brokers: str, has_postgres: bool, stack: contextlib.ExitStack
+        self, programs: pathlib.Path, folder: pathlib.Path, brokers: str, is_remote: bool, stack: contextlib.ExitStack
     ) -> None:
         self.program, self.port, self.server = programs.absolute() / PLATFORM.name, free_port(), 0
         if not self.program.exists():
             raise Failure(f"{programs} has no {PLATFORM.name}")
         self.words = ["-b", brokers, "--data-dir", str(folder), "--create-topics"]
-        if has_postgres:
+        if is_remote:
             server = stack.enter_context(contextlib.closing(Postgres(free_port())))
             self.server = int((server.folder / "data" / "postmaster.pid").read_text().split()[0])
             self.words += ["--database", address(server.port)]
@@ -90,7 +90,7 @@ def reads(platform: Platform, count: int) -> Iterator[tuple[str, list[str]]]:
 
 def add_options(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
-    add("--before", type=pathlib.Path, default=RELEASE, metavar="FOLDER", help="the other build's programs (this one's)")
+    add("--before", type=pathlib.Path, default=RELEASE, metavar="FOLDER", help="the other build (default: this one)")
     add("--postgres", action="store_true", help="keep the results in PostgreSQL")
     add("--rate", type=between(1, 10**6), default=5000, help="of `traffic`, which fills the log (%(default)s)")
     add("--seconds", type=between(1, 3600, float), default=20, help="of `traffic` (%(default)s)")
@@ -120,6 +120,6 @@ def measure(options: argparse.Namespace, report: Report) -> None:
         for name, targets in reads(own, options.requests):
             announce(name)
             # The first round compiles the statements and fills the caches.
-            rounds = [[one.read(targets) * 1e6 / len(targets) for one in (other, own)] for _ in range(options.rounds + 1)]
+            rounds = [(other.read(targets), own.read(targets)) for _ in range(options.rounds + 1)]
             for before, now in rounds[1:]:
-                compare(report, f"{name}, µs", before, now)
+                compare(report, f"{name}, µs", before * 1e6 / len(targets), now * 1e6 / len(targets))
