@@ -88,7 +88,9 @@ def seaweedfs() -> Iterator[Iterator[Bucket]]:
                 def takes_objects(bucket: Bucket = bucket) -> bool:
                     assert server.poll() is None, (folder / "log").read_text()[-2000:]
                     bucket.ask("PUT")
-                    return bucket.ask("PUT", "/first", b"1") is not None and bucket.ask("DELETE", "/first") is not None
+                    # After its start, the second write waits for about 15 seconds.
+                    steps = (("PUT", b"1"), ("PUT", b"2"), ("DELETE", None))
+                    return all(bucket.ask(method, "/first", body) is not None for method, body in steps)
 
                 until(takes_objects, 120, "SeaweedFS stores an object", every=0.2)
                 yield bucket

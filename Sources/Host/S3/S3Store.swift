@@ -1,26 +1,17 @@
 import Libc
 import Machine
 import Primitives
-import Records
 import Settings
-import Signatures
 import Synchronization
 import WebClient
 
 /// A bucket in any store that speaks S3. It reaches only the address in its settings, and reads the keys from their
 /// file for each request, so they can be replaced while it runs. It repeats no request: its callers do.
 package final class S3Store: ObjectStore {
-  /// How the store finds out that a body has changed on its way.
-  private enum Digest {
-    case crc32c
-    /// It takes about twenty times as long.
-    case md5
-  }
-
   private let settings: BucketSettings
   private let connections = WebConnections()
   /// Nil until the store has passed its examination.
-  private let digest = Mutex<Digest?>(nil)
+  private let digest = Mutex<CheckedBody.Digest?>(nil)
   private let work = Mutex<(waiting: [@Sendable () -> Void], threads: Int)>(([], 0))
 
   private static let mostThreads = 32
@@ -57,7 +48,7 @@ package final class S3Store: ObjectStore {
       switch request {
       case .get(let key, let range): try get(key, range)
       case .head(let key): ObjectAnswer(tag: try ask("HEAD", key).tag)
-      case .put(let key, let bytes, let condition): try put(key, bytes, condition, Self.header(examined(), of: bytes))
+      case .put(let key, let bytes, let condition): try put(key, CheckedBody(bytes, examined()), condition)
       case .delete(let key): try delete(key)
       case .list(let prefix): try list(prefix, areFolders: false)
       case .folders(let prefix): try list(prefix, areFolders: true)
@@ -74,14 +65,14 @@ package final class S3Store: ObjectStore {
   }
 
   private func put(
-    _ key: String, _ bytes: [UInt8], _ condition: ObjectRequest.Condition, _ digest: [String: String]
+    _ key: String, _ body: CheckedBody, _ condition: ObjectRequest.Condition = .always
   ) throws(ObjectFailure) -> ObjectAnswer {
-    var headers = digest
+    var headers = body.headers
     headers["content-type"] = "application/octet-stream"
     if case .replaces(let tag) = condition {
       headers[tag == nil ? "if-none-match" : "if-match"] = tag.map { "\"\($0)\"" } ?? "*"
     }
-    let tag = try ask("PUT", key, headers: headers, body: bytes, isConditional: condition != .always).tag
+    let tag = try ask("PUT", key, headers: headers, body: body.bytes, isConditional: condition != .always).tag
     guard !tag.isEmpty else {
       throw ObjectFailure(.unavailable, "the answer has no ETag; check streamsocial.remote.url")
     }
@@ -109,21 +100,15 @@ package final class S3Store: ObjectStore {
 
   // MARK: the examination
 
-  private static func header(_ digest: Digest, of bytes: [UInt8]) -> [String: String] {
-    guard digest == .crc32c else { return ["content-md5": Base64.text(md5(bytes))] }
-    let sum = bytes.withUnsafeBytes { CRC32C.checksum($0) }
-    return ["x-amz-checksum-crc32c": withUnsafeBytes(of: sum.bigEndian) { Base64.text($0) }]
-  }
-
   /// Before the first write, finds out whether the store checks conditions and checksums. Some accept and ignore them.
-  private func examined() throws(ObjectFailure) -> Digest {
+  private func examined() throws(ObjectFailure) -> CheckedBody.Digest {
     if let known = digest.withLock({ $0 }) { return known }
     let (key, bytes) = ("trial-\(String(UInt64.random(in: 0...UInt64.max), radix: 16))", Array("a trial".utf8))
-    let safe = Self.header(.md5, of: bytes)
-    _ = try put(key, bytes, .replaces(nil), safe)
+    let safe = CheckedBody(bytes, .md5)
+    _ = try put(key, safe, .replaces(nil))
     defer { _ = try? delete(key) }
     for condition in [ObjectRequest.Condition.replaces(nil), .replaces(String(repeating: "0", count: 32))] {
-      do { _ = try put(key, bytes, condition, safe) } catch {
+      do { _ = try put(key, safe, condition) } catch {
         if error.kind == .conflict { continue }
         throw error
       }
@@ -131,8 +116,9 @@ package final class S3Store: ObjectStore {
         .unavailable,
         "the store ignores If-Match or If-None-Match, so leaders could undo each other's work; use another")
     }
-    let refusesWrongSum = (try? put(key, bytes, .always, Self.header(.crc32c, of: [0]))) == nil
-    let isChecked = refusesWrongSum && (try? put(key, bytes, .always, Self.header(.crc32c, of: bytes))) != nil
+    var wrong = CheckedBody(bytes, .crc32c)
+    wrong.bytes.replace(bytes, with: bytes.reversed())
+    let isChecked = (try? put(key, wrong)) == nil && (try? put(key, CheckedBody(bytes, .crc32c))) != nil
     digest.withLock { $0 = isChecked ? .crc32c : .md5 }
     return isChecked ? .crc32c : .md5
   }
@@ -157,8 +143,7 @@ package final class S3Store: ObjectStore {
     let query = RequestSigner.query(values)
     var headers = headers
     headers["host"] = settings.host
-    // A body's digest is among the signed headers.
-    headers["x-amz-content-sha256"] = body == nil ? RequestSigner.sha256([]) : "UNSIGNED-PAYLOAD"
+    if body == nil { headers["x-amz-content-sha256"] = RequestSigner.sha256([]) }
     headers = try signer().signed(
       method, path: path, query: query, headers: headers, region: settings.region, now: Int64(time(nil)) * 1000)
     // Ten seconds, and one more for each 200 kB.
