@@ -145,3 +145,12 @@ def test_without_swift(machine):
     (machine.folder / "swift").unlink()
     ended = machine.setup()
     assert ended.returncode == 1 and "https://www.swift.org/install" in ended.stderr
+    assert "there is none" in ended.stderr and "swiftly init" in ended.stderr
+
+
+@pytest.mark.parametrize("version, is_enough", [("5.10.1", False), ("6.0.3", False), ("6.2", True), ("6.10", True)])
+def test_an_old_swift_is_named_before_anything_is_installed(machine, version, is_enough):
+    machine.has("swift", f"echo 'swift-driver version: 1.1 Apple Swift version {version} (release)'")
+    machine.has("swiftly", "true")
+    ended = machine.setup()
+    assert ("swiftly install --use" in ended.stderr, "missing: " in ended.stderr) == (not is_enough, is_enough)

@@ -1,9 +1,8 @@
-// CRC-32C (Castagnoli, reflected polynomial 0x82f63b78) in three ways.
+// CRC-32C (Castagnoli, reflected polynomial 0x82f63b78).
 //
-// x86-64: the crc32 instruction of SSE4.2 takes three cycles, but one can start in every cycle. So three streams of a
-// fixed length are computed side by side. A table then joins them: it advances a checksum over that many zero bytes.
-// ARMv8: the crc32c instructions, if the compiler's target has them. Otherwise: tables for eight bytes at a time
-// (slicing by eight).
+// x86-64 with SSE4.2 and most 64-bit Arm processors have an instruction for it. That takes up to three cycles, but one
+// can start in every cycle. So three streams of a fixed length are computed side by side. A table then joins them: it
+// advances a checksum over that many zero bytes. Other processors use tables for eight bytes at a time (slicing by eight).
 
 #include "CCRC32C.h"
 
@@ -66,6 +65,34 @@ uint32_t crc32c_update_portable(uint32_t crc, const void *data, size_t length) {
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#define HARDWARE __attribute__((target("sse4.2")))
+#define step8 _mm_crc32_u64
+#define step1 _mm_crc32_u8
+#define has_instruction() __builtin_cpu_supports("sse4.2")
+
+#elif defined(__aarch64__) && !defined(__AARCH64EB__) && (defined(__linux__) || defined(__ARM_FEATURE_CRC32))
+#define HARDWARE
+
+// Compilers for Linux assume the first Arm processors, and then hide their functions for these instructions.
+static inline uint64_t step8(uint64_t crc, uint64_t value) {
+  __asm__(".arch_extension crc\n crc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(value));
+  return crc;
+}
+
+static inline uint32_t step1(uint32_t crc, uint32_t byte) {
+  __asm__(".arch_extension crc\n crc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(byte));
+  return crc;
+}
+
+#if defined(__ARM_FEATURE_CRC32)
+#define has_instruction() 1
+#else
+#include <sys/auxv.h>
+#define has_instruction() (getauxval(AT_HWCAP) & HWCAP_CRC32)
+#endif
+#endif
+
+#if defined(HARDWARE)
 
 static inline uint64_t load64(const uint8_t *p) {
   uint64_t value;
@@ -78,46 +105,30 @@ static inline uint32_t advance(uint32_t crc) {
          advance_lane[3][crc >> 24];
 }
 
-__attribute__((target("sse4.2"))) static uint32_t update_hardware(uint32_t crc32, const uint8_t *p, size_t n) {
+HARDWARE static uint32_t update_hardware(uint32_t crc32, const uint8_t *p, size_t n) {
   uint64_t crc = crc32;
   while (n >= 3 * LANE) {
     uint64_t second = 0, third = 0;
     for (const uint8_t *end = p + LANE; p < end; p += 8) {
-      crc = _mm_crc32_u64(crc, load64(p));
-      second = _mm_crc32_u64(second, load64(p + LANE));
-      third = _mm_crc32_u64(third, load64(p + 2 * LANE));
+      crc = step8(crc, load64(p));
+      second = step8(second, load64(p + LANE));
+      third = step8(third, load64(p + 2 * LANE));
     }
     crc = advance((uint32_t)crc) ^ second;
     crc = advance((uint32_t)crc) ^ third;
     p += 2 * LANE;
     n -= 3 * LANE;
   }
-  for (; n >= 8; p += 8, n -= 8) crc = _mm_crc32_u64(crc, load64(p));
-  for (; n > 0; p++, n--) crc = _mm_crc32_u8((uint32_t)crc, *p);
+  for (; n >= 8; p += 8, n -= 8) crc = step8(crc, load64(p));
+  for (; n > 0; p++, n--) crc = step1((uint32_t)crc, *p);
   return (uint32_t)crc;
 }
 
 uint32_t crc32c_update(uint32_t crc, const void *data, size_t length) {
-  int has_instruction = __builtin_cpu_supports("sse4.2");
+  if (!has_instruction()) return crc32c_update_portable(crc, data, length);
   // With the instruction, only long data needs the tables.
-  if (!has_instruction || length >= 3 * LANE) pthread_once(&tables_once, make_tables);
-  if (has_instruction) return ~update_hardware(~crc, data, length);
-  return ~update_table(~crc, data, length);
-}
-
-#elif defined(__aarch64__) && defined(__ARM_FEATURE_CRC32)
-#include <arm_acle.h>
-
-uint32_t crc32c_update(uint32_t crc, const void *data, size_t n) {
-  const uint8_t *p = data;
-  crc = ~crc;
-  for (; n >= 8; p += 8, n -= 8) {
-    uint64_t value;
-    memcpy(&value, p, 8);
-    crc = __crc32cd(crc, value);
-  }
-  for (; n > 0; p++, n--) crc = __crc32cb(crc, *p);
-  return ~crc;
+  if (length >= 3 * LANE) pthread_once(&tables_once, make_tables);
+  return ~update_hardware(~crc, data, length);
 }
 
 #else
