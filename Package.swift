@@ -104,7 +104,7 @@ let cluster: [Target] = part(
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library("Tiering", ["Primitives", "Machine", "Records", "CommitLog"], settings: testable),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
-    library("Peers", ["Primitives", "Machine", "Wire", "Security"], settings: testable),
+    library("Peers", ["Primitives", "Machine", "Wire", "Security", "WebTokens"], settings: testable),
     library(
       "Quorum",
       [
@@ -124,11 +124,12 @@ let cluster: [Target] = part(
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions",
-        "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON",
+        "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
       ], settings: testable),
     library(
       "BrokerProcess",
       [
+        "IdentityProviders",
         "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
         "ProcessResources", "Libc", "CRelease", "S3", "Settings", "JSON",
       ], settings: testable),
@@ -138,7 +139,9 @@ let cluster: [Target] = part(
 let client: [Target] = part(
   "Sources/Client",
   [
-    library("KafkaClient", ["Primitives", "Wire", "Records", "TLS", "Security", "Settings", "CRDKafka"]),
+    library(
+      "KafkaClient",
+      ["Primitives", "Wire", "Records", "TLS", "Security", "Settings", "WebTokens", "IdentityProviders", "CRDKafka"]),
     library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
   ])
 
@@ -169,7 +172,7 @@ let platform: [Target] = part(
     library(
       "Gateway",
       [
-        "WebTokens", "WebClient", "PostgresResults",
+        "WebTokens", "IdentityProviders", "WebClient", "PostgresResults",
         "Results",
         "Feeds", "Visibility", "BrokerLogs",
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
@@ -247,6 +250,7 @@ let host: [Target] = part(
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
     library("WebClient", ["CCurl", "Libc"], settings: testable),
     library("S3", ["Libc", "Machine", "Primitives", "Records", "Settings", "Signatures", "WebClient"], settings: testable),
+    library("IdentityProviders", ["WebClient", "WebTokens", "JSON", "Primitives", "Libc"]),
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),

@@ -1,10 +1,8 @@
 """The gateway accepts the JWTs of an app's own login. OpenSSL's command signs them."""
 
-import base64
 import hashlib
 import hmac
 import json
-import re
 import subprocess
 import time
 
@@ -12,45 +10,12 @@ import pytest
 
 from support.ports import free_port
 from support.waiting import until
+from support.web_tokens import Key, encoded, openssl
 from test_gateway import PROGRAM, Gateway, post
 
 SECRET = b"the secret of the app's login"
 CLAIMS = {"iss": "https://login.example", "aud": "social", "sub": "auth0|ada"}
 RULES = ("--jwt-issuer", CLAIMS["iss"], "--jwt-audience", CLAIMS["aud"])
-
-
-def openssl(*words, given=b""):
-    return subprocess.run(["openssl", *map(str, words)], input=given, capture_output=True, check=True).stdout
-
-
-def encoded(data):
-    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
-
-
-class Key:
-    def __init__(self, path, algorithm):
-        self.path, self.algorithm = path, algorithm
-        kind = (
-            ("RSA", "-pkeyopt", "rsa_keygen_bits:2048")
-            if algorithm == "RS256"
-            else ("EC", "-pkeyopt", "ec_paramgen_curve:P-256")
-        )
-        openssl("genpkey", "-out", path, "-algorithm", *kind)
-        self.pem = openssl("pkey", "-in", path, "-pubout")
-
-    def web_key(self):
-        if self.algorithm == "RS256":
-            modulus = bytes.fromhex(openssl("rsa", "-in", self.path, "-noout", "-modulus").decode().split("=")[1])
-            return {"kty": "RSA", "kid": self.path.name, "n": encoded(modulus), "e": "AQAB"}
-        point = openssl("pkey", "-in", self.path, "-pubout", "-outform", "DER")[-64:]
-        return {"kty": "EC", "kid": self.path.name, "crv": "P-256", "x": encoded(point[:32]), "y": encoded(point[32:])}
-
-    def sign(self, message):
-        signature = openssl("dgst", "-sha256", "-sign", self.path, given=message)
-        if self.algorithm == "RS256":
-            return signature
-        numbers = re.findall(rb"INTEGER +:(\w+)", openssl("asn1parse", "-inform", "DER", given=signature))
-        return b"".join(int(number, 16).to_bytes(32, "big") for number in numbers)
 
 
 def token(key=SECRET, header=None, **changes):

@@ -156,13 +156,17 @@ public final class BrokerConnection: Sendable {
   /// caller holds the lock.
   private func logIn(on state: inout State, by deadline: ContinuousClock.Instant) throws(BrokerError) {
     guard let login = security.login else { return }
+    var client: SaslClient
+    do { client = try login.client(by: deadline) } catch {
+      throw error.mayPass
+        ? .unreachable(address: address.description, reason: error.description)
+        : .refused(code: .saslAuthenticationFailed, message: error.description)
+    }
     var handshake = SaslHandshakeRequest()
     handshake.mechanism = login.mechanism.name
     let offer = try exchange(handshake, version: 1, on: &state, by: deadline)
     try BrokerError.check(
       offer.errorCode, "the broker does not support \(login.mechanism.name), only \(offer.mechanisms.joined(separator: ", "))")
-    var random = SystemRandomNumberGenerator()
-    var client = SaslClient(login.mechanism, user: login.user, password: login.password, using: &random)
     var token: [UInt8] = []
     do {
       while let next = try client.next(after: token) {

@@ -1,5 +1,6 @@
 import Primitives
 import Security
+import WebTokens
 
 extension ClientSecurity {
   /// The encryption and login of a file of client properties, as a text that needs no other file. A mirror's brokers
@@ -9,6 +10,13 @@ extension ClientSecurity {
     var lines: [(String, String)] = []
     if let (mechanism, user, password) = security.credentials {
       lines += [("sasl.mechanism", mechanism), ("sasl.username", user), ("sasl.password", password)]
+    } else if let source = security.login?.tokens?.source {
+      guard source.url.pathOfFileURL == nil else {
+        throw properties.problem(
+          "a mirror's brokers get their tokens themselves; name the provider's address instead of a file",
+          with: TokenSource.urlName)
+      }
+      lines += [("sasl.mechanism", SaslMechanism.oauthBearer.name)] + source.portable
     }
     if security.isEncrypted { lines.append(("security.protocol", "SSL")) }
     for name in TLSSettings.names where security.isEncrypted {

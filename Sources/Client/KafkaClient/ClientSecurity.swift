@@ -1,7 +1,9 @@
+import IdentityProviders
 import Primitives
 import Security
 import Synchronization
 import TLS
+import WebTokens
 
 /// How clients connect to their cluster: with or without encryption, and as which user.
 ///
@@ -24,13 +26,15 @@ public final class ClientSecurity: Sendable {
   public var isEncrypted: Bool { context != nil }
   var login: Login? { presentLogin.withLock { $0 } }
   private let presentLogin = Mutex<Login?>(nil)
-  /// Nil without SASL.
+  /// Nil without a password.
   package var credentials: (mechanism: String, user: String, password: String)? {
-    login.map { ($0.mechanism.name, $0.user, $0.password) }
+    login.flatMap { $0.tokens == nil ? ($0.mechanism.name, $0.user, $0.password) : nil }
   }
+  package var usesTokens: Bool { login?.tokens != nil }
   /// The same settings for librdkafka.
   var settings: [ClientSetting] {
     guard let login else { return transportSettings }
+    guard login.tokens == nil else { return transportSettings + [ClientSetting("sasl.mechanisms", login.mechanism.name)] }
     return transportSettings + [
       ClientSetting("sasl.mechanisms", login.mechanism.name), ClientSetting("sasl.username", login.user),
       ClientSetting("sasl.password", login.password),
@@ -42,6 +46,16 @@ public final class ClientSecurity: Sendable {
     var mechanism: SaslMechanism
     var user: String
     var password: String
+    /// For OAUTHBEARER, which has neither a user nor a password.
+    var tokens: RenewedToken?
+
+    /// It may wait for the first token.
+    func client(by deadline: ContinuousClock.Instant) throws(LoginTrouble) -> SaslClient {
+      var random = SystemRandomNumberGenerator()
+      return SaslClient(
+        mechanism, user: user, password: try tokens?.token(by: deadline).text ?? password,
+        extensions: tokens?.source.extensions ?? [:], using: &random)
+    }
 
     /// What to add to a broker's refusal. Kafka's tools read other characters than we do from a file in UTF-8.
     var advice: String {
@@ -101,7 +115,7 @@ public final class ClientSecurity: Sendable {
 
   /// From now on, new connections use the user's newest password in this file, so that a service outlives a change.
   package func followPassword(in file: String) {
-    guard login != nil else { return }
+    guard credentials != nil else { return }
     Task { [weak self] in
       while (try? await Task.sleep(for: .milliseconds(500))) != nil, let self, let old = self.login {
         guard let new = try? Self.login(ClientProperties(file: file)), new.user == old.user, new.password != old.password
@@ -116,9 +130,14 @@ public final class ClientSecurity: Sendable {
     let name = try properties.plainValue("sasl.mechanism") ?? "GSSAPI"
     guard let mechanism = SaslMechanism(name: name) else {
       throw properties.problem(
-        "sasl.mechanism=\(name) is not supported; use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", with: "sasl.mechanism")
+        "sasl.mechanism=\(name) is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER",
+        with: "sasl.mechanism")
     }
     let module = LoginModule(try properties.value("sasl.jaas.config") ?? "")
+    if mechanism == .oauthBearer {
+      let tokens = RenewedToken(try tokenSource(properties, module), changed: LibraryLogins.renewTokens)
+      return Login(mechanism: mechanism, user: "", password: "", tokens: tokens)
+    }
     guard let (user, password) = module?.login else {
       throw properties.problem(
         "sasl.jaas.config \(module == nil ? "is missing or malformed" : "has no user and password"); write "
@@ -126,6 +145,16 @@ public final class ClientSecurity: Sendable {
         with: "sasl.jaas.config")
     }
     return Login(mechanism: mechanism, user: user, password: password)
+  }
+
+  private static func tokenSource(_ properties: ClientProperties, _ module: LoginModule?) throws(ClientError)
+    -> TokenSource
+  {
+    var values: [String: String] = [:]
+    for name in TokenSource.names { values[name] = try properties.value(name) }
+    do throws(LoginTrouble) { return try TokenSource(properties: values, options: module?.options ?? [:]) } catch {
+      throw properties.problem(error.description, with: TokenSource.urlName)
+    }
   }
 
   private static func encryption(_ properties: ClientProperties) throws(ClientError) -> TLSSettings {

@@ -1,4 +1,5 @@
 import Broker
+import IdentityProviders
 import Libc
 import Primitives
 
@@ -22,6 +23,7 @@ struct SettingArguments {
     surroundings.hostName = { ThisMachine.canonicalName }
     surroundings.isFolder = { access("\($0)/.", F_OK) == 0 }
     surroundings.founderNotePath = founderNotePath
+    surroundings.providers = RealProviders()
     if usesEnvironment {
       properties.entries += try EnvironmentSettings.entries(ThisMachine.variables) { SmallFile.text(of: $0) }
       surroundings.newClusterID = EnvironmentSettings.defaultClusterID

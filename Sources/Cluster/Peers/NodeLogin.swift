@@ -1,23 +1,36 @@
 import Primitives
 import Security
+import WebTokens
 import Wire
 
-/// This node's login to the same listener of other nodes: `username` and `password` of its `sasl.jaas.config`.
+/// This node's login to the same listener of other nodes, or a mirror's to its source: a password, or tokens.
 package final class NodeLogin {
   private let mechanism: SaslMechanism
-  let user: String
-  private let password: String
+  /// Nil with tokens.
+  let user: String?
+  private let password: () throws(LoginTrouble) -> String
+  private var extensions: [String: String] = [:]
   private var secrets: any RandomNumberGenerator
 
   package init(_ mechanism: SaslMechanism, user: String, password: String, secrets: any RandomNumberGenerator) {
     self.mechanism = mechanism
     self.user = user
-    self.password = password
+    self.password = { password }
     self.secrets = secrets
   }
 
-  func begin() -> Exchange {
-    Exchange(client: SaslClient(mechanism, user: user, password: password, using: &secrets))
+  package init(
+    _ source: TokenSource, _ providers: any LoginProviders, say: @escaping @Sendable (String) -> Void,
+    secrets: any RandomNumberGenerator
+  ) {
+    let supply = providers.tokens(from: source, say: say)
+    (mechanism, user, extensions, self.secrets) = (.oauthBearer, nil, source.extensions, secrets)
+    password = { () throws(LoginTrouble) in try supply.token().text }
+  }
+
+  func begin() throws(LoginTrouble) -> Exchange {
+    Exchange(
+      client: SaslClient(mechanism, user: user ?? "", password: try password(), extensions: extensions, using: &secrets))
   }
 
   /// One login on one connection: the mechanism's name, then tokens (KIP-152).

@@ -273,7 +273,12 @@ package final class PeerChannel: ConnectionOwner {
   // MARK: the login
 
   private func logIn(_ connection: any Connection) {
-    guard let exchange = security.login?.begin() else { return }
+    guard let login = security.login else { return }
+    let exchange: NodeLogin.Exchange
+    do { exchange = try login.begin() } catch {
+      connection.close()
+      return handshakeFailed("\(error)")
+    }
     state = .loggingIn(connection, exchange)
     attemptEnds = now + .seconds(10)
     connection.send(exchange.first(correlationID: takeCorrelationID(), clientID: clientId))

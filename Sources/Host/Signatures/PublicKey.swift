@@ -1,8 +1,22 @@
 import COpenSSL
 
-/// A key that checks signatures of a SHA-256 hash: RSA (PKCS #1 v1.5), or ECDSA on the curve P-256.
+/// A key that checks the signatures of JSON Web Tokens (RFC 7518, section 3, and RFC 8037).
 public final class PublicKey: @unchecked Sendable {
-  public enum Kind: Sendable { case rsa, p256 }
+  /// The curves of ECDSA, by their names in a JSON Web Key.
+  public enum Curve: String, CaseIterable, Sendable {
+    case p256 = "P-256"
+    case p384 = "P-384"
+    case p521 = "P-521"
+
+    /// `size`: the bytes of a coordinate.
+    fileprivate var facts: (algorithm: String, size: Int, nameInOpenSSL: String, identifier: [UInt8]) {
+      switch self {
+      case .p256: ("ES256", 32, "prime256v1", [0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7])
+      case .p384: ("ES384", 48, "secp384r1", [0x2b, 0x81, 4, 0, 0x22])
+      case .p521: ("ES512", 66, "secp521r1", [0x2b, 0x81, 4, 0, 0x23])
+      }
+    }
+  }
 
   /// The structures in which a key can be, named like their PEM labels.
   public enum Format: String, Sendable {
@@ -11,7 +25,9 @@ public final class PublicKey: @unchecked Sendable {
     case certificate = "CERTIFICATE"
   }
 
-  public let kind: Kind
+  /// Those that this kind of key is for, such as `RS256`.
+  public let algorithms: [String]
+  private let curve: Curve?
   /// OpenSSL does not change a key that it only uses for checks.
   private let key: OpaquePointer
 
@@ -30,12 +46,15 @@ public final class PublicKey: @unchecked Sendable {
       }
     }
     guard let found else { return nil }
-    var curve = [CChar](repeating: 0, count: 32)
-    _ = EVP_PKEY_get_group_name(found, &curve, curve.count, nil)
+    var name = [CChar](repeating: 0, count: 32)
+    _ = EVP_PKEY_get_group_name(found, &name, name.count, nil)
+    curve = Curve.allCases.first { name.starts(with: $0.facts.nameInOpenSSL.utf8CString) }
     if EVP_PKEY_get_base_id(found) == EVP_PKEY_RSA, EVP_PKEY_get_bits(found) >= 2048 {
-      kind = .rsa
-    } else if curve.starts(with: "prime256v1".utf8CString) {
-      kind = .p256
+      algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"]
+    } else if EVP_PKEY_get_base_id(found) == EVP_PKEY_ED25519 {
+      algorithms = ["EdDSA"]
+    } else if let curve {
+      algorithms = [curve.facts.algorithm]
     } else {
       EVP_PKEY_free(found)
       return nil
@@ -48,29 +67,44 @@ public final class PublicKey: @unchecked Sendable {
     self.init(der: Self.sequence(ofIntegers: [modulus, exponent]), .rsa)
   }
 
-  /// A point on P-256.
-  public convenience init?(x: [UInt8], y: [UInt8]) {
-    guard x.count <= 32, y.count <= 32 else { return nil }
-    let ellipticCurve = Self.element(6, [0x2a, 0x86, 0x48, 0xce, 0x3d, 2, 1])
-    let p256 = Self.element(6, [0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7])
-    let point = [x, y].flatMap { [UInt8](repeating: 0, count: 32 - $0.count) + $0 }
-    let info = Self.element(0x30, ellipticCurve + p256) + Self.element(3, [0, 4] + point)
-    self.init(der: Self.element(0x30, info), .subjectPublicKeyInfo)
+  public convenience init?(x: [UInt8], y: [UInt8], on curve: Curve) {
+    let size = curve.facts.size
+    guard x.count <= size, y.count <= size else { return nil }
+    let kind = Self.element(6, [0x2a, 0x86, 0x48, 0xce, 0x3d, 2, 1]) + Self.element(6, curve.facts.identifier)
+    self.init(kind: kind, point: [4] + [x, y].flatMap { [UInt8](repeating: 0, count: size - $0.count) + $0 })
+  }
+
+  public convenience init?(ed25519 point: [UInt8]) {
+    self.init(kind: Self.element(6, [0x2b, 0x65, 0x70]), point: point)
+  }
+
+  private convenience init?(kind: [UInt8], point: [UInt8]) {
+    self.init(der: Self.element(0x30, Self.element(0x30, kind) + Self.element(3, [0] + point)), .subjectPublicKeyInfo)
   }
 
   deinit { EVP_PKEY_free(key) }
 
-  /// A signature of ECDSA is its two numbers with 32 bytes each (RFC 7518, 3.4).
-  public func isValid(_ signature: [UInt8], of message: [UInt8]) -> Bool {
-    guard kind == .rsa || signature.count == 64, let context = EVP_MD_CTX_new() else { return false }
+  /// A signature of ECDSA is its two numbers, each as long as a coordinate.
+  public func isValid(_ signature: [UInt8], of message: [UInt8], by algorithm: String) -> Bool {
+    guard algorithms.contains(algorithm), let context = EVP_MD_CTX_new() else { return false }
     defer {
       EVP_MD_CTX_free(context)
       ERR_clear_error()
     }
-    let bytes =
-      kind == .rsa ? signature : Self.sequence(ofIntegers: [Array(signature[..<32]), Array(signature[32...])])
-    return EVP_DigestVerifyInit(context, nil, EVP_sha256(), nil, key) == 1
-      && EVP_DigestVerify(context, bytes, bytes.count, message, message.count) == 1
+    var bytes = signature
+    if let size = curve?.facts.size {
+      guard signature.count == 2 * size else { return false }
+      bytes = Self.sequence(ofIntegers: [Array(signature[..<size]), Array(signature[size...])])
+    }
+    let hash = algorithm == "EdDSA" ? nil : EVP_get_digestbyname("SHA" + algorithm.dropFirst(2))
+    var options: OpaquePointer?
+    guard EVP_DigestVerifyInit(context, &options, hash, nil, key) == 1 else { return false }
+    if algorithm.hasPrefix("PS") {
+      guard EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) > 0,
+        EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) > 0
+      else { return false }
+    }
+    return EVP_DigestVerify(context, bytes, bytes.count, message, message.count) == 1
   }
 
   // MARK: - DER (X.690)

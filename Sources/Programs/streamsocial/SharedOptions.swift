@@ -139,8 +139,8 @@ enum SharedOptions {
         "\(sentence) Fewer replicas are in sync than the topic's min.insync.replicas demands. To see which brokers are "
           + "missing: \(place.command("status"))")
     case .refused(.saslAuthenticationFailed, _):
-      return ClusterError(
-        .notPossible, "\(sentence) Check the user and the password in \(CommandConfig.file ?? "the client's properties")")
+      let wrong = ClientSecurity.ofThisProcess.usesTokens ? "the brokers' log, and the login" : "the user and the password"
+      return ClusterError(.notPossible, "\(sentence) Check \(wrong) in \(CommandConfig.file ?? "the client's properties")")
     case .refused where !error.maySoonPass: return error
     case .malformed, .unsupported, .cancelled: return error
     case .timedOut, .unreachable, .disconnected, .refused:

@@ -4,6 +4,7 @@ public enum ListenerSettings {
   private static let prefix = "listener.name."
 
   private static let jaas = "sasl.jaas.config"
+  private static let reauth = "connections.max.reauth.ms"
 
   /// The setting for a name in `server.properties`. Nil if the name is unknown.
   public static func setting(_ name: String) -> Setting? {
@@ -12,8 +13,20 @@ public enum ListenerSettings {
     let own = String(name[name.index(after: dot)...])
     // Logins belong to a mechanism: `listener.name.internal.scram-sha-512.sasl.jaas.config`.
     if own.hasSuffix(".\(jaas)") { return BrokerSettings.table[jaas] }
-    let isOfListeners = own.hasPrefix("ssl.") || own.hasPrefix("sasl.") || own == "connections.max.reauth.ms"
-    return isOfListeners ? BrokerSettings.table[own] : nil
+    if own.hasPrefix("ssl.") || own.hasPrefix("sasl.") || own == reauth { return BrokerSettings.table[own] }
+    let afterMechanism = String(own.drop { $0 != "." }.dropFirst())
+    return isOfMechanisms(afterMechanism) ? BrokerSettings.table[afterMechanism] : nil
+  }
+
+  /// Whether the setting can be given for one mechanism of a listener.
+  public static func isOfMechanisms(_ setting: String) -> Bool {
+    setting == jaas || setting == reauth || setting.hasPrefix("sasl.oauthbearer.")
+  }
+
+  /// The setting under its name for one listener, so that a node that joins can copy it. Nil for all other names.
+  static func described(_ name: String) -> Setting? {
+    guard name.hasPrefix(prefix), let general = setting(name), isOfMechanisms(general.name) else { return nil }
+    return Setting(name, general.rule, nil)
   }
 
   /// The setting for such a name in the cluster's metadata. Nil if Kafka cannot change it for a single listener.

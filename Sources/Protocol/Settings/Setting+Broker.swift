@@ -7,7 +7,7 @@
 extension Setting {
   /// A store's content shows its type. One that only Java reads is refused when it is opened, with a remedy.
   private static let storeTypes = ["PEM", "PKCS12", "JKS", "JCEKS"]
-  private static let saslMechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
+  private static let saslMechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"]
 
   // The node and the quorum
   public static let brokerHeartbeatIntervalMs = Setting("broker.heartbeat.interval.ms", .int(from: 1), "125")
@@ -84,9 +84,35 @@ extension Setting {
     "sasl.mechanism.controller.protocol", .oneOf(saslMechanisms), "SCRAM-SHA-512")
   public static let saslMechanismInterBrokerProtocol = Setting(
     "sasl.mechanism.inter.broker.protocol", .oneOf(saslMechanisms), "SCRAM-SHA-512", .inFileOnly)
+  public static let saslOAuthBearerClientID = Setting(
+    "sasl.oauthbearer.client.credentials.client.id", .string, nil)
+  public static let saslOAuthBearerClientSecret = Setting(
+    "sasl.oauthbearer.client.credentials.client.secret", .password, nil)
+  public static let saslOAuthBearerClockSkewSeconds = Setting(
+    "sasl.oauthbearer.clock.skew.seconds", .int(from: 0), "30")
+  public static let saslOAuthBearerExpectedAudience = Setting(
+    "sasl.oauthbearer.expected.audience", .list, "")
+  public static let saslOAuthBearerExpectedIssuer = Setting(
+    "sasl.oauthbearer.expected.issuer", .string, nil)
+  public static let saslOAuthBearerHeaderURLEncode = Setting(
+    "sasl.oauthbearer.header.urlencode", .boolean, "false")
+  public static let saslOAuthBearerJWKSEndpointRefreshMs = Setting(
+    "sasl.oauthbearer.jwks.endpoint.refresh.ms", .long(from: 1), "3600000")
+  public static let saslOAuthBearerJWKSEndpointURL = Setting(
+    "sasl.oauthbearer.jwks.endpoint.url", .string, nil)
+  public static let saslOAuthBearerScope = Setting(
+    "sasl.oauthbearer.scope", .string, nil)
+  public static let saslOAuthBearerScopeClaimName = Setting(
+    "sasl.oauthbearer.scope.claim.name", .string, "scope")
+  public static let saslOAuthBearerSubClaimName = Setting(
+    "sasl.oauthbearer.sub.claim.name", .string, "sub")
+  public static let saslOAuthBearerTokenEndpointURL = Setting(
+    "sasl.oauthbearer.token.endpoint.url", .string, nil)
   public static let saslServerMaxReceiveSize = Setting("sasl.server.max.receive.size", .int(from: 1), "524288")
   public static let securityInterBrokerProtocol = Setting(
     "security.inter.broker.protocol", .oneOf(["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"]), nil)
+  public static let streamsocialAllowPlainWithoutTLS = Setting(
+    "streamsocial.allow.plain.without.tls", .boolean, "false")
   public static let sslCipherSuites = Setting("ssl.cipher.suites", .list, "", .inFileOnly)
   public static let sslClientAuth = Setting(
     "ssl.client.auth", .oneOf(["required", "requested", "none"]), "none", .inFileOnly)

@@ -100,6 +100,20 @@ extension Setting {
     "sasl.jaas.config": "The node's own login, and for PLAIN the users and their passwords.",
     "sasl.mechanism.controller.protocol": "The mechanism with which nodes log in to controllers.",
     "sasl.mechanism.inter.broker.protocol": "The mechanism with which brokers log in to each other.",
+    "sasl.oauthbearer.client.credentials.client.id":
+      "The id with which this node gets tokens, to log in to other nodes.",
+    "sasl.oauthbearer.client.credentials.client.secret": "The secret with which this node gets tokens.",
+    "sasl.oauthbearer.clock.skew.seconds": "How far the provider's clock may differ from this node's.",
+    "sasl.oauthbearer.expected.audience":
+      "A token must be for one of these audiences. If there are none, it must name none.",
+    "sasl.oauthbearer.expected.issuer": "The issuer that a token must name.",
+    "sasl.oauthbearer.header.urlencode": "Whether this node encodes its id and secret when it asks for a token.",
+    "sasl.oauthbearer.jwks.endpoint.refresh.ms": "How often the provider's keys are fetched.",
+    "sasl.oauthbearer.jwks.endpoint.url": "The address or file of the provider's keys.",
+    "sasl.oauthbearer.scope": "The scope that this node asks for.",
+    "sasl.oauthbearer.scope.claim.name": "The claim with a token's scopes.",
+    "sasl.oauthbearer.sub.claim.name": "The claim with the name of a token's user.",
+    "sasl.oauthbearer.token.endpoint.url": "The address or file from which this node gets tokens.",
     "sasl.server.max.receive.size": "The largest request of a client that has not logged in.",
     "security.inter.broker.protocol":
       "The security protocol between brokers, if inter.broker.listener.name is not set.",
@@ -123,6 +137,7 @@ extension Setting {
     "follower.replication.throttled.rate": "The bytes a second of old records that a broker receives for moves.",
     "leader.replication.throttled.rate": "The bytes a second of old records that a broker sends for moves.",
     "cordoned.log.dirs": "If this names a folder or is *, the broker gets no new replicas.",
+    "streamsocial.allow.plain.without.tls": "Whether a listener may take passwords in the clear. For tests.",
     "streamsocial.balance": "Whether the controller moves replicas and leaders to even out the brokers' loads.",
     "streamsocial.balance.interval.ms": "How often the controller compares the brokers' loads.",
     "streamsocial.founding.wait.ms": "How long a single voter with an empty disk listens for an existing cluster.",

@@ -111,7 +111,7 @@ public struct SettingTable: Sendable {
 
   /// All listed settings, then the unlisted ones among `names`.
   package func all(with names: some Sequence<String>) -> [Setting] {
-    all + Set(names.filter { byName[$0] == nil }).sorted().compactMap(unlisted)
+    all + Set(names.filter { byName[$0] == nil }).sorted().compactMap { unlisted($0) ?? ListenerSettings.described($0) }
   }
 
   /// The warning for a value that is already in the metadata or in a file. Nil if the value is valid and has an effect.

@@ -28,7 +28,7 @@ enum NoEffect {
   static let file = "only the value in the broker's file counts, and a change needs a restart"
   static let listeners = "listeners take their settings from the broker's file when it starts"
   static let java = "Java's classes and security providers are not used"
-  static let logins = "Kerberos and OAuth are not supported"
+  static let logins = "Kerberos is not supported, and a token is renewed after 60 % of its life"
   static let cleaner = "compaction runs in the background whenever a log needs it"
   static let buffers = "coordinators keep no buffers"
   static let telemetry = "clients' metrics are not collected"

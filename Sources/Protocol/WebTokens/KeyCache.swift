@@ -10,12 +10,21 @@ public struct KeyCache: Sendable {
     case wrong(String)
     /// The provider does not answer, or answers with an error that may pass.
     case away(String)
+
+    /// What an operator must mend. At a start, it is a reason to stop.
+    public var mistake: String? {
+      switch self {
+      case .unusable(let reason), .gone(let reason), .wrong(let reason): reason
+      case .keys, .away: nil
+      }
+    }
   }
 
   public private(set) var keys: [LoginKey] = []
 
   /// However many tokens name unknown keys, a source is not read more often.
   private static let shortestPause = 2.0
+  private static let pauseAfterTrouble = 30.0
 
   private let period: Double
   private var readAt = -Double.infinity
@@ -25,7 +34,9 @@ public struct KeyCache: Sendable {
 
   public init(renewingEvery period: Double) { self.period = period }
 
-  public func isDue(at now: Double) -> Bool { now - readAt >= (isUrgent ? min(period, Self.shortestPause) : period) }
+  public func isDue(at now: Double) -> Bool {
+    now - readAt >= min(period, isUrgent ? Self.shortestPause : hasTrouble ? Self.pauseAfterTrouble : period)
+  }
 
   /// A token fits none of the keys, so there may be a new one.
   public mutating func noteUnknownKey() { isUrgent = true }

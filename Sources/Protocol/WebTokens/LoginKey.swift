@@ -2,8 +2,8 @@ import JSON
 import Primitives
 import Signatures
 
-/// A key with which the app's login signs its JWTs. Each key has one algorithm, so a token cannot make a server take
-/// a public key for a shared secret.
+/// A key with which a login signs its JWTs. The key decides which algorithms count, so a token cannot make a server
+/// take a public key for a shared secret.
 public struct LoginKey: Sendable {
   enum Material: Sendable {
     case secret([UInt8])
@@ -20,6 +20,8 @@ public struct LoginKey: Sendable {
   var material: Material
   /// The `kid` of a JSON Web Key.
   var id: String?
+  /// Its `alg`, which excludes the others.
+  var onlyAlgorithm: String?
 
   private static let shortestSecret = 16
 
@@ -28,15 +30,29 @@ public struct LoginKey: Sendable {
   /// Whether it is shorter than RFC 7518, section 3.2, demands. Many apps have such a secret, so it is accepted.
   public var isWeak: Bool { if case .secret(let secret) = material { secret.count < 32 } else { false } }
 
-  var algorithm: String {
-    guard case .key(let key) = material else { return "HS256" }
-    return key.kind == .rsa ? "RS256" : "ES256"
+  var algorithms: [String] {
+    let possible = if case .key(let key) = material { key.algorithms } else { ["HS256"] }
+    return possible.filter { onlyAlgorithm == nil || $0 == onlyAlgorithm }
   }
 
-  func isValid(_ signature: [UInt8], of message: [UInt8]) -> Bool {
+  /// Whether a JWT with this header can be signed with this key.
+  func fits(_ header: JSON) -> Bool {
+    let named = header["kid"]?.string
+    return algorithms.contains(header["alg"]?.string ?? "") && (id == nil || named == nil || id == named)
+  }
+
+  /// Whether the token may be signed with a newer key than these. It checks no signature, so it costs little.
+  public static func isMissing(for token: String, among keys: [LoginKey]) -> Bool {
+    guard let header = Base64.urlBytes(token.prefix { $0 != "." }).flatMap({ try? SignedToken.object($0) }) else {
+      return false
+    }
+    return keys.isEmpty || header["kid"]?.string.map { id in !keys.contains { $0.id == id || $0.fits(header) } } == true
+  }
+
+  func isValid(_ signature: [UInt8], of message: [UInt8], by algorithm: String) -> Bool {
     switch material {
     case .secret(let secret): areEqualSecrets(signature, HashFunction.sha256.hmac(message, key: secret))
-    case .key(let key): key.isValid(signature, of: message)
+    case .key(let key): key.isValid(signature, of: message, by: algorithm)
     }
   }
 
@@ -60,7 +76,7 @@ public struct LoginKey: Sendable {
   public static func keys(in saved: [UInt8]) throws(Mistake) -> [LoginKey] {
     let text = String(savedText: saved)
     if text.contains("PRIVATE KEY-----") {
-      throw Mistake(reason: "it has a private key. The gateway needs the public one: openssl pkey -in FILE -pubout")
+      throw Mistake(reason: "it has a private key. Only the public one is needed: openssl pkey -in FILE -pubout")
     }
     var keys = pemKeys(text)
     var isWellFormed = text.contains("-----END ")
@@ -73,7 +89,9 @@ public struct LoginKey: Sendable {
     }
     guard keys.isEmpty else { return keys }
     throw Mistake(
-      reason: "it has no key for RS256 (at least 2,048 bits) or ES256 as PEM or JWKS. For HS256, use --jwt-secret",
+      reason:
+        "it has no public key as PEM or JWKS: RSA with at least 2,048 bits, ECDSA or Ed25519. For HS256, the gateway "
+        + "has --jwt-secret",
       isWellFormed: isWellFormed)
   }
 
@@ -92,15 +110,17 @@ public struct LoginKey: Sendable {
   private static func webKey(_ json: JSON) -> LoginKey? {
     func bytes(_ name: String) -> [UInt8] { json[name]?.string.flatMap { Base64.urlBytes($0) } ?? [] }
     let material: Material? =
-      switch (json["kty"]?.string, json["crv"]?.string) {
+      switch (json["kty"]?.string, json["crv"]?.string ?? "") {
       case ("RSA", _): PublicKey(modulus: bytes("n"), exponent: bytes("e")).map(Material.key)
-      case ("EC", "P-256"): PublicKey(x: bytes("x"), y: bytes("y")).map(Material.key)
+      case ("EC", let name):
+        PublicKey.Curve(rawValue: name).flatMap { PublicKey(x: bytes("x"), y: bytes("y"), on: $0) }.map(Material.key)
+      case ("OKP", "Ed25519"): PublicKey(ed25519: bytes("x")).map(Material.key)
       case ("oct", _) where bytes("k").count >= shortestSecret: .secret(bytes("k"))
       default: nil
       }
     guard let material, json["use"]?.string ?? "sig" == "sig" else { return nil }
     if let operations = json["key_ops"]?.array, !operations.contains(.string("verify")) { return nil }
-    let key = LoginKey(material: material, id: json["kid"]?.string)
-    return json["alg"]?.string ?? key.algorithm == key.algorithm ? key : nil
+    let key = LoginKey(material: material, id: json["kid"]?.string, onlyAlgorithm: json["alg"]?.string)
+    return key.algorithms.isEmpty ? nil : key
   }
 }

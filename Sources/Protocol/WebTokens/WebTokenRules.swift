@@ -10,11 +10,13 @@ public struct WebTokenRules: Sendable {
     case algorithm = "no key has its algorithm (alg) and id (kid)"
     case signature = "its signature is wrong"
     case issuer = "it has another issuer (iss)"
-    case audience = "it has another audience (aud, or else client_id, azp, cid or appid)"
+    case audience = "it has another audience (aud)"
     case purpose = "it is a refresh token, or has another purpose than a login"
     case binding = "it is bound to a client's key (cnf), which cannot be checked here"
     case expiry = "it has expired, or has no expiry (exp)"
     case early = "it is not valid yet (nbf)"
+    case issue = "it has no valid time of issue (iat)"
+    case scope = "it has a blank or repeated scope"
     case user = "it has no valid id of a user"
   }
 
@@ -35,18 +37,8 @@ public struct WebTokenRules: Sendable {
 
   /// `now`: Unix seconds.
   public func user(of token: String, keys: [LoginKey], now: Double) throws(Fault) -> String {
-    let parts = token.split(separator: ".", omittingEmptySubsequences: false)
-    guard parts.count == 3, let head = Base64.urlBytes(parts[0]), let payload = Base64.urlBytes(parts[1]),
-      let signature = Base64.urlBytes(parts[2])
-    else { throw .format }
-    let header = try Self.object(head)
-    guard header["crit"] == nil else { throw .format }
-    let id = header["kid"]?.string
-    let fitting = keys.filter { $0.algorithm == header["alg"]?.string && ($0.id == nil || id == nil || $0.id == id) }
-    guard !fitting.isEmpty else { throw .algorithm }
-    let signed = Array("\(parts[0]).\(parts[1])".utf8)
-    guard fitting.contains(where: { $0.isValid(signature, of: signed) }) else { throw .signature }
-    let claims = try Self.object(payload)
+    let signed = try SignedToken(token, keys: keys)
+    let (header, claims, payload) = (signed.header, signed.claims, signed.payload)
     guard claims["iss"]?.string == issuer else { throw .issuer }
     guard Self.audiences(in: claims).contains(where: audiences.contains) else { throw .audience }
     guard Self.isLogin(header, claims) else { throw .purpose }
@@ -55,15 +47,6 @@ public struct WebTokenRules: Sendable {
     if let start = claims["nbf"], start != .null, start.double ?? .infinity > now + Self.leeway { throw .early }
     guard let user = claims[userClaim]?.string ?? number(in: payload) else { throw .user }
     return user
-  }
-
-  /// Parsers disagree on which of two members with one name counts, so such a token has no certain meaning.
-  private static func object(_ bytes: [UInt8]) throws(Fault) -> JSON {
-    guard let text = String(validating: bytes, as: UTF8.self), let json = try? JSON(parsing: text),
-      case .object(let members) = json
-    else { throw .format }
-    guard Set(members.map(\.0)).count == members.count else { throw .repetition }
-    return json
   }
 
   /// Without `aud`, the client counts: Cognito has it in `client_id`, Clerk in `azp`, Okta in `cid`, Entra in `appid`.

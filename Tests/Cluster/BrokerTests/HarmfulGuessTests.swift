@@ -35,7 +35,7 @@ private let secure = """
     "listener.name.EXT.ssl.client.auth=required", "listener.name.extern.ssl.client.auth=required",
     "listeners.name.ext.ssl.client.auth=required", "listener.name.ext.ssl.client.auht=required",
     "listener.name.ext.SCRAM-SHA-512.sasl.jaas.config=ScramLoginModule required;",
-    "listener.name.ext.scram-sha-512.connections.max.reauth.ms=1000", "listener.name.ext.max.connections=5",
+    "listener.name.ext.scram-sha-51.connections.max.reauth.ms=1000", "listener.name.ext.max.connections=5",
     "sasl.jaas.config=com.example.LdapLoginModule required;", "sasl.jaas.config=nonsense", "ssl.client.auth=true",
     "ssl.endpoint.identification.algorithm=htps", "ssl.principal.mapping.rules=RULE:(", "connections.max.reauth.ms=-1",
     "max.connections=0", "max.connections.per.ip=-1", "max.connections.per.ip=0",

@@ -1,3 +1,4 @@
+import Machine
 import Primitives
 import Security
 import Testing
@@ -57,7 +58,8 @@ import Wire
         log.dirs=/d
         \(line)
         """, file: "f")
-    return try ListenerLogin(file.clientListeners[0], file, secrets: SystemRandomNumberGenerator())
+    let log = Logger(level: .error, node: 1) { _ in }
+    return try ListenerLogin(file.clientListeners[0], file, secrets: SystemRandomNumberGenerator(), log: log)
   }
 
   /// Anybody may send tokens before the login, and a large one takes long to read.

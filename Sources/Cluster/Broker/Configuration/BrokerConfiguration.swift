@@ -3,6 +3,7 @@ import Machine
 import Primitives
 import Security
 import Settings
+import WebTokens
 
 /// Why a node cannot start with its configuration: the line, the setting, and what to do.
 public struct ConfigurationError: Error, CustomStringConvertible, Sendable {
@@ -20,6 +21,8 @@ package struct Surroundings: Sendable {
   package var newClusterID: String?
   /// Where a single founder keeps its `FounderNote`. Nil if there is no place outside `log.dirs`.
   package var founderNotePath: String?
+  /// Nil if the node cannot reach identity providers.
+  package var providers: (any LoginProviders)?
 
   package init() {}
 }
@@ -39,6 +42,7 @@ public struct BrokerConfiguration: Sendable {
   let newClusterID: String?
   /// Nil unless this node is the only voter in its settings.
   let founderNotePath: String?
+  let loginProviders: (any LoginProviders)?
   /// Nil if everybody may do everything.
   let authorizer: Authorizer?
   let nodeNames: NodeNames?
@@ -76,6 +80,7 @@ public struct BrokerConfiguration: Sendable {
       asVoter: voters.first { $0.id == id }.map { ($0.host, $0.port) }, hostName: surroundings.hostName)
     newClusterID = surroundings.newClusterID
     founderNotePath = voters.map(\.id) == [id] ? surroundings.founderNotePath : nil
+    loginProviders = surroundings.providers
   }
 
   /// The values in the file, by name. All are valid. Settings that are not here have their defaults.
@@ -98,10 +103,18 @@ public struct BrokerConfiguration: Sendable {
   func value(_ setting: Setting) -> SettingValue? { sources.value(setting) }
   func string(_ setting: Setting) -> String? { value(setting)?.description }
   /// The value of a setting for one listener: its own value, or the one for all listeners.
-  func value(_ setting: Setting, of listener: Endpoint) -> SettingValue? { stated.value(setting, of: listener) }
+  func value(_ setting: Setting, of listener: Endpoint, for mechanism: SaslMechanism? = nil) -> SettingValue? {
+    stated.value(setting, of: listener, for: mechanism)
+  }
+  func mechanisms(of listener: Endpoint) -> [SaslMechanism] { stated.mechanisms(of: listener) }
   /// The users that a listener accepts for a mechanism, and this node's own login there.
-  func loginModule(_ mechanism: String, of listener: Endpoint) -> String? {
-    values[stated.nameOfLoginModule(mechanism, of: listener)]
+  func loginModule(_ mechanism: SaslMechanism, of listener: Endpoint) -> LoginModule? {
+    values[stated.name(.saslJaasConfig, of: listener, for: mechanism)].flatMap(LoginModule.init)
+  }
+  /// The setting with the mechanism by which nodes log in to this listener. Nil if they do not use it.
+  func nodeMechanism(on listener: Endpoint) -> Setting? {
+    if listener.name == controllerListener.name { return .saslMechanismControllerProtocol }
+    return listener.name == interBrokerListener.name ? .saslMechanismInterBrokerProtocol : nil
   }
   func integer(_ setting: Setting) -> Int { sources.integer(setting) }
   func flag(_ setting: Setting) -> Bool { sources.flag(setting) }

@@ -80,8 +80,9 @@ extension StatedSettings {
   /// A setting for one listener has no effect if it does not name the listener, and the mechanism, exactly.
   private mutating func checkListener(in name: String, _ listeners: [Endpoint]) {
     guard let setting = ListenerSettings.setting(name)?.name else { return }
-    let mechanisms = setting == Setting.saslJaasConfig.name ? ["plain.", "scram-sha-256.", "scram-sha-512."] : []
-    let foreign = mechanisms.isEmpty ? [] : ["gssapi.", "oauthbearer."]
+    let mechanisms =
+      ListenerSettings.isOfMechanisms(setting) ? SaslMechanism.all.map { "\($0.name.lowercased())." } : []
+    let foreign = mechanisms.isEmpty ? [] : ["gssapi."]
     func names(_ listeners: [Endpoint], _ mechanisms: [String]) -> [String] {
       listeners.flatMap { listener in mechanisms.map { ListenerSettings.name($0 + setting, of: listener.name) } }
     }
@@ -95,21 +96,8 @@ extension StatedSettings {
     }
     let words = name.lowercased().split { !$0.isLetter && !$0.isNumber }
     let meant = valid.first { $0.split { !$0.isLetter && !$0.isNumber } == words }
-    let possible = meant.map { [$0] } ?? names(concerned, mechanisms.isEmpty ? [""] : mechanisms)
+    let possible = meant.map { [$0] } ?? names(concerned, setting == Setting.saslJaasConfig.name ? mechanisms : [""])
     refuse(line: name, "\(name) applies to no listener; write \(possible.joined(separator: " or "))")
-  }
-
-  private mutating func checkLogins(of listener: Endpoint) {
-    for mechanism in value(.saslEnabledMechanisms, of: listener)?.list ?? [] {
-      let name = nameOfLoginModule(mechanism, of: listener)
-      guard let line = values[name], !isRefused(line: name) else { continue }
-      let module = line.prefix { !$0.isWhitespace }
-      if LoginModule(line) == nil {
-        refuse(line: name, "\(name) is not `…LoginModule required name=\"value\" …;`")
-      } else if !module.hasSuffix("PlainLoginModule"), !module.hasSuffix("ScramLoginModule") {
-        refuse(line: name, "\(name) can only have PlainLoginModule or ScramLoginModule; Java classes cannot be loaded")
-      }
-    }
   }
 
   private mutating func checkCertificateRules(of listener: Endpoint) {

@@ -11,6 +11,7 @@ extension StatedSettings {
     if let hidden = Self.setting(hiddenIn: entry.value), !name.hasSuffix(".location"), !isFolder(entry.value) {
       return refuse(line: name, "\(hidden) has become a part of this line's value; give it a line of its own")
     }
+    if Self.isBuiltInClass(name, entry.value) { return }
     guard let setting = ListenerSettings.setting(name), name.unicodeScalars.allSatisfy(\.isASCII) else {
       let unknown = UnknownSetting(name, entry.value) { wanted in entries.first { $0.key == wanted }?.value }
       return unknown.isHarmful ? refuse(line: name, unknown.message) : warn(line: name, unknown.message)

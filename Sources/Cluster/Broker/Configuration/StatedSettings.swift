@@ -1,4 +1,5 @@
 import Primitives
+import Security
 import Settings
 
 /// The settings that an operator has stated, each with its line, and what is wrong with them.
@@ -45,19 +46,15 @@ struct StatedSettings: Sendable {
   /// The stated value or the default. Nil if there is neither.
   func value(_ setting: Setting) -> SettingValue? { SettingSources(file: values).value(setting) }
 
-  func value(_ setting: Setting, of listener: Endpoint) -> SettingValue? {
-    values[name(setting, of: listener)].flatMap(setting.usable) ?? setting.standardValue
+  func value(_ setting: Setting, of listener: Endpoint, for mechanism: SaslMechanism? = nil) -> SettingValue? {
+    values[name(setting, of: listener, for: mechanism)].flatMap(setting.usable) ?? setting.standardValue
   }
 
-  /// The name of the line that counts for a listener: its own, or the one for all listeners.
-  func name(_ setting: Setting, of listener: Endpoint) -> String {
-    let own = ListenerSettings.name(setting.name, of: listener.name)
-    return values[own] == nil ? setting.name : own
-  }
-
-  func nameOfLoginModule(_ mechanism: String, of listener: Endpoint) -> String {
-    let own = ListenerSettings.name("\(mechanism.lowercased()).\(Setting.saslJaasConfig)", of: listener.name)
-    return values[own] == nil ? name(.saslJaasConfig, of: listener) : own
+  /// The name of the line that counts for a listener: that of its mechanism, its own, or the one for all listeners.
+  func name(_ setting: Setting, of listener: Endpoint, for mechanism: SaslMechanism? = nil) -> String {
+    let prefixes = (mechanism.map { ["\($0.name.lowercased())."] } ?? []) + [""]
+    let own = prefixes.map { ListenerSettings.name($0 + setting.name, of: listener.name) }
+    return own.first { values[$0] != nil } ?? setting.name
   }
 
   /// Nil if the value is empty.

@@ -62,6 +62,8 @@ struct UnknownSetting {
     plugin("sasl.client.callback.handler.class"),
     plugin("sasl.login.callback.handler.class"),
     plugin("sasl.login.class"),
+    plugin("sasl.oauthbearer.jwt.retriever.class"),
+    plugin("sasl.oauthbearer.jwt.validator.class"),
     plugin(
       "sasl.server.callback.handler.class", "plain.internals.PlainServerCallbackHandler",
       "scram.internals.ScramServerCallbackHandler"),

@@ -24,16 +24,18 @@ enum LoginHandler {
       response.errorMessage = "SaslAuthenticate request received after successful authentication"
       return context.reply(response)
     }
-    switch session.take(request.authBytes) {
-    case .challenge(let token): response.authBytes = token
-    case .authenticated(_, let token, let lifetime):
-      response.authBytes = token
-      response.sessionLifetimeMs = lifetime.milliseconds
-    case .failed(let message, let reason):
-      response.errorCode = ErrorCode.saslAuthenticationFailed.rawValue
-      response.errorMessage = message
-      return session.afterPenalty(reason) { context.reply(response) }
+    session.take(request.authBytes) { outcome in
+      switch outcome {
+      case .challenge(let token): response.authBytes = token
+      case .authenticated(_, let token, let lifetime):
+        response.authBytes = token
+        response.sessionLifetimeMs = lifetime.milliseconds
+      case .failed(let message, let reason):
+        response.errorCode = ErrorCode.saslAuthenticationFailed.rawValue
+        response.errorMessage = message
+        return context.session.afterPenalty(reason) { context.reply(response) }
+      }
+      context.reply(response)
     }
-    context.reply(response)
   }
 }

@@ -3,6 +3,7 @@ import Partitions
 import Peers
 import Primitives
 import Settings
+import WebTokens
 import Wire
 
 /// Runs the mirrors that the metadata names. Without one, it has no timer and no connection.
@@ -15,6 +16,7 @@ final class Mirrors {
     let automaticTopics: AutomaticTopics
     let network: BrokerNetwork
     let secrets: any RandomNumberGenerator
+    let providers: (any LoginProviders)?
   }
 
   private let parts: Parts

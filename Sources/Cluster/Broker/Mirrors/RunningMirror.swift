@@ -37,7 +37,7 @@ final class RunningMirror {
 
   init(_ definition: MirrorDefinition, _ parts: Mirrors.Parts) {
     (self.definition, data, stateSince) = (definition, parts.partitions.data, parts.partitions.data.now)
-    link = SourceLink(data, definition, secrets: parts.secrets)
+    link = SourceLink(data, definition, parts)
     records = RecordCopier(parts.partitions, link)
     catalog = CatalogCopier(data, link, parts.controller, mirror: definition.name)
     access = AccessCopier(parts, link, mirror: definition.name)

@@ -4,6 +4,7 @@ import Peers
 import Primitives
 import Security
 import Settings
+import WebTokens
 import Wire
 
 /// This broker's connections to the source of one mirror, with the mirror's login.
@@ -44,7 +45,7 @@ final class SourceLink {
   ]
   private static let rejectionLasts = TimeSpan.seconds(5)
 
-  init(_ data: DataLoop, _ definition: MirrorDefinition, secrets: any RandomNumberGenerator) {
+  init(_ data: DataLoop, _ definition: MirrorDefinition, _ parts: Mirrors.Parts) {
     (self.data, self.definition) = (data, definition)
     givenCount = SettingValue.items(definition.servers).count
     let all = flaw("a mirror forgets the brokers of its source") ? definition.servers : definition.addresses
@@ -52,24 +53,30 @@ final class SourceLink {
       guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()) else { return nil }
       return Address(host: String(text[..<colon].filter { $0 != "[" && $0 != "]" }), port: port)
     }
-    do { security = try Self.security(definition.login, on: data.loop, secrets: secrets) } catch {
+    do { security = try Self.security(definition.login, on: data, parts) } catch {
       obstacle = "the mirror's login cannot be used: \(error)"
     }
   }
 
   /// `ClientSecurity.portable` writes the text.
-  private static func security(_ text: String, on loop: any Loop, secrets: any RandomNumberGenerator) throws
-    -> PeerSecurity
-  {
+  private static func security(_ text: String, on data: DataLoop, _ parts: Mirrors.Parts) throws -> PeerSecurity {
     let values = Dictionary(PropertiesFile(text).entries.map { ($0.key, $0.value) }) { $1 }
     var transport: (any TransportSecurity)?
     if values["security.protocol"]?.hasSuffix("SSL") == true {
       let settings = try TLSSettings(values) { values[$0].flatMap { Base64.bytes($0) } ?? [] }
-      transport = try loop.security(settings, isServer: false)
+      transport = try data.loop.security(settings, isServer: false)
     }
-    let login = values["sasl.mechanism"].flatMap(SaslMechanism.init(name:)).map {
-      NodeLogin($0, user: values["sasl.username"] ?? "", password: values["sasl.password"] ?? "", secrets: secrets)
+    guard let mechanism = values["sasl.mechanism"].flatMap(SaslMechanism.init(name:)) else {
+      return PeerSecurity(transport)
     }
+    guard mechanism == .oauthBearer else {
+      let (user, password) = (values["sasl.username"] ?? "", values["sasl.password"] ?? "")
+      return PeerSecurity(transport, NodeLogin(mechanism, user: user, password: password, secrets: parts.secrets))
+    }
+    // Whoever defines a mirror must not be able to send this machine's files to a server.
+    let source = try TokenSource(properties: values, options: values.filter { $0.key.hasPrefix("extension_") })
+    guard source.url.pathOfFileURL == nil else { throw LoginTrouble("a mirror cannot take its token from a file") }
+    let login = NodeLogin(source, try parts.providers.required(), say: data.log.providerNews, secrets: parts.secrets)
     return PeerSecurity(transport, login)
   }
 

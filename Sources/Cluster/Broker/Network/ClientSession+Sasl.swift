@@ -8,7 +8,28 @@ extension ClientSession {
     sasl?.choose(name, version: version) ?? .illegalSaslState
   }
 
-  func take(_ token: [UInt8]) -> SaslAuthentication.Outcome {
+  /// Calls `done` with the outcome of a client's message. A JWT with an unknown key first waits until the keys have been
+  /// read again, because Java's clients give up after one refusal. Other clients are served meanwhile.
+  func take(_ token: [UInt8], then done: @escaping (SaslAuthentication.Outcome) -> Void) {
+    guard let login = security.login, token.count <= login.maxTokenBytes, let supply = login.tokens?.supply,
+      case let readings = supply.readings, sasl?.lacksKey(for: token) == true
+    else { return done(take(token)) }
+    let end = loop.now + Self.patienceForKeys
+    hold()
+    connection.pause()
+    loginTimer?.close()
+    loginTimer = loop.timer { [weak self] in
+      guard let self, supply.readings != readings || self.loop.now >= end else { return }
+      self.loginTimer?.stop()
+      done(self.take(token))
+      self.release()
+    }
+    loginTimer?.start(after: .milliseconds(20), every: .milliseconds(20))
+  }
+
+  private static let patienceForKeys = TimeSpan.seconds(4)
+
+  private func take(_ token: [UInt8]) -> SaslAuthentication.Outcome {
     guard let login = security.login, sasl != nil else { return .failed(message: "", reason: "SASL is not used") }
     guard token.count <= login.maxTokenBytes else {
       return .failed(
@@ -16,19 +37,30 @@ extension ClientSession {
         reason: "a token of \(token.count) bytes, more than the maximum of \(login.maxTokenBytes)")
     }
     let users = BrokerUsers(
-      login: login, created: image.security.credentials, nodes: security.nodeNames, isRevoked: image.revokesFilePassword)
+      login: login, created: image.security.credentials, nodes: security.nodeNames, isRevoked: image.revokesFilePassword,
+      wallClock: loop.wallClock)
     let outcome = sasl?.take(token, users, at: loop.now)
     if case .authenticated(let principal, _, _) = outcome { authenticated(as: principal) }
+    // Some clients leave without acknowledging a refusal.
+    if let refusal = sasl?.pendingRefusal { report(failedLogin: "\(refusal)") }
     return outcome ?? .failed(message: "", reason: "SASL is not used")
   }
 
   /// Handles a token without a request header, from a client that used version 0 of SaslHandshake.
   func takeBare(_ token: [UInt8]) {
-    switch take(token) {
-    case .challenge(let answer), .authenticated(_, let answer, _):
-      connection.send(withUnsafeBytes(of: UInt32(truncatingIfNeeded: answer.count).bigEndian) { Array($0) } + answer)
-    case .failed(_, let reason): afterPenalty(reason) {}
+    take(token) { [unowned self] outcome in
+      switch outcome {
+      case .challenge(let answer), .authenticated(_, let answer, _):
+        connection.send(withUnsafeBytes(of: UInt32(truncatingIfNeeded: answer.count).bigEndian) { Array($0) } + answer)
+      case .failed(_, let reason): afterPenalty(reason) {}
+      }
     }
+  }
+
+  private func report(failedLogin reason: String) {
+    guard !hasFailedLogin else { return }
+    hasFailedLogin = true
+    connections.authenticationFailed(connection.peer, "\(security.listener.name): \(reason)")
   }
 
   /// A login failed. Delays the response, longer after each failure, to slow down guessing. Then ends the connection.
@@ -37,7 +69,7 @@ extension ClientSession {
     hold()
     connection.pause()
     let wait = login.failures.failed(from: connection.peer, at: loop.now)
-    connections.authenticationFailed(connection.peer, "\(security.listener.name): \(reason)")
+    report(failedLogin: reason)
     penalty = loop.timer { [weak self] in
       guard let self, !self.isEnded else { return }
       answer()

@@ -28,6 +28,9 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   @exclusivity(unchecked) var sasl: SaslAuthentication?
   /// Delays the response to a failed login; see `afterPenalty`.
   var penalty: (any Timer)?
+  /// Runs while a login waits for a provider's keys.
+  var loginTimer: (any Timer)?
+  var hasFailedLogin = false
   /// The client has sent a request other than ApiVersions, which clients send first.
   @exclusivity(unchecked) private(set) var hasAsked = false
   /// The port was full when this connection was accepted. It stays only if its first request is another broker's.
@@ -305,6 +308,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   private func forget() {
     restTimer?.close()
     penalty?.close()
+    loginTimer?.close()
     knownAccess?.forget()
     connections.waitingBytes -= responses.keptBytes
     responses = ResponseQueue()

@@ -64,7 +64,6 @@ extension BrokerConfiguration {
 
   private func loginModules(of listener: Endpoint) -> [LoginModule] {
     guard listener.securityProtocol.usesSASL else { return [] }
-    let mechanisms = value(.saslEnabledMechanisms, of: listener)?.list ?? []
-    return mechanisms.compactMap { loginModule($0, of: listener).flatMap(LoginModule.init) }
+    return mechanisms(of: listener).filter { $0 != .oauthBearer }.compactMap { loginModule($0, of: listener) }
   }
 }

@@ -3,6 +3,7 @@ import Peers
 import Primitives
 import Security
 import Settings
+import WebTokens
 
 /// The TLS and logins of one listener's connections, and of this node's connections to the same listener of other
 /// nodes.
@@ -42,9 +43,8 @@ package final class ListenerSecurity {
     nodeNames = configuration.nodeNames
     isForControllers = listener.name == configuration.controllerListener.name
     login =
-      listener.securityProtocol.usesSASL ? try ListenerLogin(listener, configuration, secrets: secrets) : nil
-    let isForNodes = isForControllers || listener.name == configuration.interBrokerListener.name
-    nodeLogin = login != nil && isForNodes ? try NodeLogin(listener, configuration, secrets: secrets) : nil
+      listener.securityProtocol.usesSASL ? try ListenerLogin(listener, configuration, secrets: secrets, log: log) : nil
+    nodeLogin = login == nil ? nil : try NodeLogin.of(listener, configuration, secrets: secrets, log: log)
     guard listener.securityProtocol.isEncrypted else {
       names = nil
       server = nil
@@ -97,21 +97,32 @@ package final class ListenerSecurity {
 }
 
 extension NodeLogin {
-  fileprivate convenience init(
-    _ listener: Endpoint, _ configuration: BrokerConfiguration, secrets: any RandomNumberGenerator
-  ) throws(ConfigurationError) {
-    let isForControllers = listener.name == configuration.controllerListener.name
-    let setting: Setting = isForControllers ? .saslMechanismControllerProtocol : .saslMechanismInterBrokerProtocol
+  /// Nil if nodes do not use this listener.
+  fileprivate static func of(
+    _ listener: Endpoint, _ configuration: BrokerConfiguration, secrets: any RandomNumberGenerator, log: Logger
+  ) throws(ConfigurationError) -> NodeLogin? {
+    guard let setting = configuration.nodeMechanism(on: listener) else { return nil }
     let name = configuration.string(setting) ?? ""
-    let enabled = configuration.value(.saslEnabledMechanisms, of: listener)?.list ?? []
-    guard let mechanism = SaslMechanism(name: name), enabled.contains(name) else {
+    guard let mechanism = configuration.mechanisms(of: listener).first(where: { $0.name == name }) else {
       throw ConfigurationError("\(listener.name): \(setting)=\(name) must be one of sasl.enabled.mechanisms")
     }
-    guard let login = configuration.loginModule(name, of: listener).flatMap({ LoginModule($0)?.login }) else {
+    let module = configuration.loginModule(mechanism, of: listener)
+    if mechanism == .oauthBearer {
+      var properties: [String: String] = [:]
+      for setting in TokenSource.names.compactMap({ BrokerSettings.table[$0] }) {
+        properties[setting.name] = configuration.value(setting, of: listener, for: mechanism)?.description
+      }
+      let providers = try configuration.loginProviders.required()
+      do throws(LoginTrouble) {
+        let source = try TokenSource(properties: properties, options: module?.options ?? [:])
+        return NodeLogin(source, providers, say: log.providerNews, secrets: secrets)
+      } catch { throw ConfigurationError("\(listener.name): other nodes use this listener, so \(error)") }
+    }
+    guard let login = module?.login else {
       throw ConfigurationError(
         "\(listener.name): other nodes use this listener, so sasl.jaas.config for \(name) needs username=\"…\" "
           + "password=\"…\", with which this node logs in to them")
     }
-    self.init(mechanism, user: login.0, password: login.1, secrets: secrets)
+    return NodeLogin(mechanism, user: login.0, password: login.1, secrets: secrets)
   }
 }

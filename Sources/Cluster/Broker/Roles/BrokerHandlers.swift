@@ -57,7 +57,8 @@ struct BrokerHandlers {
     mirrors = Mirrors(
       .init(
         partitions: partitions, controller: controller, groups: groupHost, transactions: transactionHost,
-        automaticTopics: automaticTopics, network: network, secrets: secrets))
+        automaticTopics: automaticTopics, network: network, secrets: secrets,
+        providers: directory.configuration.loginProviders))
     logs = LogsHandler(partitions, directory.configuration.logDirectory, mirrors)
     metadata = MetadataHandler(data, directory.clusterID, leaders, automaticTopics)
     cluster = ClusterHandler(view, directory.clusterID)

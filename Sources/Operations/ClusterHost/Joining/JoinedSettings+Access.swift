@@ -10,6 +10,8 @@ extension JoinedSettings {
   /// Settings that decide who may do what, and that cannot be merged.
   private static let rules = [
     "authorizer.class.name", "allow.everyone.if.no.acl.found", "sasl.enabled.mechanisms", "ssl.client.auth",
+    "sasl.oauthbearer.jwks.endpoint.url", "sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.expected.audience",
+    "sasl.oauthbearer.sub.claim.name",
   ]
 
   /// Throws if the node would lock clients out, or let others in.
@@ -95,6 +97,9 @@ extension JoinedSettings {
   func login(_ name: String) throws(ClusterError) -> String {
     guard files.contains(where: { $0.logins[name] != nil }), !isLoginOfNodes(name) else {
       throw Self.missing(name, "the brokers keep \(name) secret. Take it from one of their files")
+    }
+    if name.hasSuffix(".oauthbearer.sasl.jaas.config") {
+      return "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;"
     }
     var unknown = roles.hasBroker ? fileUsers(name) : []
     var line = (mechanism(of: name) == "PLAIN" ? ClusterSecurity.module : ClusterSecurity.scramModule) + " required"

@@ -1,4 +1,4 @@
-import KafkaClient
+import IdentityProviders
 import Primitives
 import Social
 import Synchronization
@@ -13,10 +13,9 @@ public final class AppLogin: Sendable {
   private static let complainingSeconds = 10.0
 
   private let rules: WebTokenRules
-  private let sources: [KeySource]
   private let say: @Sendable (String) -> Void
   /// One for each source, so that a broken one does not keep another's withdrawn keys alive.
-  private let caches: Mutex<[KeyCache]>
+  private let supplies: [RenewedKeys]
   private let complainedAt = Mutex<[WebTokenRules.Fault: Double]>([:])
 
   /// `keys` are files or addresses. `say` gets messages for the operator.
@@ -26,34 +25,26 @@ public final class AppLogin: Sendable {
     let sources = keys.map(KeySource.init(fileOrAddress:)) + secretFiles.map(KeySource.secretFile)
     self.rules = rules
     self.say = say
-    self.sources = sources
-    caches = Mutex(sources.map { KeyCache(renewingEvery: $0.renewalSeconds) })
-    for (index, source) in sources.enumerated() {
+    supplies = try sources.map { source throws(Trouble) in
       let reading = source.read()
-      switch reading {
-      case .unusable(let reason), .gone(let reason), .wrong(let reason):
-        throw Trouble(description: "\(source.name): \(reason)")
-      case .keys(let keys) where keys.contains(where: \.isWeak):
+      // Servers and visitors need no provider, so the gateway starts while that is away.
+      if let reason = reading.mistake { throw Trouble(description: "\(source.name): \(reason)") }
+      if case .keys(let keys) = reading, keys.contains(where: \.isWeak) {
         say("\(source.name): a secret for HS256 should have at least 32 bytes. Give your login a longer one")
-      // Servers and visitors need no provider, so the gateway starts without it.
-      case .keys, .away: break
       }
-      apply(reading, of: index)
-      Task.detached { [weak self] in
-        while await self?.renewIfDue(index) != nil { try? await Task.sleep(for: .milliseconds(200)) }
-      }
+      return RenewedKeys(source, first: reading, renewingEvery: 30, say: say)
     }
   }
 
   /// Nil if the token is not valid. Clients learn no reason, but the log has it. `now`: Unix seconds.
   func user(of token: String, now: Double) -> UserID? {
-    let keys = caches.withLock { $0.flatMap(\.keys) }
+    let keys = supplies.flatMap(\.keys)
     do throws(WebTokenRules.Fault) {
       guard let user = UserID(try rules.user(of: token, keys: keys, now: now)) else { throw .user }
       return user
     } catch {
       if error == .algorithm || error == .signature {
-        caches.withLock { caches in for index in caches.indices { caches[index].noteUnknownKey() } }
+        for supply in supplies { supply.noteUnknownKey() }
       }
       if error != .format { complain(of: error, now: now) }
       return nil
@@ -66,23 +57,10 @@ public final class AppLogin: Sendable {
     let advice =
       switch fault {
       case .issuer: ". Compare it with --jwt-issuer"
-      case .audience: ". Compare it with --jwt-audience"
+      case .audience: ". Compare it, or else client_id, azp, cid or appid, with --jwt-audience"
       case .user: ". The claim of --jwt-user-claim \(UserID.rule)"
       default: ""
       }
     say("refused a JWT, because \(fault.rawValue)\(advice)")
-  }
-
-  private static var steadySeconds: Double { Double(MonotonicClock.nanoseconds) / 1e9 }
-
-  private func renewIfDue(_ index: Int) async {
-    guard caches.withLock({ $0[index].isDue(at: Self.steadySeconds) }) else { return }
-    let source = sources[index]
-    apply(await WorkerThread.run { source.read() }, of: index)
-  }
-
-  private func apply(_ reading: KeyCache.Reading, of index: Int) {
-    guard let news = caches.withLock({ $0[index].apply(reading, at: Self.steadySeconds) }) else { return }
-    say("\(sources[index].name): \(news)")
   }
 }

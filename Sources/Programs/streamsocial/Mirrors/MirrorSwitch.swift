@@ -132,7 +132,7 @@ enum MirrorSwitch {
     let own = ClientSecurity.ofThisProcess
     if arguments.has(Self.configThere) {
       reverse.login = try ClientSecurity.portable(file: arguments[Self.configThere])
-    } else if own.isEncrypted || own.credentials != nil {
+    } else if own.isEncrypted || own.credentials != nil || own.usesTokens {
       throw UsageError(
         "the source needs a login to follow this cluster: add --reverse-config FILE, or --no-reverse",
         path: arguments.path)

@@ -1,5 +1,4 @@
-/// Parses `sasl.jaas.config`: the name of a Java login module with its options. We only use the options with user names
-/// and passwords.
+/// Parses `sasl.jaas.config`: the name of a Java login module with its options.
 ///
 ///     org.apache.kafka.common.security.scram.ScramLoginModule required username="ada" password="secret";
 public struct LoginModule: Equatable, Sendable {

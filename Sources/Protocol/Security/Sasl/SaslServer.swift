@@ -3,21 +3,21 @@ import Signatures
 public enum SaslMechanism: Hashable, Sendable {
   case plain
   case scram(ScramMechanism)
+  case oauthBearer
 
   public var name: String {
     switch self {
     case .plain: "PLAIN"
     case .scram(let mechanism): mechanism.name
+    case .oauthBearer: "OAUTHBEARER"
     }
   }
 
+  public static let all: [SaslMechanism] = [.plain, .scram(.sha256), .scram(.sha512), .oauthBearer]
+
   public init?(name: String) {
-    if name == "PLAIN" {
-      self = .plain
-    } else {
-      guard let mechanism = ScramMechanism(name: name) else { return nil }
-      self = .scram(mechanism)
-    }
+    guard let mechanism = Self.all.first(where: { $0.name == name }) else { return nil }
+    self = mechanism
   }
 }
 
@@ -30,6 +30,8 @@ public enum SaslError: Error, Equatable, CustomStringConvertible {
   case otherAuthorizationID
   /// Only in clients: the server does not know the user's credential, so it is the wrong server.
   case wrongServer
+  /// The reason is only for the log.
+  case invalidToken(String)
 
   public var description: String {
     switch self {
@@ -37,11 +39,13 @@ public enum SaslError: Error, Equatable, CustomStringConvertible {
     case .wrongCredentials: "Invalid username or password"
     case .otherAuthorizationID: "Client requested an authorization id that is different from username"
     case .wrongServer: "The server did not prove that it knows this user"
+    case .invalidToken(let reason): "Invalid token, because \(reason)"
     }
   }
 
   /// The error message of SaslAuthenticate with the code SASL_AUTHENTICATION_FAILED.
   public func clientMessage(_ mechanism: SaslMechanism) -> String {
+    if case .invalidToken = self { return BearerExchange.invalidToken }
     if self == .otherAuthorizationID || (self == .wrongCredentials && mechanism == .plain) {
       return "Authentication failed: \(self)"
     }
@@ -57,6 +61,14 @@ public protocol SaslCredentials {
   func isPassword(_ password: String, of user: String) -> Bool
   /// Random bytes that clients do not know. They are used to create salts for users that do not exist.
   var decoyKey: [UInt8] { get }
+  /// For OAUTHBEARER. `expires`: milliseconds since 1970.
+  func owner(ofToken token: String) throws(SaslError) -> (user: String, expires: Int64)
+}
+
+extension SaslCredentials {
+  public func owner(ofToken token: String) throws(SaslError) -> (user: String, expires: Int64) {
+    throw .invalidToken("there are no keys")
+  }
 }
 
 /// The server's reaction to a client's token.
@@ -72,6 +84,7 @@ public struct SaslServer: Sendable {
   private enum Exchange {
     case plain
     case scram(ScramServer)
+    case bearer(BearerExchange)
   }
 
   public let mechanism: SaslMechanism
@@ -84,7 +97,19 @@ public struct SaslServer: Sendable {
       switch mechanism {
       case .plain: .plain
       case .scram(let scram): .scram(ScramServer(scram, nonce: ScramText.nonce(&random)))
+      case .oauthBearer: .bearer(BearerExchange())
       }
+  }
+
+  /// When the token of a complete login ends, in milliseconds since 1970. Nil for a password.
+  public var expires: Int64? { if case .bearer(let bearer) = exchange { bearer.expires } else { nil } }
+
+  /// The error, if the last challenge has told the client that its login will fail.
+  public var refusal: SaslError? { if case .bearer(let bearer) = exchange { bearer.refusal } else { nil } }
+
+  /// The JWT, if this message would have to be checked against a provider's keys.
+  public func bearerToken(in message: [UInt8]) -> String? {
+    mechanism == .oauthBearer && refusal == nil ? (try? BearerExchange.parse(message))?.token : nil
   }
 
   public mutating func evaluate(_ token: [UInt8], _ credentials: some SaslCredentials) throws(SaslError) -> SaslStep {
@@ -93,6 +118,9 @@ public struct SaslServer: Sendable {
     case .scram(var scram):
       defer { exchange = .scram(scram) }
       return try scram.evaluate(token, credentials)
+    case .bearer(var bearer):
+      defer { exchange = .bearer(bearer) }
+      return try bearer.evaluate(token, credentials)
     }
   }
 

@@ -4,29 +4,29 @@ import Primitives
 import WebClient
 import WebTokens
 
-/// A place with keys of the app's login.
-enum KeySource: Sendable {
+/// A place with the keys of a login.
+package enum KeySource: Sendable {
   case file(String)
   case secretFile(String)
-  /// A provider's set of keys, or its OpenID configuration.
-  case address(String)
+  /// A provider's set of keys, or its OpenID configuration. `allowsHTTP` concerns other machines.
+  case address(String, authorities: String? = nil, allowsHTTP: Bool = false)
 
-  init(fileOrAddress text: String) {
+  package init(fileOrAddress text: String) {
     self = ["http://", "https://"].contains(where: text.lowercased().hasPrefix) ? .address(text) : .file(text)
   }
 
-  var name: String {
+  package var name: String {
     switch self {
-    case .file(let name), .secretFile(let name), .address(let name): name
+    case .file(let name), .secretFile(let name), .address(let name, _, _): name
     }
   }
 
-  var renewalSeconds: Double { if case .address = self { 30 } else { 1 } }
+  var isFile: Bool { if case .address = self { false } else { true } }
 
   /// Blocks the calling thread.
-  func read() -> KeyCache.Reading {
+  package func read() -> KeyCache.Reading {
     do throws(LoginKey.Mistake) {
-      if case .address = self { return try Self.fetch(name, mayBeConfiguration: true) }
+      if !isFile { return try fetch(name, mayBeConfiguration: true) }
       guard let bytes = SmallFile.bytes(of: name) else {
         return errno == ENOENT ? .gone(errorText(ENOENT)) : .wrong(errorText())
       }
@@ -36,15 +36,14 @@ enum KeySource: Sendable {
     } catch { return error.isWellFormed ? .unusable(error.reason) : .wrong(error.reason) }
   }
 
-  private static func fetch(_ url: String, mayBeConfiguration: Bool) throws(LoginKey.Mistake) -> KeyCache.Reading {
-    guard isLoopback(url) || url.lowercased().hasPrefix("https://") else {
+  private func fetch(_ url: String, mayBeConfiguration: Bool) throws(LoginKey.Mistake) -> KeyCache.Reading {
+    guard case .address(let first, let authorities, let allowsHTTP) = self,
+      url.isLoopbackURL || url.lowercased().hasPrefix("https://")
+        || (allowsHTTP && first.lowercased().hasPrefix("http:"))
+    else {
       return .wrong("keys from another machine need https://, because anybody on the way could replace them")
     }
-    var request = WebRequest(url: url, patience: .seconds(5))
-    request.headers = ["User-Agent: streamsocial-gateway"]
-    request.usesProxies = !isLoopback(url)
-    request.authorities = environmentVariable("SSL_CERT_FILE")
-    request.answerBytesMax = 1 << 20
+    let request = WebRequest(toProvider: url, authorities: authorities)
     let answer: WebRequest.Answer
     do throws(WebRequest.Failure) { answer = try request.send() } catch { return .away(error.reason) }
     switch answer.status {
@@ -58,9 +57,5 @@ enum KeySource: Sendable {
     }
     // Whoever can fetch a shared secret can sign with it.
     return .keys(try LoginKey.keys(in: answer.body).filter { !$0.isSecret })
-  }
-
-  static func isLoopback(_ url: String) -> Bool {
-    url.lowercased().prefixMatch(of: #/https?://(localhost|127\.0\.0\.[0-9]{1,2}|\[::1\])(:[0-9]+)?(/|$)/#) != nil
   }
 }

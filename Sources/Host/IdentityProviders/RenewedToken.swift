@@ -1,0 +1,77 @@
+import Libc
+import Primitives
+import Synchronization
+import WebClient
+import WebTokens
+
+/// A client's token. From its first use on, a thread of its own gets the next one before this one ends.
+package final class RenewedToken: TokenSupply {
+  package let source: TokenSource
+  private let say: @Sendable (String) -> Void
+  private let changed: @Sendable () -> Void
+  private let cache: Mutex<TokenCache>
+  private let isStarted = Atomic(false)
+
+  /// `say` gets messages for the operator. `changed` is called after each attempt to get a token.
+  package init(
+    _ source: TokenSource, say: @escaping @Sendable (String) -> Void = { _ in },
+    changed: @escaping @Sendable () -> Void = {}
+  ) {
+    self.source = source
+    self.say = say
+    self.changed = changed
+    cache = Mutex(TokenCache(longestUse: source.url.pathOfFileURL == nil ? .infinity : 1))
+  }
+
+  /// Whether the first attempt has not ended yet.
+  package var isNew: Bool { cache.withLock { $0.isNew } }
+
+  package func token() throws(LoginTrouble) -> ClientToken {
+    start()
+    let cache = cache.withLock { $0 }
+    do { return try cache.token(at: Self.now) } catch {
+      throw LoginTrouble("no token from \(source.url): \(error)", mayPass: error.mayPass)
+    }
+  }
+
+  /// Blocks the calling thread until the first attempt has ended, but not beyond the deadline.
+  package func token(by deadline: ContinuousClock.Instant) throws(LoginTrouble) -> ClientToken {
+    start()
+    while isNew, ContinuousClock.now < deadline { usleep(5000) }
+    return try token()
+  }
+
+  func start() {
+    guard !isStarted.exchange(true, ordering: .relaxed),
+      let reason = repeatOnThread(whileAlive: self, { $0.renewIfDue() })
+    else { return }
+    _ = cache.withLock { $0.apply(.failure(LoginTrouble(reason)), at: Self.now) }
+  }
+
+  private static var now: Double { Double(clockNanoseconds(CLOCK_REALTIME)) / 1e9 }
+
+  private func renewIfDue() {
+    if cache.withLock({ $0.isDue(at: Self.now) }) { apply(Result(catching: fetch)) }
+  }
+
+  private func apply(_ outcome: Result<ClientToken, LoginTrouble>) {
+    if let news = cache.withLock({ $0.apply(outcome, at: Self.now) }) { say("\(source.url): \(news)") }
+    changed()
+  }
+
+  private func fetch() throws(LoginTrouble) -> ClientToken {
+    if let path = source.url.pathOfFileURL {
+      guard let text = SmallFile.text(of: path) else { throw LoginTrouble(errorText()) }
+      return try ClientToken(text, now: Self.now)
+    }
+    var request = WebRequest(toProvider: source.url, authorities: source.authorities)
+    request.headers += source.request.headers
+    request.body = source.request.body
+    let answer: WebRequest.Answer
+    do throws(WebRequest.Failure) { answer = try request.send() } catch {
+      throw LoginTrouble(error.reason, mayPass: true)
+    }
+    if let reason = answer.interruption { throw LoginTrouble(reason, mayPass: true) }
+    return try ClientToken(status: answer.status, body: answer.body, now: Self.now)
+  }
+}

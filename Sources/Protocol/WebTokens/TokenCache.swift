@@ -1,0 +1,40 @@
+/// A client's token, and when to get the next one. Times are Unix seconds, because a token's end is.
+public struct TokenCache: Sendable {
+  private var token: ClientToken?
+  private var trouble: LoginTrouble?
+  private var due = -Double.infinity
+  private var pause = TokenCache.shortestPause
+  private let longestUse: Double
+
+  private static let shortestPause = 0.25
+  private static let longestPause = 5.0
+
+  /// `longestUse`: a token is renewed after this many seconds, even if it is valid for much longer.
+  public init(longestUse: Double) { self.longestUse = longestUse }
+
+  /// Whether the source has not been asked yet.
+  public var isNew: Bool { token == nil && trouble == nil }
+
+  public func isDue(at now: Double) -> Bool { now >= due }
+
+  /// A token stays in use until its end, whatever its source does.
+  public func token(at now: Double) throws(LoginTrouble) -> ClientToken {
+    if let token, token.expires > now { return token }
+    throw trouble ?? LoginTrouble("its token has not arrived yet", mayPass: true)
+  }
+
+  /// Returns a message for the operator when trouble begins, changes its kind or ends.
+  public mutating func apply(_ outcome: Result<ClientToken, LoginTrouble>, at now: Double) -> String? {
+    let before = trouble
+    switch outcome {
+    case .success(let new):
+      (token, trouble, pause) = (new, nil, Self.shortestPause)
+      // Clients log in again after four fifths of a session, and must have the next token by then.
+      due = now + min(longestUse, max(Self.shortestPause, (new.expires - now) * 0.6))
+      return before == nil ? nil : "it gives tokens again"
+    case .failure(let new):
+      (trouble, due, pause) = (new, now + pause, min(pause * 2, Self.longestPause))
+      return before?.mayPass == new.mayPass ? nil : new.description
+    }
+  }
+}
