@@ -32,8 +32,17 @@ RUN groupadd --system --gid 999 streamsocial \
     && apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates tini \
     && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 COPY deploy/health-check deploy/start-broker /usr/local/bin/
-# Compose files for apache/kafka mount their volume at this folder, and a new volume gets its owner.
-RUN chmod 755 /usr/local/bin/* && install -d -o streamsocial -g streamsocial /var/lib/kafka/data
+COPY deploy/stand-ins /usr/local/lib/stand-ins
+# What Testcontainers, workflows and Compose files expect of Kafka's images. A new volume gets its folder's owner.
+RUN chmod 755 /usr/local/bin/* /usr/local/lib/stand-ins/* \
+    && install -d -o streamsocial -g streamsocial /var/lib/kafka/data /opt/kafka \
+    && install -d /opt/kafka/bin /etc/kafka/docker /etc/confluent/docker \
+    && ln -s /usr/local/bin/start-broker /etc/kafka/docker/run \
+    && ln -s /usr/local/lib/stand-ins/kafka-tool /opt/kafka/bin/kafka-broker-api-versions.sh \
+    && ln -s /usr/local/lib/stand-ins/kafka-tool /opt/kafka/bin/kafka-topics.sh \
+    && ln -s /usr/local/lib/stand-ins/launch /etc/confluent/docker/launch \
+    && install -m 755 /dev/null /etc/confluent/docker/bash-config \
+    && install -m 755 /dev/null /etc/confluent/docker/configure
 USER 999:999
 # Commands keep their data in ./.streamsocial, so it lands in the volume.
 WORKDIR /var/lib/streamsocial

@@ -47,6 +47,9 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "upgrade": f'old={previous} && ./streamsocial --version && scripts/test-upgrade "$old"',
         "packages": "scripts/test-packages",
         "compose": f"scripts/test-compose{containers}",
+        # It takes the image that the check of Compose has built.
+        "image": f"scripts/test-image{' --podman' if containers else ''} localhost/streamsocial-test",
+        "arm": "scripts/test-arm",
         "kubernetes": f"scripts/test-kubernetes{containers}",
         "three-hosts": "scripts/test-three-hosts",
         # Without Apache Kafka, most of these tests would be skipped, and the rest would pass.

@@ -123,6 +123,8 @@ def test_three_nodes_start_from_the_variables_of_kafkas_image(ports, scratch):
         assert read_in_group(server, "readers") == "hello\n"
         listing = json.loads(run("kcat", "-b", server, "-L", "-J").stdout)
         assert sorted(one["name"] for one in listing["brokers"]) == sorted(f"localhost:{n}" for n in outside.values())
+        log = scratch / "image-1.log"
+        until(lambda: "Transitioning from RECOVERY to RUNNING" in log.read_text(), 30, "Testcontainers gets its line")
 
 
 def test_a_refused_node_names_every_problem_and_touches_nothing(scratch):

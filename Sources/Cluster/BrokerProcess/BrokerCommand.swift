@@ -69,7 +69,7 @@ extension BrokerProcess {
         print("Node \(configuration.nodeID) will vote after its next start. Next: start it.")
         return
       }
-      try BrokerProcess(configuration).run()
+      try BrokerProcess(configuration, isInImage: settings.usesEnvironment).run()
     } catch let error as NetworkError where error.kind == .addressInUse {
       leave(1, configuration.withLines("\(error); another process uses the port; stop it or change listeners") + "\n")
     } catch let error as LogError {

@@ -16,7 +16,8 @@ public final class BrokerProcess {
   private var supervisor: PipeWatch?
 
   /// Locks the directory and opens its logs. This may take long, but `/health` already answers.
-  init(_ configuration: BrokerConfiguration) throws {
+  /// `isInImage`: whether it stands in for Apache Kafka's container image.
+  init(_ configuration: BrokerConfiguration, isInImage: Bool) throws {
     ProcessLimits.raiseOpenFiles()
     // Enough for all files that threads open for a short time.
     SpareDescriptors.reserve(min(32, Descriptors.limit / 16))
@@ -40,7 +41,10 @@ public final class BrokerProcess {
       }
     }
     machine.bucket = try configuration.bucket.map(Self.open)
-    node = try Node(configuration, on: machine) { state, epoch in metrics?.changed(to: state, epoch: epoch) }
+    node = try Node(configuration, on: machine) { state, epoch in
+      metrics?.changed(to: state, epoch: epoch)
+      if isInImage, state == .running { Self.announce(configuration.nodeID) }
+    }
     metrics?.attach(node)
   }
 
@@ -51,6 +55,14 @@ public final class BrokerProcess {
     watchSignals()
     dataLoop.runOnNewThread {}
     withExtendedLifetime(self) { controlLoop.run() }
+  }
+
+  /// Each module of Testcontainers waits for one of these sentences, and some read only standard output.
+  private static func announce(_ id: BrokerID) {
+    let line =
+      "Node \(id) is ready. In Apache Kafka's words: [KafkaServer id=\(id)] started, Kafka Server started, "
+      + "Transitioning from RECOVERY to RUNNING\n"
+    _ = write(1, line, line.utf8.count)
   }
 
   private func watchSignals() {
