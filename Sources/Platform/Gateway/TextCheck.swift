@@ -5,6 +5,7 @@ import Libc
 import Signatures
 import Social
 import WebClient
+import WebTokens
 
 /// The app's webhook, which sees each text before it is published.
 public struct TextWebhook: Sendable {
@@ -33,7 +34,7 @@ public struct TextWebhook: Sendable {
     request.body = body
     request.headers = ["Content-Type: application/json", "User-Agent: streamsocial-gateway"]
     if let secret { request.headers.append("X-StreamSocial-Signature: sha256=" + Signature.of(body, key: secret)) }
-    request.usesProxies = !KeySource.isLoopback(url)
+    request.usesProxies = !url.isLoopbackURL
     request.authorities = environmentVariable("SSL_CERT_FILE")
     request.answerBytesMax = 4 << 20
     let answer: WebRequest.Answer
