@@ -123,8 +123,8 @@ def test_alone_it_fetches_nothing_and_its_batches_are_compressed(start_cluster, 
         assert gateway.get("/health/readable") == {"readable": True, "streams": False}
     finally:
         assert gateway.end() == 0
-    page = metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(1)}")
+    page = metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(1)}/metrics")
     assert page.sum("kafka_network_requestmetrics_requests_total", request="Produce") > 0
-    assert page.sum("kafka_network_requestmetrics_requests_total", request="FetchConsumer") == 0
+    assert page.sum("kafka_server_brokertopicmetrics_bytesout_total") == 0
     size = sum(cluster.log_size(1, "content-interactions", partition) for partition in range(3))
     assert 0 < size < len(json.dumps(views)) * 1.5

@@ -31,7 +31,7 @@ def test_apps_get_the_gateways_own_answers_also_without_brokers(start_cluster, t
     trust = ssl.create_default_context(cafile=certificate)
 
     with contextlib.ExitStack() as stack:
-        options = ["--create-topics", "--origin", ORIGIN]
+        options = ["--create-topics", "--origin", ORIGIN, "--host", "127.0.0.1"]
         gateways = [Gateway(cluster.bootstrap, tmp_path, *options, "--streams", mode) for mode in ("off", "on")]
         for gateway in gateways:
             stack.callback(gateway.kill)

@@ -91,4 +91,3 @@ def test_a_wrong_password_is_final_in_any_language(cluster, stack, tmp_path, mon
     (tmp_path / "platform" / "database").write_text(f"the database 127.0.0.1:{server.port}/social")
     ended = commands.run(PROGRAM, "platform", "-b", cluster.bootstrap, "--data-dir", tmp_path, "--database", url)
     assert ended.code == 1 and "social" in ended.error and "28P01" not in ended.error, ended.error
-    print(ended.error)

@@ -68,6 +68,12 @@ public final class PostgresConnection {
     _ = try exchange(isPipeline: false) { PQsendQuery(handle, script) == 1 }
   }
 
+  /// Runs statements that define tables one by one, because Citus passes the whole text of each on to its workers. The
+  /// caller must have an open transaction, and no statement may have a semicolon inside.
+  public func define(_ script: String) throws(DatabaseError) {
+    for statement in script.split(separator: ";") { try execute(String(statement)) }
+  }
+
   @discardableResult
   public func run(_ sql: String, _ parameters: [UInt8]...) throws(DatabaseError) -> PostgresRows {
     guard let rows = try run([PostgresQuery(sql, parameters)]).first else { throw lose("an answer is missing") }

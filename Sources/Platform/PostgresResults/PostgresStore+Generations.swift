@@ -156,7 +156,7 @@ extension PostgresStore {
     let number = (all.last?.number ?? 0) + 1
     let (name, numbers) = (schema("\(sink.rawValue)_\(number)"), PartitionNumbers(counts))
     let partitions = numbers.names.filter { sink.topics.contains($0.topic) }.map { "(\(numbers.number(of: $0)))" }
-    try server.execute(
+    try server.define(
       """
       CREATE SCHEMA \(name); SET LOCAL search_path = \(name); SET LOCAL lock_timeout = '8s';
       \(PostgresSQL.dialect(PostgresWriter.schema + PostgresBatch.schema + sink.postgresSchema))
@@ -187,7 +187,7 @@ extension PostgresStore {
         SET LOCAL search_path = \(generation.schema); SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '8s';
         SET LOCAL idle_in_transaction_session_timeout = '10min'
         """)
-      try server.execute(PostgresSQL.dialect(TimelineTables.upgrade(\.postgresSchema)))
+      try server.define(PostgresSQL.dialect(TimelineTables.upgrade(\.postgresSchema)))
       let words = ParameterArrays([.bytea, .text])
       try server.scan(PostgresSQL.dialect(TimelineTables.namesQuery)) { row in
         for word in PersonTables.words(of: row.text(1)) {
@@ -207,7 +207,7 @@ extension PostgresStore {
         let sql = "SELECT FROM pg_class WHERE oid = to_regclass($1::text) AND relreplident = 'd'"
         guard try server.run(sql, table.parameter).count == 1 else { continue }
         // Readers queue behind a change that waits.
-        try server.execute("SET LOCAL lock_timeout = '500ms'; ALTER TABLE \(table) REPLICA IDENTITY FULL")
+        try server.define("SET LOCAL lock_timeout = '500ms'; ALTER TABLE \(table) REPLICA IDENTITY FULL")
       }
     }
   }
@@ -224,7 +224,7 @@ extension PostgresStore {
   /// A writer takes the turn first, so this order of locks cannot cross its own.
   func drop(_ generation: PostgresGeneration, _ server: PostgresConnection) throws(DatabaseError) {
     if try hasTables(generation, server) { try server.execute("LOCK \(generation.schema).turn") }
-    try server.execute(
+    try server.define(
       """
       DROP SCHEMA IF EXISTS \(generation.schema) CASCADE;
       DELETE FROM \(catalog).generation WHERE \(generation.condition)
