@@ -9,16 +9,19 @@ public struct CheckpointDraft: @unchecked Sendable {
   let path: String
   let offsets: [TopicPartition: Offset]
   let fileSystem: any FileSystem
+  /// Whether the content must outlive a power failure. The other checkpoints only save work.
+  let isSynced: Bool
 
   private var draft: String { path + ".draft" }
 
-  /// Writes the temporary file without a sync. Returns the error if this fails.
+  /// Writes the temporary file. Returns the error if this fails.
   public func write() -> LogError? {
     do throws(LogError) {
       try io { () throws(FileError) in
         let file = try fileSystem.open(draft, create: true)
         try file.truncate(to: 0)
         try file.write(bytes: LogDirectory.text(of: offsets), at: 0)
+        if isSynced { try file.sync() }
       }
       return nil
     } catch { return error }
@@ -43,7 +46,7 @@ public struct CheckpointDraft: @unchecked Sendable {
 
 extension LogDirectory {
   public func draft(_ checkpoint: Checkpoint, _ offsets: [TopicPartition: Offset]) -> CheckpointDraft {
-    CheckpointDraft(path: path + "/" + checkpoint.rawValue, offsets: offsets, fileSystem: fileSystem)
+    CheckpointDraft(path: path + "/" + checkpoint.rawValue, offsets: offsets, fileSystem: fileSystem, isSynced: checkpoint == .logStart)
   }
 
   /// The content of a checkpoint file.

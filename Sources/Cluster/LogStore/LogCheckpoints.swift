@@ -178,6 +178,8 @@ package final class LogCheckpoints {
     let moved = logs.filter { $1.logStartOffset > $1.durableStart }.map { ($0, $1, $1.logStartOffset) }
     let wasWanted = areStartsWanted
     areStartsWanted = false
+    // Two syncs are not worth it for the same content.
+    if moved.isEmpty, offsets(for: .logStart, logs) == offsets(in: .logStart) { return }
     let failed = { (checkpoints: LogCheckpoints) in
       if wasWanted { (checkpoints.areStartsWanted, checkpoints.nextTryOfStarts) = (true, now + .milliseconds(500)) }
     }
