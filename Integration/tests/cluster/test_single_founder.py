@@ -159,7 +159,8 @@ def test_a_call_that_names_unknown_voters_does_not_end_a_single_node(nodes):
     frame = struct.pack(">hhihB", 1, 12, 1, -1, 0) + body
     with socket.create_connection(("127.0.0.1", nodes.port + 11), 30) as connection:
         connection.sendall(struct.pack(">i", len(frame)) + frame)
-        assert connection.recv(4)
+        assert connection.recv(4) == b""
+    nodes.awaits(1, "names voters that this node does not know")
     nodes.ask("topics", "create", "later")
     assert nodes.posts() == ["a", "b", "c"] and nodes.processes[1].poll() is None
 

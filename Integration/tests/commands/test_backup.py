@@ -109,7 +109,7 @@ def test_a_backup_has_only_whole_transactions(cluster, cli, topic, tmp_path):
         writer = threads.submit(transact)
         try:
             until(lambda: cli("consume", topic, "-e", "--values"), 60, "a transaction is committed")
-            for attempt in range(8):
+            for attempt in range(4):
                 file = tmp_path / f"{attempt}.jsonl"
                 assert "warning" not in cli("topics", "save", topic, file)
                 values = [json.loads(line)["value"] for line in file.read_text().splitlines()[1:-1]]

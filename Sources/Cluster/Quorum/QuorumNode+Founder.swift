@@ -12,11 +12,19 @@ extension QuorumNode {
   package var hasStoredVoters: Bool { metadataLog.voters != nil }
 
   func introduceVoters(on channel: PeerChannel) {
-    guard members.isController, hasStoredVoters, !raft.isIncomplete else { return }
-    var request = inquiry(at: metadataLog.endOffset, metadataLog.lastEpoch)
-    request.unknownTags[IntroducedVoter.tag] = raft.voterAddresses.map { IntroducedVoter($0) }
+    guard knowsVoters else { return }
+    let request = namingVoters(inquiry(at: metadataLog.endOffset, metadataLog.lastEpoch))
     channel.send(request, version: QuorumWire.fetchVersion, timeout: raft.configuration.requestTimeout) { _ in }
   }
+
+  /// Each Fetch names them, too, because it may be the first request that a second cluster's leader gets.
+  func namingVoters(_ fetch: Wire.FetchRequest) -> Wire.FetchRequest {
+    var request = fetch
+    if knowsVoters { request.unknownTags[IntroducedVoter.tag] = raft.voterAddresses.map { IntroducedVoter($0) } }
+    return request
+  }
+
+  private var knowsVoters: Bool { members.isController && hasStoredVoters && !raft.isIncomplete }
 
   private func inquiry(at end: Offset, _ lastEpoch: LeaderEpoch) -> Wire.FetchRequest {
     QuorumWire.wire(
@@ -48,8 +56,11 @@ extension QuorumNode {
   }
 
   /// Call it with each Fetch on the controllers' listener, before it is answered.
-  package func noteCall(_ request: Wire.FetchRequest) {
-    guard raft.isOnlyVoter, let clusterID = request.clusterId, let fetch = QuorumWire.core(request) else { return }
+  ///
+  /// - Returns: false if its connection must be closed. The caller may be a voter of another cluster with this id, and
+  ///   would give up its own metadata for this node's.
+  package func admitsCall(_ request: Wire.FetchRequest) -> Bool {
+    guard raft.isOnlyVoter, let clusterID = request.clusterId, let fetch = QuorumWire.core(request) else { return true }
     let named: [IntroducedVoter] = request.unknownTags[IntroducedVoter.tag]
     let others = otherVoters(
       among: named.prefix(IntroducedVoter.most).map {
@@ -58,14 +69,16 @@ extension QuorumNode {
     let hasLostAll = metadataLog.endOffset == .zero && fetch.fetchOffset > .zero
     if clusterID != members.clusterID {
       // Without cluster.id in its settings, a founder has made up a new one.
-      guard hasLostAll, !members.statesClusterID else { return }
+      guard hasLostAll, !members.statesClusterID else { return true }
       waitForCluster([], next: "mount its disk; or stop it, empty log.dirs, and set cluster.id=\(clusterID.prefix(64))")
     } else if raft.isAboutToFound {
-      guard hasLostAll || !others.isEmpty else { return }
+      guard hasLostAll || !others.isEmpty else { return true }
       waitForCluster(others, next: "it copies the metadata from other voters. If there are none, see guides/repair.md")
     } else if !others.isEmpty, !hasStoredVoters {
       endIfConfirmed(by: others)
+      return false
     }
+    return true
   }
 
   /// A call alone proves nothing. One of the named nodes must answer that it is a voter of a cluster with this id.

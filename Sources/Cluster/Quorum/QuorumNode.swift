@@ -314,7 +314,7 @@ package final class QuorumNode {
     case .endQuorumEpoch(let r):
       send(QuorumWire.wire(r), QuorumWire.endVersion) { .endQuorumEpoch(QuorumWire.core($0)) }
     case .fetch(let r):
-      send(QuorumWire.wire(r), QuorumWire.fetchVersion) { [weak self] in
+      send(namingVoters(QuorumWire.wire(r)), QuorumWire.fetchVersion) { [weak self] in
         self?.warnIfDenied($0.errorCode)
         return .fetch(QuorumWire.core($0))
       }

@@ -33,7 +33,9 @@ final class QuorumHandler {
       return context.reply(Wire.FetchResponse(.clusterAuthorizationFailed))
     }
     context.isFollowersFetch()
-    quorum.noteCall(request)
+    guard quorum.admitsCall(request) else {
+      return context.session.end("it names voters that this node does not know, so there may be two clusters with one id")
+    }
     ask(context, QuorumWire.core(request).map(RaftRequest.fetch)) {
       if case .fetch(let response) = $0 { QuorumWire.wire(response) } else { nil }
     }
