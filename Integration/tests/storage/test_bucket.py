@@ -79,12 +79,22 @@ def offset_at(cluster, topic, timestamp):
     return until(attempt, 30, "the leader lists the offset")["offset"]
 
 
+def figures(cluster, broker):
+    return metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(broker)}/metrics")
+
+
+def problems(status):
+    """A broker that is late with its answer has none."""
+    return " ".join(status.get("bucket", {}).get("problems", ()))
+
+
 def await_backup(cluster):
     began = time.monotonic()
 
     def is_complete():
         waited = time.monotonic() - began
-        return cluster.status()["bucket"]["backup_lag_ms"] < waited * 1000
+        lags = [figures(cluster, broker).get("streamsocial_bucket_backup_lag_seconds") for broker in cluster.founders]
+        return None not in lags and max(lags) < waited
 
     until(is_complete, 60, "the backup has all that was acknowledged", every=0.3)
 
@@ -122,8 +132,8 @@ def test_deletions_reach_the_bucket(cluster, bucket):
     write(cluster, "erased", [b"later"])
     for future in admin.delete_records(places).values():
         future.result(30)
-    until(lambda: cluster.status()["bucket"]["pending_deletions"] == 0, 60, "the brokers have deleted the objects")
-    assert bucket.holders(b"forget-0") + bucket.holders(b"only-a-backup") == []
+    until(lambda: not bucket.holders(b"forget-0") + bucket.holders(b"only-a-backup"), 60, "they are gone", every=0.3)
+    until(lambda: cluster.status().get("bucket", {}).get("pending_deletions") == 0, 60, "the brokers know that")
     await_empty_disks(cluster, "erased")
     assert read_committed(cluster.bootstrap, "erased", [0]) == [b"later"]
     cli(cluster, "topics", "delete", "erased")
@@ -143,8 +153,7 @@ def test_a_replaced_broker_copies_no_old_records_and_serves_them(cluster):
     shutil.rmtree(cluster.log_directory(replaced))
     cluster.make_whole()
     until(lambda: cluster.leader("light") == replaced, 60, "the new disk leads")
-    page = metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(replaced)}/metrics")
-    assert page.get("kafka_log_log_size", topic="light", partition="0") == 0
+    assert cluster.log_size(replaced, "light") == 0
     assert read_committed(cluster.bootstrap, "light", [0]) == values
 
 
@@ -156,12 +165,11 @@ def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
 
         def complaint():
             status = cluster.status()
-            return any(problem.startswith("waiting-0") for problem in status["bucket"]["problems"]) and status
+            return "waiting-0" in problems(status) and "BucketFailing" in json.dumps(status["alerts"]) and status
 
         status = until(complaint, 60, "status names the partition")
-        assert status["verdict"] == "degraded" and "403" in status["sentence"]
-        assert "BucketFailing" in json.dumps(status["alerts"])
-        page = metrics.page(f"http://127.0.0.1:{cluster.ports.metrics(cluster.leader('waiting'))}/metrics")
+        assert status["verdict"] == "degraded" and "403" in problems(status)
+        page = figures(cluster, 1)
         assert page.get("streamsocial_bucket_failed_requests_total") > 0
         assert "streamsocial_bucket_problems" in page.types
         assert all(cluster.log_size(broker, "waiting") > 0 for broker in cluster.founders)
@@ -190,7 +198,7 @@ def test_a_changed_object_stops_readers_until_it_is_back(cluster, bucket):
         return got
 
     try:
-        until(lambda: poll() or "precious-0" in str(cluster.status()["bucket"]["problems"]), 60, "status reports it")
+        until(lambda: poll() or "precious-0" in problems(cluster.status()), 60, "status reports it")
         assert got == []
         bucket.ask("PUT", f"/{key}", sound)
         until(lambda: len(poll()) == 6, 60, "the reader goes on")
@@ -243,7 +251,7 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
 
 def test_the_demo_checks_what_the_restore_says(buckets, scratch, port):
     bucket = next(buckets)
-    words = ["--bucket", bucket.url, "--bucket-keys", bucket.keys, "--duration", 10, "--rate", 300, "--port", port]
+    words = ["--bucket", bucket.url, "--bucket-keys", bucket.keys, "--duration", 12, "--rate", 300, "--port", port]
     result = json.loads(ok(PROGRAM, "demo", *words, "--data-dir", scratch / "demo", "-o", "json", limit=240).text)
     assert result["holds"] and result["acknowledgedBeforeCompleteUntil"] > 0
 

@@ -159,15 +159,20 @@ final class ClusterSite: ErasureSite, @unchecked Sendable {
     try waitForBuckets("has deleted the old records") { report, _ in report.pendingDeletions == 0 }
   }
 
-  /// `isDone` also gets the milliseconds between this call and the question.
+  /// `isDone` also gets the milliseconds between this call and the question. A new leader counts the backup's age from
+  /// its election, so that starts the count again.
   private func waitForBuckets(_ goal: String, until isDone: (BucketReport, Int64) -> Bool) throws {
-    let began = now
+    let (began, names) = (now, Set(allLogs.map(\.topic)).sorted())
     for view in [cluster] + (options.isStandby ? [] : try mirrors.all()) {
+      var (epochs, since) = ([Int32](), began)
       while true {
-        let waited = now - began
+        let asked = now
         let reports = view === cluster ? try view.bucketReports() : try mirrors.asking(view, view.bucketReports)
-        if reports?.allSatisfy({ isDone($0, waited) }) == true { break }
-        guard waited < options.periods.forDisks else {
+        if reports?.isEmpty == true { break }
+        let present = try view.existing(among: names).flatMap { $0.partitions.map(\.leaderEpoch) }
+        if present != epochs { (epochs, since) = (present, now) }
+        if reports?.allSatisfy({ isDone($0, max(0, asked - since)) }) == true { break }
+        guard asked - began < options.periods.forDisks else {
           throw Eraser.Refusal(
             description: "it is not sure that the bucket \(goal). See why: streamsocial status -b \(view.servers)")
         }

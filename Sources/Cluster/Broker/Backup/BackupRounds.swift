@@ -95,7 +95,7 @@ final class BackupRounds {
       }
     }
     let isIdle = { [tiers] in tiers.isIdle }
-    wait(tiers.interval / 4, until: isIdle) { [weak self] _ in
+    wait(max(tiers.interval / 4, .milliseconds(500)), until: isIdle) { [weak self] _ in
       guard let self, var next = report else { return }
       var news = BackupReport()
       (news.writtenAt, news.reached) = (data.loop.wallClock, tiers.reached)

@@ -44,7 +44,7 @@ package struct BucketRun: Sendable {
     try await cluster.start()
     let servers = cluster.bootstrapServers
     let counts = try await DemoTopics.create(.standard, bootstrapServers: servers, hot: 0, limit: DemoRun.limit)
-    try await awaitFirstBackup()
+    try await awaitBackup()
     let phase = try RegionsRun.Phase(options, counts, servers: servers, events: options.eventCount)
     running = phase
     func wait(tenths: Int64, _ words: String) async throws {
@@ -54,6 +54,8 @@ package struct BucketRun: Sendable {
       }
     }
     try await wait(tenths: 3, "writing")
+    // Otherwise a short run could end before the backup has any event.
+    try await awaitBackup()
     if cluster.brokerIDs.count > 2, let victim = cluster.brokerIDs.first {
       try cluster.kill(victim)
       try await wait(tenths: 5, "broker \(victim) is dead")
@@ -85,17 +87,17 @@ package struct BucketRun: Sendable {
   }
 
   /// Ends the demo early, and with the brokers' reason, if the bucket cannot be used.
-  private func awaitFirstBackup() async throws {
-    report("waiting for the first backup")
+  private func awaitBackup() async throws {
+    report("waiting for the backup")
     let (admin, began) = (MirrorAdmin(servers: cluster.bootstrapServers, patience: DemoRun.limit), ContinuousClock.now)
     while began.duration(to: .now) < DemoRun.limit {
+      let waited = Int64(began.duration(to: .now) / .milliseconds(1))
       let reports = try await admin.bucketReports() ?? []
       if let problem = reports.flatMap(\.problems).first { throw LabError("the bucket cannot be used: \(problem)") }
-      let waited = Int64(began.duration(to: .now) / .milliseconds(1))
       if !reports.isEmpty, reports.allSatisfy({ $0.backupLag < waited }) { return }
       try await Task.sleep(for: .milliseconds(200))
     }
-    throw LabError("the bucket has not stored the first backup in time; see the brokers' logs")
+    throw LabError("the bucket has not stored the backup in time; see the brokers' logs")
   }
 
   /// Deletes the brokers' data, and returns what the restore prints.
