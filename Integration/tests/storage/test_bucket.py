@@ -158,24 +158,25 @@ def test_a_replaced_broker_copies_no_old_records_and_serves_them(cluster):
 
 
 def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
-    cluster.create_topic("waiting", 1, 3, TIERED)
+    # Only the first ten problems are listed, and this name comes before all others.
+    cluster.create_topic("Backlog", 1, 3, TIERED)
     bucket.write_keys("hunter2")
     try:
-        assert write(cluster, "waiting", numbered("waiting", 5)) == []
+        assert write(cluster, "Backlog", numbered("Backlog", 5)) == []
 
         def complaint():
             status = cluster.status()
-            return "waiting-0" in problems(status) and "BucketFailing" in json.dumps(status["alerts"]) and status
+            return "Backlog-0" in problems(status) and "BucketFailing" in json.dumps(status["alerts"]) and status
 
         status = until(complaint, 60, "status names the partition")
         assert status["verdict"] == "degraded" and "403" in problems(status)
         page = figures(cluster, 1)
         assert page.get("streamsocial_bucket_failed_requests_total") > 0
         assert "streamsocial_bucket_problems" in page.types
-        assert all(cluster.log_size(broker, "waiting") > 0 for broker in cluster.founders)
+        assert all(cluster.log_size(broker, "Backlog") > 0 for broker in cluster.founders)
     finally:
         bucket.write_keys(store.SECRET)
-    await_empty_disks(cluster, "waiting")
+    await_empty_disks(cluster, "Backlog")
     cluster.wait_until_healthy()
     said = json.dumps(status) + "".join(log.read_text() for log in cluster.directory.glob("*/*.log"))
     assert "403" in said and "hunter2" not in said and store.SECRET not in said

@@ -202,7 +202,11 @@ final class BucketWorkload {
     var (request, wanted) = (DeleteTopicsRequest(), DeleteTopicsRequest.DeleteTopicState())
     wanted.name = "brief"
     (request.timeoutMs, request.topics) = (1000, [wanted])
-    storm.admin[0].send(request, version: 6, timeout: .seconds(2)) { _ in }
+    // The connection may be one that a fault has broken.
+    for _ in 0..<5 where invariants.image.topic(topic) != nil {
+      storm.admin[0].send(request, version: 6, timeout: .seconds(2)) { _ in }
+      storm.run(for: .seconds(2)) { invariants.image.topic(topic) == nil }
+    }
     let isGone = storm.run(for: .seconds(8)) { bucket.entries(under: Self.layout.folder(of: topic)).isEmpty }
     invariants.require(isGone, "B4: the bucket keeps a deleted topic")
   }
