@@ -32,8 +32,12 @@ class Key:
             kind = ["ED25519"] if algorithm == "EdDSA" else ["RSA", "-pkeyopt", "rsa_keygen_bits:2048"]
         openssl("genpkey", "-out", path, "-algorithm", *kind)
         self.pem = openssl("pkey", "-in", path, "-pubout")
+        self._web_key = self._read_web_key()
 
     def web_key(self) -> dict[str, str]:
+        return dict(self._web_key)
+
+    def _read_web_key(self) -> dict[str, str]:
         der, name = openssl("pkey", "-in", self.path, "-pubout", "-outform", "DER"), self.path.name
         if self.algorithm == "EdDSA":
             return {"kty": "OKP", "kid": name, "crv": "Ed25519", "x": encoded(der[-32:])}

@@ -3,14 +3,14 @@
 import contextlib
 import hashlib
 import hmac
+import itertools
 import json
 import pathlib
 import re
 import subprocess
 import time
-from concurrent.futures import ThreadPoolExecutor
 
-import confluent_kafka
+import confluent_kafka.admin
 import pytest
 
 from support.cluster import clean_environment
@@ -26,6 +26,7 @@ from support.web_tokens import Key, Provider, encoded
 pytestmark = pytest.mark.embedded_only
 
 CLASSES = "org.apache.kafka.common.security.oauthbearer"
+CONNECTIONS = itertools.count()
 CLUSTER_ID = "zs_OPuowQV646xy5vBa1wg"
 # Apache Kafka starts with the same file.
 PROPERTIES = """\
@@ -81,7 +82,8 @@ class Node:
             return connection.metadata([])["brokers"]
 
     def connect(self):
-        return Connection("127.0.0.1", self.port, limit=60)
+        """From a new address each time, because a broker delays its answers to one that has often failed."""
+        return Connection("127.0.0.1", self.port, limit=60, source=(f"127.0.0.{2 + next(CONNECTIONS) % 250}", 0))
 
 
 def message(token, as_user=""):
@@ -165,7 +167,7 @@ def cases(provider, folder):
     served |= {name: rsa.token(claims, alg=name) for name in ("RS384", "RS512", "PS256", "PS512")}
     served |= {"no kid": rsa.token(claims, kid=None), "typ": rsa.token(claims, typ="at+jwt")}
     served |= changed(
-        {"aud": ["x", "other"]}, {"nbf": now + 20}, {"iat": now + 600}, {"scope": "a b"}, {"scope": ["a", "b"]},
+        {"aud": ["x", "other"]}, {"nbf": now + 25}, {"iat": now + 600}, {"scope": "a b"}, {"scope": ["a", "b"]},
         {"scope": 7}, {"exp": now + 600.5}, {"sub": " ada "}, {"typ": "Refresh"},
     )  # fmt: skip
     invalid = changed(
@@ -204,11 +206,8 @@ def cases(provider, folder):
 
 
 def wrong_verdicts(node, provider, folder):
-    """All at once, because a broker delays its refusals."""
-    from_cases = cases(provider, folder)
-    with ThreadPoolExecutor(len(from_cases)) as pool:
-        found = pool.map(lambda first: verdict(node, first), from_cases.values())
-    return {case: given for case, given in zip(from_cases, found, strict=True) if given != case[0]}
+    found = {case: verdict(node, first) for case, first in cases(provider, folder).items()}
+    return {case: given for case, given in found.items() if given != case[0]}
 
 
 def test_each_token_gets_its_verdict(node, provider, tmp_path):
@@ -385,3 +384,40 @@ def test_plain_without_tls_must_be_allowed(tmp_path):
     with node.running(), node.connect() as connection:
         assert connection.ask(17, 1, string("PLAIN")).int16() == 0
         assert connection.ask(36, 1, byte_string(b"\0admin\0open")).int16() == 0 and connection.metadata([])
+
+
+@pytest.mark.long
+def test_a_member_of_a_group_outlives_its_tokens(node, provider, tmp_path):
+    def write(text):
+        ok(PROGRAM, "produce", "members", "-b", node.open_servers, given=f"{text}\n")
+        until(lambda: text in output.read_text(), 90, f"the member has read {text}")
+
+    output, file = tmp_path / "read", client_file(tmp_path, provider, "brief")
+    ok(PROGRAM, "topics", "create", "members", "-b", node.open_servers)
+    words = ["consume", "members", "--group", "members", "--values", "-b", node.servers, "--command-config", file]
+    with open(output, "w") as out, subprocess.Popen([PROGRAM, *words], stdin=subprocess.DEVNULL, stdout=out) as member:
+        try:
+            write("early")
+            with node.connect() as clock:
+                log_in(clock, message(provider.token("brief")))
+                until(lambda: is_ended(clock), 60, "its first tokens have ended")
+            write("late")
+        finally:
+            member.kill()
+
+
+def test_a_node_starts_without_its_provider_and_describes_no_secret(keys, tmp_path):
+    prefix = "listener.name.clients.oauthbearer.sasl.oauthbearer"
+    with Provider(keys) as provider:
+        provider.is_there.clear()
+        with Node(tmp_path, f"{provider.url}/keys", f"{prefix}.client.credentials.client.secret=x").running() as node:
+            provider.is_there.set()
+            until(lambda: verdict(node, message(provider.token("ada"))) == "served", 60, "the keys have arrived")
+            assert verdict(node, message(provider.token("ada", aud="web"))) == "invalid"
+            admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": node.open_servers})
+            (future,) = admin.describe_configs([confluent_kafka.admin.ConfigResource("broker", "1")]).values()
+            settings = future.result(60)
+        provider.shutdown()
+    # A node that joins copies these.
+    assert settings[f"{prefix}.jwks.endpoint.url"].value == f"{provider.url}/keys"
+    assert settings[f"{prefix}.client.credentials.client.secret"].value is None
