@@ -147,9 +147,10 @@ def test_a_page_of_another_site_may_not_write(gateway):
 class Stream:
     """Reads server-sent events like a browser: the fields of each event, and the last id."""
 
-    def __init__(self, gateway, target, last_id=None):
+    def __init__(self, gateway, target, last_id=None, token=None):
         self.socket = socket.create_connection(("127.0.0.1", gateway.port), timeout=30)
         header = f"Last-Event-ID: {last_id}\r\n" if last_id else ""
+        header += f"Authorization: Bearer {token}\r\n" if token else ""
         self.socket.sendall(f"GET {target} HTTP/1.0\r\nHost: 127.0.0.1:{gateway.port}\r\n{header}\r\n".encode())
         self.lines = self.socket.makefile("rb")
         assert b" 200 " in self.lines.readline()

@@ -9,6 +9,7 @@ import threading
 
 import pytest
 
+from support.api import API
 from support.ports import free_port
 from support.waiting import until
 from test_app_login import RULES, SECRET, token
@@ -90,7 +91,7 @@ def test_only_moderators_read_reports_and_decide(gateway, scratch):
 
 
 def test_a_users_stream_and_export_have_no_reporter_moderator_or_reason(gateway):
-    streams = [Stream(gateway, "/v1/stream?as=21"), Stream(gateway, f"/v1/stream?home=21&token={token(sub='21')}")]
+    streams = [Stream(gateway, "/v1/stream?as=21"), Stream(gateway, "/v1/stream?home=21", token=token(sub="21"))]
     own = send(gateway, post(21, "mine"))
     about = {"post_id": own, "reason": "secret-reason"}
     send(gateway, {"type": "report", "user_id": "secret-reporter", **about})
@@ -102,7 +103,7 @@ def test_a_users_stream_and_export_have_no_reporter_moderator_or_reason(gateway)
             events.append(stream.next()[1]["event"])
         assert [one["type"] for one in events if one["type"] != "post"] == ["take_down", "restore"]
         assert "secret" not in json.dumps(events)
-    exported = json.dumps(gateway.get("/v1/users/21/export"))
+    exported = API(gateway.port).ask("GET", "/v1/users/21/export").body.decode()
     assert "mine" in exported and "secret" not in exported
 
 
