@@ -11,9 +11,10 @@ extension FeedReader {
     -> Page<Notice, EventID>
   {
     try results.inbox { rows throws(DatabaseError) in
-      try read(as: user) { feed throws(DatabaseError) in
-        guard let mark = try feed.view.readMark(of: user) else { return Page() }
+      if try rows.isGone(user) { return Page() }
+      return try read(as: user) { feed throws(DatabaseError) in
         var page = try Inbox(user: user, rows: rows, feed: feed).page(limit: limit, before: before ?? .afterAll)
+        let mark = page.items.isEmpty ? 0 : try feed.view.readMark(of: user)
         for place in page.items.indices { page.items[place].isUnread = page.items[place].newest.milliseconds > mark }
         return page
       }

@@ -50,12 +50,10 @@ public struct ExpectedStream {
   private func duty(toTellOf event: CheckedEvent, _ answers: ExpectedAnswers) -> Duty {
     var isCertain = event.time == event.arrival
     if event.moderator == nil {
-      guard let reply = answers.post(event.about), reply.type == "comment",
+      guard let reply = answers.written.first(where: { $0.post == event.about }), reply.type == "comment",
         answers.keepers(of: reply).contains(event.user)
-      else {
-        return .mustNot
-      }
-      isCertain = isCertain && answers.outcomes.lasts(event)
+      else { return .mustNot }
+      isCertain = isCertain && answers.outcomes.lasts(event) && answers.post(event.about) != nil
     }
     let hasText = event.about.isEmpty ? texts.values.contains(event.other) : texts[event.about] != nil
     if hasText || event.user == answers.viewer || event.other == answers.viewer { return isCertain ? .must : .may }

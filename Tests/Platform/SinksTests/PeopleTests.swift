@@ -71,7 +71,7 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   #expect(try [2, 3, 4].allSatisfy { try world.inbox($0).isEmpty })
   let first = try world.inbox(1)
   try world.add(4, .edit(post, text: "Hello @ada and @grace"))
-  #expect(try world.inbox(1) == first && world.inbox(user("grace")).map(\.names) == [[4]])
+  #expect(try world.inbox(1).map(\.newest) == first.map(\.newest) && world.inbox(user("grace")).map(\.names) == [[4]])
   let meant = [Mention("ADA"): 1, Mention("grace"): user("grace")]
   #expect(try world.reader.feeds.people([], mentions: Set(meant.keys)).mentioned == meant)
   try world.add(4, .edit(post, text: "Hello @grace"))

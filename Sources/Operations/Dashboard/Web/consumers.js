@@ -33,7 +33,7 @@ export function showConsumers(model) {
   const members = (model.platform?.database?.members ?? []).map((one) => (
     { name: `${one.part} on ${one.name}`, isMember: true, state: one.isSilent ? "silent" : "running", errors: one.errors }));
   const parts = [...gateways, ...consumers, ...servers, ...members];
-  setHidden(byId("consumers"), parts.length === 0);
+  for (const id of ["consumers", "nav-consumers"]) setHidden(byId(id), parts.length === 0);
   if (parts.length === 0) return;
   if (!byId("consumers-head").firstChild) tableHead(byId("consumers-head"), columns);
   const troubled = parts.filter((one) =>

@@ -61,6 +61,8 @@ package struct InboxView {
 
   package static func slot(_ id: EventID) -> Int64 { NotificationTables.slot(id) }
 
+  package func isGone(_ user: UserID) throws(DatabaseError) -> Bool { try !rows.gone(among: [user]).isEmpty }
+
   package func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress] {
     try rows.progress(around: users)
   }

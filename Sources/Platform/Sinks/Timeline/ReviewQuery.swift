@@ -61,7 +61,7 @@ extension TimelineView {
     let threads = found.relations.threads
     let open = comments.compactMap { comment in comment.about.map { (comment.post.author, threads.top(of: $0)) } }
       .filter { !threads.tops.contains($0.1) }
-    try rows.run([found.deletions(of: open.map(\.1)), found.blocks(of: open.map(\.0))])
+    try rows.run([found.deletions(of: open.map(\.1)), found.blocks(of: open.map(\.0)), found.unhides(of: comments)])
     progress.merge(try rows.progress(around: Set(open.map(\.1.author)))) { first, _ in first }
     return reviews.map { review in
       var facts = review.facts

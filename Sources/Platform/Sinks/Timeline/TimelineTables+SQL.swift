@@ -35,7 +35,7 @@ extension TimelineTables {
     ] + added
 
   /// The tables that release 0.3 did not have. Its results get them empty, except for `word`. It can go on using them.
-  private static let added = [barriers] + TraceTables.all + PersonTables.all + ModerationTables.all
+  private static let added = [barriers] + TraceTables.all + ModerationTables.all + PersonTables.all
   /// The condition on `id` keeps PostgreSQL from reading all likes of a post to find that of one user.
   private static let addedIndexes = """
     CREATE INDEX barrier_blocker ON barrier(target) WHERE kind = \(barrier: .block);

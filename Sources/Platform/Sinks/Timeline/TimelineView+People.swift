@@ -92,14 +92,9 @@ extension TimelineView {
     return found
   }
 
-  /// The time up to which a user has read the notifications. Nil if the account was deleted.
-  package func readMark(of user: UserID) throws(DatabaseError) -> Int64? {
-    let found = try rows.own(
-      "SELECT until FROM mark WHERE user = ?1 UNION ALL SELECT -1 FROM gone WHERE user = ?1", user
-    ) {
-      $0.integer(0)
-    }
-    return found.contains(-1) ? nil : found.first ?? -1
+  /// The time up to which a user has read the notifications.
+  package func readMark(of user: UserID) throws(DatabaseError) -> Int64 {
+    try rows.own("SELECT until FROM mark WHERE user = ?1", user) { $0.integer(0) }.first ?? -1
   }
 
   /// Some users whose handles begin like a key, and some whose names have words that begin like both of two others.

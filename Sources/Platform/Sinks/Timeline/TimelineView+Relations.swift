@@ -57,6 +57,17 @@ final class RelationRows {
     LookUp(Self.ofHider, users.map { [$0] }, isOwn: true) { self.add($1) }
   }
 
+  /// When the keepers of these comments last showed them again. A hide that arrives later may be older.
+  func unhides(of comments: [PostFacts]) -> LookUp {
+    let bonds = comments.flatMap { comment in
+      Set(comment.about.map(relations.keepers) ?? []).map { Bond($0, .hide, .post(comment.post)) }
+    }
+    let sql = "SELECT stamp FROM ended WHERE user = ?1 AND kind = \(bond: .hide) AND target = ?2"
+    return LookUp(sql, bonds.map { [$0.user, $0.target] }, isOwn: true) {
+      self.relations.addEnd(of: bonds[$0], at: $1.integer(0))
+    }
+  }
+
   func sanctions(of targets: some Sequence<Bond.Target>) -> LookUp {
     let all = Array(Set(targets))
     let keys: [[any QueryValue]] = all.map {

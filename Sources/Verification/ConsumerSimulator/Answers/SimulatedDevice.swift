@@ -104,7 +104,10 @@ final class SimulatedDevice {
     var sent: [EventID: [String: Expected.Value]] = [:]
     for line in lines where line.hasPrefix("data: {\"at\"") {
       let value = Array(line.dropFirst(7).drop { $0 != "{" }.dropLast().utf8)
-      sent[try Event(json: value).id] = RecordFields.of(value)
+      guard let fields = RecordFields.of(value), case .text(let name) = fields["id"], let id = EventID(name) else {
+        return "\(line) is no event"
+      }
+      sent[id] = fields
     }
     let hasGap = mayHaveGap && lines.contains("event: gap")
     for (record, _) in unjudged {
