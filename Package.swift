@@ -413,7 +413,7 @@ let testParts: [[Target]] = [
       tests("SocialTests", ["Social", "JSON", "Primitives"]),
       tests("LanguageTests", ["Language"]),
       tests("ImporterTests", ["Importer", "Social"]),
-      tests("SinksTests", ["PostgresResults", "Results", "SQLiteResults", "Feeds", "Visibility", "Sinks", "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
+      tests("SinksTests", ["Erasure", "PostgresResults", "Results", "SQLiteResults", "Feeds", "Visibility", "Sinks", "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
       tests("ConsumersTests", ["SQLiteResults", "Results", "Feeds", "Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
       tests(
         "GatewayTests",

@@ -23,7 +23,7 @@ from support.waiting import until
 
 DELETED = ["quincelane", "olivetag", "firsttext", "secondtext", "firstpicture", "oldbiography"]
 DELETED += ["leaverpost", "leavercomment", "leavername", "leaverhandle", "leaverreaction", "leaverrubbish", "ownfield"]
-DELETED += ["importedtext", "importedhandle"]
+DELETED += ["importedtext", "importedhandle", "deletedquote", "undonequote"]
 LIVING = ["livingpost", "thirdtext", "newbiography", "livingrubbish", "importedliving"]
 
 
@@ -50,6 +50,9 @@ def plant(machine):
     edited = send("post", 23, text="firsttext @21", attachments=["firstpicture"])
     send("edit", 23, post_id=edited, text="secondtext @21")
     send("edit", 23, post_id=edited, text="thirdtext @21", attachments=[])
+    send("delete", 23, post_id=send("share", 23, post_id=living, text="deletedquote"))
+    send("share", 22, post_id=living, text="undonequote")
+    send("unshare", 22, post_id=living)
     for bio in ("oldbiography", "newbiography"):
         send("profile", 21, bio=bio)
     send("profile", 24, name="leavername", handle="leaverhandle")
@@ -74,7 +77,7 @@ def answers(machine, questions):
 
 
 def erase(machine, *words):
-    return json.loads(machine.ok("erase", "--now", "-b", machine.brokers, "-o", "json", *words))
+    return json.loads(machine.ok("erase", "--now", "--timeout", 60, "-b", machine.brokers, "-o", "json", *words))
 
 
 def assert_erased(*folders):
@@ -143,13 +146,13 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
 def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluster):
     source, standby = start_cluster("source", brokers=1, platform=True), start_cluster("standby", brokers=1)
     machine = machine_of(source)
-    mirror(standby, "create", "east", "--from", source.bootstrap)
+    assert "no note" not in mirror(standby, "create", "east", "--from", source.bootstrap)
     copy = Machine(standby.directory, free_port(), standby.bootstrap, "")
     questions = plant(machine)
     before = answers(machine, questions)
 
     def refusal(*words):
-        ended = machine.command("erase", "--now", *words)
+        ended = machine.command("erase", "--now", "--timeout", 60, *words)
         assert ended.code == 1 and "quincelane" in machine.ok("consume", "user-actions", "-e")
         return ended.error
 

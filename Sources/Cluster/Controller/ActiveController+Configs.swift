@@ -66,6 +66,7 @@ extension ActiveController {
         var changes = before.filter { NodeSettings.node(named: $0.key) == nil }.mapValues { _ in String?.none }
         changes = changes.filter { $0.key != MirrorMark.setting.name && MirrorDefinition.field($0.key) == nil }
         changes = changes.filter { UserSettings.setting($0.key) == nil && $0.key != Setting.streamsocialRemoteDeleted.name }
+        changes = changes.filter { !$0.key.hasPrefix("streamsocial.copied.to.") }
         var named: Set<String> = []
         for config in resource.configs {
           guard named.insert(config.name).inserted else { throw Self.duplicateKeys }

@@ -47,9 +47,9 @@ final class ClusterView: @unchecked Sendable {
     try call { admin throws(BrokerError) in try await admin.alterTopic(topic, settings: settings.map { ($0, $1) }) }
   }
 
-  /// If it exists, it gets these settings.
+  /// If it exists, it gets these settings, except `segment.ms`, which may just have been shortened.
   func create(_ topic: String, partitions: Int32, like model: String, _ settings: [String: String]) throws {
-    if try !existing(among: [topic]).isEmpty { return try alter(topic, settings) }
+    if try !existing(among: [topic]).isEmpty { return try alter(topic, settings.filter { $0.key != "segment.ms" }) }
     // A partition that moves has its old and its new replicas.
     let replicas = try existing(among: [model]).flatMap(\.partitions).map(\.replicas.count).min() ?? -1
     do {

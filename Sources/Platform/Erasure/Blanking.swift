@@ -8,7 +8,7 @@ import Social
 ///
 /// | record | what is left |
 /// |---|---|
-/// | a deleted post and its edits | their ids |
+/// | a deleted post and its edits, or a share that has ended | their ids |
 /// | a text, attachments or a part of a profile that was replaced | the record with a placeholder |
 /// | an event of a deleted account | `Event.remains` |
 /// | an invalid record that names a deleted account, or its user's deleted post | nothing |
@@ -41,7 +41,7 @@ package struct Blanking {
         let isStub = event.remains == .stub || event.topic == .userActions && record.offset > end
         blank.value = isStub ? Blank.stub(of: event.isImported || record.offset > end ? nil : event) : bare(event)
         blank.key = isStub ? nil : record.key
-      } else if let post = event.writing?.post, try deletions.isDeleted(post) {
+      } else if try isDeleted(event, record) {
         (blank.key, blank.value) = (record.key, bare(event))
       } else {
         let changes = try replacements(in: event, record)
@@ -53,6 +53,16 @@ package struct Blanking {
     return blank.value == nil
       || blank.value == value && blank.key == record.key && blank.headers.count == record.headers.count
       ? nil : blank
+  }
+
+  /// A share may have words, too, in fields that the platform does not read.
+  private func isDeleted(_ event: Event, _ record: StoredRecord) throws -> Bool {
+    guard case .share(let post) = event.action else {
+      return try event.writing.map { try deletions.isDeleted($0.post) } ?? false
+    }
+    let stamp = event.stamp(arrival: LogClock.possible(record.timestamp))
+    return try deletions.isDeleted(event.postID)
+      || deletions.end(ofSharing: post, by: event.user).map { (stamp, record.offset) < $0 } ?? false
   }
 
   private func bare(_ event: Event) -> [UInt8] {

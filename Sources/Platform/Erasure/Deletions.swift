@@ -31,7 +31,7 @@ package final class Deletions {
     self.counts = counts
     file = try Scratch(tables: [
       "seen(id PRIMARY KEY, type)", "repeated(user, offset, PRIMARY KEY (user, offset))", "account(user PRIMARY KEY, offset)",
-      "post(id PRIMARY KEY)",
+      "post(id PRIMARY KEY)", "unshared(user, post, stamp, offset, PRIMARY KEY (user, post))",
       "version(subject, field, stamp, offset, event, mentions, PRIMARY KEY (subject, field))",
     ])
   }
@@ -79,6 +79,12 @@ package final class Deletions {
       try file.run("INSERT OR IGNORE INTO post VALUES (?)", post)
     case nil: break
     }
+    if case .unshare(let post) = event.action {
+      hasPosts = true
+      try file.run(
+        "INSERT INTO unshared VALUES (?, ?, ?3, ?4) ON CONFLICT DO UPDATE SET stamp = ?3, offset = ?4 WHERE stamp <= ?3",
+        event.user, post, stamp, offset)
+    }
     guard event.type == .edit || event.type == .profile, let subject = Revision.subject(of: event) else { return }
     let mentions = Blanking.mentions(in: event.writing?.text ?? "").map(\.key).joined(separator: "\n")
     for field in event.replaceableFields {
@@ -118,6 +124,11 @@ package final class Deletions {
 
   func isDeleted(_ post: PostID) throws -> Bool {
     try hasPosts && file.row("SELECT 1 FROM post WHERE id = ?", post) { _ in true } != nil
+  }
+
+  /// The stamp and the offset of the newest `unshare`.
+  func end(ofSharing post: PostID, by user: UserID) throws -> (Int64, Int64)? {
+    try file.row("SELECT stamp, offset FROM unshared WHERE user = ? AND post = ?", user, post) { ($0.integer(0), $0.integer(1)) }
   }
 
   /// Whether all sinks ignore the event, because it is a second copy.

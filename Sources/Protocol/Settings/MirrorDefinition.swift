@@ -148,6 +148,8 @@ package struct MirrorDefinition: Equatable, Sendable {
   }
 
   static func setting(_ key: String) -> Setting? {
+    // A mirror's note in its source, which names its addresses.
+    if key.hasPrefix("streamsocial.copied.to.") { return Setting(key, .string, nil, .anyTime) }
     guard let field = field(key)?.field else { return nil }
     let rule: SettingRule =
       switch field {
