@@ -14,9 +14,11 @@ from support import apache_kafka, bucket as store, metrics
 from support.clients import CLIENTS, ConfluentKafka
 from support.cluster import Cluster, clean_environment
 from support.commands import ok, run
+from support.disk_search import places
 from support.kafka_tools import LIGHT_JVM
 from support.messages import ask
 from support.paths import BROKER, PROGRAM
+from support.postgres import Machine
 from support.records import START, Record
 from support.regions import Member, committed, mirror, numbered, write
 from support.transactions import ManualProducer, read_committed
@@ -128,9 +130,9 @@ def test_deletions_reach_the_bucket(cluster, bucket):
     write(cluster, "untiered", [b"only-a-backup"])
     until(lambda: bucket.holders(b"only-a-backup"), 60, "the backup has the record", every=0.3)
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
-    places = [confluent_kafka.TopicPartition("erased", 0, 10), confluent_kafka.TopicPartition("untiered", 0, 1)]
+    ends = [confluent_kafka.TopicPartition("erased", 0, 10), confluent_kafka.TopicPartition("untiered", 0, 1)]
     write(cluster, "erased", [b"later"])
-    for future in admin.delete_records(places).values():
+    for future in admin.delete_records(ends).values():
         future.result(30)
     until(lambda: not bucket.holders(b"forget-0") + bucket.holders(b"only-a-backup"), 60, "they are gone", every=0.3)
     until(lambda: cluster.status().get("bucket", {}).get("pending_deletions") == 0, 60, "the brokers know that")
@@ -250,6 +252,30 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
     await_backup(cluster)
 
 
+def test_the_platforms_erasure_reaches_the_bucket(buckets, start_cluster, tmp_path):
+    bucket = next(buckets)
+    tiers = ["streamsocial.remote.new.topics=true", "log.local.retention.ms=100"]
+    cluster = start_cluster(brokers=1, platform=True, properties=bucket.properties() + QUICK + tiers)
+    machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
+    machine.gateway.post({"type": "post", "user_id": 1, "text": "livingpost"})
+    post = machine.gateway.post({"type": "post", "user_id": 1, "text": "quincelane"})["post_id"]
+    machine.gateway.post({"type": "delete", "user_id": 1, "post_id": post})
+    machine.verify()
+
+    def stored(folder):
+        """A piece is a segment's file, followed by an index."""
+        folder.mkdir()
+        for number, key in enumerate(bucket.objects()):
+            (folder / f"{number:020}.log").write_bytes((bucket.ask("GET", f"/{key}") or b"").partition(b"SSOB\0")[0])
+        return set(places(["livingpost", "quincelane"], folder))
+
+    await_backup(cluster)
+    assert stored(tmp_path / "before") == {"livingpost", "quincelane"}
+    machine.ok("erase", "--now", "-b", cluster.bootstrap)
+    assert stored(tmp_path / "after") == {"livingpost"}
+    machine.verify()
+
+
 def test_the_demo_checks_what_the_restore_says(buckets, scratch, port):
     bucket = next(buckets)
     words = ["--bucket", bucket.url, "--bucket-keys", bucket.keys, "--duration", 12, "--rate", 300, "--port", port]
@@ -270,9 +296,9 @@ def test_apache_kafka_starts_only_after_the_download(buckets, start_cluster, kaf
     assert "log download" in run(BROKER, "--config", file).error
     (tmp_path / "kafka.properties").write_text(without)
     words = [kafka_tools.home / "bin" / "kafka-server-start.sh", tmp_path / "kafka.properties"]
-    variables = clean_environment(**LIGHT_JVM, LOG_DIR=str(tmp_path / "logs"))
+    variables = clean_environment(**LIGHT_JVM, LOG_DIR=str(tmp_path / "logs"), KAFKA_LOG_LEVEL="WARN")
     refusal = subprocess.run(words, env=variables, capture_output=True, text=True, timeout=180)
-    assert refusal.returncode != 0 and "run_streamsocial_log_download_first" in refusal.stdout
+    assert refusal.returncode != 0 and "run_streamsocial_log_download_first" in refusal.stdout + refusal.stderr
 
     file.write_text(settings)
     assert "all its records" in cli(cluster, "log", "download")
