@@ -20,7 +20,7 @@ package struct Manifest: Equatable, Sendable {
   package var pieces: [Piece] = []
   /// Pieces with records that a later leader did not have, and since when. They are kept for a while.
   package var setAside: [Piece] = []
-  var setAsideAt: Int64 = 0
+  package private(set) var setAsideAt: Int64 = 0
 
   package init(_ id: TopicIDPartition, start: Offset) { (self.id, self.start, end) = (id, start, start) }
 

@@ -3,6 +3,9 @@ import WebClient
 
 /// What a store has answered.
 struct S3Reply {
+  /// The beginning of the failure after status 400.
+  static let badRequest = "the bucket answers 400"
+
   let answer: WebRequest.Answer
 
   /// Without its quotes, which listings write in several ways.

@@ -118,7 +118,10 @@ package final class S3Store: ObjectStore {
     }
     var wrong = CheckedBody(bytes, .crc32c)
     wrong.bytes.replace(bytes, with: bytes.reversed())
-    let isChecked = (try? put(key, wrong)) == nil && (try? put(key, CheckedBody(bytes, .crc32c))) != nil
+    // After any doubt MD5 is used, which all stores know.
+    var isChecked = false
+    do { _ = try put(key, wrong) } catch { isChecked = error.description.hasPrefix(S3Reply.badRequest) }
+    isChecked = isChecked && (try? put(key, CheckedBody(bytes, .crc32c))) != nil && (try? get(key, nil))?.bytes == bytes
     digest.withLock { $0 = isChecked ? .crc32c : .md5 }
     return isChecked ? .crc32c : .md5
   }

@@ -74,7 +74,8 @@ final class ListOffsetsHandler {
     guard partition.log.hasOffloadedRecords else { return search(local, partition, operation, place, below: end) }
     let localStart = partition.log.localStartOffset
     operation.wait()
-    partition.searchBucket(for: timestamp) { [weak self] result in
+    let asked = Int64(operation.request.timeoutMs)
+    partition.searchBucket(for: timestamp, within: .milliseconds(asked > 0 ? min(asked, 60_000) : 30_000)) { [weak self] result in
       switch result {
       case .failure(let code): operation.fail(place, code)
       case .success(let found?): operation.give(place, found, below: end)

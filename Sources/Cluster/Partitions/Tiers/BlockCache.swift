@@ -30,6 +30,8 @@ final class BlockCache {
     let bytes: Int
     /// Until then, a reader is expected. Only what another reader needs at once may take its place.
     var neededUntil = Instant.distantFuture
+    /// A reader has asked for it, and has not seen it yet.
+    var isAwaited = false
     var waiting: [() -> Void] = []
   }
 
@@ -64,7 +66,7 @@ final class BlockCache {
     if case .failed = entries[key]?.state, entries[key]?.neededUntil ?? .zero <= data.now { remove(key) }
     if entries[key] == nil {
       let range = block.map { $0.index.range(ofBlock: $0.number) } ?? piece.indexRange
-      guard makeRoom(for: max(Self.leastBytes, range.count), isUrgent: wake != nil) else {
+      guard makeRoom(for: max(Self.leastBytes, range.count), of: piece, isUrgent: wake != nil) else {
         if let wake { refused.append(wake) }
         return .loading
       }
@@ -75,6 +77,7 @@ final class BlockCache {
     }
     let state = entries[key]?.state ?? .loading
     if case .loading = state, let wake { entries[key]?.waiting.append(wake) }
+    if wake != nil { entries[key]?.isAwaited = if case .loading = state { true } else { false } }
     if case .loaded = state { entries[key]?.neededUntil = data.turnBegan + Self.expectation }
     return state
   }
@@ -105,16 +108,26 @@ final class BlockCache {
     }
   }
 
-  private func makeRoom(for wanted: Int, isUrgent: Bool) -> Bool {
+  /// Each block that a reader waits for stays until the reader has seen it, and so does its index. Otherwise many
+  /// readers would keep throwing away each other's downloads.
+  private func makeRoom(for wanted: Int, of piece: Piece, isUrgent: Bool) -> Bool {
+    let now = data.now
     guard downloads < (isUrgent ? Self.mostDownloads : Self.mostDownloads * 3 / 4),
-      bucket.downloads.closedUntil(at: data.now) == nil
+      bucket.downloads.closedUntil(at: now) == nil
     else { return false }
+    if bytes + wanted <= capacity { return true }
+    let kept = entries.filter { $1.neededUntil == .distantFuture || ($1.isAwaited && $1.neededUntil > now) }
+    let pieces = Set(kept.keys.map(\.piece) + [piece.number])
+    let spare = entries.filter { key, entry in
+      kept[key] == nil && (key.block >= 0 || !pieces.contains(key.piece)) && (isUrgent || entry.neededUntil < now)
+    }
+    let least = spare.values.reduce(bytes + wanted) { $0 - $1.bytes }
     // A single batch may be larger than the cache.
-    while bytes + wanted > capacity, bytes > 0 {
-      guard let oldest = entries.min(by: { ($0.value.neededUntil, $0.key) < ($1.value.neededUntil, $1.key) }),
-        oldest.value.neededUntil < (isUrgent ? .distantFuture : data.now)
-      else { return false }
-      remove(oldest.key)
+    guard least <= capacity || (isUrgent && kept.isEmpty) else { return false }
+    for (key, entry) in spare.sorted(by: { ($0.value.neededUntil, $0.key) < ($1.value.neededUntil, $1.key) }) {
+      // More than is needed, so that this is seldom done.
+      guard bytes + wanted > (entry.neededUntil < now ? capacity / 8 * 7 : capacity) else { break }
+      remove(key)
     }
     return true
   }

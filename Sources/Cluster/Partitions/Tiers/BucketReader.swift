@@ -71,10 +71,14 @@ final class BucketReader {
 
   /// The first record in the bucket whose timestamp is at least `timestamp`. For nil, the first one with the largest
   /// timestamp, unless the segments have a larger one. `done` gets nil if the segments must be searched.
-  func search(_ timestamp: Int64?, from: Offset, _ done: @escaping (Result<TimestampedOffset?, ErrorCode>) -> Void) {
+  func search(
+    _ timestamp: Int64?, from: Offset, until deadline: Instant,
+    _ done: @escaping (Result<TimestampedOffset?, ErrorCode>) -> Void
+  ) {
+    guard now < deadline else { return done(.failure(.requestTimedOut)) }
     guard partition.isServed else { return done(.failure(.notLeaderOrFollower)) }
     let range = min(max(from, log.logStartOffset), log.localStartOffset)..<log.localStartOffset
-    let again = { [self] in search(timestamp, from: from, done) }
+    let again = { [self] in search(timestamp, from: from, until: deadline, done) }
     guard let timestamp else {
       switch currentManifest(wake: again) {
       case .later: return
@@ -82,7 +86,7 @@ final class BucketReader {
       case .value(let manifest):
         let largest = manifest.pieces(in: range).map(\.maxTimestamp).max() ?? -1
         guard let local = try? log.largestLocalTimestamp(), largest >= max(0, local) else { return done(.success(nil)) }
-        return search(largest, from: from, done)
+        return search(largest, from: from, until: deadline, done)
       }
     }
     switch firstBlock(within: range, wake: again, where: { $0 >= timestamp }) {
@@ -94,7 +98,8 @@ final class BucketReader {
       partition.data.loop.offload {
         block.search(timestamp, within: range.lowerBound..<end)
       } then: { [self] found in
-        if let found { done(.success(found)) } else { search(timestamp, from: min(end, block.end), done) }
+        if let found { return done(.success(found)) }
+        search(timestamp, from: min(end, block.end), until: deadline, done)
       }
     }
   }
@@ -123,10 +128,10 @@ final class BucketReader {
         }
       }
       guard case .failed(let failure) = state else { return .later }
-      // The leader may have replaced the piece.
+      // The leader may have replaced the piece. The client's next attempt then finds the new one.
       if failure.isLasting, now >= nextRead {
         tiers[partition].uploads?.suspect(piece)
-        return readManifest(wake: wake)
+        let _: Found<Void> = readManifest {}
       }
       return failed(failure)
     }
@@ -209,9 +214,19 @@ extension HostedPartition {
   }
 
   /// See `BucketReader.search`.
-  package func searchBucket(for timestamp: Int64?, _ done: @escaping (Result<TimestampedOffset?, ErrorCode>) -> Void) {
+  package func searchBucket(
+    for timestamp: Int64?, within limit: TimeSpan, _ done: @escaping (Result<TimestampedOffset?, ErrorCode>) -> Void
+  ) {
     guard let tiers = data.tiers else { return done(.failure(.kafkaStorageError)) }
-    tiers[self].reader.search(timestamp, from: .zero, done)
+    var waiting = Optional(done)
+    let finish = { (result: Result<TimestampedOffset?, ErrorCode>) in
+      let first = waiting
+      waiting = nil
+      first?(result)
+    }
+    let deadline = data.now + limit
+    data.deadlines.add(deadline) { finish(.failure(.requestTimedOut)) }
+    tiers[self].reader.search(timestamp, from: .zero, until: deadline, finish)
   }
 
   /// The first offset that is not uploaded. Nil while that is unknown, and unless the topic is tiered.

@@ -240,7 +240,14 @@ final class LeaderUploads {
   }
 
   var problem: String? {
-    core.lost.first.map { "the object \($0.name) with offsets \($0.base) to \($0.end - 1) is missing or damaged" }
+    if let lost = core.lost.first {
+      return "the object \(lost.name) with offsets \(lost.base) to \(lost.end - 1) is missing or damaged"
+    }
+    // Nothing mends this, so it is reported only for an hour. A mirror gives records up on purpose.
+    guard let manifest, let end = manifest.setAside.last?.end, !partition.isMirror,
+      data.storage.retentionTime.subtracting(clamping: manifest.setAsideAt) < 3_600_000
+    else { return nil }
+    return "the leader has lost records below offset \(end); they are set aside in \(bucket.layout.folder(of: core.id))"
   }
 
   func add(to figures: inout Tiers.Figures) {

@@ -42,7 +42,7 @@ final class PartitionTier {
 
   func hasWork(at now: Instant) -> Bool {
     guard partition.isServed else { return false }
-    if now >= partition.awaitsBucketUntil ?? .distantFuture { partition.awaitsBucketUntil = nil }
+    if now >= partition.awaitsBucketUntil ?? .distantFuture || !partition.isLeader { partition.awaitsBucketUntil = nil }
     if partition.isLeader || log.copiedUpTo >= leaderStart ?? .zero { leaderStart = nil }
     if now >= nextRetention { applyRetention(at: now) }
     guard leaderStart != nil || uploads?.hasStep(at: now) == true else {
@@ -123,11 +123,11 @@ extension HostedPartition {
   func advanceStart(to offset: Offset) { followStart(ofSource: offset) }
 
   /// Call it when this replica has become the leader. If it has lost its whole log, new records would take the offsets
-  /// of those in the bucket. So it waits a while for the manifest.
+  /// of those in the bucket. So it waits for the manifest, and without a limit if that may be the whole history.
   func beginToLead(_ registration: PartitionRegistration, _ tiers: Tiers) {
     let mayHaveLostAll = registration.leaderRecoveryState == .recovering && log.logEndOffset == log.logStartOffset
     guard mayHaveLostAll, !log.config.compacts, !isMirror else { return }
-    awaitsBucketUntil = data.now + .seconds(60)
+    awaitsBucketUntil = log.config.isTiered ? .distantFuture : data.now + .seconds(60)
     data.endOfTurn.add { tiers.enqueue(tiers[self], isUrgent: true) }
   }
 }

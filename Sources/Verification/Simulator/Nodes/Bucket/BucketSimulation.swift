@@ -56,7 +56,7 @@ package struct BucketSimulation: FlawedSimulation {
   }
 
   package static let flaws = [
-    NodeFlaw("segments are removed before their upload", noticedBy: ["B1"]),
+    NodeFlaw("segments are removed before their upload", noticedBy: ["B1", "S1"]),
     NodeFlaw("objects are not checked before segments are removed", noticedBy: ["B1"]),
     NodeFlaw("objects are deleted before the manifest drops them", noticedBy: ["B1", "B2"]),
     NodeFlaw("manifests are written without a condition", noticedBy: ["B1", "B2"]),
