@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 
 import lz4.frame
 import zstandard
+from kafka.codec import snappy_decode
 
 BATCH_HEADER = 61
 
@@ -21,9 +22,10 @@ def contents(path: pathlib.Path) -> Iterator[bytes]:
         body, position = data[position + BATCH_HEADER : position + 12 + length], position + 12 + length
         if position > len(data):
             return
-        assert codec != 2, "snappy is not searched"
         if codec == 1:
             yield gzip.decompress(body)
+        elif codec == 2:
+            yield snappy_decode(body)
         elif codec == 3:
             yield lz4.frame.decompress(body)
         elif codec == 4:

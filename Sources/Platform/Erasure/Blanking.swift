@@ -81,9 +81,12 @@ package struct Blanking {
     guard let subject = Revision.subject(of: event) else { return [:] }
     var changes: [EventField: [UInt8]] = [:]
     for field in event.replaceableFields {
-      guard let newest = try deletions.newest(field, of: subject), try isReplaced(event, record, by: newest) else {
-        continue
-      }
+      guard let newest = try deletions.newest(field, of: subject) else { continue }
+      // Analytics ignores imported edits, so for it they replace nothing.
+      let isLive = event.writing != nil && !event.isImported
+      guard let rival = isLive ? try deletions.newest(field, of: subject, isLive: true) : newest,
+        try isReplaced(event, record, by: rival)
+      else { continue }
       if field == .attachments {
         // Without attachments, an empty text would be invalid.
         changes[field] = event.attachments == Array("null".utf8) ? nil : Blank.attachments

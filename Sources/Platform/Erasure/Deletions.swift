@@ -32,7 +32,7 @@ package final class Deletions {
     file = try Scratch(tables: [
       "seen(id PRIMARY KEY, type)", "repeated(user, offset, PRIMARY KEY (user, offset))", "account(user PRIMARY KEY, offset)",
       "post(id PRIMARY KEY)", "unshared(user, post, stamp, offset, PRIMARY KEY (user, post))",
-      "version(subject, field, stamp, offset, event, mentions, PRIMARY KEY (subject, field))",
+      "version(subject, field, stamp, offset, event, mentions, live, PRIMARY KEY (subject, field, live))",
     ])
   }
 
@@ -89,11 +89,13 @@ package final class Deletions {
     let mentions = Blanking.mentions(in: event.writing?.text ?? "").map(\.key).joined(separator: "\n")
     for field in event.replaceableFields {
       hasVersions = true
-      try file.run(
-        """
-        INSERT INTO version VALUES (?, ?, ?3, ?4, ?5, ?6) ON CONFLICT DO UPDATE
-        SET stamp = ?3, offset = ?4, event = ?5, mentions = ?6 WHERE stamp <= ?3
-        """, subject, field.rawValue, stamp, offset, event.id, mentions)
+      for live in event.isImported || event.type == .profile ? [0] : [0, 1] {
+        try file.run(
+          """
+          INSERT INTO version VALUES (?, ?, ?3, ?4, ?5, ?6, ?7) ON CONFLICT DO UPDATE
+          SET stamp = ?3, offset = ?4, event = ?5, mentions = ?6 WHERE stamp <= ?3
+          """, subject, field.rawValue, stamp, offset, event.id, mentions, live)
+      }
     }
   }
 
@@ -136,11 +138,11 @@ package final class Deletions {
     try file.row("SELECT 1 FROM repeated WHERE user = ? AND offset = ?", user, offset) { _ in true } != nil
   }
 
-  /// Nil if no edit or profile has set the field.
-  func newest(_ field: EventField, of subject: Bond.Target) throws -> Version? {
+  /// Nil if no edit or profile has set the field. `isLive` leaves out imported edits.
+  func newest(_ field: EventField, of subject: Bond.Target, isLive: Bool = false) throws -> Version? {
     guard hasVersions else { return nil }
     return try file.row(
-      "SELECT stamp, offset, event, mentions FROM version WHERE subject = ? AND field = ?", subject, field.rawValue
+      "SELECT stamp, offset, event, mentions FROM version WHERE subject = ? AND field = ? AND live = ?", subject, field.rawValue, isLive ? 1 : 0
     ) { Version(stamp: $0.integer(0), offset: $0.integer(1), event: $0.eventID(2), mentions: $0.text(3).split(separator: "\n")) }
   }
 }

@@ -19,8 +19,10 @@ final class ErasureHistory {
   private var stalled: Set<LogName> = []
   private var hasFaults = true
   private var runningErasers = 0
-  /// The words of valid events whose ids no other event has.
+  /// The words of valid events.
   private var planted: Set<String> = []
+  /// Those of posts with an imported edit, which leaves their first text.
+  private var spared: Set<String> = []
   private var lastPost: Event?
 
   init(_ world: ErasureWorld, seed: UInt64) {
@@ -58,6 +60,7 @@ final class ErasureHistory {
       let word = Self.word(of: event.id)
       for field in ["text", "name", "bio"] { text = text.replacing("\"\(field)\":\"", with: "\"\(field)\":\"\(word) ") }
       if new.rubbish.isEmpty { planted.insert(word) }
+      if event.isImported, case .edit(let post, _) = event.action { spared.insert(Self.word(of: post.id)) }
       if new.rubbish.isEmpty, event.type == .post, !event.isImported { lastPost = event }
     }
     let stored = StoredRecord(timestamp: record.timestamp, value: Array(text.utf8))
@@ -168,7 +171,7 @@ final class ErasureHistory {
     if let difference { throw Broken(promise: "E2: \(difference)") }
     let living = Self.words(in: try results.timelineRows().map { Array($0.utf8) })
     // A promotion loses some events, which nobody has deleted.
-    let written = planted.intersection(
+    let written = planted.subtracting(spared).intersection(
       Self.words(in: SimulatedLogs.partitions.flatMap { logs.written[$0] ?? [] }.map(\.value)))
     if let word = Self.words(in: logs.values + (try results.files())).intersection(written).subtracting(living).min() {
       throw Broken(promise: "E3: \(word) was deleted or replaced, but is still on a disk")
