@@ -1,7 +1,8 @@
 """The platform with each sink on a worker of Citus. These tests need a running one with two workers:
 
 STREAMSOCIAL_TEST_DATABASE  the coordinator's address, for a user with `citus.enable_schema_based_sharding`
-STREAMSOCIAL_TEST_WORKERS   a program that takes `kill` or `start`, and a worker's port
+STREAMSOCIAL_TEST_WORKERS   a program that takes `kill` or `start`, and a worker's port. A worker that it starts
+                            ends with the tests
 """
 
 import os

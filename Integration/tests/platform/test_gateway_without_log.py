@@ -44,7 +44,10 @@ def behind(gateway):
 def applied(gateway, *events):
     """Writes events, and waits until the timeline has them."""
     answers = [gateway.post(event) for event in events]
-    until(lambda: gateway.get(f"/v1/users/1/posts?after={answers[-1]['at']}")["behind_ms"] == 0, 60, "all is applied")
+    for answer in answers:
+        until(
+            lambda at=answer["at"]: gateway.get(f"/v1/users/1/posts?after={at}")["behind_ms"] == 0, 60, "it is applied"
+        )
     return answers
 
 
@@ -66,9 +69,11 @@ def test_it_enforces_what_another_gateway_has_written(gateways):
         {"type": "delete", "user_id": 10, "post_id": deleted["post_id"]},
         {"type": "account_deleted", "user_id": 12},
         {"type": "profile", "user_id": 10, "handle": "ten"},
+        {"type": "suspend", "user_id": 1, "target_id": 14, "reason": "spam"},
     )
     events = [like(11, kept), like(13, deleted), post(12, "back"), {"type": "profile", "user_id": 13, "handle": "TEN"}]
     assert [code(lean, event) for event in events] == ["blocked", "post_deleted", "account_deleted", "handle_taken"]
+    assert code(lean, post(14, "again")) == code(other, post(14, "again")) is not None
     assert code(lean, like(13, kept)) is None
 
 

@@ -45,7 +45,8 @@ def test_apps_get_the_gateways_own_answers_also_without_brokers(start_cluster, t
         def ask(method, target, **headers):
             with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", port, timeout=30, context=trust)) as site:
                 with contextlib.suppress(ConnectionError):
-                    site.request(method, target, headers={"Authorization": f"Bearer {token}"} | headers)
+                    login = {} if "?token=" in target else {"Authorization": f"Bearer {token}"}
+                    site.request(method, target, headers=login | headers)
                     return site.getresponse()
 
         until(lambda: ask("GET", "/health/live"), 30, "HAProxy listens")

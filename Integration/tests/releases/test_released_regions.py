@@ -70,6 +70,8 @@ def test_the_database_answers_and_continues(recorded):
         (database.folder / "dump.sql").write_bytes(regions.dump.read_bytes())
         (database.folder / "dump.sql").chmod(0o644)
         database.run("psql", "-X", "-v", "ON_ERROR_STOP=1", "-f", "dump.sql", address(database.port))
+        # Two of its tables have no replica identity yet.
+        database.sql("CREATE PUBLICATION everything FOR ALL TABLES")
         with regions.on(database).gateway_alone():
             assert wrong_answers(regions.east, expected) == {}
         with running(platform := regions.on(database)):
