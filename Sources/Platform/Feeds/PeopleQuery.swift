@@ -96,10 +96,11 @@ extension Feed {
     guard !key.isEmpty, !key.utf8.contains(0) else { return [] }
     let words = PersonTables.words(of: String(handle)).sorted { $0.utf8.count > $1.utf8.count }
     let found = try view.users(handle: key, words: words.first.map { ($0, words.dropFirst().first ?? $0) }, count: 200)
+    let named = try view.active(among: Set([text, String(handle), key].compactMap { UserID($0) }))
     var exact: Set<UserID> = []
-    let matches = try people(present(Array(found)), withBio: false).filter { person in
+    let matches = try people(present(Array(found.union(named))), withBio: false).filter { person in
       let own = person.parts[.handle].map(Entity.key) ?? ""
-      if own == key || person.user.description == key { return exact.insert(person.user).inserted }
+      if own == key || named.contains(person.user) { return exact.insert(person.user).inserted }
       let name = PersonTables.words(of: person.parts[.name] ?? "")
       return own.utf8.starts(with: key.utf8)
         || !words.isEmpty && words.allSatisfy { word in name.contains { $0.utf8.starts(with: word.utf8) } }

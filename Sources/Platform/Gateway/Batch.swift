@@ -14,6 +14,7 @@ struct Batch {
 
   let body: [UInt8]
   let isSingle: Bool
+  private let caller: Caller
   /// The time of its arrival in Unix milliseconds.
   let timestamp: Int64
   private(set) var entries: [Entry] = []
@@ -27,6 +28,7 @@ struct Batch {
     self.body = body
     isSingle = list.isSingle
     timestamp = check.now
+    caller = check.caller
     entries.reserveCapacity(list.ranges.count)
     var ownShares: Set<PostID> = []
     body.withUnsafeBufferPointer { body in
@@ -90,6 +92,17 @@ struct Batch {
   }
 
   var accepted: [Event] { entries.compactMap { try? $0.result.get().event } }
+
+  /// Reads hide what a suspended user has written, but nothing undoes the decisions of a suspended moderator.
+  func needsStoredFacts(_ event: Event) -> Bool { event.ruling != nil && caller != .anyone }
+
+  /// For when the results cannot tell who is suspended.
+  mutating func putOffDecisions() {
+    let open = Set(accepted.filter(needsStoredFacts).map(\.id))
+    refuse {
+      open.contains($0.id) ? .notReady("the moderator's account cannot be looked up now; send this again later") : nil
+    }
+  }
 
   /// Asks about each accepted event, in their order.
   mutating func refuse(_ refusal: (Event) -> Refusal?) {

@@ -112,6 +112,7 @@ final class KnownFacts: @unchecked Sendable {
       return try? reader.facts(forWriting: suspects)
     } then: { [self] stored in
       var batch = batch
+      if stored == nil { batch.putOffDecisions() }
       writeGuard.refuse(suspects, in: &batch, given: stored ?? WriteFacts())
       done(batch)
     }

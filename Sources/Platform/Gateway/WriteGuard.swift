@@ -69,7 +69,8 @@ struct WriteGuard: Sendable {
     for entry in batch.entries {
       guard case .success(let accepted) = entry.result, case let event = accepted.event else { continue }
       barriers.add(event)
-      if !event.isImported, WriteFacts.handle(in: event) != nil || barriers.mayStop(event) { suspects.append(event) }
+      let isSuspect = WriteFacts.handle(in: event) != nil || batch.needsStoredFacts(event) || barriers.mayStop(event)
+      if isSuspect, !event.isImported { suspects.append(event) }
     }
     return suspects
   }

@@ -102,10 +102,11 @@ extension Event {
     case .deleteAccount, .delete, .block, .unblock, .view, .click, .save, .react, .system: .ids
     // Others' replies keep their place in the thread.
     case .comment: .ids
+    case .hide, .unhide: .ids
     case .post: appID == nil ? .stub : .ids
     case .profile(let parts): parts[.handle] == nil ? .stub : .ids
     case .share, .unshare, .like, .unlike, .edit, .follow, .unfollow, .mute, .unmute: .stub
-    case .report, .hide, .unhide, .markRead, .rule: .stub
+    case .report, .markRead, .rule: .stub
     }
   }
 

@@ -258,7 +258,8 @@ extension WriteFacts {
 
   /// Why a new event is refused. The present decides, because a client can put any time into an id.
   public func objection(to event: Event) -> Objection? {
-    if event.isImported || stored.contains(event.id) { return nil }
+    let mayBeRetry = event.type == .post || Reaction(event, at: 0) != nil
+    if event.isImported || mayBeRetry && stored.contains(event.id) { return nil }
     if event.needsGoodStanding, relations.isSuspended(event.actor) { return .suspended }
     if case .hide(let reply) = event.action { return mayHide(reply, event.user) ? nil : .notOwnThread }
     if event.isPublishing, let post = event.about, relations.withholds(post) { return .takenDown }

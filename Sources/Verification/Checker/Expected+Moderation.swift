@@ -53,6 +53,21 @@ extension Expected {
     ]
   }
 
+  /// The hides that hold, also those of deleted accounts.
+  var hides: [CheckedEvent] {
+    let all = events.filter { $0.type == "hide" || $0.type == "unhide" }
+    let outcomes = Outcomes(all)
+    return all.filter { $0.type == "hide" && outcomes.lasts($0) }
+  }
+
+  /// The rows of `barrier` for the hides of deleted accounts.
+  var lastingHides: [String] {
+    let ends = Dictionary(events.filter { $0.type == "account_deleted" }.map { ($0.user, $0.arrival) }) { first, _ in
+      first
+    }
+    return hides.compactMap { hide in ends[hide.user].map { "\(hide.user)|4|\(hide.about)|\($0)|0" } }
+  }
+
   var people: [String: Set<String>] {
     var marks: [CheckedUser: Int64] = [:]
     var names: [CheckedUser: CheckedEvent] = [:]

@@ -47,7 +47,7 @@ extension Expected {
     return [
       "post": Set(rows), "profile": profiles, "former": handles, "erased": Set(imported.values).subtracting([""]),
       "bond": Set(bonds.filter { $0.key.kind != 5 }.map { "\($0.user)|\($0.kind)|\($0.target)|\($1.id)|\($1.stamp)" }),
-      "barrier": Barriers(events).rows,
+      "barrier": Barriers(events).rows.union(lastingHides),
       "tally": Self.counted(counted + posts.filter { $0.type == "comment" }.map { "\($0.about)|4" }),
     ].merging(moderation(posts: posts, bonds: Array(bonds.values))) { $1 }.merging(people) { $1 }.merging(traces) { $1 }
   }

@@ -9,6 +9,7 @@ public struct ExpectedAnswers {
   let barriers: Barriers
   let gone: Set<CheckedUser>
   let sanctions: Sanctions
+  private let hiding: [CheckedEvent]
   /// All posts and comments, also deleted ones, the newest first.
   let written: [CheckedEvent]
   /// The events that were not undone, the newest first.
@@ -27,6 +28,7 @@ public struct ExpectedAnswers {
     barriers = Barriers(logs.flatMap(\.events))
     gone = Set(logs.flatMap(\.gone))
     sanctions = Sanctions(living)
+    hiding = logs.flatMap(\.hides)
     written = logs.flatMap(\.events).filter { ["post", "comment"].contains($0.type) }.sorted { $0.id > $1.id }
     lasting = living.filter(outcomes.lasts).sorted { $0.id > $1.id }
     for event in lasting.reversed() {
@@ -82,9 +84,7 @@ public struct ExpectedAnswers {
     guard !sanctions.hide(event), event.type == "post" || barriers.allow(event) else { return false }
     guard event.type == "comment" else { return true }
     let keepers = keepers(of: event)
-    if bonds.values.contains(where: { $0.type == "hide" && $0.about == event.post && keepers.contains($0.user) }) {
-      return false
-    }
+    if hiding.contains(where: { $0.about == event.post && keepers.contains($0.user) }) { return false }
     return ![event.stamp, outcomes.edited(event).stamp ?? event.stamp].contains { stamp in
       barriers.wereBlocked(event.user, event.other, at: stamp) || barriers.hadBlocked(keepers[1], event.user, at: stamp)
     }

@@ -55,6 +55,19 @@ extension World {
   try world.add(1, .hide(reply))
   #expect(try world.post(reply) == nil)
   #expect(try [1, 4].map { try world.reader.feeds.hiddenReplies(of: $0, limit: 5).items.map(\.text) } == [["c"], []])
+  try world.add(1, .deleteAccount)
+  #expect(try world.post(reply) == nil && world.search("c").isEmpty)
+  #expect(try world.differences() == [])
+}
+
+@Test func theIDOfAnOldPostLetsNoSuspendedModeratorDecide() throws {
+  let world = try World(.files)
+  let post = world.event(3, .post(text: "a"))
+  try world.send(post)
+  try world.rule(.impose, .user(3))
+  let decision = Event(id: post.id, Ruling(.impose, .user(4), by: 3, reason: "revenge"))
+  let facts = try world.reader.facts(forWriting: [post, decision])
+  #expect([post, decision].map(facts.objection) == [nil, .suspended])
 }
 
 @Test(arguments: Store.allCases) func trendsCountOnlyWhatIsShown(_ store: Store) throws {
@@ -98,7 +111,8 @@ extension World {
   try world.add(2, .profile([.name: "田中たろう", .handle: "ada"]))
   try world.add(3, .profile([.name: "Old Name"]))
   try world.add(3, .profile([.name: "Ada King"]))
-  try world.add(4, .follow(3))
+  try world.add(user("User_4"), .follow(3))
+  #expect(try world.reader.feeds.people(matching: "User_4", limit: 9) == [user("User_4")])
   let found = try ["@ADA", "pena ad", "たろう", "old", "", "%"].map {
     try world.reader.feeds.people(matching: $0, limit: 9)
   }

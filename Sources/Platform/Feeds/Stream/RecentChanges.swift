@@ -86,8 +86,10 @@ final class RecentChanges {
     for keeper in facts.relations.keepers(below: parent) {
       for bond in [Bond(keeper, .block, .user(comment.post.author)), Bond(keeper, .hide, .post(comment.post))] {
         for state in blocks[bond] ?? [] { facts.relations.learn(bond, state) }
-        // They end with the keeper's account.
-        guard let time = fates[.user(keeper)]?.deletedAt, facts.relations.bonds[bond]?.holds == true else { continue }
+        // A block ends with its account.
+        guard bond.kind == .block, let time = fates[.user(keeper)]?.deletedAt,
+          facts.relations.bonds[bond]?.holds == true
+        else { continue }
         facts.relations.learn(bond, Relations.State(stamp: time, holds: false))
       }
     }

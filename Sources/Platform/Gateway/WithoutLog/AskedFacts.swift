@@ -76,6 +76,7 @@ final class AskedFacts {
     rules.ask(batch.accepted) { [self] stored in
       unapplied.forget { stored?.progress[$0.partition]?.next ?? 0 > $0.offset }
       var batch = batch
+      if stored == nil { batch.putOffDecisions() }
       unapplied.refuse(in: &batch, given: stored?.facts ?? WriteFacts(), gone: stored?.gone ?? [])
       done(batch)
     }

@@ -68,18 +68,18 @@ extension SocialReader {
     return uses
   }
 
-  /// The number of people whose posts are all hidden. It looks at 100 people at a time, until it finds none among them.
+  /// The number of people whose posts are all hidden. It looks at 500 people at a time, until it finds none among them.
   private static func people(withOnly hidden: ([PostID]) throws(DatabaseError) -> Set<PostID>, among posts: [PostID])
     throws(DatabaseError) -> Int64
   {
     var rest = Array(Dictionary(grouping: posts, by: \.author).values)[...]
     var count = 0
     while !rest.isEmpty {
-      let next = rest.prefix(100)
+      let next = rest.prefix(500)
       let found = try hidden(Array(next.joined()))
       if found.isEmpty { break }
       count += next.count { $0.allSatisfy(found.contains) }
-      rest = rest.dropFirst(100)
+      rest = rest.dropFirst(500)
     }
     return Int64(count)
   }

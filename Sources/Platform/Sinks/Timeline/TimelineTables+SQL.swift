@@ -51,7 +51,7 @@ extension TimelineTables {
   package static let namesQuery = "SELECT user, value FROM profile WHERE part = 'name'"
 
   /// The times in which reactions did not count: blocks that have ended or were repeated, and deletions, whose `until`
-  /// is 0.
+  /// is 0. It also has the replies that deleted accounts had hidden.
   private static let barriers = ResultTable(
     "barrier",
     [
@@ -201,6 +201,13 @@ extension WriteSQL {
       INSERT INTO barrier SELECT b.user, \(barrier: .block), b.target, b.stamp, g.until FROM given g, bond b
       WHERE b.user = g.user AND b.kind = \(bond: .block) ON CONFLICT DO NOTHING
       """)
+
+  static let keepAllHides = WriteSQL(
+    given: "user bytea, since bigint",
+    """
+    INSERT INTO barrier SELECT b.user, \(barrier: .hide), b.target, g.since, 0 FROM given g CROSS JOIN bond b
+    WHERE b.user = g.user AND b.kind = \(bond: .hide) ON CONFLICT DO NOTHING
+    """)
 
   static let insertBond = WriteSQL(
     sqlite: "INSERT INTO bond VALUES (?, ?, ?, ?4, ?5) ON CONFLICT DO UPDATE SET id = ?4, stamp = ?5 WHERE stamp <= ?5",

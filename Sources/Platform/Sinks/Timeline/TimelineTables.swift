@@ -17,10 +17,10 @@ package struct TimelineTables: SinkTables {
     case shares
   }
 
-  /// What kept reactions from counting: the deletion of a post or an account, or a block.
+  /// What kept reactions from counting: the deletion of a post or an account, a block, or a hide.
   enum BarrierKind: Int64 {
     case post = 1
-    case account, block
+    case account, block, hide
   }
 
   private let insertPost: any RowWrite
@@ -33,6 +33,7 @@ package struct TimelineTables: SinkTables {
   private let deleteBond: any RowWrite
   private let keepAllAppIDs: any RowWrite
   private let keepAllBlocks: any RowWrite
+  private let keepAllHides: any RowWrite
   private let keepDeletion: any RowWrite
   private let keepHandle: any RowWrite
   private let keepLateHandle: any RowWrite
@@ -53,6 +54,7 @@ package struct TimelineTables: SinkTables {
     deleteBond = try prepare(.deleteBond)
     keepAllAppIDs = try prepare(.keepAllAppIDs)
     keepAllBlocks = try prepare(.keepAllBlocks)
+    keepAllHides = try prepare(.keepAllHides)
     keepDeletion = try prepare(.keepDeletion)
     keepHandle = try prepare(.keepHandle)
     keepLateHandle = try prepare(.keepLateHandle)
@@ -93,6 +95,9 @@ package struct TimelineTables: SinkTables {
       keepAllBlocks.bind(1, change.event.user)
       keepAllBlocks.bind(2, change.arrival)
       try keepAllBlocks.run()
+      keepAllHides.bind(1, change.event.user)
+      keepAllHides.bind(2, change.arrival)
+      try keepAllHides.run()
       try noteDeletion(change, .account, .user(change.event.user))
       try giveUpHandle(change, for: "", notAfter: .max)
     default:

@@ -62,7 +62,7 @@ extension TimelineView {
   }
 
   /// Those who have a profile, a post or a bond.
-  func active(among users: Set<UserID>) throws(DatabaseError) -> Set<UserID> {
+  package func active(among users: Set<UserID>) throws(DatabaseError) -> Set<UserID> {
     let sql = """
       SELECT 1 FROM profile WHERE user = ?1 UNION ALL SELECT 1 FROM post WHERE user = ?1
       UNION ALL SELECT 1 FROM bond WHERE user = ?1 LIMIT 1
@@ -113,7 +113,6 @@ extension TimelineView {
         row: add),
       LookUp(named, words.map { [range($0.0) + range($0.1) + [count]] } ?? [], isOwn: false, row: add),
     ])
-    if let user = UserID(key), try !active(among: [user]).isEmpty { users.insert(user) }
     return users
   }
 }

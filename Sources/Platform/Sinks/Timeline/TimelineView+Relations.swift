@@ -21,8 +21,10 @@ final class RelationRows {
     bonds: "bond WHERE user = ?1 AND target = ?2 AND kind = \(bond: .block)",
     barriers: "barrier WHERE user = ?1 AND target = ?2")
 
+  private static let lastingHides =
+    " UNION ALL SELECT user, \(bond: .hide), target, since, -1 FROM barrier WHERE user = ?1 AND kind = \(barrier: .hide)"
   private static let ofHider =
-    "SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .hide)"
+    "SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .hide)" + lastingHides
 
   private func add(_ row: any ResultRow) {
     guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
@@ -39,7 +41,9 @@ final class RelationRows {
   func around(_ users: [UserID], kinds: [Bond.Kind]) -> [LookUp] {
     let keys: [[any QueryValue]] = users.map { [$0] }
     let list = kinds.map { String($0.rawValue) }.joined(separator: ", ")
-    let own = Self.blocks(bonds: "bond WHERE user = ?1 AND kind IN (\(list))", barriers: "barrier WHERE user = ?1")
+    let own =
+      Self.blocks(bonds: "bond WHERE user = ?1 AND kind IN (\(list))", barriers: "barrier WHERE user = ?1")
+      + (kinds.contains(.hide) ? Self.lastingHides : "")
     return [
       LookUp(own, keys, isOwn: true) { self.add($1) }, LookUp(Self.ofTarget, keys, isOwn: false) { self.add($1) },
     ]
