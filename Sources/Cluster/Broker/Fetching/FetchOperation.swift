@@ -65,6 +65,9 @@ final class FetchOperation {
   /// It is not looked at yet; see `LastFetch.restsUntil`.
   private var isResting = false
   private var hasDownloads = false
+  /// Whether the last look has found records that are still being downloaded, and when it stops waiting for them.
+  private var missesDownloads = false
+  private var downloadsEnd: Instant?
   /// When its time is up.
   @exclusivity(unchecked) private(set) var deadline = Instant.distantFuture
 
@@ -145,6 +148,16 @@ final class FetchOperation {
     }
   }
 
+  /// An empty response would look like the log's end. So it waits for the bucket, and after ten seconds has an error.
+  private func waitsForDownloads(with bytes: Int) -> Bool {
+    guard missesDownloads, bytes == 0 else { return false }
+    guard downloadsEnd == nil else { return true }
+    let end = data.now + .seconds(10)
+    downloadsEnd = end
+    data.deadlines.add(end) { [weak self] in self?.downloaded() }
+    return true
+  }
+
   /// Whether the response must wait for the disk. A client expects the records that exist, however short its timeout.
   /// A follower gets its other records at once, because writers wait for them.
   private func waits(for budget: ReadBudget, with bytes: Int) -> Bool {
@@ -209,6 +222,7 @@ final class FetchOperation {
     var bytes = 0
     var isUrgent = session.partitions.isEmpty
     let maxBytes = limit
+    missesDownloads = false
     for part in parts {
       let known = part === changed ? decision : nil
       let answer = answer(part, known, budget: maxBytes - bytes, &slow, isFirst: bytes == 0, at: now)
@@ -216,7 +230,8 @@ final class FetchOperation {
       if answer.isUrgent { isUrgent = true }
       answers.append(answer)
     }
-    let isReady = isDue || isUrgent || slow.isSpent || bytes >= min(minBytes, maxBytes)
+    let isEnough = isDue || bytes >= min(minBytes, maxBytes)
+    let isReady = isUrgent || slow.isSpent || (isEnough && !waitsForDownloads(with: bytes))
     guard !waits(for: slow, with: bytes) && isReady || isLast else {
       settle(parts, answers, areTold: false)
       gathered = bytes
@@ -365,7 +380,11 @@ final class FetchOperation {
         case .error(let code):
           fail(&answer, code)
           return answer
+        case .slice(nil) where data.now >= downloadsEnd ?? .distantFuture:
+          fail(&answer, .kafkaStorageError)
+          return answer
         case .slice(let slice):
+          if slice == nil { missesDownloads = true }
           answer.slice = slice
           return answer
         }
