@@ -23,6 +23,7 @@ class FakeDashboard:
 
     def __init__(self, scenario="healthy", port=0, paced=True, allow_actions=False):
         self.cluster = Scene(scenario)
+        self.paced = paced
         self.allow_actions = allow_actions
         self.posts = []
         self.listeners = []
@@ -139,7 +140,11 @@ class _Handler(http.server.BaseHTTPRequestHandler):
                 self.json({"name": name, "settings": settings, "partitions": found["partitions"]})
             case [name] if (WEB / (name or "index.html")).is_file():
                 file = WEB / (name or "index.html")
-                self.answer(200, file.read_bytes(), TYPES[file.suffix])
+                content = file.read_bytes()
+                if not self.fake.paced:
+                    # The test decides when a second has passed, so a slow test must not make the page stale.
+                    content = content.replace(b"staleAfter = 3000", b"staleAfter = 3600000")
+                self.answer(200, content, TYPES[file.suffix])
             case _:
                 self.answer(404, json.dumps({"error": {"code": "NOT_FOUND", "message": "no such thing"}}).encode())
 

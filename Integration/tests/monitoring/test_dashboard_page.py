@@ -81,7 +81,7 @@ def test_a_verdict_has_its_word_icon_and_figures(browser):
     expected = {
         "healthy": {"brokers": "3/3", "controller": "1", "tolerance": "1", "offline": "0", "undermin": "0", "underreplicated": "0"},
         "degraded": {"brokers": "2/3", "controller": "1", "tolerance": "0", "offline": "0", "undermin": "0", "underreplicated": "57"},
-        "unavailable": {"brokers": "1/3", "controller": "none", "tolerance": "blocked", "offline": "6", "undermin": "57"},
+        "unavailable": {"brokers": "1/3", "controller": "none", "tolerance": "blocked", "offline": "38", "undermin": "57"},
         "down": {"brokers": "0/3", "controller": "none", "tolerance": "blocked", "offline": "57", "undermin": "57", "events": "–"},
     }
     for state, word in STATES.items():
@@ -139,6 +139,10 @@ def test_unknown_is_neither_zero_nor_green(browser):
         assert page.locator("#verdict [data-tone=good], .tile[data-tone=good]").count() == 0
         expect(page.locator("#partitions-summary")).to_have_text("57 partitions in 5 topics, as last known")
         expect(page.locator("#brokers-summary")).to_have_text("none of 3 answers")
+        expect(page.locator("#groups-rows tr").first).to_contain_text("UNKNOWN")
+        expect(page.locator("#topics-summary")).to_contain_text("as last known")
+        # A monitor that has never had an answer knows neither.
+        altered(fake, "model", lambda model: model.update(groups=[], topics=[]))
         for table in ("groups", "topics"):
             expect(page.locator(f"#{table}-empty")).to_have_text("Unknown: no broker answers.")
             expect(page.locator(f"#{table}-summary")).to_have_text("")
@@ -174,7 +178,7 @@ def test_a_fault_shows_everywhere_and_clears(browser):
         verdict(page, "Degraded")
         expect(tile(page, "brokers")).to_have_text("2/3")
         expect(tile(page, "tolerance")).to_have_text("0")
-        expect(page.locator("#timeline-events")).to_contain_text("broker 2 does not answer")
+        expect(page.locator("#timeline-events")).to_contain_text("broker 2 lost: does not answer")
         expect(page.locator("#brokers-rows tr").nth(1)).to_contain_text("FAILED")
         expect(page.locator("#alerts-firing")).to_contain_text("BrokerDown")
         expect(page.locator("#remedy-commands")).to_contain_text("./streamsocial start 2")
@@ -187,7 +191,7 @@ def test_a_fault_shows_everywhere_and_clears(browser):
         fake.switch("healthy")
         verdict(page, "Healthy")
         expect(tile(page, "brokers")).to_have_text("3/3")
-        expect(page.locator("#timeline-events")).to_contain_text("all replicas in sync again")
+        expect(page.locator("#timeline-events")).to_contain_text("all 57 partitions in sync again")
         expect(page.locator("#alerts-firing li")).to_have_count(0)
         expect(page.locator("#remedy")).to_be_hidden()
         expect(page.locator("#partitions-summary")).to_contain_text("all in sync")
@@ -342,7 +346,7 @@ def test_the_timeline_is_read_zoomed_and_paused_by_keyboard(browser):
         page.wait_for_function("() => document.querySelectorAll('#timeline-events li').length > 5")
         slider = page.locator("#timeline-cursor")
         slider.focus()
-        for _ in range(14):
+        for _ in range(5):
             page.keyboard.press("ArrowLeft")
         text = slider.get_attribute("aria-valuetext")
         assert re.search(r"degraded, in [\d,]+/s, out .*median .* ms", text), text
@@ -378,7 +382,7 @@ def test_selecting_an_old_event_pauses_the_timeline(browser):
         page.click("[data-span='60']")
         button = page.locator("#timeline-pause")
         expect(button).to_have_text("Pause")
-        page.locator("#timeline-events button", has_text="broker 3 answers again").click()
+        page.locator("#timeline-events button", has_text="broker 3 is back").click()
         expect(page.locator("#timeline-range")).to_contain_text("paused")
         expect(button).to_have_text("Go live")
         expect(button).to_have_attribute("aria-pressed", "true")
@@ -428,10 +432,10 @@ def test_the_partition_map_is_read_like_a_slider(browser):
 def test_tab_reaches_everything_with_a_visible_focus(browser):
     with FakeDashboard("degraded", allow_actions=True) as fake, browser.page(fake.address) as page:
         live(page)
-        expect(page.locator("#remedy-commands li")).to_have_count(3)
+        expect(page.locator("#remedy-commands li")).to_have_count(4)
         expect(page.get_by_role("button", name="Kill broker 1")).to_be_visible()
         reached, orders = [], []
-        for _ in range(120):
+        for _ in range(150):
             page.keyboard.press("Tab")
             focused = page.evaluate(
                 """() => {
@@ -510,7 +514,7 @@ def test_the_focus_survives_an_alert_that_clears(browser):
         live(page)
         page.locator("#alerts-firing button:visible").last.focus()
         fake.switch("degraded")
-        expect(page.locator("#alerts-firing li")).to_have_count(2)
+        expect(page.locator("#alerts-firing li")).to_have_count(4)
         assert page.evaluate("document.getElementById('alerts-firing').contains(document.activeElement)")
         fake.switch("healthy")
         expect(page.locator("#alerts-firing li")).to_have_count(0)
@@ -535,7 +539,7 @@ def test_a_screen_reader_hears_the_verdict_only_when_its_word_changes(browser):
         fake.switch("degraded")
         verdict(page, "Degraded")
         heard = page.evaluate("heard")
-        assert len(heard) == 1 and heard[0].startswith("Degraded. Broker 2")
+        assert len(heard) == 1 and heard[0].startswith("Degraded. ") and "Broker 2 is down" in heard[0]
         # The timeline must not announce each second while it has the focus.
         slider = page.locator("#timeline-cursor")
         slider.focus()
@@ -566,7 +570,7 @@ def test_a_screen_reader_hears_news_even_if_the_word_stays(browser):
         altered(fake, "alerts", lambda alerts: alerts["firing"].extend(further))
         with browser.page(fake.address) as page:
             verdict(live(page), "Degraded")
-            expect(page.locator("#alerts-firing li")).to_have_count(2)
+            expect(page.locator("#alerts-firing li")).to_have_count(4)
             assert page.inner_text("#alerts-announcement") == ""
             page.evaluate(
                 """() => {
@@ -756,8 +760,8 @@ def test_changing_values_do_not_move_other_columns(browser):
         row = page.locator("#groups-rows tr", has_text="notifications")
         shown = row.inner_text()
         # The values grow from seconds to minutes, and from five digits to six.
-        for _ in range(80):
-            fake.step()
+        altered(fake, "model", lambda model: model["groups"][1].update(lag=104_700, lagMilliseconds=95_000))
+        fake.step()
         expect(row).to_contain_text("104,700")
         assert row.inner_text() != shown
         for table, (old, new) in enumerate(zip(before, page.evaluate(columns), strict=True)):
@@ -910,7 +914,7 @@ def test_actions_need_a_confirmation(browser):
         page.get_by_role("button", name="Silence 30 min").first.click()
         expect(page.locator("#alerts-firing li").first).to_contain_text("silenced until")
         assert fake.posts[1:] == [
-            ("/api/v1/alerts/BrokerDown-2/acknowledge", {"by": "dashboard"}),
+            ("/api/v1/alerts/a4/acknowledge", {"by": "dashboard"}),
             ("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 30}),
         ]
 

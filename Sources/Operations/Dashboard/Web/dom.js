@@ -53,6 +53,7 @@ export function setHidden(node, hidden) {
 export function keep(parent, items, keyOf, create, update) {
   const known = parent.kept ?? (parent.kept = new Map());
   const seen = new Set();
+  const focused = document.activeElement;
   let next = parent.firstElementChild;
   for (const item of items) {
     const key = keyOf(item);
@@ -64,7 +65,11 @@ export function keep(parent, items, keyOf, create, update) {
       known.set(key, child);
     }
     if (child === next) next = next.nextElementSibling;
-    else parent.insertBefore(child, next);
+    else {
+      parent.insertBefore(child, next);
+      // A moved element loses the focus.
+      if (child.contains(focused)) focused.focus({ preventScroll: true });
+    }
     update?.(child, item);
   }
   for (const [key, child] of known) {

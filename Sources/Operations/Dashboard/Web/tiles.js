@@ -57,11 +57,11 @@ const tiles = [
   }],
   ["latency", "Write latency", "Time until an acks=all write is acknowledged: median and slowest of the test events of the last ten seconds", (model) => {
     const value = model.canary.producePercentile50;
+    // The median covers ten seconds. At the start of an outage it would still look good, and later there is none.
+    const tried = model.canary.brokers.filter((broker) => broker.ok !== undefined);
+    if (tried.length > 0 && !tried.some((broker) => broker.ok)) return { value: unknown, note: "all test events fail", tone: "bad" };
     if (!isKnown(value)) return absent("no test results");
-    // The median covers ten seconds. At the start of an outage it would still look good.
-    const { brokers } = model.canary;
-    if (!brokers.some((broker) => broker.ok !== undefined)) return absent("no answer now");
-    if (!brokers.some((broker) => broker.ok)) return { value: unknown, note: "all test events fail", tone: "bad" };
+    if (tried.length === 0) return absent("no answer now");
     const slow = model.verdict.reasons.find((reason) => reason.code === "canary-slow" || reason.code === "canary-failing");
     const p99 = model.canary.producePercentile99;
     const title = `p99 of five minutes: ${isKnown(p99) ? latency(p99) : "not known yet"}`;

@@ -20,7 +20,9 @@ extension Judgement {
   }
 
   private static func event(_ findings: [Finding], _ facts: Facts) -> String {
-    let states = brokerStates(facts)
+    // If all brokers are only silent, the monitor's own link may be at fault.
+    let isOnlySilence = facts.isLost && !facts.isDown && facts.brokers.allSatisfy { $0.view.state == .failed }
+    let states = isOnlySilence ? [] : brokerStates(facts)
     if !states.isEmpty { return states.joined(separator: " ") }
     let code = findings.first { $0.word != .healthy }?.code
     switch code {
