@@ -164,13 +164,26 @@ package struct ErasurePass {
     for (partition, cut) in cuts {
       let log = try EventLog(forErasing: partition, in: site)
       guard log.edition?.cut.offset ?? 0 < cut.offset || flaw("an older cut replaces a newer one") else { continue }
-      let isUnfinished = log.edition.map { $0.cut.horizon > journal.erasedBelow[partition] ?? 0 } ?? false
+      let isUnfinished =
+        try log.edition?.cut.horizon ?? 0 > journal.erasedBelow[partition] ?? 0 || hasAbandonedCopies(log)
       guard try isUnfinished || withDeletions.contains(partition) || hasContent(log, below: cut, blanking) else {
         continue
       }
       site.report("copying \(partition) to its history")
       blanked += try EditionWriter.write(partition, upTo: cut, blanking, site)
     }
+  }
+
+  /// An eraser that was overtaken may have written texts that the newest edition no longer has.
+  private func hasAbandonedCopies(_ log: EventLog) throws -> Bool {
+    let history = LogName.history(log.partition)
+    let end = try site.offset(of: history, at: .end)
+    var next = end == 0 ? 0 : try log.edition?.places.upperBound ?? site.offset(of: history, at: .start)
+    while next < end, case let piece = try site.read(history, from: next), piece.next > next {
+      if piece.records.contains(where: { HistoryRecord.original(of: $0) != nil }) { return true }
+      next = piece.next
+    }
+    return false
   }
 
   /// Whether it has anything to blank. A repeated import can bring a deleted text back.

@@ -174,7 +174,8 @@ final class ErasureHistory {
     let written = planted.subtracting(spared).intersection(
       Self.words(in: SimulatedLogs.partitions.flatMap { logs.written[$0] ?? [] }.map(\.value)))
     if let word = Self.words(in: logs.values + (try results.files())).intersection(written).subtracting(living).min() {
-      throw Broken(promise: "E3: \(word) was deleted or replaced, but is still on a disk")
+      let value = logs.values.map { String(decoding: $0, as: UTF8.self) }.first { $0.contains(word) }
+      throw Broken(promise: "E3: \(word) was deleted or replaced, but is still in \(value ?? "a result file")")
     }
   }
 
