@@ -59,6 +59,7 @@ package struct BucketRun: Sendable {
     if cluster.brokerIDs.count > 2, let victim = cluster.brokerIDs.first {
       try cluster.kill(victim)
       try await wait(tenths: 5, "broker \(victim) is dead")
+      while cluster.processID(of: victim) != nil { try await Task.sleep(for: .milliseconds(20)) }
       try await cluster.startBroker(victim)
     }
     try await wait(tenths: 9, "writing")
