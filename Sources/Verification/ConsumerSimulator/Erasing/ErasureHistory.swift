@@ -21,8 +21,9 @@ final class ErasureHistory {
   private var runningErasers = 0
   /// The words of valid events.
   private var planted: Set<String> = []
-  /// Those of posts with an imported edit, which leaves their first text.
-  private var spared: Set<String> = []
+  /// An imported edit leaves the texts that were written on the platform.
+  private var withImportedEdits: Set<PostID> = []
+  private var liveWords: [PostID: Set<String>] = [:]
   private var lastPost: Event?
 
   init(_ world: ErasureWorld, seed: UInt64) {
@@ -60,7 +61,8 @@ final class ErasureHistory {
       let word = Self.word(of: event.id)
       for field in ["text", "name", "bio"] { text = text.replacing("\"\(field)\":\"", with: "\"\(field)\":\"\(word) ") }
       if new.rubbish.isEmpty { planted.insert(word) }
-      if event.isImported, case .edit(let post, _) = event.action { spared.insert(Self.word(of: post.id)) }
+      if event.isImported, case .edit(let post, _) = event.action { withImportedEdits.insert(post) }
+      if !event.isImported, let post = event.writing?.post { liveWords[post, default: []].insert(word) }
       if new.rubbish.isEmpty, event.type == .post, !event.isImported { lastPost = event }
     }
     let stored = StoredRecord(timestamp: record.timestamp, value: Array(text.utf8))
@@ -170,6 +172,7 @@ final class ErasureHistory {
       ?? results.difference(from: erased, erasedUntil: now).map { "the results differ from the erased log: \($0)" }
     if let difference { throw Broken(promise: "E2: \(difference)") }
     let living = Self.words(in: try results.timelineRows().map { Array($0.utf8) })
+    let spared = withImportedEdits.flatMap { liveWords[$0] ?? [] }
     // A promotion loses some events, which nobody has deleted.
     let written = planted.subtracting(spared).intersection(
       Self.words(in: SimulatedLogs.partitions.flatMap { logs.written[$0] ?? [] }.map(\.value)))
