@@ -99,6 +99,8 @@ def test_the_fourth_broker_of_the_composition_joins_and_leaves(scratch):
             name: re.sub(r"(?:broker-(\d)|0\.0\.0\.0):(\d+)|127\.0\.0\.1:\$\{.*\}", address, value)
             for name, value in services[f"broker-{node}"]["environment"].items()
         } | {"KAFKA_LOG_DIRS": str(scratch / f"composed-{node}")}
+        # Compose gives a variable that is not set its default.
+        environment = {name: re.sub(r"\$\{\w+:-(.*?)\}", r"\1", value) for name, value in environment.items()}
         log = stack.enter_context(open(scratch / f"composed-{node}.log", "wb"))
         words = [BROKER, "--from-environment"]
         process = stack.enter_context(subprocess.Popen(words, env=os.environ | environment, stdout=log, stderr=log))
