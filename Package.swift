@@ -413,11 +413,11 @@ let testParts: [[Target]] = [
       tests("SocialTests", ["Social", "JSON", "Primitives"]),
       tests("LanguageTests", ["Language"]),
       tests("ImporterTests", ["Importer", "Social"]),
-      tests("SinksTests", ["Erasure", "PostgresResults", "Results", "SQLiteResults", "Feeds", "Visibility", "Sinks", "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
+      tests("SinksTests", ["Erasure", "Language", "PostgresResults", "Results", "SQLiteResults", "Feeds", "Visibility", "Sinks", "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
       tests("ConsumersTests", ["SQLiteResults", "Results", "Feeds", "Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
       tests(
         "GatewayTests",
-        ["Feeds", "Visibility", "Gateway", "HTTPServer", "KafkaClient", "Sinks", "Social", "BrokerMetrics", "ProcessResources", "Primitives"]),
+        ["Feeds", "Visibility", "Gateway", "WebTokens", "HTTPServer", "KafkaClient", "Sinks", "Social", "BrokerMetrics", "ProcessResources", "Primitives"]),
     ]),
   part(
     "Tests/Operations",

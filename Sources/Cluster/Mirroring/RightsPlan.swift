@@ -63,7 +63,7 @@ extension AccessControlEntry {
   package func isWithheld(by fingerprints: Set<String>) -> Bool { fingerprints.contains(withheldFingerprint) }
 
   /// With `*` after a prefix.
-  package var resourceName: String { pattern.name + (pattern.patternType == .prefixed ? "*" : "") }
+  package var resourceName: String { pattern.patternType == .prefixed ? "\(pattern.name)*" : pattern.name }
 
   package var summary: String {
     "\(principal) \(permission == .deny ? "must not" : "may") \(operation) \(pattern.type) \(resourceName)"

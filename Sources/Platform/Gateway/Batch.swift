@@ -51,7 +51,7 @@ struct Batch {
           guard case .app(let text, _) = reference else { break }
           references[entries.count] = .app(text, author: Self.amender(bytes))
         case .failure(let refusal) where refusal.code == "account_deleted":
-          if let event = try? Event(json: bytes, withoutID: newID) { gone.insert(event.actor) }
+          if let event = try? Event(json: bytes, withoutID: newID) { gone.insert(event.initiator) }
         default: break
         }
         entries.append(Entry(range: range, newID: newID, result: result))

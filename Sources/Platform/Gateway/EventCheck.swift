@@ -25,7 +25,7 @@ struct EventCheck {
     guard bytes.count <= Event.maximumBytes else { return .failure(Self.tooLarge(bytes.count)) }
     let event: Event
     do throws(EventError) { event = try Event(json: bytes, withoutID: made) } catch { return .failure(Refusal(error)) }
-    guard caller.mayAct(as: event.actor) else {
+    guard caller.mayAct(as: event.initiator) else {
       return .failure(.forbidden("user_id", to: caller))
     }
     guard event.ruling == nil || caller.mayModerate else { return .failure(.notAModerator) }
@@ -36,7 +36,7 @@ struct EventCheck {
     if event.isImported, caller != .anyone {
       return .failure(Refusal(403, "forbidden", "only a server's token may import events", field: "imported"))
     }
-    if gone.contains(event.actor), event.type != .accountDeleted {
+    if gone.contains(event.initiator), event.type != .accountDeleted {
       return .failure(.accountDeleted)
     }
     let time = event.id.milliseconds

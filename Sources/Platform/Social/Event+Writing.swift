@@ -7,7 +7,7 @@ extension Event {
     body.open("{")
     body.member(.id, id.description)
     body.member(.type, type.rawValue)
-    if topic != .systemEvents { body.member(.userID, actor) }
+    if topic != .systemEvents { body.member(.userID, initiator) }
     if let about {
       body.member(.postID, about.description)
     } else if let other {

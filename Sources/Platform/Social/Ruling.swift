@@ -43,7 +43,7 @@ extension Event {
   public var ruling: Ruling? { if case .rule(let ruling) = action { ruling } else { nil } }
 
   /// The user in the field `user_id`.
-  public var actor: UserID { ruling?.moderator ?? user }
+  public var initiator: UserID { ruling?.moderator ?? user }
 
   /// The post or account on which it imposes a sanction, or from which it lifts one.
   public var sanction: (target: Bond.Target, holds: Bool)? {

@@ -260,7 +260,7 @@ extension WriteFacts {
   public func objection(to event: Event) -> Objection? {
     let mayBeRetry = event.type == .post || Reaction(event, at: 0) != nil
     if event.isImported || mayBeRetry && stored.contains(event.id) { return nil }
-    if event.needsGoodStanding, relations.isSuspended(event.actor) { return .suspended }
+    if event.needsGoodStanding, relations.isSuspended(event.initiator) { return .suspended }
     if case .hide(let reply) = event.action { return mayHide(reply, event.user) ? nil : .notOwnThread }
     if event.isPublishing, let post = event.about, relations.withholds(post) { return .takenDown }
     if let handle = Self.handle(in: event) { return isTaken(handle, for: event.user) ? .handleTaken : nil }

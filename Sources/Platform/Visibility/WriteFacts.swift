@@ -63,8 +63,8 @@ public struct WriteFacts: Sendable {
   /// The accounts and posts whose sanctions can stop an event.
   public static func sanctionable(in event: Event) -> [Bond.Target] {
     guard event.needsGoodStanding else { return [] }
-    guard event.isPublishing, let post = event.about else { return [.user(event.actor)] }
-    return [.user(event.actor), .user(post.author), .post(post)]
+    guard event.isPublishing, let post = event.about else { return [.user(event.initiator)] }
+    return [.user(event.initiator), .user(post.author), .post(post)]
   }
 
   /// The post that an event reacts to, and for a text also the post at the top of its thread.

@@ -42,7 +42,7 @@ struct ListenerTokens {
     let login: (user: String, expires: Double)
     do { login = try rules.login(with: token, keys: supply.keys, now: Double(now) / 1000) } catch {
       if error == .signature { supply.noteUnknownKey() }
-      throw .invalidToken(error.rawValue + advice(error))
+      throw .invalidToken("\(error.rawValue)\(advice(error))")
     }
     guard isForNodes || nodes?.node(of: Principal(user: login.user)) == nil else {
       throw .invalidToken("its user has the name of a node")

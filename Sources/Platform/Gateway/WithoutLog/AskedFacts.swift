@@ -53,7 +53,7 @@ final class AskedFacts {
     { [reader, partitions = unapplied.partitions] in
       try? Rules(
         progress: partitions.isEmpty ? [:] : reader.progress(of: .timeline, only: partitions),
-        gone: reader.gone(Array(Set(events.map(\.actor)))),
+        gone: reader.gone(Array(Set(events.map(\.initiator)))),
         facts: reader.facts(forWriting: events.filter { !$0.isImported }))
     }
   }

@@ -33,7 +33,7 @@ struct UnappliedEvents {
   /// Refuses what these events and the stored facts forbid.
   func refuse(in batch: inout Batch, given stored: WriteFacts, gone storedGone: Set<UserID>) {
     batch.refuse { event in
-      event.type != .accountDeleted && (gone.contains(event.actor) || storedGone.contains(event.actor))
+      event.type != .accountDeleted && (gone.contains(event.initiator) || storedGone.contains(event.initiator))
         ? .accountDeleted : nil
     }
     writeGuard.refuse(batch.accepted.filter { !$0.isImported }, in: &batch, given: stored)
