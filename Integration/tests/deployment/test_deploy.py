@@ -139,7 +139,7 @@ def test_board_is_provisioned_and_fits_three_brokers():
     assert source["datasources"][0]["url"] == "$PROMETHEUS_URL"
 
 
-def test_board_ignores_topics_without_a_spare_replica(tmp_path):
+def test_a_topic_without_a_spare_replica_is_well_but_tolerates_no_failure(tmp_path):
     """Runs the board's queries on data from the rules' tests, with promtool. At first all is well, and then such a
     topic loses a replica."""
     board = json.loads((DEPLOY / "grafana" / "dashboards" / "kafka.json").read_text())
@@ -152,7 +152,7 @@ def test_board_ignores_topics_without_a_spare_replica(tmp_path):
     (story,) = (story for story in stories() if story["name"].startswith("Topics without a replica to spare"))
     story["promql_expr_test"] = [
         {"eval_time": at, "expr": expression, "exp_samples": [{"labels": "{}", "value": value}]}
-        for at, expression, value in (("50s", tolerated, 1), ("50s", down, 0), ("90s", tolerated, 0), ("90s", down, 2))
+        for at, expression, value in (("50s", tolerated, 0), ("50s", down, 0), ("90s", tolerated, 0), ("90s", down, 2))
     ]
     (tmp_path / "board.yml").write_text(yaml.safe_dump({"evaluation_interval": "10s", "tests": [story]}))
     tested = run("promtool", "test", "rules", "board.yml", directory=tmp_path)
