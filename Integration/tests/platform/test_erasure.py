@@ -243,7 +243,7 @@ def test_a_log_of_the_last_release_is_erased(tmp_path, port):
     shutil.rmtree(build.directory / "platform" / "timeline")
     with build.cluster("--dashboard-port", 0):
         machine.verify()
-        own = {target: answer for target, answer in expected["answers"].items() if "grace" not in json.dumps(answer)}
+        own = dict(pair for pair in expected["answers"].items() if "grace" not in json.dumps(pair))
         assert wrong_answers(build, {"answers": own}) == {}
 
 
