@@ -154,7 +154,8 @@ let platform: [Target] = part(
     library("SQLiteResults", ["Sinks", "Database", "Social", "Language", "Primitives", "Libc"]),
     library("PostgresResults", ["Sinks", "Database", "Postgres", "Social", "Language", "Primitives"]),
     library("Results", ["SQLiteResults", "PostgresResults", "Sinks", "Database", "Social"]),
-    library("Feeds", ["Primitives", "Sinks", "Visibility", "Social", "Language", "Database", "JSON"], settings: testable),
+    library(
+      "Feeds", ["Primitives", "Sinks", "Visibility", "Social", "Language", "Database", "JSON"], settings: testable),
     library("Language", ["ICU"]),
     library("Sinks", ["Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
     library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
@@ -163,12 +164,16 @@ let platform: [Target] = part(
     library(
       "Eraser",
       [
-        "Erasure", "BrokerLogs", "Consumers", "Importer", "Results", "SQLiteResults", "PostgresResults", "Sinks", "Social",
+        "Erasure", "BrokerLogs", "Consumers", "Importer", "Results", "SQLiteResults", "PostgresResults", "Sinks",
+        "Social",
         "KafkaClient", "Records", "Settings", "Wire", "CommandLineTool", "Primitives",
       ]),
     library(
       "Consumers",
-      ["Erasure", "BrokerLogs", "SQLiteResults", "PostgresResults", "Results", "Sinks", "Database", "Postgres", "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives"]),
+      [
+        "Erasure", "BrokerLogs", "SQLiteResults", "PostgresResults", "Results", "Sinks", "Database", "Postgres",
+        "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives",
+      ]),
     library(
       "Gateway",
       [
@@ -237,7 +242,10 @@ let verification: [Target] = part(
       ]),
     library(
       "ConsumerSimulator",
-      ["Erasure", "Results", "PostgresResults", "SQLiteResults", "Feeds", "Visibility", "Simulator", "Sinks", "Database", "Postgres", "Social", "Checker", "CheckerInput", "Primitives"]),
+      [
+        "Erasure", "Results", "PostgresResults", "SQLiteResults", "Feeds", "Visibility", "Simulator", "Sinks",
+        "Database", "Postgres", "Social", "Checker", "CheckerInput", "Primitives",
+      ]),
   ])
 
 /// The operating system and C libraries, each behind a thin Swift face.
@@ -249,7 +257,8 @@ let host: [Target] = part(
     library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
     library("WebClient", ["CCurl", "Libc"], settings: testable),
-    library("S3", ["Libc", "Machine", "Primitives", "Records", "Settings", "Signatures", "WebClient"], settings: testable),
+    library(
+      "S3", ["Libc", "Machine", "Primitives", "Records", "Settings", "Signatures", "WebClient"], settings: testable),
     library("IdentityProviders", ["WebClient", "WebTokens", "JSON", "Primitives", "Libc"]),
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
@@ -294,7 +303,8 @@ let programs: [Target] = part(
 
 let benchmarks: [Target] = [
   .executableTarget(
-    name: "platform-benchmark", dependencies: ["SQLiteResults", "Results", "Feeds", "Sinks", "Social", "Primitives"], path: "Benchmarks/platform",
+    name: "platform-benchmark", dependencies: ["SQLiteResults", "Results", "Feeds", "Sinks", "Social", "Primitives"],
+    path: "Benchmarks/platform",
     swiftSettings: strict)
 ]
 
@@ -413,11 +423,21 @@ let testParts: [[Target]] = [
       tests("SocialTests", ["Social", "JSON", "Primitives"]),
       tests("LanguageTests", ["Language"]),
       tests("ImporterTests", ["Importer", "Social"]),
-      tests("SinksTests", ["Erasure", "Language", "PostgresResults", "Results", "SQLiteResults", "Feeds", "Visibility", "Sinks", "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives"]),
-      tests("ConsumersTests", ["SQLiteResults", "Results", "Feeds", "Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
+      tests(
+        "SinksTests",
+        [
+          "Erasure", "Language", "PostgresResults", "Results", "SQLiteResults", "Feeds", "Visibility", "Sinks",
+          "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives",
+        ]),
+      tests(
+        "ConsumersTests",
+        ["SQLiteResults", "Results", "Feeds", "Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
       tests(
         "GatewayTests",
-        ["Feeds", "Visibility", "Gateway", "WebTokens", "HTTPServer", "KafkaClient", "Sinks", "Social", "BrokerMetrics", "ProcessResources", "Primitives"]),
+        [
+          "Feeds", "Visibility", "Gateway", "WebTokens", "HTTPServer", "KafkaClient", "Sinks", "Social",
+          "BrokerMetrics", "ProcessResources", "Primitives",
+        ]),
     ]),
   part(
     "Tests/Operations",
