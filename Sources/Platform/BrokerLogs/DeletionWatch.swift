@@ -17,6 +17,8 @@ package final class DeletionWatch: Sendable {
     package var oldest: Int64?
     /// Whether an erasure was ever begun on this platform.
     package var isInUse: Bool
+    /// For each partition, the offset up to which erasure has come.
+    package var erasedBelow: [PartitionName: Int64]
   }
 
   private let latest = Mutex<Finding?>(nil)
@@ -101,7 +103,7 @@ private struct Search {
     }
     if hasMore { return nil }
     if oldest != nil { open = [:] }
-    return .init(oldest: oldest, isInUse: journal != Journal())
+    return .init(oldest: oldest, isInUse: journal != Journal(), erasedBelow: journal.erasedBelow)
   }
 
   private mutating func take(_ answer: FetchedPartition, from offset: Int64) throws {

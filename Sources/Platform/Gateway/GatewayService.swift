@@ -58,6 +58,7 @@ final class GatewayService: @unchecked Sendable {
     probe.eachSecond = { [unowned self] in
       replaceProducer()
       facts.load()
+      if let finding = deletions.finding { streams?.forgetErased(below: finding.erasedBelow) }
       streams?.tick()
     }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }

@@ -102,6 +102,15 @@ private func read(_ listener: Listener, _ ring: EventRing, window: Int = 7) -> S
     #expect(read(listener, ring) == "id: 12.11-10-10\ndata: 1@10\n\nid: 12.12-10-10\ndata: 1@11\n\n")
   }
 
+  @Test func noStreamGetsErasedRecordsFromTheRing() {
+    var ring = ring([entry(0, 10), entry(1, 10), entry(0, 11), entry(1, 11)])
+    ring.remove(below: [11, 11, 0, 0])
+    #expect(!Listener(StreamFilter(), partitions, at: StreamPosition(next: [10, 11, 10, 10])).enter(ring))
+    let listener = Listener(StreamFilter(), partitions, at: StreamPosition(next: [11, 11, 10, 10]))
+    #expect(listener.enter(ring))
+    #expect(read(listener, ring) == "id: 12.11-10-10\ndata: 0@11\n\nid: 12.12-10-10\ndata: 1@11\n\n")
+  }
+
   @Test func aStreamBehindTheRingReadsFromTheLog() throws {
     var ring = ring(capacity: 2000)
     let slow = Listener(StreamFilter(), partitions, at: try #require(ring.position))

@@ -84,6 +84,16 @@ package struct EventRing {
     while bytes > capacity, first < end - 1 { removeFirst() }
   }
 
+  /// Removes the records before these offsets of their partitions, and all that were read earlier.
+  package mutating func remove(below offsets: [Int64]) {
+    let last = (first..<end).last { number in
+      let (chunk, index) = place(of: number)
+      return chunks[chunk][index].next <= offsets[chunks[chunk][index].partition]
+    }
+    guard let last else { return }
+    while first <= last { removeFirst() }
+  }
+
   private mutating func removeFirst() {
     let index = first % Self.chunkCount
     bytes -= chunks[0][index].bytes + Self.entryBytes

@@ -30,6 +30,8 @@ final class Streams: @unchecked Sendable {
   private var isInforming = false
   /// The number of events that were sent to closed streams.
   private var sentBefore = 0
+  /// The ring has no records before these offsets.
+  private var erasedBelow: [PartitionName: Int64] = [:]
 
   private struct Start {
     var position: StreamPosition
@@ -206,6 +208,13 @@ final class Streams: @unchecked Sendable {
       }
     }
     for (listener, stream) in open.values where stream.isResting && listener.hasNews(&ring) { stream.wake() }
+  }
+
+  /// Otherwise a stream that resumes would get texts from the ring that the log no longer has.
+  func forgetErased(below offsets: [PartitionName: Int64]) {
+    guard offsets != erasedBelow else { return }
+    erasedBelow = offsets
+    ring.remove(below: partitions.names.map { offsets[$0] ?? 0 })
   }
 
   func take(_ reports: [DeliveryReport]) { if marks.take(reports) { resume() } }
