@@ -103,6 +103,17 @@ def test_what_was_taken_away_stays_away_on_the_way_back(regions: Regions, tmp_pa
         assert read_committed(cluster.bootstrap, "posts", [0]) == numbered("first", 2)
 
 
+def test_a_topic_that_was_deleted_after_a_mistaken_promotion_returns_only_on_request(regions: Regions) -> None:
+    east, west = regions
+    follow(east, west)
+    mirror(west, "promote", "east")
+    at(west, "topics", "delete", "drafts")
+
+    rejoin = ["create", "east", "--from", east.bootstrap, "--rejoin"]
+    assert "would bring them back: drafts" in mirror(west, *rejoin, code=1)
+    assert "so they return: drafts" in mirror(west, *rejoin, "--keep-deleted")
+
+
 def test_what_only_the_old_source_has_taken_away_does_not_return(regions: Regions) -> None:
     east, west = regions
     write(east, "posts", numbered("more", 1100))

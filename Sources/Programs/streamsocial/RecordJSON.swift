@@ -54,6 +54,9 @@ enum RecordJSON {
       case "topic": break
       case "offset": record.offset = Int64(value.integer ?? -1)
       case "saved_topic": throw RecordInputError(reason: "this is a saved topic, which `topics restore` reads")
+      case "transaction_of_producer", "commit_of_producer":
+        throw RecordInputError(
+          reason: "this belongs to a transaction that may not have been committed. See docs/guides/standby.md")
       default:
         let known = ["key", "value", "key_base64", "value_base64", "headers", "partition", "timestamp"]
         let hint =

@@ -27,6 +27,8 @@ extension HostedPartition {
   /// the log has failed.
   func prepareMirrorForNewEpoch() -> Bool {
     replica.isMirror = isMirror
+    // The next promotion must name only what it aborts itself.
+    if isMirror { abortedAtPromotion = [] }
     guard let mark = mirrorMark else { return true }
     let end = log.logEndOffset
     do throws(LogError) {

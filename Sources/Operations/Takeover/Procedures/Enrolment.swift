@@ -9,7 +9,7 @@ package struct Enrolment: Procedure {
   package private(set) var definition: MirrorDefinition
   /// Nil unless the mirror is new, and one cluster has taken over from the other.
   package private(set) var wayBack: WayBack?
-  /// Topics that this cluster has deleted, and whose promoted copies the source still has.
+  /// Topics that this cluster has deleted, and whose promoted copies or originals the source still has.
   package private(set) var returningTopics: [String] = []
   package private(set) var missingUsers: [String] = []
   /// Whether the brokers remove the passwords that the source withdraws.
@@ -112,7 +112,12 @@ package struct Enrolment: Procedure {
   private mutating func checkDeletedTopics(_ audit: Audit) throws {
     let (here, source) = (audit.here, audit.source)
     let ended = Set(source.endedMirrors.filter { $0.source == here.id }.map(\.name))
-    returningTopics = audit.topics.filter { here.topics[$0] == nil && ended.contains(source.marks[$0]?.mirror ?? "") }
+    // If this cluster was the copy and has been promoted, the source's topics have no marks.
+    let originals: Set<String> = rejoins ? here.deletedOriginals ?? [] : []
+    returningTopics = audit.topics.filter { name in
+      let hadCopy = originals.contains("\(source.topics[name]?.topicId ?? .zero)")
+      return here.topics[name] == nil && (hadCopy || ended.contains(source.marks[name]?.mirror ?? ""))
+    }
     guard let first = returningTopics.first, !keepsDeleted, !flaw("the way back brings deleted topics back") else {
       return
     }
