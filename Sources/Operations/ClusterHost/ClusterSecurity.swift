@@ -41,8 +41,19 @@ public struct ClusterSecurity: Sendable {
     // The ports may have changed since the last start. Everything else stays, also the user's changes.
     let text = LocalFiles.read(file) ?? security.clientProperties()
     try LocalFiles.write(PropertiesFile.text(text, setting: serversName, to: options.servers), to: file)
+    try checkMechanism(of: file, options)
     try CommandConfig.useFile(ofClusterIn: options.dataDirectory)
     return security
+  }
+
+  /// The supervisor could not see the brokers start if they did not offer the mechanism of its own login.
+  private static func checkMechanism(of file: String, _ options: ClusterOptions) throws(ClusterError) {
+    let names = ["listener.name.clients.sasl.enabled.mechanisms", "sasl.enabled.mechanisms"]
+    let given = names.compactMap { name in options.brokerProperties.last { $0.name == name } }
+    guard let offered = given.first, let own = try setting("sasl.mechanism", in: file),
+      !offered.value.uppercased().contains(own.uppercased())
+    else { return }
+    throw ClusterError(.environment, "the administrator in \(file) logs in with \(own). Add it to \(offered.name)")
   }
 
   func provideCertificate(of node: Int32, _ options: ClusterOptions, say: (String) -> Void) throws(ClusterError) {
