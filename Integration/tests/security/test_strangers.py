@@ -22,6 +22,14 @@ DELETE_TOPICS, METADATA, UNREGISTER_BROKER = 20, 3, 64
 QUORUM_LOG = "__cluster_metadata"
 
 
+@pytest.fixture
+def whole(whole):
+    """Without the topics of earlier tests. If these lost their only disks, they would wait for an operator."""
+    for topic in whole.status()["topics"]:
+        whole.command("topics", "delete", topic["name"], "--bootstrap-servers", whole.bootstrap)
+    return whole
+
+
 def create(cluster, name, replicas):
     """Creates a topic with one partition on exactly these brokers."""
     place = struct.pack(">i", 0) + array([struct.pack(">i", broker) for broker in replicas])
@@ -151,10 +159,6 @@ def test_two_voters_without_their_disks_take_the_metadata_of_the_third(whole):
 
 def test_the_last_copy_leads_after_two_disks_were_lost(whole):
     """Broker 3 led last. It and broker 1 return with empty disks, so only broker 2 still has the records."""
-    # Topics that only brokers 1 and 3 have would wait for an operator, because their old disks might return.
-    for topic in whole.status()["topics"]:
-        if all(2 not in partition["replicas"] for partition in topic["partitions"]):
-            whole.command("topics", "delete", topic["name"], "--bootstrap-servers", whole.bootstrap)
     create(whole, "last-copy", [3, 1, 2])
     write(whole, "last-copy", 100)
     for broker in BROKERS:
