@@ -273,19 +273,23 @@ def test_librdkafka_outlives_its_tokens(node, provider):
 @pytest.mark.long
 @pytest.mark.kafka_tools
 def test_java_outlives_its_tokens(node, provider, kafka_tools, tmp_path, monkeypatch):
-    ok(PROGRAM, "topics", "create", "java", "-b", node.open_servers)
+    ok(PROGRAM, "topics", "create", "java", "--partitions", 1, "-b", node.open_servers)
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={provider.url}/token")
-    monkeypatch.setitem(provider.lifetimes, "admin", 10)
+    monkeypatch.setitem(provider.lifetimes, "admin", 8)
     file = client_file(tmp_path, provider, "admin")
-    words = ["--topic", "java", "--num-records", 60, "--throughput", 5, "--record-size", 9, "--print-metrics"]
-    output = kafka_tools.run(
-        "kafka-producer-perf-test", *words, "--bootstrap-server", node.servers, "--command-config", file
-    )
-    metrics = {
-        line.split(":")[1]: line.split()[-1] for line in output.splitlines() if line.startswith("producer-metrics")
-    }
-    assert float(metrics["successful-reauthentication-total"]) > 0 == float(metrics["failed-reauthentication-total"])
-    assert ok(PROGRAM, "consume", "java", "-e", "--values", "-b", node.open_servers).text.count("\n") == 60
+    before, lines = provider.issued.count("admin"), []
+    words = ["--topic", "java", "--bootstrap-server", node.servers, "--command-config", file]
+    producer = kafka_tools.start("kafka-console-producer", *words)
+
+    def writes_with_third_token():
+        is_third = provider.issued.count("admin") >= before + 3
+        lines.append(str(len(lines)))
+        print(lines[-1], file=producer.stdin, flush=True)
+        return is_third
+
+    until(writes_with_third_token, 120, "the first token has ended", every=0.5)
+    assert kafka_tools.finish(producer).returncode == 0, producer.stderr_text
+    assert ok(PROGRAM, "consume", "java", "-e", "--values", "-b", node.open_servers).text.split() == lines
 
 
 def test_keys_rotate_and_outlast_their_provider(keys, tmp_path):
