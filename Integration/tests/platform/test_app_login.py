@@ -114,10 +114,13 @@ def test_our_own_tokens_still_work(gateway, scratch):
 
 
 def test_keys_are_rotated_without_a_restart(gateway, keys, scratch):
+    usual = (scratch / "jwks.json").read_text()
     (scratch / "jwks.json").write_text(json.dumps({"keys": [keys["next"].web_key()]}))
     new = token(keys["next"])
     until(lambda: status(gateway, new) == 200, 30, "the new key is read")
     assert status(gateway, token(keys["ec-in-set"])) == 401
+    (scratch / "jwks.json").write_text(usual)
+    until(lambda: status(gateway, new) == 401, 30, "the other tests' keys are back")
 
 
 def test_wrong_options_are_explained(gateway, keys, scratch):
