@@ -366,7 +366,7 @@ def test_the_timeline_is_read_zoomed_and_paused_by_keyboard(browser):
         page.click("[data-span='300']")
         slider.focus()
         page.keyboard.press("End")
-        for _ in range(22):
+        for _ in range(20):
             page.keyboard.press("Shift+ArrowLeft")
         for _ in range(10):
             if "unknown" in slider.get_attribute("aria-valuetext"):

@@ -17,9 +17,9 @@ IDS = [client.name for client in CLIENTS]
 
 @pytest.fixture(scope="module")
 def shelf(cluster):
-    """A topic for each producing client, with a partition for each case."""
+    """A topic for each producing client, with a partition for each case. The samples have old timestamps."""
     for client in CLIENTS:
-        cluster.create_topic(f"codecs-{client.name}", partitions=len(CASES))
+        cluster.create_topic(f"codecs-{client.name}", partitions=len(CASES), configs=[("retention.ms", "-1")])
     return lambda client: f"codecs-{client.name}"
 
 
