@@ -19,9 +19,10 @@ def unit(name):
     return parser
 
 
-def test_it_differs_from_the_single_service_only_in_its_command():
+def test_it_differs_from_the_single_service_only_in_its_paths():
     single, template = (dict(unit(f"streamsocial{kind}.service")["Service"]) for kind in ("", "@"))
-    assert {name for name in single | template if single.get(name) != template.get(name)} == {"execstart"}
+    differences = {name for name in single | template if single.get(name) != template.get(name)}
+    assert differences == {"execstart", "statedirectory"}
 
 
 @pytest.mark.long

@@ -224,7 +224,11 @@ def run(*words):
     return process.returncode, process.stderr
 
 
-def test_a_consumer_says_why_it_does_not_start(cluster, scratch):
+def test_a_consumer_says_why_it_does_not_start(start_cluster, tmp_path):
+    cluster, scratch = start_cluster(), tmp_path
+    first = Consumer("search-index", cluster, scratch)
+    until(lambda: len(list(scratch.rglob("user-actions-*.db"))) >= 3, 60, "it has stored its results")
+    first.end()
     code, text = run("search")
     assert code == 2 and "Did you mean search-index?" in text
     code, text = run("search-index", "-b", "127.0.0.1:1", "--data-dir", scratch / "other")
@@ -234,7 +238,6 @@ def test_a_consumer_says_why_it_does_not_start(cluster, scratch):
     code, text = run("search-index", "-b", cluster.bootstrap, "--data-dir", scratch / "file")
     assert code == 1 and "Not a directory" in text
     # With more partitions, users are in other ones.
-    cluster.make_whole()
     cluster.command("topics", "alter", "user-actions", "--partitions", 4, "-b", cluster.bootstrap)
     until(lambda: len(cluster.partitions("user-actions")) == 4, 30, "the topic has more partitions")
     code, text = run("search-index", "-b", cluster.bootstrap, "--data-dir", scratch)
