@@ -14,7 +14,9 @@ final class ClusterView: @unchecked Sendable {
     mirrors = MirrorAdmin(servers: servers, patience: patience, security: security)
   }
 
-  private func call<Value: Sendable>(_ work: @escaping @Sendable (Admin) async throws(BrokerError) -> Value) throws -> Value {
+  private func call<Value: Sendable>(_ work: @escaping @Sendable (Admin) async throws(BrokerError) -> Value) throws
+    -> Value
+  {
     try WorkerThread.wait { [self] in
       try await mirrors.nodes.call { broker throws(BrokerError) in try await work(Admin(broker)) }
     }
@@ -26,7 +28,9 @@ final class ClusterView: @unchecked Sendable {
 
   func existing(among names: [String]) throws -> [TopicDescription] {
     try call { admin throws(BrokerError) in
-      let topics = try await admin.broker.clusterState(ofTopics: names).topics.filter { $0.error != .unknownTopicOrPartition }
+      let topics = try await admin.broker.clusterState(ofTopics: names).topics.filter {
+        $0.error != .unknownTopicOrPartition
+      }
       for topic in topics { if let error = topic.error { throw .refused(code: error, message: topic.name) } }
       return topics
     }
@@ -55,7 +59,8 @@ final class ClusterView: @unchecked Sendable {
     do {
       try call { admin throws(BrokerError) in
         try await admin.createTopic(
-          topic, partitions: partitions, replicationFactor: Int16(clamping: replicas), settings: settings.map { ($0, $1) })
+          topic, partitions: partitions, replicationFactor: Int16(clamping: replicas),
+          settings: settings.map { ($0, $1) })
       }
     } catch BrokerError.refused(code: .topicAlreadyExists, _) {}
   }
@@ -72,7 +77,9 @@ final class ClusterView: @unchecked Sendable {
     }
   }
 
-  func definitions() throws -> [MirrorDefinition] { try WorkerThread.wait { [self] in try await mirrors.definitions() } }
+  func definitions() throws -> [MirrorDefinition] {
+    try WorkerThread.wait { [self] in try await mirrors.definitions() }
+  }
 
   // MARK: - Logs
 
@@ -80,7 +87,9 @@ final class ClusterView: @unchecked Sendable {
   func ends(of topics: [TopicDescription]) throws -> [TopicPartition: Int64] {
     let places = topics.flatMap { topic in topic.partitions.map { TopicPartition(topic.name, PartitionID($0.id)) } }
     guard !places.isEmpty else { return [:] }
-    let found = try call { admin throws(BrokerError) in try await admin.offsets(of: places, at: .latest, timeout: .seconds(5)) }
+    let found = try call { admin throws(BrokerError) in
+      try await admin.offsets(of: places, at: .latest, timeout: .seconds(5))
+    }
     return Dictionary(uniqueKeysWithValues: places.map { ($0, found[$0] ?? 0) })
   }
 
