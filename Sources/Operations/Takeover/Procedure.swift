@@ -50,7 +50,8 @@ package enum Side: Sendable {
 
 /// Each of these may be sent twice.
 package enum ClusterChange {
-  case define(MirrorDefinition)
+  /// `isRunning`: the mirror copies already, and the change must not start it again if it ends meanwhile.
+  case define(MirrorDefinition, isRunning: Bool)
   case state(MirrorState, of: String)
   /// Nil removes a topic's mark.
   case marks([(topic: String, mark: MirrorMark?)])

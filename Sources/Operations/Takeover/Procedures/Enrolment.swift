@@ -21,6 +21,7 @@ package struct Enrolment: Procedure {
   private let rejoins: Bool
   private let keepsDeleted: Bool
   private var phase = Phase.beginning
+  private var isRunning = false
 
   private enum Phase { case beginning, looking, checking, storing }
 
@@ -34,7 +35,7 @@ package struct Enrolment: Procedure {
     // Brokers of release 0.3 refuse the setting for users.
     if case .failed(let error) = event, phase == .storing, error.kind == .refused, !definition.users.isEmpty {
       (definition.users, followsUsers) = ([], false)
-      return [.change(.here, .define(definition))]
+      return [.change(.here, .define(definition, isRunning: isRunning))]
     }
     let audit = Audit(definition, try event.survey())
     switch phase {
@@ -53,7 +54,7 @@ package struct Enrolment: Procedure {
       try check(audit)
       try take(audit)
       phase = .storing
-      return [.change(.here, .define(definition))]
+      return [.change(.here, .define(definition, isRunning: isRunning))]
     case .storing: return []
     }
   }
@@ -92,7 +93,8 @@ package struct Enrolment: Procedure {
     missingUsers = (source.users ?? []).subtracting(here.users ?? []).sorted()
     coverage.topicsLeftOut = Coverage(audit).topicsLeftOut
     coverage.unseen = Coverage.sentences(aboutHidden: source.hiddenTopics)
-    guard !here.definitions.contains(where: { $0.name == definition.name && $0.state.isCopying }) else { return }
+    isRunning = here.definitions.contains { $0.name == definition.name && $0.state.isCopying }
+    guard !isRunning else { return }
     try checkDeletedTopics(audit)
 
     // The cluster that was the copy last has the higher epochs, and its mirror remembers what both had in common.

@@ -6,7 +6,12 @@ import Wire
 extension ClusterChange {
   func send(to cluster: ClusterAccess) throws {
     switch self {
-    case .define(let definition): try Self.alter(definition.settings, cluster)
+    case .define(let definition, isRunning: false): try Self.alter(definition.settings, cluster)
+    case .define(let definition, isRunning: true):
+      // A request that has timed out may arrive after a promotion. Without the servers, the controller then refuses it.
+      let servers = MirrorDefinition.key(definition.name, .servers)
+      try Self.alter(definition.settings.filter { $0.name == servers }, cluster)
+      try Self.alter(definition.settings.filter { $0.name != servers }, cluster)
     case .state(let state, let mirror):
       try Self.alter([(MirrorDefinition.key(mirror, .state), state.rawValue)], cluster)
     case .marks(let marks): for portion in marks.portions() { try Self.mark(portion, cluster) }
