@@ -140,7 +140,7 @@ def test_unknown_is_neither_zero_nor_green(browser):
         expect(page.locator("#partitions-summary")).to_have_text("57 partitions in 5 topics, as last known")
         expect(page.locator("#brokers-summary")).to_have_text("none of 3 answers")
         expect(page.locator("#groups-rows tr").first).to_contain_text("UNKNOWN")
-        expect(page.locator("#topics-summary")).to_contain_text("as last known")
+        expect(page.locator("#topics-summary")).to_have_text("4 topics, and 1 internal, as last known")
         # A monitor that has never had an answer knows neither.
         altered(fake, "model", lambda model: model.update(groups=[], topics=[]))
         for table in ("groups", "topics"):

@@ -14,7 +14,7 @@ const columns = [
   { name: "name", label: "Group", class: "name" },
   { name: "progress", label: "Verdict", width: 25, title: "Based on the trend of commits and lag, not on a limit for the lag" },
   { name: "lag", label: "Lag", class: "number", width: 10, title: "Events not yet committed" },
-  { name: "seconds", label: "Behind", class: "number", width: 11, title: "Age of the oldest event not yet committed" },
+  { name: "seconds", label: "Lag in time", class: "number", width: 11, title: "Age of the oldest event not yet committed" },
   { name: "trend", label: "Trend", width: 21, title: "Lag over the last two minutes, and its change per second" },
   { name: "consumed", label: "Reads/s", class: "number", width: 7 },
   { name: "clear", label: "Time to clear", class: "number", width: 13 },
@@ -133,7 +133,7 @@ function toggle(name) {
   showGroups(...shown);
 }
 
-const detailColumns = ["Partition", "Verdict", "Committed", "End", "Lag", "Behind", "Client"];
+const detailColumns = ["Partition", "Verdict", "Committed", "End", "Lag", "Lag in time", "Client"];
 
 function makeDetail() {
   const row = element("tr", { class: "detail" });

@@ -76,7 +76,9 @@ function show() {
   const matching = topics.filter((topic) => (internal || !topic.isInternal) && topic.name.toLowerCase().includes(wanted));
   const shown = matching.slice(0, shownMax);
   const rest = matching.length - shown.length;
-  const total = isLost && topics.length === 0 ? "" : plural(topics.length, "topic");
+  const hidden = internal ? 0 : topics.filter((topic) => topic.isInternal).length;
+  const counted = plural(topics.length - hidden, "topic") + (hidden > 0 ? `, and ${hidden} internal` : "");
+  const total = isLost && topics.length === 0 ? "" : counted;
   setText(byId("topics-summary"), `${total}${isLost && total ? ", as last known" : ""}${rest > 0 ? `; ${rest} more match, narrow the filter` : ""}`);
   setHidden(byId("topics-table"), shown.length === 0);
   setHidden(byId("topics-empty"), shown.length > 0);
