@@ -44,7 +44,7 @@ def cases(topic_id):
     """An API, its version, a request, and the sets of rights to try besides none."""
     both = [SEEN, MISSING]
     partition = {"partition_index": 0}
-    batch = frames.record_batch([b"x"], timestamp=int(time.time() * 1000))
+    batch = frames.record_batch([b"x"])
     yield "Produce", 9, {"acks": 1, "timeout_ms": 5000, "topic_data": [
         {"name": name, "partition_data": [{"index": 0, "records": batch}]} for name in both
     ]}, [[seen(WRITE)], [missing(WRITE)], [seen(READ), seen(DESCRIBE)]]

@@ -7,6 +7,8 @@ import select
 import socket
 import struct
 
+from .records import START
+
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, FIND_COORDINATOR, API_VERSIONS, CREATE_TOPICS = 0, 1, 2, 3, 10, 18, 19
 
 UNKNOWN_SERVER_ERROR = -1
@@ -280,7 +282,7 @@ def crc32c(data):
     return crc ^ 0xFFFFFFFF
 
 
-def record_batch(values, timestamp=1_700_000_000_000, attributes=0, damage_crc=False, claimed_count=None, magic=2, producer=None):
+def record_batch(values, timestamp=START, attributes=0, damage_crc=False, claimed_count=None, magic=2, producer=None):
     """An uncompressed batch of format 2. Its header can have wrong values. `producer`: the id, epoch and sequence of an
     idempotent producer."""
     records = b""

@@ -3,6 +3,7 @@
 import dataclasses
 import hashlib
 import random
+import time
 
 
 @dataclasses.dataclass(frozen=True)
@@ -19,7 +20,8 @@ class Record:
         return f"Record({short(self.key)}, {short(self.value)}, {self.headers}, {self.timestamp})"
 
 
-START = 1_700_000_000_000
+# An hour ago. Retention would delete records of a fixed date at its first check, 30 s after a broker's start.
+START = (int(time.time()) - 3600) * 1000
 
 
 def awkward_records(seed):

@@ -114,7 +114,9 @@ def test_keys_select_the_same_partitions_as_java_clients(cluster, cli, topic):
         ("@1700000002:1700000004", range(2, 4)), ("@2023-11-14T22:13:28Z", range(8, 10)), ("end", range(0)),
     ],
 )  # fmt: skip
-def test_ranges(cli, topic, range_, expected):
+def test_ranges(cluster, cli, range_, expected):
+    topic = f"range-{range_.encode().hex()}"
+    cluster.create_topic(topic, configs={"retention.ms": "-1"})
     lines = b"".join(b"%d %d\n" % (1700000000000 + 1000 * number, number) for number in range(10))
     cli("produce", topic, "-p", 0, "-f", "%d %v\\n", given=lines)
     seen = cli("consume", topic, "-p", 0, "-o", range_, "-e", "-f", "%o\\n").text.split()

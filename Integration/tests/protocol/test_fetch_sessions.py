@@ -2,7 +2,6 @@
 errors."""
 
 import struct
-import time
 
 import pytest
 
@@ -64,7 +63,7 @@ def one(cluster, request):
 
 
 def write(connection, topic, *values):
-    error, base = connection.produce(topic, 0, record_batch(list(values), timestamp=int(time.time() * 1000)))
+    error, base = connection.produce(topic, 0, record_batch(list(values)))
     assert error == NONE
     return base
 
@@ -222,7 +221,7 @@ def test_a_trickle_over_many_partitions_reaches_a_client_that_rotates_them(start
             order, written = [(number + step) % 150 for step in range(150)], number * 37 % 150
             ask = [("trickle", index, offsets[index]) for index in order]
             reader.send(reader.frame(FETCH, 11, fetch_body(epoch=FINAL_EPOCH, ask=ask, wait=600_000)))
-            assert writer.produce("trickle", written, record_batch([b"a"], timestamp=int(time.time() * 1000)))[0] == NONE
+            assert writer.produce("trickle", written, record_batch([b"a"]))[0] == NONE
             offsets[written] += 1
             rows = {index: row for (_, index), row in Fetched(reader.reply()).partitions.items()}
             assert {index: row["high_watermark"] for index, row in rows.items()} == offsets

@@ -39,7 +39,7 @@ def records(cluster):
     """A topic with one partition of 64 MB, and its leader."""
     cluster.create_topic("large", partitions=1)
     leader = cluster.leader("large")
-    batch = record_batch([b"v" * 1_000_000], timestamp=int(time.time() * 1000))
+    batch = record_batch([b"v" * 1_000_000])
     with cluster.connect(leader) as connection:
         for _ in range(64):
             assert connection.produce("large", 0, batch, acks=-1)[0] == 0
@@ -55,7 +55,7 @@ def fetch(offset):
 def test_clients_that_do_not_read_get_little(cluster, records):
     """Three hundred fetches of 7 MB each on ten connections. The client reads nothing. A consumer that is further
     behind gets smaller portions anyway, and so does one that reads old records."""
-    batch = record_batch([b"v" * 1_000_000], timestamp=int(time.time() * 1000))
+    batch = record_batch([b"v" * 1_000_000])
     with cluster.connect(records) as connection:
         offsets = [connection.produce("large", 0, batch, acks=-1)[1] for _ in range(7)]
     before = resident(cluster, records)

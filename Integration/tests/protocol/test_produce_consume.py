@@ -8,6 +8,7 @@ import kafka
 import pytest
 
 from support.clients import BY_NAME, CLIENTS
+from support.records import START
 
 ACKS = ["all", "1", "0"]
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
@@ -89,7 +90,7 @@ def test_offsets_by_timestamp(cluster, topic):
     """Three clients look up the first record at or after a time. There is none after the last record. Also tests
     earliest and latest."""
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
-    times = [1_700_000_000_000 + 1000 * number for number in range(20)]
+    times = [START + 1000 * number for number in range(20)]
     for time_of_record in times:
         producer.produce(topic, b"x", partition=0, timestamp=time_of_record)
         producer.flush()  # each record in its own batch
