@@ -16,7 +16,8 @@ final class ErasureHistory {
 
   private let world: ErasureWorld
   private var crowd: Crowd
-  private var stalled: Set<LogName> = []
+  /// The logs in which the group and the mirror do not move.
+  private var stalled: (group: Set<LogName>, mirror: Set<LogName>) = ([], [])
   private var hasFaults = true
   private var runningErasers = 0
   /// The words of valid events.
@@ -39,11 +40,11 @@ final class ErasureHistory {
     for round in 0..<5 {
       for _ in 0..<50 { act() }
       try results.read(pieces: 1 + Int(random.next() % 4), restarts: random.chance(0.3))
-      stalled = round > 0 && random.chance(0.4) ? Set(SimulatedLogs.names.filter { _ in random.chance(0.2) }) : []
+      stalled = round > 0 && random.chance(0.4) ? stall() : ([], [])
       if round == 0 || random.chance(0.6) { logs.endTransactions(commits: random.chance(0.7)) }
       try erase(killedAfter: round == 1 ? world.killedAfter : random.chance(0.3) ? Int(random.next() % 60) : nil)
       _ = try everyRecord()
-      if round > 0, random.chance(stalled.isEmpty ? 0.1 : 0.6) { try promote() }
+      if round > 0, random.chance(stalled.mirror.isEmpty ? 0.1 : 0.6) { try promote() }
     }
     try finish()
   }
@@ -76,6 +77,24 @@ final class ErasureHistory {
   }
 
   private static func word(of id: EventID) -> String { "zq" + id.description.suffix(10) }
+
+  /// Each reader that is behind makes the eraser refuse, and so would hide that it does not wait for another.
+  private func stall() -> (group: Set<LogName>, mirror: Set<LogName>) {
+    let some = Set(SimulatedLogs.names.filter { _ in random.chance(0.3) })
+    return switch random.next() % 3 {
+    case 0: (some, [])
+    case 1: ([], some.filter { if case .history = $0 { true } else { false } })
+    default: ([], some)
+    }
+  }
+
+  /// Gateways write these all the time. So a segment may have begun just before an eraser's first record.
+  func writeProbes() {
+    let value = Array(#"{"id":"\#(EventID(milliseconds: now, using: &random))","type":"probe"}"#.utf8)
+    for partition in SimulatedLogs.partitions {
+      logs.append(StoredRecord(timestamp: now, value: value), to: .events(partition))
+    }
+  }
 
   func letReadersRun() throws {
     logs.letReadersRun(except: stalled)
@@ -159,7 +178,7 @@ final class ErasureHistory {
 
   private func finish() throws {
     narrate("all faults end")
-    (hasFaults, stalled, now) = (false, [], now + 3_600_000)
+    (hasFaults, stalled, now) = (false, ([], []), now + 3_600_000)
     logs.endTransactions(commits: true)
     guard try erase(killedAfter: nil) else { throw Broken(promise: "E3: the erasure does not end") }
     let (erased, rebuilt) = (try everyRecord(), HistoryResults(sinks, logs))

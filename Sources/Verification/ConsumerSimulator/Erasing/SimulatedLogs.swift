@@ -107,10 +107,10 @@ final class SimulatedLogs: Logs {
   // MARK: - Readers
 
   /// The group and the mirror catch up, but not in these logs.
-  func letReadersRun(except stalled: Set<LogName>) {
-    for name in Self.names where !stalled.contains(name) {
-      mirror[name] = self[name].end
-      if group[name] != nil { group[name] = offset(of: name, at: .stable) }
+  func letReadersRun(except stalled: (group: Set<LogName>, mirror: Set<LogName>)) {
+    for name in Self.names {
+      if !stalled.mirror.contains(name) { mirror[name] = self[name].end }
+      if group[name] != nil, !stalled.group.contains(name) { group[name] = offset(of: name, at: .stable) }
     }
   }
 

@@ -51,6 +51,7 @@ final class SimulatedSite: ErasureSite {
 
   func withShortSegments(_ body: () throws -> Void) throws {
     logs.segmentMilliseconds = ErasurePass.shortSegment
+    if history.random.chance(0.5) { history.writeProbes() }
     try body()
     logs.segmentMilliseconds = 86_400_000
   }
