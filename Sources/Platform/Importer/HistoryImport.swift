@@ -19,6 +19,8 @@ public final class HistoryImport {
     public var events: [(event: Event, value: [UInt8])] = []
     public var rejections: [Rejection] = []
     public var notes: [String] = []
+    /// The number of events that are left out, because their account or post was deleted on the platform.
+    package var outdated = 0
 
     mutating func reject(_ file: ImportFile, line: Int, _ mistake: Mistake) {
       rejections.append(
@@ -44,7 +46,9 @@ public final class HistoryImport {
       throw Failure(
         description: "there is no time zone \(Mistake.quoted(options.zone)). Use a name such as Europe/Berlin")
     }
-    ledger = try Self.explainingErrors { try Ledger(LedgerFile(path: path, isCopy: options.isDryRun)) }
+    ledger = try Self.explainingErrors {
+      try Ledger(LedgerFile(path: path, isCopy: options.isDryRun), eachDeletion: options.eachDeletion)
+    }
     try Self.explainingErrors {
       try ledger.file.transaction {
         let files = try survey(sources, options, times)
@@ -61,6 +65,9 @@ public final class HistoryImport {
     try Self.explainingErrors {
       try ledger.file.transaction {
         if try !step(&output) { steps.removeFirst() }
+        let count = output.events.count
+        try output.events.removeAll { try ledger.deletions.outdate($0.event) }
+        output.outdated = count - output.events.count
         return true
       }
     }

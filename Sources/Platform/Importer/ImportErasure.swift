@@ -8,13 +8,8 @@ package enum ImportErasure {
   package static func run(ledger path: String, gone: ((UserID) -> Void) throws -> Void) throws {
     guard access(path, F_OK) == 0 else { return }
     let file = try LedgerFile(path: path, isCopy: false)
-    try file.run("CREATE TEMP TABLE gone(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try file.transaction {
-      var failure: (any Error)?
-      try gone { user in
-        do { try file.run("INSERT OR IGNORE INTO gone VALUES (?)", user.description) } catch { failure = error }
-      }
-      if let failure { throw failure }
+      _ = try PlatformDeletions(file) { take in try gone { take(.user($0)) } }
       try hideHandles(in: file)
       return true
     }

@@ -92,11 +92,11 @@ final class ImportFile {
   }
 
   /// The post or comment that a row is about.
-  func reference(of draft: Draft) -> (id: String, kind: Ledger.Kind)? {
+  func reference(of draft: Draft) -> Draft.Reference? {
     guard draft.type == .comment, let about = draft.about else { return draft.about }
     if let parent = draft.parent, parent != draft.own?.id, omitsParents || parent != about.id {
-      return (parent, .comment)
+      return (parent, .comment, .parent)
     }
-    return namesPosts ? about : (about.id, .post)
+    return namesPosts ? about : (about.id, .post, about.column)
   }
 }

@@ -338,3 +338,26 @@ func monthsMayHaveOtherLanguages(_ time: String) throws {
   let events = try bench.run(rows.joined(separator: "\n"), as: "posts.jsonl")
   #expect(events.map(\.user) == [580, 580, 580] && events[0].id.milliseconds == 1_617_321_600_000)
 }
+
+@Test func whatWasDeletedOnThePlatformDoesNotComeBack() throws {
+  let bench = Bench()
+  let posts = "id,user_id,text,created_at\n1,7,regretted,2021-04-01\n2,7,living,2021-04-02\n3,leaver,left,2021-04-03"
+  let deleted = try #require(try bench.run(posts).first).postID
+  bench.options.eachDeletion = { take in [Bond.Target.post(deleted), .user(8)].forEach(take) }
+  let events = try bench.run(files: [
+    "users.csv": "id,handle\n8,leaver", "posts.csv": posts.replacing("\n3,", with: "\n4,"),
+  ])
+  #expect(events.map(\.action) == [.post(text: "living")] && bench.rejections == [])
+  #expect(try !LedgerFile(path: bench.path, isCopy: false).has("SELECT 1 FROM user WHERE handle LIKE '%leaver'"))
+}
+
+@Test func aMessageNamesTheColumnThatHasTheHiddenRow() throws {
+  let bench = Bench()
+  _ = try bench.run(clean)
+  let comments =
+    "id,post_id,parent_id,user_id,text,created_at,removed\n5,1,,7,a,2021-04-01,true\n6,1,5,7,b,2021-04-02,false"
+  _ = try bench.run(comments, as: "comments.csv")
+  #expect(bench.rejections.last == "3: parent_id: no comment “5” is imported, because it is hidden")
+  _ = try bench.run("user_id,comment_id\n7,9", as: "likes.csv")
+  #expect(bench.rejections.first?.hasPrefix("2: comment_id: no comment “9” was imported") == true)
+}

@@ -49,7 +49,7 @@ final class Conversion {
       let id = try id(of: draft, row, in: file)
       var about: PostID?
       if let reference = file.reference(of: draft) {
-        about = try post(reference.id, reference.kind, for: draft)
+        about = try post(reference, for: draft)
         if about == nil, let thread = try thread(ofOrphan: draft) {
           about = thread
           output.notes.append(
@@ -58,8 +58,7 @@ final class Conversion {
         }
         if about == nil {
           guard round != .rejection else {
-            throw Mistake(
-              "post_id: no post \(Mistake.quoted(reference.id)) was imported, now or earlier with this --data-dir")
+            throw Mistake("\(Self.nothing(for: reference)) was imported, now or earlier with this --data-dir")
           }
           if round == .secondTry, let (id, kind) = try Draft.ownID(of: row) { try ledger.reject(id, kind) }
           return try waiting.add(row, file: number, line: line, awaiting: reference.id)
@@ -119,9 +118,10 @@ final class Conversion {
   }
 
   /// Nil if it has not been imported so far. Throws if it is hidden.
-  private func post(_ id: String, _ kind: Ledger.Kind, for draft: Draft) throws -> PostID? {
+  private func post(_ reference: Draft.Reference, for draft: Draft) throws -> PostID? {
+    let (id, kind) = (reference.id, reference.kind)
     var hidden: Mistake {
-      Mistake("post_id: no post \(Mistake.quoted(id)) is imported, because it is hidden", isHidden: true)
+      Mistake("\(Self.nothing(for: reference)) is imported, because it is hidden", isHidden: true)
     }
     var found = try ledger.post(id, kind) ?? PostID(id)
     if found != nil, !draft.type.publishes { return found }
@@ -138,12 +138,17 @@ final class Conversion {
     return found
   }
 
+  /// `parent_id: no comment “7”`.
+  private static func nothing(for reference: Draft.Reference) -> String {
+    "\(reference.column.names[0]): no \(reference.kind == .post ? "post" : "comment") \(Mistake.quoted(reference.id))"
+  }
+
   /// The post of a reply whose parent is in no file at all.
   private func thread(ofOrphan draft: Draft) throws -> PostID? {
     guard round == .otherTable, let parent = draft.parent, let about = draft.about,
       try !ledger.wasRejected(parent, .comment)
     else { return nil }
-    return try post(about.id, about.kind, for: draft)
+    return try post(about, for: draft)
   }
 
   private func accept(_ draft: Draft, _ row: Row, id: EventID, about: PostID?) throws -> (Event, [UInt8]) {

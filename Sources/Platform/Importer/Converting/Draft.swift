@@ -3,12 +3,15 @@ import Social
 
 /// What a row says, before its time is read and its post is found.
 struct Draft {
+  /// The app's id of a post or comment, the table in which to look first, and the column that has the id.
+  typealias Reference = (id: String, kind: Ledger.Kind, column: Column)
+
   let type: EventType
   let user: UserID
   /// The app's id of the post or comment that the row creates, and its table.
   private(set) var own: (id: String, kind: Ledger.Kind)?
-  /// The app's id of the post or comment that the row is about, and the table in which to look first.
-  private(set) var about: (id: String, kind: Ledger.Kind)?
+  /// The post or comment that the row is about.
+  private(set) var about: Reference?
   /// The id of a share that stands among the posts. Other rows mean the shared post with it.
   private(set) var alias: String?
   /// The app's id of the comment that it answers, if `about` is the post of the whole thread.
@@ -55,19 +58,20 @@ struct Draft {
     type = isShare ? .share : named == .post && row[.parent] != nil ? .comment : named
     user = try Self.actor(of: row)
     if isShare {
-      about = try Self.reference(post: row[.shared], comment: nil)
+      about = try Self.reference(.shared, .post, in: row)
       if named == .post, let id = row[.id] { alias = try Self.id(id, "id") }
       return
     }
     own = try Self.ownID(of: row)
     switch named {
-    case .post: if let parent = row[.parent] { about = (try Self.id(parent, "parent_id"), .post) }
+    case .post: if row[.parent] != nil { about = try Self.reference(.parent, .post, in: row) }
     case .comment:
-      about = try Self.reference(post: row[.post], comment: row[.parent])
+      about = try row[.post] == nil ? Self.reference(.parent, .comment, in: row) : Self.reference(.post, .post, in: row)
       if row[.post] != nil, let id = row[.parent] ?? parentInPath { parent = try Self.id(id, "parent_id") }
     case .like, .unlike, .share, .unshare, .edit, .delete:
       // A like of a comment may also name the comment's post.
-      about = try Self.reference(post: row[.comment] == nil ? row[.post] : nil, comment: row[.comment])
+      about =
+        try row[.comment] == nil ? Self.reference(.post, .post, in: row) : Self.reference(.comment, .comment, in: row)
     default: break
     }
   }
@@ -91,9 +95,9 @@ struct Draft {
     return steps.dropLast().last.flatMap { $0 == "0" ? nil : $0 }
   }
 
-  private static func reference(post: String?, comment: String?) throws(Mistake) -> (String, Ledger.Kind) {
-    guard let text = post ?? comment else { throw Mistake("post_id: is missing") }
-    return (try id(text, "post_id"), post == nil ? .comment : .post)
+  private static func reference(_ column: Column, _ kind: Ledger.Kind, in row: Row) throws(Mistake) -> Reference {
+    guard let text = row[column] else { throw Mistake("post_id: is missing") }
+    return (try id(text, column.names[0]), kind, column)
   }
 
   /// Spreadsheets take ids for numbers, and change them.

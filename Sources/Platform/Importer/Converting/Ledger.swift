@@ -8,13 +8,15 @@ final class Ledger {
   enum Kind: Int64 { case post, comment }
 
   let file: LedgerFile
+  let deletions: PlatformDeletions
   /// Most imports hide nothing, and then need no look-ups.
   private var hasHiddenUsers: Bool
   private var hasHiddenPosts = false
   private var hasDeletedPosts: Bool
 
-  init(_ file: LedgerFile) throws {
+  init(_ file: LedgerFile, eachDeletion: ((Bond.Target) -> Void) -> Void) throws {
     self.file = file
+    deletions = try PlatformDeletions(file, each: eachDeletion)
     hasHiddenUsers = try file.has("SELECT 1 FROM hidden_user")
     hasDeletedPosts = try file.has("SELECT 1 FROM deleted")
   }
@@ -78,8 +80,10 @@ final class Ledger {
   // MARK: - Users
 
   func add(handle: String, of user: UserID) throws {
+    let isGone = try deletions.has(user)
     for name in Self.names(of: handle) {
-      try file.run("INSERT OR IGNORE INTO user VALUES (?, ?)", name, user.description)
+      try file.run(
+        "INSERT OR IGNORE INTO user VALUES (?, ?)", isGone ? Pseudonym.of(key: name) : name, user.description)
     }
   }
 

@@ -30,6 +30,8 @@ final class LedgerFile {
       """
       PRAGMA synchronous = NORMAL; PRAGMA cache_size = -16384; PRAGMA temp_store = FILE;
       CREATE TEMP TABLE hidden_post(app_id TEXT, kind INTEGER, PRIMARY KEY (app_id, kind)) WITHOUT ROWID;
+      CREATE TEMP TABLE gone(id TEXT PRIMARY KEY) WITHOUT ROWID;
+      CREATE TEMP TABLE gone_post(id TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TEMP TABLE newly_hidden(id TEXT PRIMARY KEY) WITHOUT ROWID
       """)
     let hasOriginal = isCopy && access(path, F_OK) == 0

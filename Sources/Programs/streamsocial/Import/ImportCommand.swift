@@ -47,6 +47,13 @@ enum ImportCommand {
   ) { arguments in
     var options = try ImportArguments.options(arguments)
     options.isDryRun = arguments[dryRun]
+    if let results = try? SharedOptions.results(arguments) {
+      // Without results, the deleted words are written again. Then `status` counts them, and erasure removes them.
+      options.eachDeletion = { take in
+        try? SocialReader(results).reduceBarriers(into: ()) { _, user, target in if target.user == user { take(target) }
+        }
+      }
+    }
     let inputs = try arguments.positionals.map { try ImportInput($0) }
     let report = ImportReport()
     defer { report.clearProgress() }

@@ -15,6 +15,7 @@ final class ImportReport {
   private(set) var events = 0
   private(set) var rejected = 0
   private var hidden = 0
+  private var outdated = 0
   private var listed: [HistoryImport.Rejection] = []
   private var samples: [Event] = []
   private var line = ProgressLine()
@@ -26,6 +27,7 @@ final class ImportReport {
     events += output.events.count
     rejected += output.rejections.count
     hidden += output.rejections.count(where: \.isHidden)
+    outdated += output.outdated
     listed += output.rejections.prefix(Self.listedCount - listed.count)
     for (event, _) in output.events {
       types[event.type, default: 0] += 1
@@ -63,6 +65,10 @@ final class ImportReport {
   var rejectionLines: [String] {
     var lines: [String] = []
     if hidden > 0 { lines.append("Lines left out, because the app hides them: \(Text.grouped(hidden)).") }
+    if outdated > 0 {
+      lines.append(
+        "Events left out, because their account or post was deleted on the platform: \(Text.grouped(outdated)).")
+    }
     if rejected > hidden {
       lines.append(
         "Lines rejected: \(Text.grouped(rejected - hidden)). Correct them and import again; nothing counts twice.")
@@ -101,7 +107,7 @@ final class ImportReport {
       "stored": stored.json, "types": .object(countsByType.map { ($0, $1.json) }), "searchable": isSearchable.json,
       "timelines_lack": lack.json, "rejected": rejected.json, "hidden": hidden.json, "rejections": .array(rejections),
       "files": .array(plan.files.map(\.json)), "questions": .array(plan.questions.map(\.json)),
-      "notes": plan.notes.json,
+      "notes": plan.notes.json, "already_deleted": outdated.json,
       "samples": .array(shown),
     ]
   }
