@@ -160,7 +160,7 @@ let platform: [Target] = part(
     library("Sinks", ["Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
     library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library("Erasure", ["Sinks", "SQLiteResults", "Database", "Social", "Language", "JSON", "Primitives"]),
-    library("BrokerLogs", ["Erasure", "Sinks", "Social", "KafkaClient", "Records", "Primitives"]),
+    library("BrokerLogs", ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "Records", "JSON", "Primitives"]),
     library(
       "Eraser",
       [

@@ -20,6 +20,7 @@ from support.ports import free_port
 from support.postgres import Machine, Postgres, address
 from support.regions import mirror
 from support.waiting import until
+from test_gateway import Stream
 
 DELETED = ["quincelane", "olivetag", "firsttext", "secondtext", "firstpicture", "oldbiography"]
 DELETED += ["leaverpost", "leavercomment", "leavername", "leaverhandle", "leaverreaction", "leaverrubbish", "ownfield"]
@@ -103,12 +104,25 @@ def pending(cluster):
     return cluster.status()["erasure"] or {}
 
 
+def streamed(machine, last_id=None):
+    """What a server's stream sends from this position on, up to a new post. Also returns the next position."""
+    token = commands.ok(PLATFORM, "token", "--user", "any", "--data-dir", machine.directory).text.strip()
+    with contextlib.closing(Stream(machine.gateway, "/v1/stream", last_id, token)) as stream:
+        last, text = machine.gateway.post({"type": "post", "user_id": "streamer", "text": "the end"})["id"], ""
+        while last not in text:
+            text += json.dumps(stream.next())
+        return text, stream.id
+
+
 @pytest.mark.long
 @pytest.mark.embedded_only
 def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
     cluster = start_cluster(platform=True)
     machine = machine_of(cluster)
-    questions = list(society.questions(society.live(machine.gateway, 200, seed=5)))[::3] + plant(machine)
+    questions = list(society.questions(society.live(machine.gateway, 200, seed=5)))[::3]
+    position = streamed(machine)[1]
+    questions += plant(machine)
+    assert "firsttext" in streamed(machine, position)[0]
     before = answers(machine, questions)
     assert set(places(DELETED, cluster.directory)) == set(DELETED)
     until(lambda: pending(cluster).get("oldest_deletion"), 60, "status shows a deletion")
@@ -121,13 +135,23 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
     assert b"\nstreamsocial_erasure_pending_seconds 0" in API(machine.gateway.port).ask("GET", "/metrics").body
     rebuild(machine)
     assert answers(machine, questions) == before
+    resumed = streamed(machine, position)[0]
+    assert '"gap"' in resumed and not [word for word in DELETED if word in resumed]
 
-    # The import brings a text back, and the second erasure must also remove the first edition.
-    machine.ok("import", cluster.directory.with_name("past.jsonl"))
+    # The import leaves a deleted account out. A replay brings a text back, which the second erasure must remove
+    # together with the first edition.
+    report = json.loads(machine.ok("import", cluster.directory.with_name("past.jsonl"), "-o", "json"))
+    assert (report["stored"], report["already_deleted"]) == (1, 2)
+    assert_erased(cluster.directory)
+    assert pending(cluster)["oldest_deletion"] is None
+    deleted = questions[-5].removeprefix("/v1/posts/22-").removesuffix("?")
+    machine.gateway.post({"id": deleted, "type": "post", "user_id": 22, "text": "I live in quincelane #olivetag"})
+    until(lambda: pending(cluster).get("oldest_deletion"), 60, "status counts the returned text")
     post = machine.gateway.get("/v1/users/23/posts")["posts"][0]["post_id"]
     machine.gateway.post({"type": "delete", "user_id": 23, "post_id": post})
     erase(machine)
     assert places([*DELETED, "thirdtext"], cluster.directory) == {}
+    until(lambda: pending(cluster) == {"oldest_deletion": None, "in_use": True}, 60, "status shows none again")
 
     machine.verify()
     before = answers(machine, [question for question in questions if "search" not in question])

@@ -85,8 +85,13 @@ def test_only_moderators_read_reports_and_decide(gateway, scratch):
     assert [(one["type"], one["user_id"], one["reason"]) for one in decisions] == [
         ("restore", "mod", "a mistake"), ("take_down", "mod", "rule 4")]
 
+    def reads():
+        targets = ("/v1/moderation/queue", "/v1/moderation/decisions", "/v1/counts", "/metrics")
+        return {API(gateway.port).ask("GET", one, Authorization=f"Bearer {moderators[0]}").status for one in targets}
+
+    assert reads() == {200}
     send(gateway, {"type": "suspend", "user_id": 1, "target_id": "mod", "reason": "abuse"})
-    assert ask(gateway, moderators[0], "/v1/moderation/queue")[0] == 403
+    until(lambda: reads() == {403}, 60, "the stored counts have expired")
     assert ask(gateway, moderators[0], "/v1/events", takedown)[1]["error"]["code"] == "suspended"
 
 
@@ -105,6 +110,23 @@ def test_a_users_stream_and_export_have_no_reporter_moderator_or_reason(gateway)
         assert "secret" not in json.dumps(events)
     exported = API(gateway.port).ask("GET", "/v1/users/21/export").body.decode()
     assert "mine" in exported and "secret" not in exported
+    lines = map(json.loads, exported.splitlines())
+    assert [line["type"] for line in lines if "type" in line] == ["post", "take_down", "restore"]
+
+
+def test_a_suspended_users_export_lacks_nothing(gateway):
+    own = send(gateway, post(41, "mine"))
+    send(gateway, {"type": "like", "user_id": 42, "post_id": own})
+    for user, kind, target in ((42, "follow", 41), (43, "follow", 41), (41, "follow", 43), (41, "mute", 43)):
+        at = gateway.post({"type": kind, "user_id": user, "target_id": target})["at"]
+        until(lambda at=at: gateway.get(f"/v1/users/41/notifications?after={at}")["behind_ms"] == 0, 60, "it is read")
+    send(gateway, {"type": "suspend", "user_id": 1, "target_id": 41, "reason": "abuse"})
+    lines = map(json.loads, API(gateway.port).ask("GET", "/v1/users/41/export").body.splitlines())
+    found = {line.get("result") or line.get("type"): line for line in lines}
+    assert found["profile"]["user"]["suspended"] and found["suspend"]["target_id"] == 41
+    assert (sorted(found["followers"]["followers"]), found["following"]["following"]) == ([42, 43], [43])
+    assert {one["kind"] for one in found["notifications"]["notifications"]} == {"like", "follow"}
+    assert gateway.get("/v1/users/41/followers")["followers"] == []
 
 
 def test_the_webhook_and_the_limits_decide_before_anything_is_stored(cluster, scratch, gateway):

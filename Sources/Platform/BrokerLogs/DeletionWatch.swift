@@ -1,3 +1,4 @@
+import Database
 import Erasure
 import KafkaClient
 import Libc
@@ -7,7 +8,7 @@ import Sinks
 import Social
 import Synchronization
 
-/// Finds the oldest deletion or edit that is not erased.
+/// Finds the oldest deletion or edit that is not erased. A record that brings erased words back counts as one.
 ///
 /// It reads each partition of `user-actions` from where erasure has come to, up to its first deletion. Once it knows one
 /// and has seen every partition, it reads no more until the next erasure.
@@ -17,25 +18,28 @@ package final class DeletionWatch: Sendable {
     package var oldest: Int64?
     /// Whether an erasure was ever begun on this platform.
     package var isInUse: Bool
-    /// For each partition, the offset up to which erasure has come.
-    package var erasedBelow: [PartitionName: Int64]
   }
 
   private let latest = Mutex<Finding?>(nil)
+  private let horizons = Mutex<[PartitionName: Int64]>([:])
 
-  /// Nil until it is known.
+  /// Nil while it is unknown.
   package var finding: Finding? { latest.withLock { $0 } }
+  /// For each partition, the offset up to which erasure has come.
+  package var erasedBelow: [PartitionName: Int64] { horizons.withLock { $0 } }
 
   package init() {}
 
   /// Runs until the task is cancelled.
-  package func run(servers: String, counts: PartitionCounts) async {
-    var search = Search(servers: servers, counts: counts)
+  package func run(servers: String, counts: PartitionCounts, results: SocialReader) async {
+    var search = Search(servers: servers, counts: counts, results: results)
     while !Task.isCancelled {
       do {
+        defer { horizons.withLock { $0 = search.journal.erasedBelow } }
         guard let found = try await search.step() else { continue }
         latest.withLock { $0 = found }
       } catch {
+        if error is DatabaseError || error is SocialReader.TimelineBehind { latest.withLock { $0 = nil } }
         search.reader = nil
         try? await Task.sleep(for: .seconds(2))
       }
@@ -47,10 +51,11 @@ package final class DeletionWatch: Sendable {
 private struct Search {
   private let servers: String
   private let counts: PartitionCounts
+  private let results: SocialReader
   private let journals: BrokerLogs
   private let histories: Histories
   var reader: TopicReader?
-  private var journal = Journal()
+  private(set) var journal = Journal()
   private var journalIsDue = ContinuousClock.now
   /// The next offset of each partition that may have an older deletion than the known ones.
   private var open: [Int32: Int64] = [:]
@@ -59,8 +64,8 @@ private struct Search {
   /// The partition with that deletion.
   private var place: Int32?
 
-  init(servers: String, counts: PartitionCounts) {
-    (self.servers, self.counts) = (servers, counts)
+  init(servers: String, counts: PartitionCounts, results: SocialReader) {
+    (self.servers, self.counts, self.results) = (servers, counts, results)
     histories = Histories(servers: servers)
     journals = BrokerLogs(servers: servers, clientID: "streamsocial-deletions")
   }
@@ -91,41 +96,50 @@ private struct Search {
         let start = try await topic.offset(of: answer.partition, at: .earliest) ?? 0
         var piece = LogPiece(next: start)
         if next < start { piece = try await histories.read(PartitionName(.userActions, answer.partition), from: next) }
-        let found = piece.records.first { isDeletion($0.forSinks, in: answer.partition) }
-        note(found?.timestamp, in: answer.partition, next: piece.next)
+        try await look(at: piece.records.map(\.forSinks), in: answer.partition, next: piece.next)
         hasMore = true
       } else if let error = answer.error {
         throw BrokerError.refused(code: error, message: "")
       } else {
-        try take(answer, from: next)
+        try await take(answer, from: next)
         hasMore = hasMore || open[answer.partition] ?? .max < answer.lastStableOffset
       }
     }
     if hasMore { return nil }
     if oldest != nil { open = [:] }
-    return .init(oldest: oldest, isInUse: journal != Journal(), erasedBelow: journal.erasedBelow)
+    return .init(oldest: oldest, isInUse: journal != Journal())
   }
 
-  private mutating func take(_ answer: FetchedPartition, from offset: Int64) throws {
-    var found: Int64?
+  private mutating func take(_ answer: FetchedPartition, from offset: Int64) async throws {
+    var records: [LogRecord] = []
+    let mayHaveReturned = journal.erasedUntil != nil
     let next = try answer.records(at: offset..<Int64.max) { record, _ in
-      guard let value = record.value, value.has("delete") || value.has("edit") else { return true }
-      let copy = LogRecord(offset: record.offset.rawValue, timestamp: record.timestamp, value: Array(value))
-      if isDeletion(copy, in: answer.partition) { found = record.timestamp }
-      return found == nil
+      guard let value = record.value, mayHaveReturned || value.has("delete") || value.has("edit") else { return true }
+      records.append(LogRecord(offset: record.offset.rawValue, timestamp: record.timestamp, value: Array(value)))
+      return true
     }
-    note(found, in: answer.partition, next: next)
+    try await look(at: records, in: answer.partition, next: next)
+  }
+
+  private mutating func look(at records: [LogRecord], in partition: Int32, next: Int64) async throws {
+    var found = records.first { isDeletion($0, in: partition) }
+    let earlier = Array(records.prefix { $0.offset != found?.offset })
+    // The erased deletions are no longer in this part of the log, but the results know them.
+    if let until = journal.erasedUntil, !earlier.isEmpty {
+      let name = PartitionName(.userActions, partition)
+      let returned = try await WorkerThread.run { [results, counts, horizon = journal.erasedBelow[name] ?? 0] in
+        try results.firstOutdated(of: earlier, in: name, counts, erasedUntil: until, erasedBelow: horizon)
+      }
+      found = returned ?? found
+    }
+    open[partition] = found == nil ? next : nil
+    if let found, found.timestamp < oldest ?? .max { (oldest, place) = (LogClock.possible(found.timestamp), partition) }
   }
 
   private func isDeletion(_ record: LogRecord, in partition: Int32) -> Bool {
     guard case .event(let event) = RecordCheck.content(of: record, in: PartitionName(.userActions, partition), counts)
     else { return false }
     return event.needsErasure
-  }
-
-  private mutating func note(_ found: Int64?, in partition: Int32, next: Int64) {
-    open[partition] = found == nil ? next : nil
-    if let found, found < oldest ?? .max { (oldest, place) = (LogClock.possible(found), partition) }
   }
 
   /// A topic that does not exist, or may not be read, counts as a broker's error. So that is asked seldom.

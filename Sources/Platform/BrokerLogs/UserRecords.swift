@@ -1,4 +1,5 @@
 import Erasure
+import JSON
 import Sinks
 import Social
 
@@ -37,7 +38,15 @@ package struct UserRecords {
   }
 
   /// Each is a JSON object.
-  package var values: [[UInt8]] { records.compactMap(\.record.value) }
+  package var values: [[UInt8]] { records.compactMap(\.record.value).map { Self.sanction(in: $0) ?? $0 } }
+
+  /// A moderator's decision as the user's stream tells it.
+  private static func sanction(in value: [UInt8]) -> [UInt8]? {
+    guard let event = try? Event(json: value), let target = event.sanction?.target else { return nil }
+    let subject = target.post.map { ("post_id", $0.description.json) } ?? ("target_id", target.user.json)
+    return Array(
+      JSON.object([("id", event.id.description.json), ("type", event.type.rawValue.json), subject]).text().utf8)
+  }
 
   /// It spares most records the parser. JSON can also write a name with escapes.
   private static func mayHave(_ name: String, _ record: StoredRecord) -> Bool {
@@ -47,7 +56,7 @@ package struct UserRecords {
   /// Invalid records count, too, if they are JSON objects that name the user.
   private static func isOwn(_ record: StoredRecord, _ user: UserID) -> Bool {
     guard let value = record.value else { return false }
-    if let event = try? Event(json: value) { return event.user == user && event.isInCopy }
+    if let event = try? Event(json: value) { return event.user == user && (event.isInCopy || event.sanction != nil) }
     return Blank.isObject(value) && Blank.subjects(of: value, key: nil)?.user == user
   }
 }

@@ -10,6 +10,8 @@ public final class FeedReader {
   let cleared: ClearedChecks.Access?
   /// The viewer of the last page, for the profiles that go with it.
   var lastViewer: Viewer?
+  /// For a user's copy, which also has what this user's sanctions hide.
+  package var pardoned: UserID?
 
   /// Without `cleared`, every check is made.
   public init(_ results: SocialReader, cleared: ClearedChecks.Access? = nil) {
@@ -22,6 +24,8 @@ public final class FeedReader {
     throws(DatabaseError) -> Result
   {
     try results.view { view throws(DatabaseError) in
+      var view = view
+      view.pardoned = pardoned
       let found = try view.viewer(user, follows: follows)
       lastViewer = found.viewer
       return try body(Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared))

@@ -14,6 +14,7 @@ struct Answer: Equatable, Sendable {
 extension Question {
   /// `now`: Unix milliseconds.
   func answer(from reader: FeedReader, limit: Int, now: Int64) throws(DatabaseError) -> Answer {
+    if let moderator, try reader.isAbsent(moderator) { return Answer(refusal: .formerModerator) }
     var out = AnswerWriter(reader, viewer: owner)
     switch self {
     case .search(let text, let before, let viewer):
@@ -51,11 +52,9 @@ extension Question {
       guard let post = try reader.post(reference, as: viewer) else { return Answer(refusal: try Self.missing(reference, reader)) }
       out.views(try reader.results.views(of: post.post, now: now))
     case .hidden(let user, let before): try out.page(reader.hiddenReplies(of: user, limit: limit, before: before))
-    case .queue(let before, let moderator):
-      if let moderator, try reader.isAbsent(moderator) { return Answer(refusal: Self.formerModerator) }
+    case .queue(let before, _):
       try out.queue(reader.queue(limit: limit, before: before))
-    case .decisions(let user, let before, let moderator):
-      if let moderator, try reader.isAbsent(moderator) { return Answer(refusal: Self.formerModerator) }
+    case .decisions(let user, let before, _):
       try out.decisions(reader.decisions(about: user, limit: limit, before: before))
     case .followers(let user, let before, let viewer):
       let page = try reader.followers(of: user, as: viewer, limit: limit, before: before)
@@ -68,13 +67,12 @@ extension Question {
       try out.notices(reader.notifications(of: user, limit: limit, before: before))
     case .recommendations(let user): try out.recommendations(reader.recommendations(for: user, limit: limit))
     case .trends(let minutes): try out.trends(reader.trends(minutes: minutes, now: now, limit: limit))
-    case .counts(let minutes): try out.counts(reader.results.counts(minutes: minutes, now: now))
+    case .counts(let minutes, _): try out.counts(reader.results.counts(minutes: minutes, now: now))
     }
     return Answer(members: out.json.bytes)
   }
 
   private static let noSuchUser = Refusal(404, "not_found", "there is no such user, or the account was deleted or suspended")
-  private static let formerModerator = Refusal(403, "forbidden", "this moderator's account is suspended or deleted")
 
   private static func missing(_ reference: PostReference, _ reader: FeedReader) throws(DatabaseError) -> Refusal {
     // Programs expect 400 for a text that is no post's id. Most apps' ids are numbers or UUIDs.

@@ -58,7 +58,7 @@ final class GatewayService: @unchecked Sendable {
     probe.eachSecond = { [unowned self] in
       replaceProducer()
       facts.load()
-      if let finding = deletions.finding { streams?.forgetErased(below: finding.erasedBelow) }
+      streams?.forgetErased(below: deletions.erasedBelow)
       streams?.tick()
     }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
@@ -84,8 +84,8 @@ final class GatewayService: @unchecked Sendable {
       intake?.textLimits = textLimits
       intake?.textCheck = textCheck
       guard servesStreams else { return doWithoutLog(counts) }
-      deletionSearch = Task.detached { [deletions, servers = bootstrapServers] in
-        await deletions.run(servers: servers, counts: counts)
+      deletionSearch = Task.detached { [deletions, servers = bootstrapServers, place = reader.place] in
+        await deletions.run(servers: servers, counts: counts, results: SocialReader(place))
       }
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
       streams?.reviews.mayBeSanctioned = facts.mayBeSanctioned
@@ -189,8 +189,7 @@ final class GatewayService: @unchecked Sendable {
         responder.respond(.json(Array(#"{"readable":\#(isReadable)\#(streams)}"#.utf8), status: isReadable ? 200 : 503))
       },
       Route(method: .get, path: "/metrics") { service, request, responder in
-        guard Caller(request.user).mayModerate else { return responder.respond(Refusal.notAModerator.response) }
-        service.tellMetrics(responder)
+        service.tellMetrics(to: Caller(request.user), responder)
       },
     ]
     + Read.all.map { read in
@@ -241,6 +240,18 @@ final class GatewayService: @unchecked Sendable {
     json.member("erasure", deletions.finding.map { ["oldest_deletion": $0.oldest.json, "in_use": $0.isInUse.json] as JSON })
     json.close("}")
     responder.respond(.json(json.bytes, status: writeTrouble == nil ? 200 : 503))
+  }
+
+  private func tellMetrics(to caller: Caller, _ responder: HTTPResponder) {
+    guard caller.mayModerate else { return responder.respond(Refusal.notAModerator.response) }
+    guard let moderator = caller.user else { return tellMetrics(responder) }
+    loop.offload { [reader] in
+      try? reader.feeds.isAbsent(moderator)
+    } then: { [self] isAbsent in
+      guard isAbsent != false else { return tellMetrics(responder) }
+      let refusal: Refusal = isAbsent == nil ? .notReady("the moderator's account cannot be looked up now") : .formerModerator
+      responder.respond(refusal.response)
+    }
   }
 
   private func tellMetrics(_ responder: HTTPResponder) {

@@ -26,7 +26,7 @@ enum Question: Hashable, Sendable {
   case queue(before: EventID?, moderator: UserID?)
   case decisions(about: UserID?, before: EventID?, moderator: UserID?)
   case trends(minutes: Int)
-  case counts(minutes: Int)
+  case counts(minutes: Int, moderator: UserID?)
 
   /// The sink whose results answer it.
   var sink: Sink {
@@ -55,6 +55,14 @@ extension Question {
     switch self {
     case .queue, .decisions, .counts: true
     default: false
+    }
+  }
+
+  /// The user who asks as a moderator, and may have been suspended since the token was made.
+  var moderator: UserID? {
+    switch self {
+    case .queue(_, let user), .decisions(_, _, let user), .counts(_, let user): user
+    default: nil
     }
   }
 

@@ -70,7 +70,9 @@ struct Read: Sendable {
       .trends(minutes: try request.minutes({ $0 == 5 || $0 == 60 }, "5 or 60"))
     },
     Read(path: "/v1/counts", parameters: ["minutes", "after"]) { request throws(Refusal) in
-      .counts(minutes: try request.minutes({ (1...10_080).contains($0) }, "from 1 to 10080"))
+      .counts(
+        minutes: try request.minutes({ (1...10_080).contains($0) }, "from 1 to 10080"),
+        moderator: Caller(request.request.user).user)
     },
   ]
 }

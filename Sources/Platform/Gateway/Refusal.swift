@@ -60,6 +60,7 @@ struct Refusal: Error, Equatable {
   }
 
   static let notAModerator = Refusal(403, "forbidden", "this needs the token of a moderator or a server")
+  static let formerModerator = Refusal(403, "forbidden", "this moderator's account is suspended or deleted")
 
   /// The client can send the same request again later.
   static func busy(_ message: String) -> Refusal {

@@ -77,34 +77,46 @@ final class UserCopies: @unchecked Sendable {
   /// Valid JSON has line breaks only between its parts.
   private static func line(_ json: [UInt8]) -> [UInt8] { json.map { $0 == 10 || $0 == 13 ? 32 : $0 } + [10] }
 
-  /// What the platform has made of everybody's events, as the user sees it. Each page is a line.
+  /// What the platform has made of everybody's events. Each page is a line.
   private func answers(about user: UserID, withPosts: Bool) throws(DatabaseError) -> [UInt8] {
-    var lists: [(String, (EventID?) -> Question)] = [
-      ("profile", { _ in .profile(user, viewer: user) }), ("following", { _ in .following(user) }),
-      ("mutes", { _ in .mutes(user) }), ("blocks", { _ in .blocks(user) }),
-      ("followers", { .followers(user, before: $0, viewer: user) }),
-      ("notifications", { .notifications(user, before: $0) }),
-      ("recommendations", { _ in .recommendations(user) }),
-    ]
-    if withPosts { lists.append(("posts", { .posts(user, before: $0, viewer: user) })) }
-    var lines: [UInt8] = []
-    for (name, question) in lists {
-      var before: EventID?
-      repeat {
-        let answer = try question(before).answer(from: reader.feeds, limit: 200, now: WallClock.milliseconds)
-        guard answer.refusal == nil else { break }
-        var line = JSONWriter(reserving: answer.members.count + 40)
-        line.open("{")
-        line.member("result", name)
-        line.splice(answer.members)
-        line.close("}")
-        lines += Self.line(line.bytes)
-        let next = (try? JSON(parsing: String(decoding: line.bytes, as: UTF8.self)))?["next"]?.string.flatMap {
-          EventID($0)
-        }
-        before = next == before ? nil : next
-      } while before != nil
-    }
+    let feeds = reader.feeds
+    var lines = try Self.pages("profile", from: feeds) { _ in .profile(user, viewer: user) }
+    feeds.pardoned = user
+    // The API's list has only those who fill the timeline.
+    var following = AnswerWriter(feeds, viewer: user)
+    try following.users("following", feeds.targets(of: user, .follow))
+    lines += Self.line("following", following.json.bytes)
+    lines += try Self.pages("mutes", from: feeds) { _ in .mutes(user) }
+    lines += try Self.pages("blocks", from: feeds) { _ in .blocks(user) }
+    // Without a viewer, it has the muted ones, too.
+    lines += try Self.pages("followers", from: feeds) { .followers(user, before: $0, viewer: nil) }
+    lines += try Self.pages("notifications", from: feeds) { .notifications(user, before: $0) }
+    lines += try Self.pages("recommendations", from: feeds) { _ in .recommendations(user) }
+    if withPosts { lines += try Self.pages("posts", from: feeds) { .posts(user, before: $0, viewer: user) } }
     return lines
+  }
+
+  private static func pages(_ name: String, from feeds: FeedReader, _ question: (EventID?) -> Question)
+    throws(DatabaseError) -> [UInt8]
+  {
+    var (lines, before) = ([UInt8](), EventID?.none)
+    repeat {
+      let answer = try question(before).answer(from: feeds, limit: 200, now: WallClock.milliseconds)
+      guard answer.refusal == nil else { break }
+      let page = line(name, answer.members)
+      lines += page
+      let next = (try? JSON(parsing: String(decoding: page, as: UTF8.self)))?["next"]?.string.flatMap { EventID($0) }
+      before = next == before ? nil : next
+    } while before != nil
+    return lines
+  }
+
+  private static func line(_ name: String, _ members: [UInt8]) -> [UInt8] {
+    var json = JSONWriter(reserving: members.count + 40)
+    json.open("{")
+    json.member("result", name)
+    json.splice(members)
+    json.close("}")
+    return line(json.bytes)
   }
 }

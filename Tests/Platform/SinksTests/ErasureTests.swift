@@ -60,3 +60,34 @@ private func erased(_ values: [[UInt8]], key: String? = nil) throws -> [String] 
   #expect(Array(values.prefix(2)) == others)
   #expect(!values.dropFirst(2).contains { $0.contains("secret") })
 }
+
+@Test(arguments: Store.allCases) func wordsThatReturnAfterAnErasureAreFound(_ store: Store) throws {
+  let world = try World(store)
+  let texts = ["deleted", "edited", "living"].map { world.event(1, .post(text: $0)) }
+  let names = ["former", "present"].map { world.event(1, .profile([.name: $0])) }
+  let leaver = world.event(2, .profile([.name: "leaver"]))
+  for event in texts + names + [leaver] { try world.send(event) }
+  let before = world.now
+  try world.add(1, .delete(texts[0].postID))
+  try world.add(1, .edit(texts[1].postID, text: "new"))
+  try world.add(2, .deleteAccount)
+
+  func isOutdated(_ event: Event, cut: Int = 0, at time: Int64, erasedUntil: Int64, below: Int64 = 0) throws -> Bool {
+    let record = LogRecord(offset: 100, timestamp: time, value: Array(event.json.dropLast(cut)))
+    let partition = PartitionName(.userActions, event.partition(MemoryLog.counts))
+    return try world.reader.firstOutdated(
+      of: [record], in: partition, MemoryLog.counts, erasedUntil: erasedUntil, erasedBelow: below) != nil
+  }
+  let all = texts + names + [leaver]
+  // A copy may have a new timestamp, or keep its own.
+  for (time, until) in [(world.now, 0), (before, world.now)] {
+    #expect(try all.map { try isOutdated($0, at: time, erasedUntil: until) } == [true, true, false, true, false, true])
+  }
+  // These deletions have their own records in the log, with their own times.
+  #expect(try [texts[0], texts[1], leaver].allSatisfy { try !isOutdated($0, at: before, erasedUntil: 0) })
+  #expect(
+    try [texts[0], texts[2], leaver].map { try isOutdated($0, cut: 1, at: world.now, erasedUntil: 0) } == [
+      true, false, true,
+    ])
+  #expect(throws: SocialReader.TimelineBehind.self) { try isOutdated(leaver, at: world.now, erasedUntil: 0, below: 99) }
+}

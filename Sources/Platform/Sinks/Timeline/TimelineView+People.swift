@@ -89,6 +89,7 @@ extension TimelineView {
     try rows.lookUp(Self.absenceQuery, users.map { [$0] }, isOwn: true) {
       found[users[$0]] = $1.integer(0) == 0 ? .deleted : .suspended
     }
+    if let pardoned, found[pardoned] == .suspended { found[pardoned] = nil }
     return found
   }
 

@@ -14,6 +14,8 @@ public enum PostReference: Hashable, Sendable {
 /// Typed look-ups in the timeline's tables. They return facts, and hide nothing.
 package struct TimelineView {
   let rows: any SinkRows
+  /// A user whose suspension and takedowns it leaves out.
+  package var pardoned: UserID?
 
   /// The longest chain of shares of shares that leads to a post.
   private static let longestChain = 32
@@ -38,7 +40,7 @@ package struct TimelineView {
       post.attachments = row.optionalText(4)
       post.appID = row.optionalText(5)
       post.isShare = row.integer(0) == TimelineTables.PostKind.share.rawValue
-      let sanctions = row.integer(7)
+      let sanctions = post.post.author == pardoned ? 0 : row.integer(7)
       (post.isTakenDown, post.isSuspended) = (sanctions & 1 != 0, sanctions & 2 != 0)
       found[post.post] = post
     }
