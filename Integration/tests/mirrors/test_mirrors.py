@@ -356,6 +356,8 @@ def test_a_secure_source_with_a_login_of_its_own(start: Start, folder: pathlib.P
     assert "now follows" in mirror(
         west, "switch", "east", *logins, "--reverse-config", west.directory / "client.properties"
     )
+    advice = mirror(west, "promote", "east").splitlines()[-1]
+    assert "--source-config FILE_FOR_THIS_CLUSTER" in advice and "--command-config FILE_FOR_THE_SOURCE" in advice
     assert "Deleted" in mirror(west, "delete", "east")
 
 

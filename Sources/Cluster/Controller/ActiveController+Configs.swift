@@ -126,7 +126,7 @@ extension ActiveController {
     for (name, value) in sorted { try change.check(name, value) }
     if change.resource == .clusterDefault {
       try checkOrders(sorted)
-      sorted = sorted.map(Self.stored)
+      sorted = withoutStewardsFields(sorted.map(Self.stored))
     }
     try checkMirrors(sorted, of: change.resource)
     let before = image.configs[change.resource] ?? [:]

@@ -26,13 +26,29 @@ extension ActiveController {
         case .switching: before?.isCopying == true
         case .switched: before == .switching || before == .switched
         case .promoted: before != nil
-        case nil: !image.topics(ofMirror: name).contains { $0.mark.role == .following }
+        case nil: before?.isCopying != true
         }
       guard isAllowed else {
         throw Self.refused(
           "The mirror \(name) is \(before?.rawValue ?? "unknown"), and cannot be \(value ?? "removed").")
       }
     }
+  }
+
+  /// A definition that is sent again must not take back what the mirror has done since. So unless it starts the mirror,
+  /// it changes only what the operator chooses.
+  func withoutStewardsFields(_ changes: [(key: String, value: String?)]) -> [(key: String, value: String?)] {
+    let fields = changes.map { MirrorDefinition.field($0.key) }
+    let defined = zip(changes, fields).compactMap { $0.value != nil && $1?.field == .servers ? $1?.mirror : nil }
+    let running = Set(defined.filter { image.state(ofMirror: $0)?.isCopying == true })
+    return zip(changes, fields).filter { change, place in
+      guard let place, running.contains(place.mirror) else { return true }
+      return switch place.field {
+      case .servers, .source, .login, .topics, .exclude, .groups: true
+      case .complete: change.value == nil
+      case .state, .rights, .users, .stale, .stops, .brokers, .deleted: false
+      }
+    }.map(\.0)
   }
 
   /// Why a topic may not get this value of `streamsocial.mirror`. Nil if it may.

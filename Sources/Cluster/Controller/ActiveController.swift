@@ -20,6 +20,8 @@ struct Caller: Sendable {
   var knowsQuotas = false
   /// Until then, the response may wait for all brokers to learn of the change. Nil for a broker's own request.
   var patientUntil: Instant?
+  /// Nil unless it is a mirror's steward.
+  var round: StewardRound?
 }
 
 /// The state of `ControllerState` while it is active. Each epoch starts with a new one.
@@ -71,6 +73,7 @@ public struct ActiveController: Sendable {
   var loads = ClusterLoads()
   var balancer = Balancer()
   var mutations: MutationQuotas
+  var mirrorFence: MirrorFence
   var random: RandomSource
 
   init(
@@ -84,6 +87,7 @@ public struct ActiveController: Sendable {
     committed = nextOffset
     lastAppend = now
     mutations = MutationQuotas(burst: configuration.mutationBurst)
+    mirrorFence = MirrorFence(epoch: epoch, firstOffset: nextOffset)
     random = RandomSource(seed: configuration.seed, number: epoch.rawValue).stream("controller.\(nextOffset)")
   }
 
@@ -141,6 +145,7 @@ public struct ActiveController: Sendable {
         do throws(MetadataError) { try image.apply(record, at: nextOffset) } catch {
           invariant(false, "cannot apply own record \(record): \(error)")
         }
+        mirrorFence.note(record, at: nextOffset, of: caller.round)
         nextOffset = nextOffset + 1
         if case .removeTopic(let removal) = record { removed.insert(removal.topicId) }
         if case .partitionChange(let change) = record {
@@ -299,6 +304,7 @@ public struct ActiveController: Sendable {
     if request.sender == nil {
       // The response must arrive before the broker that forwarded the request gives up.
       caller.patientUntil = now + min(configuration.spreadingPatience, request.patience / 2)
+      caller.round = (request as? any StewardRequest)?.round
     }
     if request.sender == nil, hasOpenRequests {
       delayed.append((request, caller))
@@ -315,7 +321,8 @@ public struct ActiveController: Sendable {
     let response: any ResponseMessage =
       request.itemCount > configuration.maxRecordsPerBatch
       ? request.refusedForItsSize()
-      : request.answer(by: &self, version: caller.version, at: now, into: &effects)
+      : answerAtMirrorFence(request, at: now, into: &effects)
+        ?? request.answer(by: &self, version: caller.version, at: now, into: &effects)
     if request.sender == nil, nextOffset > before { held.lastChange = nextOffset }
     // The turn that finishes the request sends the response. A registration may have begun another one meanwhile.
     if unfinished?.caller.token == caller.token { return }

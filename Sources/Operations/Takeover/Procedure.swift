@@ -48,13 +48,15 @@ package enum Side: Sendable {
   case source
 }
 
-/// Each of these may be sent twice.
+/// Each of these may be sent twice. Our controllers refuse a change of settings that a later one has overtaken.
 package enum ClusterChange {
   /// `isRunning`: the mirror copies already, and the change must not start it again if it ends meanwhile.
   case define(MirrorDefinition, isRunning: Bool)
   case state(MirrorState, of: String)
   /// Nil removes a topic's mark.
   case marks([(topic: String, mark: MirrorMark?)])
+  /// Changes nothing in this topic, but overtakes the changes that are still under way.
+  case overtake(topic: String)
   case grant([AccessControlEntry])
   case revoke([AccessControlEntry])
   case deleteTopics([TopicID])

@@ -24,9 +24,6 @@ final class AccessCopier {
   /// Who this broker is at the other brokers.
   private let ownLogin: String?
   private var isBusy = false
-  /// The fingerprints under which this broker has granted rights. A former steward's late request can replace the
-  /// stored list by an older one, and a right that the list lacks would never be revoked.
-  private var granted: [String] = []
   private var nextRound = Instant.zero
   private var turn = 0
   /// Since when each user's password should go.
@@ -62,6 +59,8 @@ final class AccessCopier {
     let asked = (0..<min(2, all.count)).compactMap { link.broker(all[(turn + $0) % all.count], for: .access) }
     guard !asked.isEmpty else { return }
     (isBusy, nextRound) = (true, now + .seconds(1))
+    // The answers may be older than whatever changes here while they are under way.
+    orders.begin(StewardRound(seen: data.cluster.offset, copiesAccessSince: now))
     let countdown = Countdown()
     let answers = asked.map { Self.ask($0, countdown) }
     countdown.then { [weak self] in self?.copy(answers, began: now) }
@@ -131,8 +130,7 @@ final class AccessCopier {
       return true
     }
     let local = data.cluster.image.security.acls.entries.sorted { $0.key < $1.key }.map(\.value)
-    let plan = RightsPlan(source: source, local: local, copied: definition.rights + granted)
-    granted = Array(Set(granted).intersection(plan.fingerprints))
+    let plan = RightsPlan(source: source, local: local, copied: definition.rights)
     let advice = "these rights stay revoked here, although the source has them. Revoke them there, or grant them here"
     if let note = sentence(advice, Set(plan.withheld.map(\.summary))) { notes.append(note) }
     if !plan.deletions.filters.isEmpty {
@@ -152,7 +150,6 @@ final class AccessCopier {
 
   private func grant(_ plan: RightsPlan, _ countdown: Countdown) {
     guard !plan.creations.creations.isEmpty else { return }
-    granted = plan.fingerprints.filter { !$0.hasPrefix("-") }
     orders.send(plan.creations, countdown) { $0.results.map { ("a right", $0.errorCode, $0.errorMessage) } }
   }
 

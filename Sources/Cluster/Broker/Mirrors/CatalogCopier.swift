@@ -6,8 +6,7 @@ import Primitives
 import Settings
 import Wire
 
-/// Copies the source's topics, numbers of partitions and settings. One broker does this for a mirror. If two do
-/// it for a moment, they ask the controller for the same.
+/// Copies the source's topics, numbers of partitions and settings. One broker does this for a mirror.
 final class CatalogCopier {
   private let data: DataLoop
   private let link: SourceLink
@@ -37,6 +36,7 @@ final class CatalogCopier {
   func tick(_ state: MirrorState, at now: Instant) {
     guard !isBusy, state == .switching || now - lastRound >= .milliseconds(500) else { return }
     lastRound = now
+    let round = StewardRound(seen: data.cluster.offset)
     // A silent broker must not hold up the next question, which goes to another one.
     link.metadata(of: nil, for: .catalog) { [weak self] answer in
       guard let self, !self.isBusy, let response = answer?.response, let definition = self.definition else { return }
@@ -49,6 +49,7 @@ final class CatalogCopier {
       }
       if isDue { self.orders.troubles = [] }
       self.isBusy = true
+      self.orders.begin(round)
       self.describe(names, at: broker) { [weak self] described in
         guard let self else { return }
         let countdown = Countdown()
@@ -56,7 +57,7 @@ final class CatalogCopier {
         countdown.then { [weak self] in
           guard let self else { return }
           self.isBusy = false
-          if isDue, described != nil { (self.lastSettings, self.lastState) = (now, state) }
+          if isDue, described != nil, !self.orders.isOvertaken { (self.lastSettings, self.lastState) = (now, state) }
           if isComplete { self.completeAt = max(now, self.completeAt ?? now) }
         }
       }

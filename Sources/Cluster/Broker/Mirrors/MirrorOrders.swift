@@ -9,6 +9,10 @@ final class MirrorOrders {
   typealias Outcome = (String, Int16, String?)
 
   var troubles: [String] = []
+  /// What the next requests rely on.
+  private var round = StewardRound()
+  /// Whether the controller has refused a request of this round, because it knows something newer.
+  private(set) var isOvertaken = false
   private let controller: ControllerCalls
   private let mirror: String
 
@@ -19,12 +23,18 @@ final class MirrorOrders {
 
   init(_ controller: ControllerCalls, mirror: String) { (self.controller, self.mirror) = (controller, mirror) }
 
-  func send<Request: ControllerRequest>(
+  /// Call it before the requests of each round.
+  func begin(_ round: StewardRound) { (self.round, isOvertaken) = (round, false) }
+
+  func send<Request: StewardRequest>(
     _ request: Request, _ countdown: Countdown, results: @escaping (Request.Response) -> [Outcome]
   ) {
+    var request = request
+    request.round = round
     countdown.expect()
     controller.call(request, timeout: .seconds(10)) { [weak self] response in
       for (subject, number, message) in response.map(results) ?? [] {
+        if number == MirrorFence.refusal.rawValue { self?.isOvertaken = true }
         guard let code = ErrorCode(rawValue: number), !Self.harmless.contains(code), !code.isRetriable else { continue }
         self?.complain("\(subject) cannot be copied: \(message ?? code.name)")
       }

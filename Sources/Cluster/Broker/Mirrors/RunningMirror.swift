@@ -1,3 +1,4 @@
+import Controller
 import Metadata
 import Mirroring
 import Partitions
@@ -21,6 +22,8 @@ final class RunningMirror {
   private var led: [HostedPartition] = []
   private var topicIDs: [String: TopicID] = [:]
   private var partitionCount = 0
+  /// Those that a switch in the other direction has made read-only.
+  private var fencedTopics: Set<String> = []
   private var stateSince: Instant
   private var lastStored = Instant.zero
   /// When the stored `completeUntil` was found missing. Reports that are under way may still have an older one.
@@ -64,6 +67,7 @@ final class RunningMirror {
       $0.mark.role == .following || !new.state.isCopying
     }
     topicIDs = Dictionary(topics.map { ($0.topic.name, $0.topic.id) }) { $1 }
+    fencedTopics = Set(topics.filter { $0.mark.role == .fenced }.map(\.topic.name))
     partitionCount = topics.reduce(0) { $0 + $1.topic.partitions.count }
     led = topics.flatMap { topic, _ in
       topic.partitions.indices.compactMap { partitions[TopicIDPartition(topic.id, PartitionID(Int32(clamping: $0)))] }
@@ -98,6 +102,7 @@ final class RunningMirror {
     self.status = status
     guard definition.state != .promoted else { return }
     if status.state == definition.state.rawValue { offsets.copy(definition, status, began: began) }
+    orders.begin(StewardRound(seen: data.cluster.offset))
     if isSteward, definition.state.isCopying {
       storeStaleTopics(status)
       let stops = StoredStop.list(after: definition.stops, status.partitions, topics: topicIDs)
@@ -184,6 +189,7 @@ final class RunningMirror {
       var legacy = MirrorLegacy()
       (legacy.source, legacy.rights, legacy.users) = (definition.source, definition.rights, definition.users)
       details.legacies = [legacy]
+      if let note = sentence(MirrorStatus.readOnlyAgain, fencedTopics) { details.notes.append(note) }
     }
     guard definition.state == .promoted, partitionCount > 1 else { return details }
     // A transaction's records precede its markers. So it is whole if it ended before the mirror was last complete.

@@ -59,7 +59,7 @@ function showRow(row, mirror) {
   const lag = mirror.lagMilliseconds ?? NaN;
   setPill(row.pill, tone, icon, mirror.state);
   setText(row.note, cut(mirror.troubles[0] ?? `of ${mirror.source}`, 200));
-  setText(row.named.topics, count(mirror.topics));
+  setText(row.named.topics, mirror.state === "promoted" && mirror.topics === 0 ? unknown : count(mirror.topics));
   setText(row.named.lag, lag < 60_000 ? `${(lag / 1000).toFixed(1)} s` : span(lag));
   setText(row.named.missing, count(mirror.missingRecords));
   setText(row.named.complete, isKnown(mirror.completeUntil) ? dateAndClock(mirror.completeUntil) : unknown);

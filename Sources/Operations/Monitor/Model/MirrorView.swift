@@ -7,7 +7,9 @@ public struct MirrorView: Codable, Sendable, Equatable {
   public var source: String
   /// `copying`, `following`, `switching`, `disconnected`, `stopped` or `promoted`.
   public var state: String
+  /// Those that belong to it now. A later mirror takes them over from an ended one.
   public var topics = 0
+  /// Those whose offsets the brokers have copied since they started.
   public var groups = 0
   /// What a promotion would lose. Absent during the first copy, and after the promotion.
   public var lagMilliseconds: Int64?

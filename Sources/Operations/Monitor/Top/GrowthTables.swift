@@ -37,7 +37,8 @@ struct GrowthTable {
     guard let mirrors = model.mirrors else { return nil }
     let rows = mirrors.map { mirror -> ([String], Terminal.Style?) in
       let lag = mirror.lagMilliseconds.map { Phrase.time(Double($0)) } ?? "-"
-      let cells = [mirror.name, mirror.state.uppercased(), lag, "\(mirror.topics)", mirror.source]
+      let topics = mirror.isCopying || mirror.topics > 0 ? "\(mirror.topics)" : "-"
+      let cells = [mirror.name, mirror.state.uppercased(), lag, topics, mirror.source]
       return (cells, mirror.problem == nil ? nil : .red)
     }
     return GrowthTable(headings: ["MIRROR", "STATE", ">BEHIND", ">TOPICS", "SOURCE"], rows: rows)

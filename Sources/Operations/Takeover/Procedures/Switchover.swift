@@ -64,6 +64,8 @@ package struct Switchover: Procedure {
   let options: Options
   var phase = Phase.beginning
   var fence = SourceFence.promise
+  /// Otherwise a late request could put up or lift the fence after this run has looked at it.
+  private var overtaking: [ProcedureEffect] = []
   var patience: Patience
   /// The topics that this run has made read-only.
   var fenced: Set<String> = []
@@ -132,6 +134,7 @@ package struct Switchover: Procedure {
   private mutating func chooseFence(_ audit: Audit, at now: Int64) throws -> [ProcedureEffect] {
     try audit.checkSource()
     fence = SourceFence(for: audit.source)
+    if fence == .mark, let topic = audit.topics.first { overtaking = [.change(.source, .overtake(topic: topic))] }
     if options.aborts { return beginAborting(cause: nil, at: now) }
     guard fence != .promise || options.writersAreStopped else {
       throw TakeoverError(
@@ -140,7 +143,7 @@ package struct Switchover: Procedure {
     }
     if definition.state.isCopying {
       phase = .planning
-      return [.look(.source, fence.aspects)]
+      return overtaking + [.look(.source, fence.aspects)]
     }
     // The clients may have moved back since.
     let marks = audit.here.marks.sorted { $0.key < $1.key }.map(\.value)
@@ -221,7 +224,7 @@ package struct Switchover: Procedure {
     phase = .aborting(cause: cause)
     patience.renew(at: now)
     if flaw("an abort does not ask whether the mirror has switched") { return [.look(.source, fence.aspects)] }
-    return [.change(.here, .state(.following, of: definition.name)), .look(.source, fence.aspects)]
+    return [.change(.here, .state(.following, of: definition.name))] + overtaking + [.look(.source, fence.aspects)]
   }
 
   private mutating func liftFence(_ audit: Audit, cause: TakeoverError?, at now: Int64) throws -> [ProcedureEffect] {

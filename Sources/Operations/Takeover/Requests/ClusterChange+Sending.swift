@@ -8,13 +8,17 @@ extension ClusterChange {
     switch self {
     case .define(let definition, isRunning: false): try Self.alter(definition.settings, cluster)
     case .define(let definition, isRunning: true):
-      // A request that has timed out may arrive after a promotion. Without the servers, the controller then refuses it.
-      let servers = MirrorDefinition.key(definition.name, .servers)
-      try Self.alter(definition.settings.filter { $0.name == servers }, cluster)
-      try Self.alter(definition.settings.filter { $0.name != servers }, cluster)
+      // The other fields are the brokers'. Without the state, it cannot start a mirror that has just ended.
+      let chosen: [MirrorDefinition.Field] =
+        [.servers, .source, .login, .topics, .exclude, .groups] + (definition.completeUntil == nil ? [.complete] : [])
+      let keys = chosen.map { MirrorDefinition.key(definition.name, $0) }
+      try Self.alter(definition.settings.filter { keys.contains($0.name) }, cluster)
     case .state(let state, let mirror):
       try Self.alter([(MirrorDefinition.key(mirror, .state), state.rawValue)], cluster)
     case .marks(let marks): for portion in marks.portions() { try Self.mark(portion, cluster) }
+    case .overtake(let topic):
+      // A login that may not alter topics has sent nothing that must be overtaken.
+      try TakeoverError.ifVisible { try Self.order(IncrementalAlterConfigsRequest(type: 2, name: topic, []), cluster) }
     case .grant(let entries): for portion in entries.portions() { try Self.grant(portion, cluster) }
     case .revoke(let entries): for portion in entries.portions() { try Self.revoke(portion, cluster) }
     case .deleteTopics(let ids): for id in ids { try Self.delete(id, cluster) }
@@ -24,9 +28,7 @@ extension ClusterChange {
   }
 
   private static func alter(_ settings: [(name: String, value: String?)], _ cluster: ClusterAccess) throws {
-    for result in try cluster.ask(IncrementalAlterConfigsRequest(type: 4, name: "", settings)).responses {
-      try TakeoverError.check(result.errorCode, result.errorMessage ?? "the mirror cannot be changed")
-    }
+    try order(IncrementalAlterConfigsRequest(type: 4, name: "", settings), cluster)
   }
 
   private static func mark(_ marks: [(topic: String, mark: MirrorMark?)], _ cluster: ClusterAccess) throws {
@@ -34,9 +36,21 @@ extension ClusterChange {
     request.resources = marks.flatMap { topic, mark in
       IncrementalAlterConfigsRequest(type: 2, name: topic, [(MirrorMark.setting.name, mark?.description)]).resources
     }
+    try order(request, cluster)
+  }
+
+  /// The number that the controller's `MirrorFence` has.
+  private static let ticketTag: UInt32 = 10_000
+
+  /// Sends it with a fresh ticket. Controllers of release 0.3 have none.
+  private static func order(_ change: IncrementalAlterConfigsRequest, _ cluster: ClusterAccess) throws {
+    var (question, request) = (IncrementalAlterConfigsRequest(), change)
+    question.unknownTags.fields = [.init(tag: ticketTag, bytes: [])]
+    request.unknownTags = try cluster.ask(question).unknownTags
     for result in try cluster.ask(request).responses {
+      let subject = result.resourceName.isEmpty ? "the mirror" : result.resourceName
       try TakeoverError.check(
-        result.errorCode, "\(result.resourceName) cannot be altered: \(result.errorMessage ?? "refused")",
+        result.errorCode, "\(subject) cannot be altered: \(result.errorMessage ?? "refused")",
         harmless: [.unknownTopicOrPartition])
     }
   }

@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
+import Mirroring
 import Primitives
 import Settings
 import Takeover
@@ -39,7 +40,10 @@ enum MirrorCommand {
       let began = WallClock.milliseconds
       all = [try await session.wait { $0.word == .promoted || $0.hasAll(from: began) ? nil : obstacle($0) }]
     }
-    let lines = all.flatMap { [(isOne ? "" : "\($0.name): ") + headline($0)] + details($0, session.place) }
+    let secure = await session.mirrorsWithLogin()
+    let lines = all.flatMap {
+      [(isOne ? "" : "\($0.name): ") + headline($0)] + details($0, session.place, hasLogin: secure.contains($0.name))
+    }
     let none = "There is no mirror. To create one: \(session.place.command("mirror create NAME --from HOST:PORT"))"
     session.show(isOne ? all[0].json : .array(all.map(\.json)), or: all.isEmpty ? [none] : lines)
     return all.contains { $0.word == .stopped || $0.word == .disconnected } ? .unhealthy : .success
@@ -51,14 +55,23 @@ enum MirrorCommand {
 
   private static func headline(_ status: MirrorStatus) -> String {
     let word = status.word.rawValue.uppercased()
-    if status.word == .promoted { return "\(word): this cluster takes writes." }
+    if status.word == .promoted {
+      return "\(word): \(status.takesWrites ? "this cluster takes writes" : "the mirror has ended")."
+    }
     guard let lag = status.lag else {
       return "\(word): at least \(MirrorSession.count(Int(status.missingRecords), "record")) to go."
     }
     return "\(word): \(Text.fixed(Double(lag) / 1000, 1)) s behind."
   }
 
-  private static func details(_ status: MirrorStatus, _ place: ClusterPlace) -> [String] {
+  private static func details(_ status: MirrorStatus, _ place: ClusterPlace, hasLogin: Bool) -> [String] {
+    if status.word == .promoted, status.topicCount == 0 {
+      return [
+        "It has followed \(status.servers). Its topics, if it had any, were deleted or belong to a later mirror.",
+        "To forget it: \(place.command("mirror delete \(status.name)"))",
+      ]
+    }
+    let login = hasLogin ? " --source-config FILE_FOR_THE_SOURCE" : ""
     let troubles = status.troubles + status.troublesAtPromotion
     var lines = ["\(status.contents) of \(status.servers). \(status.completeness(despite: troubles))"]
     lines += troubles.map { status.word == .promoted ? "- at the takeover: \($0)" : "- \($0)" }
@@ -67,7 +80,7 @@ enum MirrorCommand {
     if status.partitions.contains(where: \.needsRejoin)
       || status.troubles.contains(where: { $0.contains("is no copy") })
     {
-      let words = "mirror create \(status.name) --from \(Shell.word(status.servers)) --rejoin"
+      let words = "mirror create \(status.name) --from \(Shell.word(status.servers)) --rejoin\(login)"
       lines.append("To save what exists only here, and follow again: \(place.command(words))")
     }
     if let row = status.partitions.first(where: { $0.trouble == .deleted }) {
@@ -78,7 +91,7 @@ enum MirrorCommand {
         "The brokers' logs say why. If the source is gone: \(place.command("mirror promote \(status.name)"))")
     }
     if status.state == MirrorState.switching.rawValue {
-      lines.append("If no switch runs, repeat it, or: \(place.command("mirror switch \(status.name) --abort"))")
+      lines.append("If no switch runs, repeat it, or: \(place.command("mirror switch \(status.name) --abort\(login)"))")
     }
     return lines
   }

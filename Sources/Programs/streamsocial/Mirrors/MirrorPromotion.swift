@@ -1,6 +1,8 @@
+import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
+import Mirroring
 import Primitives
 import Settings
 import Takeover
@@ -20,6 +22,7 @@ enum MirrorPromotion {
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
     let session = try MirrorSession(arguments)
     let definition = try await session.definition()
+    if !definition.state.isCopying { try await refuseIfReplaced(session) }
     let pair = try await session.pair(with: nil)
     guard let outcome = try pair.run(Promotion(definition)).outcome else { throw session.unknown }
     var lines = claim(outcome) + limits(outcome, definition)
@@ -29,12 +32,26 @@ enum MirrorPromotion {
           + "are not named. Repeat the command when this shows all leaders: \(session.place.command("status"))")
     }
     let servers = try await session.admin.state(ofTopics: []).servers
+    let ours = MirrorSession.isSecure ? " --source-config FILE_FOR_THIS_CLUSTER" : ""
+    let theirs = await session.mirrorsWithLogin().contains(session.name) ? " --command-config FILE_FOR_THE_SOURCE" : ""
     let rejoin =
-      "mirror create \(MirrorSwitch.reverseName) --from \(servers) --rejoin\(definition.filterOptions) "
-      + "-b \(Shell.word(definition.servers))"
+      "mirror create \(MirrorSwitch.reverseName) --from \(servers) --rejoin\(definition.filterOptions)\(ours) "
+      + "-b \(Shell.word(definition.servers))\(theirs)"
     lines.append("Keep writers away from the source. When it is back: \(Shell.command(rejoin))")
     session.show(outcome.status.json(troubles: outcome.troubles, absentTopics: outcome.absentTopics), or: lines)
     return .success
+  }
+
+  /// After the way back, the name of an old mirror must not seem to make this cluster take writes.
+  private static func refuseIfReplaced(_ session: MirrorSession) async throws {
+    let all = try await session.admin.statuses()
+    guard all.contains(where: { $0.name == session.name && $0.word == .promoted && !$0.takesWrites }),
+      let other = all.first(where: { $0.word != .promoted })
+    else { return }
+    throw ClusterError(
+      .refused,
+      "the mirror \(session.name) has ended, and this cluster follows \(other.servers) as the mirror \(other.name). "
+        + "To take writes: \(session.place.command("mirror promote \(other.name)"))")
   }
 
   private static func claim(_ outcome: Promotion.Outcome) -> [String] {

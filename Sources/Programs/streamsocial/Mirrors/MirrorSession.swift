@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
+import Mirroring
 import Primitives
 import Settings
 import Takeover
@@ -44,6 +45,23 @@ struct MirrorSession {
     _ = try await admin.statuses()
     guard let found = try await admin.definitions().first(where: { $0.name == name }) else { throw unknown }
     return found
+  }
+
+  /// The mirrors whose source needs TLS or a login. Brokers tell only that such a setting exists. Empty if this login
+  /// may not read the settings.
+  func mirrorsWithLogin() async -> Set<String> {
+    var (request, resource) = (DescribeConfigsRequest(), DescribeConfigsRequest.DescribeConfigsResource())
+    (resource.resourceType, resource.configurationKeys) = (4, nil)
+    request.resources = [resource]
+    let response = try? await admin.nodes.call { broker throws(BrokerError) in try await broker.send(request) }
+    let fields = (response?.results ?? []).flatMap(\.configs).compactMap { MirrorDefinition.field($0.name) }
+    return Set(fields.filter { $0.field == .login }.map(\.mirror))
+  }
+
+  /// Whether this command reaches its cluster with TLS or a login.
+  static var isSecure: Bool {
+    let own = ClientSecurity.ofThisProcess
+    return own.isEncrypted || own.credentials != nil || own.usesTokens
   }
 
   typealias Source = (admin: MirrorAdmin, member: ClusterPair.Member)
@@ -126,7 +144,7 @@ extension MirrorStatus {
     return [
       "name": name.json, "source": servers.json, "state": word.rawValue.json,
       "lagSeconds": lag.map { Double($0) / 1000 }.json, "completeUntil": completeUntil.json,
-      "missingRecords": missingRecords.json, "topics": topicCount.json, "groups": groupCount.json,
+      "missingRecords": missingRecords.json, "topics": topicCount.json, "groups": knownGroupCount.json,
       "rights": rightCount.json, "troubles": troubles.json, "waits": waits.json, "notes": notes.json,
       "groupsCopiedAt": groupsCopiedAt.json, "rightsCopiedAt": rightsCopiedAt.json, "localGroups": localGroups.json,
       "absentTopics": absentTopics.json,
@@ -149,6 +167,7 @@ extension MirrorStatus {
 
   var contents: String {
     let count = MirrorSession.count
-    return "\(count(topicCount, "topic")), \(count(groupCount, "group")) and \(count(rightCount, "right"))"
+    let groups = knownGroupCount.map { count($0, "group") } ?? "an unknown number of groups"
+    return "\(count(topicCount, "topic")), \(groups) and \(count(rightCount, "right"))"
   }
 }

@@ -129,10 +129,9 @@ enum MirrorSwitch {
     guard ServerAddress.list(reverse.servers) != nil else {
       throw UsageError("--reverse-from must have the form HOST:PORT,HOST:PORT,…", path: arguments.path)
     }
-    let own = ClientSecurity.ofThisProcess
     if arguments.has(Self.configThere) {
       reverse.login = try ClientSecurity.portable(file: arguments[Self.configThere])
-    } else if own.isEncrypted || own.credentials != nil || own.usesTokens {
+    } else if MirrorSession.isSecure {
       throw UsageError(
         "the source needs a login to follow this cluster: add --reverse-config FILE, or --no-reverse",
         path: arguments.path)

@@ -92,7 +92,7 @@ extension ProcedureEffect {
   /// A name for an effect that leaves something behind.
   var step: String? {
     switch self {
-    case .look, .wait, .compare: nil
+    case .look, .wait, .compare, .change(_, .overtake): nil
     case .saveRecords: "save"
     case .change(_, .define): "define"
     case .change(_, .state(let state, _)): state.rawValue
