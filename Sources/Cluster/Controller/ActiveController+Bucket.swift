@@ -5,16 +5,28 @@ import Wire
 
 /// What the controller does for a cluster with a bucket. It never uses the bucket itself.
 extension ActiveController {
+  static let retentions = [
+    TopicSettings.retentionMs, TopicSettings.retentionBytes, TopicSettings.localRetentionMs,
+    TopicSettings.localRetentionBytes,
+  ]
+
+  private func value(of setting: Setting, _ own: [String: String]) -> SettingValue? {
+    own[setting.name].flatMap(setting.usable) ?? image.configs[.clusterDefault].flatMap(setting.inherited)
+      ?? configuration.tierDefaults[setting.name]
+  }
+
   private func compacts(_ own: [String: String]) -> Bool {
-    let policy = TopicSettings.cleanupPolicy
-    let value = own[policy.name].flatMap(policy.usable) ?? image.configs[.clusterDefault].flatMap(policy.inherited)
-    return value?.list?.contains("compact") ?? configuration.compactsByDefault
+    value(of: TopicSettings.cleanupPolicy, own)?.list?.contains("compact") == true
   }
 
   func tierConflict(in settings: [String: String], of topic: String) -> String? {
     guard configuration.hasBucket else { return nil }
+    // A mirror's copy must take its source's retention. If that is shorter than the local one, it wins.
+    let isCopy = MirrorMark(settings[MirrorMark.setting.name])?.role == .following
+    var applied = settings
+    for setting in Self.retentions { applied[setting.name] = isCopy ? nil : value(of: setting, settings)?.description }
     return TopicSettings.tierConflict(
-      settings, before: image.configs[.topic(topic)] ?? [:], compacts: compacts(settings))
+      applied, before: image.configs[.topic(topic)] ?? [:], compacts: compacts(settings))
   }
 
   /// Carries out `streamsocial.remote.new.topics`. The topic gets a setting of its own, so that no later change of a

@@ -51,8 +51,10 @@ public struct ControllerConfiguration: Sendable {
   var balancerSettings: [String: String] = [:]
   /// `auto.leader.rebalance.enable`.
   var balancesLeaders: Bool
-  /// `remote.log.storage.system.enable`, `streamsocial.remote.new.topics`, and whether `log.cleanup.policy` compacts.
-  var (hasBucket, tiersNewTopics, compactsByDefault) = (false, false, false)
+  /// `remote.log.storage.system.enable` and `streamsocial.remote.new.topics`.
+  var (hasBucket, tiersNewTopics) = (false, false)
+  /// The file's defaults for the settings of topics that concern tiers.
+  var tierDefaults: [String: SettingValue] = [:]
   /// The seed for topic ids and the placement of replicas.
   public var seed: UInt64 = 0
 
@@ -78,7 +80,9 @@ public struct ControllerConfiguration: Sendable {
     groupLimits = GroupSettingLimits(settings)
     hasBucket = settings.flag(.remoteLogStorageSystemEnable)
     tiersNewTopics = hasBucket && settings.flag(.streamsocialRemoteNewTopics)
-    compactsByDefault = settings.value(.logCleanupPolicy)?.list?.contains("compact") == true
+    for setting in [TopicSettings.cleanupPolicy] + ActiveController.retentions {
+      tierDefaults[setting.name] = settings.found(setting, ofTopic: nil).first?.value
+    }
     allowsTopicDeletion = settings.flag(.deleteTopicEnable)
     mutationBurst =
       settings.seconds(.controllerQuotaWindowSizeSeconds)

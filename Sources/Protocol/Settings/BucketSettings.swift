@@ -114,12 +114,18 @@ extension TopicSettings {
         + "`remote.storage.enable=true,remote.log.copy.disable=true`. To delete it, set "
         + "`remote.storage.enable=false,remote.log.delete.on.disable=true`."
     }
-    if compacts { return "Remote log storage is unsupported for the compacted topics" }
-    for (local, total) in [(localRetentionMs, retentionMs), (localRetentionBytes, retentionBytes)] {
-      guard let part = value(local)?.number, let whole = value(total)?.number, whole >= 0, part == -1 || part > whole
-      else { continue }
-      return
-        "Invalid value \(part) for configuration \(local): Value must not be more than \(total) property value: \(whole)"
+    if compacts {
+      return "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list."
+    }
+    for (local, total) in [(localRetentionBytes, retentionBytes), (localRetentionMs, retentionMs)] {
+      guard let part = value(local)?.number, let whole = value(total)?.number, part != -2 else { continue }
+      let invalid = "Invalid value \(part) for configuration \(local): Value must not be"
+      if whole >= 0, part == -1 { return "\(invalid) -1 as \(total) value is set as \(whole)." }
+      if whole >= 0, part > whole { return "\(invalid) more than \(total) property value: \(whole)" }
+      if value(remoteLogCopyDisable)?.flag == true, part != whole {
+        return "When `remote.log.copy.disable` is set to true, the `\(local)` and `\(total)` must be set to the "
+          + "identical value because there will be no more logs copied to the remote storage."
+      }
     }
     return nil
   }

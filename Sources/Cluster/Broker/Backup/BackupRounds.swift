@@ -71,14 +71,14 @@ final class BackupRounds {
 
   private func backUp(_ moment: Int64, _ done: @escaping (ObjectFailure?) -> Void) {
     let keepsCatalog = data.cluster.image.liveBrokers.first?.id == data.cluster.nodeID
-    guard tiers.backsUp else { return keepsCatalog ? catalog.removeDeletedTopics(done) : done(nil) }
+    guard tiers.backsUp else { return keepsCatalog ? catalog.tidy(done) : done(nil) }
     tiers.backUp(partitions.all, completeAt: moment)
     guard keepsCatalog else { return writeReport(moment, catalog: nil, done) }
     let end = partitions.metadata.end
-    catalog.store(data.cluster.image, end: end) { [unowned self] failure in
+    catalog.store(data.cluster.image, end: end) { [self] failure in
       writeReport(moment, catalog: failure == nil ? Uploader.Goal(.zero..<end, at: moment) : nil) {
-        [unowned self] second in
-        catalog.removeDeletedTopics { done(failure ?? second ?? $0) }
+        [self] second in
+        catalog.tidy { done(failure ?? second ?? $0) }
       }
     }
   }
@@ -88,7 +88,7 @@ final class BackupRounds {
       // It has what this broker once led. Its successors may not have reported yet.
       return tiers.bucket.send(.get(key)) { answer throws(ObjectFailure) in
         try BackupReport(answer.bytes)
-      } then: { [unowned self] result in
+      } then: { [self] result in
         if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
         report = (try? result.get()) ?? BackupReport()
         writeReport(moment, catalog: catalog, done)
@@ -104,7 +104,7 @@ final class BackupRounds {
       let deleted = Set(data.cluster.image.topicsDeletedInBucket)
       next.reached = next.reached.filter { !deleted.contains($0.key.topic) }
       report = next
-      tiers.bucket.send(.put(key, next.encoded)) { [unowned self] result in
+      tiers.bucket.send(.put(key, next.encoded)) { [self] result in
         if case .failure(let failure) = result { return done(failure) }
         completeAt = moment
         done(nil)
@@ -124,7 +124,8 @@ final class BackupRounds {
   var status: BucketReport {
     let figures = figures
     var status = BucketReport()
-    (status.storedBytes, status.pendingRecords) = (Int64(figures.storedBytes), figures.pendingRecords)
+    // −1 means that the size is unknown.
+    (status.storedBytes, status.pendingRecords) = (Int64(figures.storedBytes ?? -1), figures.pendingRecords)
     (status.backupLag, status.backupInterval) = (
       figures.backupLag ?? -1, tiers.backsUp ? tiers.interval.milliseconds : -1
     )

@@ -14,13 +14,15 @@ final class CatalogKeeper {
   private let data: DataLoop
   /// The catalog that this broker has last seen or written.
   private var known: (tag: String, end: Offset)?
+  /// The stores' trial objects at the last search, and the time for the next one.
+  private var trials: (keys: [String], nextSearch: Instant) = ([], .zero)
 
   init(_ bucket: Bucket, _ data: DataLoop) { (self.bucket, self.data) = (bucket, data) }
 
   /// Succeeds if the stored catalog has the metadata up to `end`, or newer one.
   func store(_ image: MetadataImage, end: Offset, _ done: @escaping Done) {
     guard let known else { return compare(with: image, end: end, done) }
-    bucket.send(.head(bucket.layout.catalog)) { [unowned self] result in
+    bucket.send(.head(bucket.layout.catalog)) { [self] result in
       if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
       guard (try? result.get().tag) == known.tag else { return compare(with: image, end: end, done) }
       if known.end >= end { done(nil) } else { write(image, end: end, replacing: known.tag, done) }
@@ -33,7 +35,7 @@ final class CatalogKeeper {
         guard error.isLasting else { throw error }
         return (nil, answer.tag)
       }
-    } then: { [unowned self] result in
+    } then: { [self] result in
       if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
       guard case .success(let (stored?, tag)) = result else {
         return write(image, end: end, replacing: try? result.get().1, done)
@@ -63,18 +65,40 @@ final class CatalogKeeper {
     } then: { [weak self] bytes in
       guard let self else { return }
       guard let bytes else { return done(.damaged("catalog")) }
-      bucket.send(.put(bucket.layout.catalog, bytes, .replaces(tag))) { [unowned self] result in
+      bucket.send(.put(bucket.layout.catalog, bytes, .replaces(tag))) { [self] result in
         known = (try? result.get()).map { ($0.tag, end) }
         if case .failure(let failure) = result { done(failure) } else { done(nil) }
       }
     }
   }
 
+  // MARK: objects that nobody needs
+
+  func tidy(_ done: @escaping Done) {
+    removeTrials { [self] failure in removeDeletedTopics { done($0 ?? failure) } }
+  }
+
+  /// A process removes its own trial of the store, unless it is killed or a write comes late. One that is found twice
+  /// is no longer in use.
+  private func removeTrials(_ done: @escaping Done) {
+    guard data.now >= trials.nextSearch else { return done(nil) }
+    let prefix = "trial-"
+    bucket.send(.list(prefix)) { [self] result in
+      if case .failure(let failure) = result { return done(failure) }
+      let keys = ((try? result.get().entries) ?? []).filter { UInt64($0.name, radix: 16) != nil }.map {
+        prefix + $0.name
+      }
+      let old = keys.filter(trials.keys.contains)
+      trials = (keys, data.now + .seconds(60))
+      bucket.delete(old[...], then: done)
+    }
+  }
+
   /// Each round looks again, because a late write may add an object afterwards.
-  func removeDeletedTopics(_ done: @escaping Done) {
+  private func removeDeletedTopics(_ done: @escaping Done) {
     let deleted = Set(data.cluster.image.topicsDeletedInBucket)
     guard !deleted.isEmpty, !flaw("deleted topics stay in the bucket") else { return done(nil) }
-    bucket.send(.folders(bucket.layout.topics)) { [unowned self] result in
+    bucket.send(.folders(bucket.layout.topics)) { [self] result in
       switch result {
       case .failure(let failure): done(failure)
       case .success(let answer):
@@ -86,11 +110,11 @@ final class CatalogKeeper {
   private func remove(_ topics: ArraySlice<TopicID>, _ done: @escaping Done) {
     guard let topic = topics.first else { return done(nil) }
     let folder = bucket.layout.folder(of: topic)
-    bucket.send(.list(folder)) { [unowned self] result in
+    bucket.send(.list(folder)) { [self] result in
       if case .failure(let failure) = result { return done(failure) }
       // A few at a time, so that a large topic does not keep the next round waiting.
       let keys = ((try? result.get().entries) ?? []).prefix(1000).map { folder + $0.name }
-      bucket.delete(keys[...]) { [unowned self] failure in
+      bucket.delete(keys[...]) { [self] failure in
         if failure != nil || keys.count == 1000 { done(failure) } else { remove(topics.dropFirst(), done) }
       }
     }

@@ -11,9 +11,12 @@ extension MetricsPage {
       ("requests_total", .counter, "Requests to the bucket.", Double(counts.requests)),
       ("failed_requests_total", .counter, "Requests that were refused or not answered.", Double(counts.failedRequests)),
       ("cache_bytes", .gauge, "Memory for downloaded records.", Double(figures.cacheBytes)),
-      ("stored_bytes", .gauge, "Size of the led partitions' records in the bucket.", Double(figures.storedBytes)),
       (
-        "pending_records", .gauge, "Committed offsets of the led partitions that are not uploaded.",
+        "stored_bytes", .gauge, "Size of the led partitions' records in the bucket. Absent if unknown.",
+        figures.storedBytes.map(Double.init)
+      ),
+      (
+        "pending_records", .gauge, "Committed offsets of the led partitions that are not known to be uploaded.",
         Double(figures.pendingRecords)
       ),
       (

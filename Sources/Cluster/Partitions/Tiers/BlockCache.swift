@@ -94,7 +94,7 @@ final class BlockCache {
     let entry = Entry(bytes: max(Self.leastBytes, range.count))
     (entries[key], bytes, downloads) = (entry, bytes + entry.bytes, downloads + 1)
     bucket.downloads.charge(range.count)
-    bucket.send(.get(object, range: range), reading: read) { [unowned self] result in
+    bucket.send(.get(object, range: range), reading: read) { [self] result in
       downloads -= 1
       let waiting = entries[key]?.waiting ?? []
       entries[key]?.waiting = []

@@ -33,11 +33,13 @@ package final class Bucket {
     _ request: ObjectRequest, reading read: @escaping @Sendable (ObjectAnswer) throws(ObjectFailure) -> Value,
     then done: @escaping (Result<Value, ObjectFailure>) -> Void
   ) {
+    // No answer would be passed on, and nothing would let go of who waits.
+    guard !data.isClosed else { return }
     counts.requests += 1
     let number = counts.requests
     let sent = if case .put(_, let bytes, _) = request { bytes.count } else { 0 }
     uploads.charge(sent)
-    waiting[number] = { [unowned self] result, received in
+    waiting[number] = { [self] result, received in
       counts.downloadedBytes += received
       switch result {
       case .success: counts.uploadedBytes += sent
@@ -84,7 +86,7 @@ package final class Bucket {
   /// Deletes the objects one after the other, and stops at the first failure.
   package func delete(_ keys: ArraySlice<String>, then done: @escaping (ObjectFailure?) -> Void) {
     guard let key = keys.first else { return done(nil) }
-    send(.delete(key)) { [unowned self] result in
+    send(.delete(key)) { [self] result in
       if case .failure(let failure) = result { return done(failure) }
       delete(keys.dropFirst(), then: done)
     }

@@ -24,7 +24,7 @@ final class BucketReader {
   }
 
   private let partition: HostedPartition
-  private unowned let tiers: Tiers
+  private let tiers: Tiers
   private var manifest: Manifest?
   /// Nil unless the manifest is being read.
   private var waiting: [() -> Void]?

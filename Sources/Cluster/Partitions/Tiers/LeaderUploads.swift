@@ -9,7 +9,8 @@ final class LeaderUploads {
   /// `isProgress` is false after a claim.
   typealias Done = (_ isProgress: Bool, ObjectFailure?) -> Void
 
-  private unowned let tier: PartitionTier
+  private let partition: HostedPartition
+  private let tiers: Tiers
   private var core: Uploader
   /// The tag of the stored manifest. Nil if there is none.
   private var tag: String?
@@ -20,17 +21,17 @@ final class LeaderUploads {
   private var isDeleting = false
   private let began: Int64
 
-  private var partition: HostedPartition { tier.partition }
-  private var log: PartitionLog { tier.log }
-  private var data: DataLoop { tier.data }
-  private var bucket: Bucket { tier.tiers.bucket }
+  private var tier: PartitionTier { tiers[partition] }
+  private var log: PartitionLog { partition.log }
+  private var data: DataLoop { tiers.data }
+  private var bucket: Bucket { tiers.bucket }
 
-  init(_ tier: PartitionTier) {
-    self.tier = tier
-    began = tier.data.loop.wallClock
+  init(_ partition: HostedPartition, _ tiers: Tiers) {
+    (self.partition, self.tiers) = (partition, tiers)
+    began = tiers.data.loop.wallClock
     core = Uploader(
-      tier.partition.id, epoch: tier.partition.leaderEpoch, sweepInterval: tier.tiers.interval * 15,
-      asideMs: Int64(tier.data.cluster.file.integer(.streamsocialStrayRetentionMs)))
+      partition.id, epoch: partition.leaderEpoch, sweepInterval: tiers.interval * 15,
+      asideMs: Int64(tiers.data.cluster.file.integer(.streamsocialStrayRetentionMs)))
   }
 
   var isCurrent: Bool { partition.isServed && partition.isLeader && partition.leaderEpoch == core.epoch }
@@ -145,7 +146,7 @@ final class LeaderUploads {
   // MARK: pieces
 
   private func newPiece(_ range: Range<Offset>) -> Piece {
-    Piece(range, writer: core.epoch, number: tier.tiers.random.next(), now: data.storage.retentionTime)
+    Piece(range, writer: core.epoch, number: tiers.random.next(), now: data.storage.retentionTime)
   }
 
   private func upload(_ range: Range<Offset>, _ facts: Uploader.Log, _ done: @escaping PartitionTier.Done) {
@@ -160,8 +161,8 @@ final class LeaderUploads {
   private func upload(_ excerpt: LogExcerpt, _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void) {
     producers(at: excerpt.from, done) { [self] producers in
       let (draft, expiration) = (newPiece(excerpt.from..<excerpt.end), log.config.producerIDExpirationMs)
-      let spare = Parcel(tier.tiers.spareBuffer)
-      tier.tiers.spareBuffer = []
+      let spare = Parcel(tiers.spareBuffer)
+      tiers.spareBuffer = []
       data.loop.offload { () -> (Piece, [UInt8], ProducerStateTable)? in
         var (piece, bytes) = (draft, spare.open())
         guard (try? excerpt.read(into: &bytes)) != nil,
@@ -175,7 +176,7 @@ final class LeaderUploads {
         }
         store(piece, bytes, done) { [self] stored in
           lastProducers = (stored.end, after)
-          if bytes.capacity > tier.tiers.spareBuffer.capacity { tier.tiers.spareBuffer = bytes }
+          if bytes.capacity > tiers.spareBuffer.capacity { tiers.spareBuffer = bytes }
           next(stored)
         }
       }
@@ -251,12 +252,12 @@ final class LeaderUploads {
   }
 
   func add(to figures: inout Tiers.Figures) {
-    figures.storedBytes += manifest?.pieces.reduce(0) { $0 + $1.recordBytes } ?? 0
+    figures.storedBytes = figures.storedBytes.flatMap { manifest?.pieces.reduce($0) { $0 + $1.recordBytes } }
     let start = log.logStartOffset
     if start > .zero, manifest?.pieces.first?.base ?? start < start || isDeleting || core.mayHaveLeftovers {
       figures.pendingDeletions += 1
     }
-    guard log.config.mayUpload, tier.tiers.backsUp || log.config.isTiered else { return }
+    guard log.config.mayUpload, tiers.backsUp || log.config.isTiered else { return }
     figures.pendingRecords += max(0, partition.highWatermark - max(log.localStartOffset, manifest?.end ?? .zero))
     figures.backupLag = figures.backupLag.map {
       max($0, data.loop.wallClock.subtracting(clamping: reached?.at ?? began))

@@ -11,7 +11,7 @@ final class PartitionTier {
   typealias Done = (ObjectFailure?) -> Void
 
   let partition: HostedPartition
-  unowned let tiers: Tiers
+  let tiers: Tiers
   /// Whether it works, or waits for its turn.
   var isBusy = false
   /// Where the leader's local records begin, if this follower's log ends before that.
@@ -35,7 +35,7 @@ final class PartitionTier {
   var uploads: LeaderUploads? {
     if leadership?.isCurrent != true {
       if leadership != nil { setback = nil }
-      leadership = partition.isLeader && partition.isServed ? LeaderUploads(self) : nil
+      leadership = partition.isLeader && partition.isServed ? LeaderUploads(partition, tiers) : nil
     }
     return leadership
   }

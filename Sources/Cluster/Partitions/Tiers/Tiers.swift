@@ -38,7 +38,8 @@ package final class Tiers {
   subscript(partition: HostedPartition) -> PartitionTier {
     if let known = tiers[partition.id], known.partition === partition { return known }
     let tier = PartitionTier(partition, self)
-    tiers[partition.id] = tier
+    // A late caller must not take the place of the partition's successor.
+    if partition.isServed { tiers[partition.id] = tier }
     return tier
   }
 
@@ -69,10 +70,9 @@ package final class Tiers {
   private func work() {
     while working < Self.mostAtOnce, !data.isClosed, let tier = queue.popFirst() {
       (working, lastWork) = (working + 1, data.now)
-      tier.work { [unowned self] in
+      tier.work { [self] in
         // In another turn, because a step may end before it returns.
-        data.loop.nextTurn("work in the bucket") { [weak self] in
-          guard let self else { return }
+        data.loop.nextTurn("work in the bucket") { [self] in
           (working, tier.isBusy) = (working - 1, false)
           if tier.hasWork(at: data.now) { enqueue(tier) } else { work() }
         }
@@ -101,8 +101,9 @@ package final class Tiers {
   package struct Figures: Sendable {
     package var counts = Bucket.Counts()
     package var cacheBytes = 0
-    /// The records that this broker's partitions have in the bucket, and those that are not there yet. Only as a leader.
-    package var storedBytes = 0
+    /// The records that the partitions have in the bucket which this broker leads. Nil unless it knows all manifests.
+    package var storedBytes: Int? = 0
+    /// The offsets of these partitions that are not known to be there.
     package var pendingRecords: Int64 = 0
     /// The partitions of which the bucket may still have deleted records.
     package var pendingDeletions = 0

@@ -22,7 +22,11 @@ enum MirrorWatch {
     let responses = await responses(of: all, by: deadline)
     let reports = responses.flatMap { $0.mirrors ?? [] }
     let mirrors = reports.isEmpty ? nil : MirrorStatus.all(reports, askedAt: askedAt).map(MirrorView.init)
-    return (mirrors, BucketView(responses.compactMap(\.bucket)))
+    let (buckets, asked) = (responses.compactMap(\.bucket), Set(observation.answers.filter(\.answered).map(\.broker)))
+    let areLeadersAsked = observation.metadata?.topics.allSatisfy {
+      $0.partitions.allSatisfy { asked.contains($0.leader) }
+    }
+    return (mirrors, BucketView(buckets, areAll: areLeadersAsked == true && buckets.count == asked.count))
   }
 
   private static func responses(of probes: [BrokerProbe], by deadline: ContinuousClock.Instant) async

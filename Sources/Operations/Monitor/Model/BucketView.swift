@@ -3,8 +3,9 @@ import Wire
 
 /// The cluster's bucket, as the brokers that answer see it.
 public struct BucketView: Codable, Sendable, Equatable {
-  public var storedBytes: Int64 = 0
-  /// Committed offsets that are not uploaded yet.
+  /// Absent unless each partition has a leader that answers, and has read its manifest.
+  public var storedBytes: Int64?
+  /// Committed offsets that are not known to be uploaded.
   public var pendingRecords: Int64 = 0
   /// Partitions of which the bucket may still have deleted records.
   public var pendingDeletions = 0
@@ -27,18 +28,23 @@ public struct BucketView: Codable, Sendable, Equatable {
 
   /// The line in `status`.
   var line: String {
-    let backup = backupLagMilliseconds.map { "the backup is \(Phrase.time(Double($0))) behind" } ?? "there is no backup"
-    return "Bucket: \(Phrase.bytes(Double(storedBytes))) of records; \(backup)"
+    let size = storedBytes.map { "\(Phrase.bytes(Double($0))) of records" } ?? "the size is unknown"
+    let least = storedBytes == nil ? "at least " : ""
+    let backup = backupLagMilliseconds.map { "the backup is \(least)\(Phrase.time(Double($0))) behind" }
+    return "Bucket: \(size); \(backup ?? "there is no backup")"
   }
 }
 
 extension BucketView {
   /// Nil if there are no reports.
-  init?(_ reports: [BucketReport]) {
+  ///
+  /// - Parameter areAll: whether every partition's leader has sent one.
+  init?(_ reports: [BucketReport], areAll: Bool) {
     guard !reports.isEmpty else { return nil }
     let lag = reports.map(\.backupLag).filter { $0 >= 0 }.max()
+    let isKnown = areAll && reports.allSatisfy { $0.storedBytes >= 0 }
     self.init(
-      storedBytes: reports.reduce(0) { $0.adding(clamping: $1.storedBytes) },
+      storedBytes: isKnown ? reports.reduce(Int64(0)) { $0.adding(clamping: $1.storedBytes) } : nil,
       pendingRecords: reports.reduce(0) { $0.adding(clamping: $1.pendingRecords) },
       pendingDeletions: reports.reduce(0) { $0 + Int($1.pendingDeletions) }, backupLagMilliseconds: lag,
       backupIntervalMilliseconds: lag == nil ? nil : reports.map(\.backupInterval).max(),
