@@ -87,3 +87,19 @@ def test_a_killed_worker_loses_nothing_and_no_answer_hides_it(machines):
         lambda: citus.gateway.ask("GET", "/v1/search?q=meanwhile")[2].get("posts"), 120, "the post is found", every=0.3
     )
     citus.verify()
+
+
+def test_an_old_transaction_on_a_worker_fails_an_erasure(machines):
+    _, citus = machines
+    (port,) = workers("timeline")
+    (host,) = sql(f"SELECT nodename FROM pg_dist_node WHERE nodeport = {port}")
+    written = citus.gateway.post({"type": "post", "user_id": 7, "text": "regretted"})
+    citus.verify()
+    erase = ["erase", "--now", "-b", citus.brokers]
+    with subprocess.Popen(["psql", "-XAtq", DATABASE], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as old:
+        print(f"\\c - - {host} {port}\nBEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;", file=old.stdin, flush=True)
+        assert old.stdout.readline() == "1\n"
+        citus.gateway.post({"type": "delete", "user_id": 7, "post_id": written["post_id"]})
+        ended = citus.command(*erase)
+        assert ended.code != 0 and f"keeps deleted rows in the worker {host}:{port}" in ended.error
+    citus.ok(*erase)

@@ -56,7 +56,7 @@ extension PostgresStore {
   /// Those of the present schema that can have users' data.
   private static func tables(_ server: PostgresConnection) throws(DatabaseError) -> [(name: String, bytes: Int64)] {
     // On a coordinator of Citus, the tables of workers are empty.
-    let hasWorkers = try server.run("SELECT FROM pg_extension WHERE extname = 'citus'").count == 1
+    let hasWorkers = try hasCitus(server)
     let remote = "(SELECT citus_total_relation_size(logicalrelid) FROM pg_dist_partition WHERE logicalrelid = c.oid)"
     return try server.run(
       """
@@ -109,9 +109,33 @@ extension PostgresStore {
     }
   }
 
-  /// Even `VACUUM FULL` keeps the deleted rows that an open transaction or a standby's query may still see.
+  private static func hasCitus(_ server: PostgresConnection) throws(DatabaseError) -> Bool {
+    try server.run("SELECT FROM pg_extension WHERE extname = 'citus'").count == 1
+  }
+
+  /// Each worker of Citus has transactions and slots of its own.
   private static func waitForOldSnapshots(_ server: PostgresConnection, _ pause: () throws -> Void) throws {
-    let now = try server.run("SELECT txid_current() % 4294967296").integer(0)
+    try waitForOldSnapshots(in: "the database", pause) { try server.run($0).text(0) }
+    guard try hasCitus(server) else { return }
+    let workers = try server.run("SELECT node_name, node_port FROM master_get_active_worker_nodes()")
+    for (host, port) in workers.all({ ($0.text(0), $0.integer(1)) }) {
+      let name = "the worker \(host):\(port)"
+      try waitForOldSnapshots(in: name, pause) { query in
+        let answer = try server.run(
+          "SELECT success::int::bigint, result FROM master_run_on_worker(ARRAY[$1::text], ARRAY[$2::bigint::int], ARRAY[$3::text], false)",
+          host.parameter, port.parameter, query.parameter)
+        guard answer.integer(0) == 1 else { throw DatabaseError.away("\(name): \(answer.text(1))") }
+        return answer.text(1)
+      }
+    }
+  }
+
+  /// Even `VACUUM FULL` keeps the deleted rows that an open transaction or a standby's query may still see. `ask` runs a
+  /// query that gives one text.
+  private static func waitForOldSnapshots(
+    in place: String, _ pause: () throws -> Void, ask: (String) throws -> String
+  ) throws {
+    let now = try ask("SELECT (txid_current() % 4294967296)::text")
     let isOlder = "> age('\(now)'::xid)"
     let holders = """
       SELECT 1 FROM pg_stat_activity WHERE coalesce(datname = current_database(), true) AND pid <> pg_backend_pid()
@@ -119,11 +143,11 @@ extension PostgresStore {
       UNION ALL SELECT 1 FROM pg_replication_slots WHERE age(xmin) \(isOlder)
       """
     for _ in 0..<240 {
-      if try server.run(holders).count == 0 { return }
+      if try ask("SELECT count(*)::text FROM (\(holders)) holders") == "0" { return }
       try pause()
     }
     throw DatabaseError(
-      state: "55000",
-      "an old transaction or a replication slot keeps deleted rows in the database. End it, and erase again")
+      state: "55000", "an old transaction or a replication slot keeps deleted rows in \(place). End it, and erase again"
+    )
   }
 }
