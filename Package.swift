@@ -436,7 +436,7 @@ let testParts: [[Target]] = [
         "GatewayTests",
         [
           "Feeds", "Visibility", "Gateway", "WebTokens", "HTTPServer", "KafkaClient", "Sinks", "Social",
-          "BrokerMetrics", "ProcessResources", "Primitives",
+          "BrokerMetrics", "ProcessResources", "Primitives", "EventLoop", "Results",
         ]),
     ]),
   part(

@@ -23,7 +23,7 @@ public enum GatewayAccess {
 
   public static let streams = Option.choice(
     "streams", ["on", "off"], default: "on",
-    help: "With off, the gateway serves no live streams, and reads no events from the log")
+    help: "With off, the gateway serves no live streams, and does not follow the log")
 
   public static let jwtKeys = Option.repeated(
     "jwt-key", "FILE|URL", kind: .path,

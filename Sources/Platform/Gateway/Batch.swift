@@ -69,8 +69,16 @@ struct Batch {
   /// For when the results cannot be read, and only the `originals` of recent shares are known. An event that names another
   /// share or an app's own id would never reach its post. All others are written as they came.
   mutating func putOffReferences(besides originals: [PostReference: PostID], shares: ShareFilter) {
-    for (number, reference) in references where originals[reference] == nil {
-      if case .id(let post) = reference, !shares.mayContain(post) { continue }
+    // Later events of the batch may name a share that is put off.
+    var putOff: Set<PostID> = []
+    for (number, reference) in references.sorted(by: { $0.key < $1.key }) {
+      let isOpen =
+        switch reference {
+        case .id(let post): putOff.contains(post) || originals[reference] == nil && shares.mayContain(post)
+        case .app: originals[reference] == nil
+        }
+      guard isOpen else { continue }
+      if case .success(let accepted) = entries[number].result { putOff.insert(accepted.event.postID) }
       entries[number].result = .failure(.notReady("its post cannot be looked up now; send this again later"))
     }
   }

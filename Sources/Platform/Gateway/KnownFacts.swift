@@ -160,7 +160,8 @@ final class KnownFacts: @unchecked Sendable {
         done(addRecent(to: $0 ?? [:]), $0 != nil)
       }
     }
-    let open = references.subtracting(addRecent(to: [:]).keys)
-    asked.findOriginals(open, own: Set(batch.accepted.map(\.postID))) { done(addRecent(to: $0), $1) }
+    let recent = addRecent(to: [:])
+    let search = OriginalSearch(references.subtracting(recent.keys), own: Set(batch.accepted.map(\.postID)))
+    asked.finish(search) { done(addRecent(to: $0.merging(recent) { $1 }), $1) }
   }
 }

@@ -7,8 +7,8 @@ import Social
 import Visibility
 
 /// The facts of a gateway that does not read the log. It loads nothing at its start, and asks the timeline's results
-/// for each group of writes. While they cannot be read, it knows only its own recent events, and writes go on. It runs
-/// on the loop's thread.
+/// for each group of writes. While they cannot tell, it puts off the events whose harm nothing could undo, and checks
+/// the others against its own recent events. It runs on the loop's thread.
 final class AskedFacts {
   /// Whether results with this progress have all that a partition had at a time, in milliseconds of the monotonic clock.
   typealias Completeness = (PartitionName, SocialReader.Progress?, _ time: Int64) -> Bool
@@ -20,37 +20,37 @@ final class AskedFacts {
     var facts: WriteFacts
   }
 
-  /// A request that names a post which the results do not know. Another gateway may just have written it as a share.
-  private struct Search {
-    var open: Set<PostReference>
-    var originals: [PostReference: PostID] = [:]
-    /// Posts of the request itself, for which it need not wait.
-    var own: Set<PostID>
-    var since = MonotonicClock.nanoseconds / 1_000_000
-    var done: ([PostReference: PostID], Bool) -> Void
+  struct Patience {
+    /// For one query.
+    var lookUp = TimeSpan.milliseconds(1000)
+    /// For results that are behind.
+    var resultsMilliseconds: Int64 = 2000
   }
 
   private let loop: EventLoop
   private let reader: SocialReader
   private let counts: PartitionCounts
   private let isComplete: Completeness
+  private let patience: Patience
   private var unapplied = UnappliedEvents()
-  private var searches: [Search] = []
+  /// The next attempts of the requests that wait for the results.
+  private var attempts: [() -> Void] = []
 
-  private static let patienceMilliseconds: Int64 = 2000
+  static var now: Int64 { MonotonicClock.nanoseconds / 1_000_000 }
 
   private lazy var timer = loop.timer { [unowned self] in
-    let due = searches
-    searches = []
-    for search in due { look(search) }
+    let due = attempts
+    attempts = []
+    for attempt in due { attempt() }
   }
 
-  private lazy var posts = SharedLookUp<PostReference, SocialReader.Originals>(loop) { [reader] references in
-    { try? reader.originals(forWriting: Set(references)) }
+  private lazy var posts = SharedLookUp<PostReference, SocialReader.Originals>(loop, patience: patience.lookUp) {
+    [reader] references in { try? reader.originals(forWriting: Set(references)) }
   }
 
-  private lazy var rules = SharedLookUp<Event, Rules>(loop) { [unowned self] events in
-    { [reader, partitions = unapplied.partitions] in
+  private lazy var rules = SharedLookUp<Event, Rules>(loop, patience: patience.lookUp) { [unowned self] events in
+    let moderators = events.compactMap(\.ruling?.moderator)
+    return { [reader, partitions = unapplied.partitions.union(moderators.map(partition))] in
       try? Rules(
         progress: partitions.isEmpty ? [:] : reader.progress(of: .timeline, only: partitions),
         gone: reader.gone(Array(Set(events.map(\.initiator)))),
@@ -58,11 +58,18 @@ final class AskedFacts {
     }
   }
 
-  init(_ loop: EventLoop, _ reader: SocialReader, _ counts: PartitionCounts, isComplete: @escaping Completeness) {
-    (self.loop, self.reader, self.counts, self.isComplete) = (loop, reader, counts, isComplete)
+  init(
+    _ loop: EventLoop, _ reader: SocialReader, _ counts: PartitionCounts, patience: Patience = Patience(),
+    isComplete: @escaping Completeness
+  ) {
+    (self.loop, self.reader, self.counts, self.patience, self.isComplete) = (loop, reader, counts, patience, isComplete)
   }
 
-  func close() { timer.close() }
+  func close() {
+    timer.close()
+    posts.close()
+    rules.close()
+  }
 
   /// For an event that this gateway has written.
   func note(_ event: Event, arrival: Int64, at place: LogPlace) { unapplied.add(event, arrival: arrival, at: place) }
@@ -72,44 +79,47 @@ final class AskedFacts {
     unapplied.forget { $0.partition == partition && $0.offset >= offset }
   }
 
-  func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {
-    rules.ask(batch.accepted) { [self] stored in
+  /// A moderator's decision waits until the results have any suspension that came before it.
+  func applyRules(to batch: Batch, since: Int64 = now, then done: @escaping (Batch) -> Void) {
+    let events = batch.accepted
+    guard !events.isEmpty else { return done(batch) }
+    let moderators = Set(events.filter(batch.needsStoredFacts).map { partition(of: $0.initiator) })
+    rules.ask(events) { [self] stored in
       unapplied.forget { stored?.progress[$0.partition]?.next ?? 0 > $0.offset }
+      let knowsModerators = stored != nil && moderators.allSatisfy { isComplete($0, stored?.progress[$0], since) }
+      if stored != nil, !knowsModerators, mayWait(since: since) {
+        return soon { [self] in applyRules(to: batch, since: since, then: done) }
+      }
       var batch = batch
-      if stored == nil { batch.putOffDecisions() }
+      if !knowsModerators { batch.putOffDecisions() }
       unapplied.refuse(in: &batch, given: stored?.facts ?? WriteFacts(), gone: stored?.gone ?? [])
       done(batch)
     }
   }
 
   /// `done` also learns whether the references that have no original are known to have none.
-  func findOriginals(
-    _ references: Set<PostReference>, own: Set<PostID>, then done: @escaping ([PostReference: PostID], Bool) -> Void
+  func finish(
+    _ search: OriginalSearch, since: Int64 = now, then done: @escaping ([PostReference: PostID], Bool) -> Void
   ) {
-    look(Search(open: references, own: own, done: done))
-  }
-
-  private func look(_ search: Search) {
+    guard !search.open.isEmpty else { return done(search.originals, true) }
     posts.ask(search.open) { [self] found in
       var search = search
-      for reference in search.open {
-        if case .id(let id) = reference {
-          if let found, found.posts[reference] == nil, !search.own.contains(id) {
-            let partition = PartitionName(.userActions, id.author.partition(of: counts[.userActions]))
-            guard isComplete(partition, found.progress[id.author], search.since) else { continue }
-          }
-          search.originals[reference] = found?.posts[reference] ?? id
-        } else {
-          search.originals[reference] = found?.posts[reference]
-        }
-        search.open.remove(reference)
+      search.learn(found?.posts) { isComplete(partition(of: $0), found?.progress[$0], since) }
+      guard found != nil, !search.open.isEmpty, mayWait(since: since) else {
+        return done(search.originals, search.open.isEmpty)
       }
-      guard !search.open.isEmpty, MonotonicClock.nanoseconds / 1_000_000 - search.since < Self.patienceMilliseconds
-      else {
-        return search.done(search.originals, found != nil && search.open.isEmpty)
-      }
-      if searches.isEmpty { timer.start(after: .milliseconds(40)) }
-      searches.append(search)
+      soon { [self, search] in finish(search, since: since, then: done) }
     }
+  }
+
+  private func partition(of user: UserID) -> PartitionName {
+    PartitionName(.userActions, user.partition(of: counts[.userActions]))
+  }
+
+  private func mayWait(since: Int64) -> Bool { Self.now - since < patience.resultsMilliseconds }
+
+  private func soon(_ attempt: @escaping () -> Void) {
+    if attempts.isEmpty { timer.start(after: .milliseconds(40)) }
+    attempts.append(attempt)
   }
 }
