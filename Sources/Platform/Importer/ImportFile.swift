@@ -30,16 +30,15 @@ final class ImportFile {
     if isJSON, !columns.ruled.isEmpty { (survey, reader) = try read(ledger) }
     times.settleOrder()
     layout.nulls = reader.evidence.nulls
-    var notes = survey.notes + reader.notes
-    if layout.mayBeEscapedJSON {
-      notes.append("all its backslashes are doubled. If PostgreSQL's COPY wrote it, add --format text")
-    }
+    let notes = survey.notes + reader.notes
     plan.files.append(survey.summary(format: isJSON ? "json" : layout.dialect.rawValue))
     plan.notes += notes.map { "\(source.name): \($0)" }
     plan.questions += survey.questions(among: others)
     guard !layout.rivals.isEmpty else { return }
     let answers = ([layout.dialect] + layout.rivals).map {
-      ImportPlan.Answer(option: "format", value: "\(source.name)=\($0.rawValue)", meaning: $0.explanation)
+      ImportPlan.Answer(
+        option: "format", value: "\(source.name)=\($0.rawValue)",
+        meaning: isJSON ? $0.explanationForJSON : $0.explanation)
     }
     plan.questions.append(
       .init(file: source.name, text: "its quotes or backslashes can be read in several ways", answers: answers))
@@ -73,9 +72,14 @@ final class ImportFile {
       hasMarks = true
       if let (id, kind) = try Draft.ownID(of: row) { try ledger.hide(id, kind) }
       if row.type == .profile { try ledger.hide(Draft.actor(of: row), by: mark.column.key) }
+      if let user = row.user(describedBy: mark.column) { try ledger.hide(user, by: mark.column.key) }
+    } else {
+      for field in fields where field.column.person != nil && field.column.canMark {
+        if let user = row.user(describedBy: field.column) { try ledger.show(user) { $0 == field.column.key } }
+      }
     }
     guard row.type == .profile, let user = try? Draft.actor(of: row) else { return }
-    if let handle = row[.handle] { try ledger.add(handle: handle, of: user) }
+    if let handle = row[.handle] { try ledger.add(handle: handle, of: user, isDeleted: row.mark?.weight == .deleted) }
     if row.mark == nil { try ledger.show(user) { key in fields.contains { $0.column.key == key } } }
   }
 

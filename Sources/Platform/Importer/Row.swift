@@ -5,6 +5,8 @@ struct Mistake: Error, Equatable {
   var reason: String
   /// Whether the app had hidden the row, so that there is nothing to correct.
   var isHidden: Bool
+  /// The field `type` of a broken line, if that can be read.
+  var typeName: String?
 
   init(_ reason: String, isHidden: Bool = false) { (self.reason, self.isHidden) = (reason, isHidden) }
 
@@ -24,6 +26,9 @@ struct Row {
   init() {}
 
   subscript(column: Column) -> String? { fields[column.rawValue] }
+
+  /// The user whom a member such as `author.protected` describes.
+  func user(describedBy column: FileColumn) -> UserID? { column.person.flatMap { self[$0] }.flatMap { UserID($0) } }
 
   /// `place` is no mark.
   mutating func set(_ place: (column: Column, rank: Int), to value: String) {

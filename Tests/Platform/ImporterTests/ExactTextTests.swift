@@ -81,3 +81,16 @@ func aReplyStandsBelowItsParent(_ column: String, _ values: [String]) throws {
     try bench.run([("history.jsonl", Array(export("release-0.3/history.jsonl")))]).map(\.id)
       == stored.map(\.id).sorted())
 }
+
+@Test func aCarriageReturnInTheFirstTextEndsNoLine() throws {
+  let bench = Bench()
+  (bench.options.headers.all, bench.options.dialects.all) = (["id", "user_id", "created_at", "text"], .text)
+  #expect(try bench.run("1\t7\t2021-04-01\tone\r\\\ntwo\n2\t7\t2021-04-02\tthree\n").texts == ["one\r\ntwo", "three"])
+}
+
+@Test func jsonThatCopyMayHaveWrittenIsNotGuessed() throws {
+  let (bench, file) = (Bench(), #"{"id":1,"user_id":7,"text":"one\\ntwo","date":"2021-04-01"}"#)
+  #expect(try bench.run(file, as: "posts.json").isEmpty && bench.answers == ["posts.json=csv", "posts.json=text"])
+  bench.options.dialects.all = .text
+  #expect(try bench.run(file, as: "posts.json").texts == ["one\ntwo"])
+}

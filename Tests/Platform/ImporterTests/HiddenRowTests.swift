@@ -152,3 +152,64 @@ func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
   bench.options.isDryRun = false
   #expect(try bench.run("user_id,post_id\n8,1\n9,2", as: "likes.csv").map(\.user) == [8])
 }
+
+@Test func theAdviceForAnUnknownValueDeletesNothing() throws {
+  let (bench, file) = (Bench(), posts("status", ["published", "featured", ""]))
+  #expect(try bench.run(file).texts == ["p1", "p3"] && bench.rejections[0].hasSuffix("status=published,NULL,featured"))
+  bench.options.takeOnly(["featured"], of: "status")
+  #expect(try bench.run(file).map(\.action) == [.post(text: "p2")])
+}
+
+@Test func aUserOfAnUnknownKindIsJudged() throws {
+  let bench = Bench()
+  let files: KeyValuePairs = ["users.csv": "id,type,banned\n7,member,t\n8,Admin,f", "posts.csv": posts("lang", ["en"])]
+  #expect(try bench.run(files: files).isEmpty && bench.answers == ["users.csv=user"])
+  bench.options.types.single["users.csv"] = .profile
+  #expect(try bench.run(files: files).map(\.user) == [8])
+}
+
+@Test(arguments: [("kind", "like", "angry"), ("type", "1", "2"), ("action", "like", "confused")])
+func aGivenTypeMakesNoOtherReactionALike(_ column: String, _ like: String, _ other: String) throws {
+  let bench = Bench()
+  bench.options.types.single["a.csv"] = .like
+  let files: KeyValuePairs = [
+    "posts.csv": posts("lang", ["en"]), "a.csv": "post_id,user_id,\(column)\n1,8,\(like)\n1,9,\(like)\n1,6,\(other)",
+  ]
+  #expect(try bench.run(files: files).isEmpty)
+  bench.acceptOffer()
+  #expect(try bench.run(files: files).map(\.user).sorted() == [7, 8, 9])
+}
+
+@Test func anAuthorWhoHasBecomePrivateIsOnlySuspended() throws {
+  let bench = Bench()
+  func run(isPrivate: Bool) throws -> Set<EventType> {
+    let post = #"{"id":1,"user":{"id":7,"protected":\#(isPrivate)},"text":"a","date":"2021-04-01"}"#
+    return Set(try bench.run(files: ["posts.jsonl": post, "follows.csv": "user_id,target_id\n7,8"]).map(\.type))
+  }
+  #expect(try [false, true, false].map(run) == [[.post, .follow], [.suspend], [.unsuspend, .post, .follow]])
+}
+
+@Test func blocksAreNotTakenForUsers() throws {
+  let (bench, file) = (Bench(), "user_id,blocked_id\n7,8")
+  #expect(try bench.run("user_id,target_id,type\n7,8,user", as: "blocks.csv").map(\.action) == [.block(8)])
+  #expect(try bench.run(file, as: "blocked_users.csv").isEmpty && bench.answers.first == "blocked_users.csv=block")
+  bench.options.types.all = .profile
+  #expect(try bench.run(file, as: "blocked_users.csv").isEmpty && bench.rejections.count == 1)
+}
+
+@Test func onlyABrokenUserStopsAFileWithSeveralTypes() throws {
+  func texts(withBroken type: String) throws -> [String] {
+    let post = #"{"type":"post","id":1,"user_id":2,"text":"a","date":"2021-04-01"}"#
+    return try Bench().run(#"{"type":"\#(type)","id":2,"banned":true,"bio":"a "b""}\#n"# + post, as: "history.jsonl")
+      .texts
+  }
+  #expect(try texts(withBroken: "user") == [] && texts(withBroken: "post") == ["a"])
+}
+
+@Test func aLaterExportDeletesAUserWhoHadNoRow() throws {
+  let bench = Bench()
+  _ = try bench.run("user_id,target_id\n7,8", as: "follows.csv")
+  let users = "id,handle,deleted,created_at\n7,leaver,t,03/04/2021\n9,stranger,t,03/04/2021"
+  #expect(try bench.run(users, as: "users.csv").map(\.action) == [.deleteAccount])
+  #expect(try !LedgerFile(path: bench.path, isCopy: false).has("SELECT 1 FROM user WHERE handle NOT LIKE '~%'"))
+}

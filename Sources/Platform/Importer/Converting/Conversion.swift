@@ -155,7 +155,7 @@ final class Conversion {
     var event = try draft.event(id, about: about)
     let value = event.json
     do throws(EventError) { _ = try Event(json: value) } catch { throw Mistake(error.description) }
-    if draft.type == .profile { try ledger.noteProfile(of: draft.user) }
+    if draft.type.publishes { try ledger.noteMember(draft.user) }
     if let (id, kind) = draft.own { try remember(id, kind, as: event.postID) }
     if let alias = draft.alias, let about { try remember(alias, .post, as: about) }
     if draft.isUnnamed {

@@ -48,6 +48,12 @@ struct Draft {
     {
       throw Mistake("the file's name means users, but this looks like something else. Say what with --type")
     }
+    if named == .profile, row[.target] ?? row[.follower] != nil,
+      [.name, .handle, .picture, .bio].allSatisfy({ row[$0] == nil })
+    {
+      throw Mistake(
+        "its type is user, but it only names two users. Say what it is with --type, such as block or follow")
+    }
     if named == .post, row[.type] == nil, given == nil, let id = row[.id], row[.post] ?? id != id {
       throw Mistake("the file's name means posts, but this has an id and another post_id. Say what it is with --type")
     }

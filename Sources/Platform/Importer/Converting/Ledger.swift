@@ -13,6 +13,8 @@ final class Ledger {
   private var hasHiddenUsers: Bool
   private var hasHiddenPosts = false
   private var hasDeletedPosts: Bool
+  /// They spare most events a write.
+  private var recentMembers: Set<UserID> = []
 
   init(_ file: LedgerFile, eachDeletion: ((Bond.Target) -> Void) -> Void) throws {
     self.file = file
@@ -79,8 +81,8 @@ final class Ledger {
 
   // MARK: - Users
 
-  func add(handle: String, of user: UserID) throws {
-    let isGone = try deletions.has(user)
+  func add(handle: String, of user: UserID, isDeleted: Bool) throws {
+    let isGone = try isDeleted || deletions.has(user)
     for name in Self.names(of: handle) {
       try file.run(
         "INSERT OR IGNORE INTO user VALUES (?, ?)", isGone ? Pseudonym.of(key: name) : name, user.description)
@@ -107,7 +109,11 @@ final class Ledger {
     }
   }
 
-  func noteProfile(of user: UserID) throws { try file.run("INSERT OR IGNORE INTO member VALUES (?)", user.description) }
+  /// Something of this user is published, so a later export may have to take it back.
+  func noteMember(_ user: UserID) throws {
+    if recentMembers.count >= 200_000 { recentMembers.removeAll(keepingCapacity: true) }
+    if recentMembers.insert(user).inserted { try file.run("INSERT OR IGNORE INTO member VALUES (?)", user.description) }
+  }
 
   func hide(_ user: UserID, by column: String) throws {
     hasHiddenUsers = true

@@ -24,6 +24,11 @@ final class Withdrawal {
   /// The event that undoes a hidden row. Posts are only noted, for `nextDeletions`.
   func undo(_ written: Row, in file: ImportFile) throws -> Event? {
     guard let mark = written.mark, let type = written.type, try isCertain(mark, type) else { return nil }
+    if mark.column.person != nil {
+      // It says something about an account, and nothing about this row.
+      if let user = written.user(describedBy: mark.column) { try suspensions.note(user) }
+      return nil
+    }
     var row = written
     try ledger.replaceHandles(in: &row)
     let draft = try? Draft(row, in: file)
@@ -38,7 +43,8 @@ final class Withdrawal {
     guard let draft else { return nil }
     // With an id of its own, the row is something that the user has. Its deletion is not that of the user.
     if type == .profile, mark.weight == .deleted, let own = row[.id], row[.user] ?? own != own { return nil }
-    let id = draft.id(at: try file.time(of: row))
+    // A wrong time must not keep an account alive.
+    let id = draft.id(at: type == .profile ? try? file.time(of: row) : try file.time(of: row))
     if draft.isUnnamed {
       let guess = ledger.file.lacksUnnamedPosts ? PostID(author: draft.user, id: id) : nil
       if let post = try UnnamedPosts(file: ledger.file).find(id, row) ?? guess { try delete(post) }
@@ -51,6 +57,7 @@ final class Withdrawal {
   /// A deletion is for ever. So a mistyped `--public`, or one that selects another part of a file, must cause none.
   private func isCertain(_ mark: Mark, _ type: EventType) throws -> Bool {
     guard mark.weight == .unlisted else { return mark.weight != .doubtful }
+    if mark.isUsuallyPublic(in: type) { return false }
     let value = mark.value.isEmpty ? "NULL" : mark.value
     if try ledger.knows(Self.fact(thatIsPublic: value, in: mark.column.key)) { return false }
     let values = mark.column.publicValues(for: type)?.values ?? []

@@ -58,7 +58,12 @@ struct ColumnValues {
     if isLock, type != .profile, !column.isInner { return nil }
     let isAddressed = type == .post && (column.place?.column == .target || ["to", "cc", "bcc"].contains(words.first))
     if isLock || isAddressed || Vocabulary.hiding.hasAny(of: words) { return filled > falses ? unset : nil }
-    let isHarmless = Vocabulary.isHarmless(words) || column.key == "column1" || column.place?.column == .type
+    // With `--type`, the column `type` may still tell likes from other reactions, or posts from messages.
+    let isOneKind =
+      isAlwaysSet && counts.count == 1 || set.allSatisfy { Self.isOrdinary($0) || Draft.type(named: $0) != nil }
+    let isHarmless =
+      Vocabulary.isHarmless(words) || column.key == "column1"
+      || column.place?.column == .type && (type == .profile || isOneKind && falses == 0)
     if Vocabulary.showing.hasAny(of: words), !isHarmless {
       let shown = set.filter { Vocabulary.isShown($0) || Mark.isTime($0) }
       if isAlwaysSet, shown.count == set.count { return nil }

@@ -17,6 +17,10 @@ struct FileSurvey {
   private var fates: [(isUsed: Bool, isDropped: Bool)] = []
   private var reliesOnName = false
   private var hasRowsWithoutType = false
+  /// In a file of users, the first value of `type` that is none of ours.
+  private var unknownKindOfUser: String?
+  /// Whether a user's row has a column that can hide it, or is broken.
+  private var mayHideUsers = false
   private var firstBroken: (line: Int, reason: String)?
 
   init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
@@ -24,6 +28,7 @@ struct FileSurvey {
   mutating func add(_ row: Row, _ fields: [Field]) {
     guard let type = row.type else {
       hasRowsWithoutType = hasRowsWithoutType || row[.type] == nil
+      if columns.usualType == .profile { unknownKindOfUser = unknownKindOfUser ?? row[.type] }
       return
     }
     let table = tables[type] ?? Table()
@@ -31,6 +36,7 @@ struct FileSurvey {
     table.rows += 1
     if row.mark == nil { table.publicRows += 1 }
     if row[.type] == nil { reliesOnName = true }
+    if type == .profile, !mayHideUsers { mayHideUsers = fields.contains(where: \.column.canMark) }
     while fates.count < columns.all.count { fates.append((false, false)) }
     for field in fields {
       let column = field.column
@@ -39,7 +45,9 @@ struct FileSurvey {
       if isUsed { fates[column.index].isUsed = true }
       if !isUsed, !field.value.isEmpty { fates[column.index].isDropped = true }
       // One value of these says too little: an empty `published`, or a user's `status`.
-      let needsAll = column.place?.column == .isPublic || column.place?.column == .state && type == .profile
+      let meaning = column.place?.column
+      let needsAll =
+        meaning == .isPublic || meaning == .state && type == .profile || meaning == .type && columns.givenType != nil
       guard !isUsed || needsAll, !isRuled, row.mark == nil, type.publishes, !column.isIgnored else { continue }
       if field.isNested, column.place != nil { continue }
       table.unused[column.index, default: ColumnValues()].add(Row.trimmed(field.value))
@@ -47,7 +55,13 @@ struct FileSurvey {
   }
 
   /// Notes a line of which not even the user can be read.
-  mutating func addBroken(line: Int, _ mistake: Mistake) { firstBroken = firstBroken ?? (line, mistake.reason) }
+  mutating func addBroken(line: Int, _ mistake: Mistake) {
+    if let type = mistake.typeName.flatMap(Draft.type) {
+      guard type == .profile else { return }
+      mayHideUsers = true
+    }
+    firstBroken = firstBroken ?? (line, mistake.reason)
+  }
 
   private func isUsed(_ field: Field, in row: Row, _ type: EventType) -> Bool {
     guard let place = field.column.place(for: type) else { return false }
@@ -93,7 +107,8 @@ struct FileSurvey {
   func questions(among others: [FileName]) -> [ImportPlan.Question] {
     let aboutColumns = sortedTables.flatMap { type, table in columns.all.compactMap { question(about: $0, type, table) }
     }
-    return [questionAboutName(among: others), questionAboutBrokenUser].compactMap(\.self) + aboutColumns
+    return [questionAboutName(among: others), questionAboutKindOfUser, questionAboutBrokenUser].compactMap(\.self)
+      + aboutColumns
   }
 
   private func questionAboutName(among others: [FileName]) -> ImportPlan.Question? {
@@ -108,6 +123,14 @@ struct FileSurvey {
     guard columns.givenType == nil, let type = sortedTables.first(where: { $0.publishes && $1.publicRows > 0 })?.type,
       let word = fileName.hidingWord ?? (reliesOnName ? fileName.qualifier(among: others) : nil)
     else { return nil }
+    if type == .profile, let target = columns.all.first(where: { $0.place?.column == .target }) {
+      let bonds = ["block", "mute", "follow"].sorted { word.hasPrefix($0) && !word.hasPrefix($1) }
+      return ImportPlan.Question(
+        file: name, text: "its name means users, but \(Mistake.quoted(target.name)) names a second user in each row",
+        answers: (bonds + ["user"]).map {
+          .init(option: "type", value: "\(name)=\($0)", meaning: "the rows are \($0)s")
+        })
+    }
     // Without the file, nothing would say that these users' posts are hidden.
     let advice = type == .profile ? "add a column “hidden” with the value true" : "leave the file out"
     return ImportPlan.Question(
@@ -116,8 +139,19 @@ struct FileSurvey {
       answers: [.init(option: "type", value: "\(name)=\(type.rowName)", meaning: "everybody may see them")])
   }
 
+  /// Nothing would judge whether these users are hidden, and their posts would be published.
+  private var questionAboutKindOfUser: ImportPlan.Question? {
+    unknownKindOfUser.map {
+      ImportPlan.Question(
+        file: name, text: "its name means users, but a row has the unknown type \(Mistake.quoted($0))",
+        answers: [.init(option: "type", value: "\(name)=user", meaning: "these rows are users, too")])
+    }
+  }
+
   private var questionAboutBrokenUser: ImportPlan.Question? {
-    guard let (line, reason) = firstBroken, columns.usualType == .profile, columns.all.contains(where: \.canMark) else {
+    guard let (line, reason) = firstBroken, columns.usualType == .profile || mayHideUsers,
+      columns.all.contains(where: \.canMark)
+    else {
       return nil
     }
     return ImportPlan.Question(

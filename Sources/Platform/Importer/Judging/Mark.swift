@@ -61,6 +61,13 @@ struct Mark {
     }
   }
 
+  /// Whether an import without `--public` would take the value for public, and ask nothing.
+  func isUsuallyPublic(in type: EventType) -> Bool {
+    guard column.isWellKnown, Self.weight(of: value, in: column, type) == nil else { return false }
+    if column.place?.column == .isPublic { return !value.isEmpty }
+    return type != .profile || column.place?.column != .state || value.isEmpty || Vocabulary.isShown(value)
+  }
+
   /// Some apps have the time of publication in `published`.
   static func isTime(_ value: String) -> Bool {
     value.utf8.count { (48...57).contains($0) } >= 4 && !Vocabulary.isFalse(value)
@@ -72,8 +79,9 @@ struct Mark {
       ? "empty" : Mistake.quoted(value)
     switch weight {
     case .doubtful:
+      let values = (column.shownValues + [String(value.prefix(60))]).joined(separator: ",")
       return Mistake(
-        "\(column.name): \(shown) may mean that it is hidden. If it means public, use --public \(column.name)=\(value.prefix(60))"
+        "\(column.name): \(shown) may mean that it is hidden. If it means public, use --public \(column.name)=\(values)"
       )
     case .unlisted: return Mistake("\(column.name) is \(shown), which --public does not name", isHidden: true)
     case .hidden where column.place?.column == .visibility:

@@ -23,6 +23,10 @@ public enum Dialect: String, CaseIterable, Sendable {
     }
   }
 
+  var explanationForJSON: String {
+    self == .text ? "PostgreSQL's COPY wrote it, which doubles each backslash" : "it is ordinary JSON"
+  }
+
   /// What a byte means after a backslash. Nil if the databases never write it there.
   func unescaped(_ byte: UInt8, separator: UInt8) -> UInt8? {
     switch (Unicode.Scalar(byte), self) {

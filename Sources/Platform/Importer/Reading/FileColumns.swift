@@ -14,7 +14,11 @@ final class FileColumn {
   let rules: [ImportOptions.PublicValues]
   /// The types of the rows in which a column with `rules` was seen, and whether one of them had a public value.
   var ruledTypes: Set<EventType> = []
-  var hadPublicValue = false
+  private(set) var hadPublicValue = false
+  /// Its first values that hid nothing, as `--public` names them.
+  private(set) var shownValues: [String] = []
+  /// For a member of an object that is a user: the column that then has this user's id.
+  fileprivate(set) var person: Column?
   /// Its meaning in a user's row, where `name` is no title, and `creator_id` is somebody else.
   private let placeForUsers: (column: Column, rank: Int)?
   private let options: ImportOptions
@@ -32,7 +36,16 @@ final class FileColumn {
     placeForUsers = place?.column == .title ? ColumnNames.usual[name] : isOther ? nil : self.place
   }
 
-  var canMark: Bool { !rules.isEmpty || isTimeOfPublication || place?.column.isMark == true }
+  var isWellKnown: Bool { isTimeOfPublication || place?.column.isMark == true }
+  var canMark: Bool { !rules.isEmpty || isWellKnown }
+
+  fileprivate func noteShown(_ field: Field) {
+    hadPublicValue = true
+    guard rules.isEmpty, !field.isNested, shownValues.count < 8 else { return }
+    let value = Row.trimmed(field.value)
+    let written = value.isEmpty ? "NULL" : place?.column == .isPublic && Mark.isTime(value) ? "*" : value
+    if !shownValues.contains(written) { shownValues.append(written) }
+  }
 
   func isInTheFuture(_ time: String) -> Bool {
     // Most times begin with a year that is over, and need not be read.
@@ -105,6 +118,12 @@ final class FileColumns {
     }
     if hasNested { fields += fields.flatMap { members(of: $0, depth: 1) } }
     row.type = type(named: row[.type])
+    // In a file of follows or blocks, `user` says what the target is.
+    if row.type == .profile, usualType?.hasTarget == true,
+      fields.contains(where: { !$0.value.isEmpty && [.target, .follower].contains($0.column.place?.column) })
+    {
+      row.type = usualType
+    }
     for field in fields where !field.isNested {
       guard let place = field.column.place(for: row.type) else { continue }
       if place.column == .isPublic, !field.column.isInner, Mark.isTime(field.value) {
@@ -128,10 +147,7 @@ final class FileColumns {
   private func mark(in fields: [Field], of type: EventType) -> Mark? {
     var weightiest: Mark?
     func judge(_ field: Field) {
-      guard let mark = Mark(field, of: type) else {
-        field.column.hadPublicValue = true
-        return
-      }
+      guard let mark = Mark(field, of: type) else { return field.column.noteShown(field) }
       if weightiest.map({ $0.weight < mark.weight }) ?? true { weightiest = mark }
     }
     for field in fields where field.column.canMark { judge(field) }
@@ -149,6 +165,8 @@ final class FileColumns {
   private func members(of field: Field, depth: Int) -> [Field] {
     let outer = field.column.place
     guard field.isNested, depth <= Self.deepest, !field.column.isIgnored, outer?.column != .state else { return [] }
+    let person =
+      field.column.person ?? outer.flatMap { [.user, .follower, .target].contains($0.column) ? $0.column : nil }
     func place(of name: String, _ path: String) -> (column: Column, rank: Int)? {
       guard let outer, [.user, .follower, .target].contains(outer.column), !options.names.isIgnored(path),
         let inner = options.names[name]
@@ -161,6 +179,7 @@ final class FileColumns {
       try JSONMembers.each(in: bytes) { name, value, isString in
         let path = field.column.name + "." + (name.count(where: \.isNumber) > 2 ? "*" : name)
         let column = byName[path] ?? add(path, place(of: name, path), isInner: true)
+        column.person = person
         let member = JSONRows.field(column, value, isString: isString)
         found += [member] + members(of: member, depth: depth + 1)
       }

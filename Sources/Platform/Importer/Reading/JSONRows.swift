@@ -72,7 +72,11 @@ struct JSONRows: RowSplitter {
       try JSONMembers.each(in: bytes) { name, value, isString in
         fields.append(Self.field(columns.named(name), value, isString: isString))
       }
-    } catch { return .failure(Mistake(error.description)) }
+    } catch {
+      var mistake = Mistake(error.description)
+      mistake.typeName = fields.first { $0.column.place?.column == .type }?.value
+      return .failure(mistake)
+    }
     return .success(fields)
   }
 

@@ -10,8 +10,6 @@ struct Layout {
   var isOnTrial = false
   /// Other dialects that fit as well, but give other texts.
   var rivals: [Dialect] = []
-  /// Whether it is valid JSON both as it is and with half of its backslashes.
-  var mayBeEscapedJSON = false
 
   /// A dialect with so many more faults than another is not tried to the end.
   private static let hopelessFaults = 100
@@ -25,8 +23,8 @@ struct Layout {
       file.text = []
     }
     guard signs.hasContent else { return nil }
-    returns = signs.returns
     header = options.headers[source.name]
+    returns = signs.returns(hasHeader: header == nil)
     if let given = options.dialects[source.name] {
       dialect = given
     } else if signs.hasEscape || signs.hasQuote {
@@ -51,7 +49,10 @@ struct Layout {
     }
     let fitting = Dialect.fitting(readers.map { ($0.layout.dialect, $0.evidence) })
     (dialect, rivals) = (fitting.first ?? .csv, Array(fitting.dropFirst()))
-    mayBeEscapedJSON = start.evidence.isJSON && readers.count { $0.evidence.faults == 0 } == 2
+    // It is valid JSON both as it is and with half of its backslashes.
+    if start.evidence.isJSON, readers.count(where: { $0.evidence.faults == 0 }) == 2 {
+      (dialect, rivals) = (.csv, [.text])
+    }
   }
 }
 
@@ -68,7 +69,10 @@ private struct Signs {
   private var isAfterBackslash = false
   private var previous: UInt8 = 0
 
-  var returns: SavedFile.Returns { beginsWithBareReturn ? .endLines : hasBareLineFeed ? .stay : .goBeforeLineFeeds }
+  /// Without a header, the first carriage return may be in a text.
+  func returns(hasHeader: Bool) -> SavedFile.Returns {
+    beginsWithBareReturn && (hasHeader || !hasLineFeed) ? .endLines : hasBareLineFeed ? .stay : .goBeforeLineFeeds
+  }
 
   mutating func add(_ text: [UInt8]) {
     for byte in text {
