@@ -217,7 +217,14 @@ def test_the_platform_erases_postgres_by_itself(start_cluster):
         machine.wait_until_current()
         questions = plant(machine)
         before = answers(machine, questions)
+        # The statistics keep samples of a table that has become empty.
+        for target in (1, 2):
+            machine.gateway.post({"type": "report", "user_id": 25, "target_id": target, "reason": "leaverreport"})
+        machine.verify()
         database.sql("ANALYZE")
+        samples = "SELECT count(*) FROM pg_stats WHERE most_common_vals::text ~ 'leaverreport'"
+        assert database.sql(samples) != "0"
+        machine.gateway.post({"type": "account_deleted", "user_id": 25})
         database.sql("CHECKPOINT")
         tables = database.folder / "data" / "base"
         assert "quincelane" in places(DELETED, tables)
@@ -228,6 +235,7 @@ def test_the_platform_erases_postgres_by_itself(start_cluster):
         until(lambda: "is erased" in log.read_text(), 120, "the eraser has ended an erasure")
         database.sql("CHECKPOINT")
         assert_erased(cluster.directory, machine.directory, tables)
+        assert database.sql(samples) == "0"
         machine.verify()
         rebuild(machine, ["timeline"])
         assert answers(machine, questions) == before

@@ -100,7 +100,12 @@ extension ErasurePass {
     // A rebuild may have read the old records just before their deletion.
     try waitForReaders(editions, cuts: [:], onlyResults: true)
     site.report("cleaning the results")
-    let horizons = Dictionary(uniqueKeysWithValues: editions.map { ($0, $1.cut.horizon) })
+    var horizons = Dictionary(uniqueKeysWithValues: editions.map { ($0, $1.cut.horizon) })
+    // Results keep copies of invalid records that have expired in the log, where no edition can blank them.
+    for partition in partitions where partition.topic != .userActions {
+      let start = try site.offset(of: .events(partition), at: .start)
+      if start > 0, horizons[partition] == nil { horizons[partition] = start }
+    }
     try site.clean(
       ResultCleaning(horizons: horizons, time: editions.map(\.edition.cut.id.milliseconds).max() ?? 0) { tag in
         // If that is unknown, the count stays.

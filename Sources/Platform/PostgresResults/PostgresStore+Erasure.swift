@@ -26,8 +26,7 @@ extension PostgresStore {
     try server.execute("SET statement_timeout = 0; SET lock_timeout = '60s'; RESET enable_seqscan")
     try eachGeneration(of: nil, server) { generation, server throws(DatabaseError) in
       try Self.changeRows(of: generation, cleaning, server)
-      // The statistics have samples of the rows.
-      for (table, _) in try Self.tables(server) { try server.execute("ANALYZE \(table)") }
+      for (table, _) in try Self.tables(server) { try Self.renewSamples(of: table, server) }
     }
     try Self.waitForOldSnapshots(server, pause)
     try eachGeneration(of: nil, server) { _, server throws(DatabaseError) in
@@ -65,6 +64,22 @@ extension PostgresStore {
       WHERE n.nspname = current_schema() AND c.relkind = 'r' AND c.relname NOT IN ('turn', 'cursor', 'seen') ORDER BY 1
       """
     ).all { ($0.text(0), $0.integer(1)) }
+  }
+
+  /// The statistics have samples of the rows. `ANALYZE` keeps those of a table that has become empty, but giving a
+  /// column its own type again drops them.
+  private static func renewSamples(of table: String, _ server: PostgresConnection) throws(DatabaseError) {
+    try server.execute("ANALYZE \(table)")
+    guard try server.run("SELECT FROM \(table) LIMIT 1").count == 0 else { return }
+    let changes = try server.run(
+      """
+      SELECT format('ALTER %I TYPE %s', a.attname, format_type(a.atttypid, a.atttypmod))
+        || CASE WHEN a.attcollation = 0 THEN '' ELSE ' COLLATE ' || a.attcollation::regcollation END
+      FROM pg_stats s JOIN pg_attribute a ON a.attrelid = format('%I.%I', s.schemaname, s.tablename)::regclass AND a.attname = s.attname
+      WHERE s.schemaname = current_schema() AND quote_ident(s.tablename) = $1::text AND a.attlen < 0 AND a.attname <> 'user'
+      """, table.parameter
+    ).all { $0.text(0) }
+    if !changes.isEmpty { try server.execute("ALTER TABLE \(table) \(changes.joined(separator: ", "))") }
   }
 
   private static func changeRows(

@@ -9,7 +9,7 @@ package struct ResultCleaning {
   /// `tag_hour` has no count of an older record.
   package static let tagMemory = AnalyticsTables.memory + AnalyticsTables.day
 
-  /// The offset below which each partition is erased. Partitions that never had anything to erase are missing.
+  /// The offset below which each partition is erased or has expired. Partitions that have lost nothing are missing.
   package var horizons: [PartitionName: Int64]
   /// The last hour of `tag_hour` that an erased text can have counted in.
   package var lastHour: Int64
