@@ -1,15 +1,22 @@
 """What the commands say about a mirror is true, also after an operator's mishaps."""
 
+import contextlib
 import json
 import pathlib
 import shutil
+import socket
+import struct
+import threading
 from collections.abc import Callable
 
 import pytest
+from confluent_kafka import TopicPartition
+from confluent_kafka.admin import AdminClient
 
 from support.cluster import Cluster
 from support.commands import ok
-from support.regions import mirror, numbered, write
+from support.frames import Connection
+from support.regions import mirror, mirror_status, numbered, write
 from support.transactions import ManualProducer, read_committed
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
@@ -123,6 +130,8 @@ def test_what_only_the_old_source_has_taken_away_does_not_return(regions: Region
     follow(east, west)
     quick = mirror(west, "switch", "east", "--quick", "--no-reverse")
     assert "nothing lost" not in quick and "only the newest records of posts-0" in quick
+    assert "nothing lost" not in mirror(west, "switch", "east", "--quick", "--no-reverse")
+    assert "at 1,104 offsets" in mirror(west, "switch", "east", "--no-reverse")
     mirror(west, "delete", "east")
     ok(west.program, "users", "create", "app", "--password-stdin", "-b", west.bootstrap, given="the-new-password")
     at(east, "acls", "remove", "app", "read", "--group", "billing")
@@ -138,3 +147,61 @@ def test_what_only_the_old_source_has_taken_away_does_not_return(regions: Region
     switched = mirror(east, "switch", "west")
     assert "nothing lost" in switched and "at 1,102 offsets" in switched
     assert "billing" not in at(west, "acls", "list")
+
+
+def test_a_switch_does_not_give_up_old_records_that_only_its_source_has(regions: Regions) -> None:
+    east, west = regions
+    follow(east, west)
+    mirror(west, "promote", "east")
+    client = AdminClient({"bootstrap.servers": east.bootstrap})
+    for future in client.delete_records([TopicPartition("posts", 0, 1)]).values():
+        future.result()
+    mirror(east, "create", "west", "--from", west.bootstrap, "--rejoin")
+    mirror(east, "status", "west", "--wait")
+
+    assert "posts-0 begins at offset 1 here" in mirror(east, "switch", "west", "--timeout", 3, code=3)
+    at(east, "topics", "delete", "posts")
+    mirror(east, "status", "west", "--wait")
+    assert "nothing lost" in mirror(east, "switch", "west")
+    assert read_committed(east.bootstrap, "posts") == numbered("first", 2)
+
+    replaced = mirror(west, "status", "east")
+    assert "the mirror has ended" in replaced and "0 topics" not in replaced
+    assert "mirror promote successor" in mirror(west, "promote", "east", code=1)
+
+
+def record_requests(listener: socket.socket, port: int, requests: list[bytes]) -> None:
+    """Passes each connection on to the broker, until the listener is closed."""
+
+    def carry(client: socket.socket) -> None:
+        with client, client.makefile("rb") as incoming, Connection("127.0.0.1", port) as broker:
+            while size := incoming.read(4):
+                requests.append(size + incoming.read(*struct.unpack(">i", size)))
+                broker.send(requests[-1])
+                response = broker.receive_frame()
+                client.sendall(struct.pack(">i", len(response)) + response)
+
+    with contextlib.suppress(OSError):
+        while True:
+            threading.Thread(target=carry, args=(listener.accept()[0],), daemon=True).start()
+
+
+def test_a_late_creation_starts_no_promoted_mirror_and_unknown_groups_are_not_counted(regions: Regions) -> None:
+    east, west = regions
+    port, requests = int(west.bootstrap.rpartition(":")[2]), []
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=record_requests, args=(listener, port, requests), daemon=True).start()
+        relay = f"127.0.0.1:{listener.getsockname()[1]}"
+        ok(west.program, "mirror", "create", "east", "--from", east.bootstrap, "-b", relay)
+        listener.shutdown(socket.SHUT_RDWR)
+    mirror(west, "status", "east", "--wait")
+    mirror(west, "promote", "east")
+
+    creation = [request for request in requests if b"streamsocial.mirror.east.state" in request][-1]
+    with Connection("127.0.0.1", port) as broker:
+        broker.send(creation)
+        assert b"overtaken" in broker.receive_frame()
+    west.down()
+    west.up()
+    status = mirror_status(west, "east")
+    assert status["state"] == "promoted" and status["groups"] is None

@@ -154,6 +154,11 @@ package struct PartitionMirror: Sendable {
       beginCopying()
       return answer.start
     }
+    // Nothing is left to compare, and following would delete all records here. After a rejoin they may be its own.
+    if answer.start == log.end, log.start < log.end, !wasComplete {
+      stop(.diverged, own: log.start, at: now)
+      return nil
+    }
     guard let last = log.lastEpoch, log.start < log.end || !needsProof else {
       let fits = needsProof ? answer.start == log.end : answer.epochEnd >= log.end || answer.epoch == .none
       if fits { beginCopying() } else { stop(.diverged, own: log.start, at: now) }

@@ -8,6 +8,11 @@ package struct Passwords: Equatable, Sendable {
   struct Owner: Hashable {
     let user: String
     let mechanism: Int8
+
+    var withOtherMechanism: Owner {
+      let other: ScramMechanism = mechanism == ScramMechanism.sha256.rawValue ? .sha512 : .sha256
+      return Owner(user: user, mechanism: other.rawValue)
+    }
   }
 
   private(set) var stamps: [Owner: String] = [:]

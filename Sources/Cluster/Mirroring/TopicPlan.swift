@@ -74,6 +74,9 @@ package struct TopicPlan: Sendable {
     }
     var wanted =
       described.map { settings($0).merging(local.settings.filter { !Self.isCopied($0.key) }) { $1 } } ?? local.settings
+    // `replicate` sets it, because a copy may have more replicas than its original.
+    let minimum = Setting.minInsyncReplicas.name
+    wanted[minimum] = wanted[minimum] ?? local.settings[minimum]
     if highest.adding(clamping: MirrorMark.epochMargin / 2) > mark.epoch.rawValue {
       mark.epoch = MirrorMark.epoch(above: highest)
       wanted[MirrorMark.setting.name] = mark.description

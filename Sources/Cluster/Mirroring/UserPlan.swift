@@ -26,7 +26,11 @@ package struct UserPlan: Sendable {
   }
 
   /// The first memory of a mirror whose clusters have a common past that nobody remembers.
-  package static let lostMemory = ["?"]
+  package static let lostMemory = [apart]
+  /// In the first memory of a mirror whose clusters have been apart. It does not know users that were created meanwhile.
+  package static let apart = "?"
+  /// Begins the stamp of a mechanism that the source lacks for a user. The rest is that of the user's other mechanism.
+  private static let borrowed = "~"
 
   private static let mostDeletions = 1000
 
@@ -34,10 +38,15 @@ package struct UserPlan: Sendable {
     missing = Set(source.stamps.keys.map(\.user)).subtracting(local.stamps.keys.map(\.user))
     let known = Self.entries(in: remembered)
     let owners = local.stamps.keys.sorted { ($0.user, $0.mechanism) < ($1.user, $1.mechanism) }
+    let wereApart = remembered.contains(Self.apart)
     for owner in owners {
       let key = Self.key(of: owner)
-      var next = Entry(source: source.stamps[owner] ?? "", local: local.stamps[owner] ?? "")
-      let last = known[key] ?? Entry(source: next.source, local: next.local, isDoubtful: remembered == Self.lostMemory)
+      let substitute = source.stamps[owner.withOtherMechanism].map { Self.borrowed + $0 }
+      var next = Entry(source: source.stamps[owner] ?? substitute ?? "", local: local.stamps[owner] ?? "")
+      let isDoubtful = remembered == Self.lostMemory || wereApart && !next.source.isEmpty
+      var last = known[key] ?? Entry(source: next.source, local: next.local, isDoubtful: isDoubtful)
+      // The source may have added this mechanism, which withdraws nothing.
+      if last.source == substitute { last.source = next.source }
       let isNewHere = Self.differ(last.local, next.local)
       if !Self.differ(last.source, next.source) {
         next.isAhead = last.isAhead || isNewHere && !last.isDoubtful
@@ -56,7 +65,8 @@ package struct UserPlan: Sendable {
   package static func unchecked(_ local: Passwords, remembered: [String]) -> Set<String> {
     let known = entries(in: remembered)
     let owners = local.stamps.keys.filter { owner in
-      known[key(of: owner)].map { $0.isDoubtful || $0.source == Passwords.unknownStamp } ?? (remembered == lostMemory)
+      known[key(of: owner)].map { $0.isDoubtful || $0.source.hasSuffix(Passwords.unknownStamp) }
+        ?? (remembered == lostMemory)
     }
     return Set(owners.map(\.user))
   }
@@ -70,7 +80,8 @@ package struct UserPlan: Sendable {
   private static func key(of owner: Passwords.Owner) -> String { shortHash("\(owner.mechanism) \(owner.user)".utf8) }
 
   private static func differ(_ old: String, _ new: String) -> Bool {
-    old != new && (new.isEmpty || ![old, new].contains(Passwords.unknownStamp))
+    let isGone = new.isEmpty || new.hasPrefix(borrowed) && !old.hasPrefix(borrowed)
+    return old != new && (isGone || ![old, new].contains { $0.hasSuffix(Passwords.unknownStamp) })
   }
 
   /// A request may name a user only once. A later plan has the rest.

@@ -1,6 +1,7 @@
 import ClusterHost
 import CommandLineTool
 import JSON
+import KafkaClient
 import Monitor
 
 /// `streamsocial status`: shows whether a cluster is healthy, once or every second. The monitor decides.
@@ -32,10 +33,14 @@ enum Status {
     if arguments[watch] { try await follow(target, isJSON: isJSON) }
     let (status, look) = try await judged(target)
     let platform = await PlatformWatch.status(arguments)
+    let seesAll = look.model.tolerance.failures == nil ? nil : await seesAllTopics(target)
     Terminal.printStyled(
       isJSON
-        ? json(status, target, look, platform).text()
+        ? json(status, target, look, platform, seesAll: seesAll).text()
         : text(status, look.alerts, platform, SharedOptions.place(arguments)))
+    if !isJSON, seesAll == false {
+      Terminal.print("\nThis login may not see all topics. The verdict and the tolerated failures cover only those it sees.")
+    }
     let erase = SharedOptions.place(arguments).command("erase --now")
     if !isJSON, let line = look.model.platform?.erasure?.text(at: look.model.at, command: erase) { Terminal.print("\n\(line)") }
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
@@ -81,15 +86,24 @@ enum Status {
     return (StatusReport(look.model, metadata: look.metadata, local: local, added: look.added), look)
   }
 
+  /// A list of all topics silently lacks the hidden ones, but a question about one name is refused. Nil if nobody tells.
+  private static func seesAllTopics(_ target: Target) async -> Bool? {
+    let admin = NodeAdmin(servers: target.monitoring.bootstrapServers, patience: .milliseconds(500))
+    let state = try? await admin.call { broker throws(BrokerError) in
+      try await broker.clusterState(ofTopics: ["0-any-topic"], timeout: .milliseconds(500))
+    }
+    return state.map { $0.topics.first?.error != .topicAuthorizationFailed }
+  }
+
   private static let wrongServers = ClusterError(.notPossible, "--bootstrap-servers must have the form host:port,host:port,…")
 
   private static func json(
-    _ status: StatusReport, _ target: Target, _ look: ClusterCheck.Look, _ platform: PlatformStatus?
+    _ status: StatusReport, _ target: Target, _ look: ClusterCheck.Look, _ platform: PlatformStatus?, seesAll: Bool?
   ) -> JSON {
     let running = status.brokers.contains { $0.processID != nil } ? target.directory : nil
     return .object(
       status.members(dashboardURL: running.flatMap { ClusterDirectory($0).dashboardURL }) + [
-        ("platform", platform?.json ?? .null), ("produce_p99_ms", .null),
+        ("platform", platform?.json ?? .null), ("produce_p99_ms", .null), ("sees_all_topics", seesAll.json),
         ("gateways", .array((look.model.platform?.gateways ?? []).map(json))),
         ("erasure", look.model.platform?.erasure.map { ["oldest_deletion": $0.oldestDeletion.json, "in_use": $0.isInUse.json] } ?? .null),
         ("alerts", .array(look.alerts.firing.map(json))),

@@ -76,6 +76,8 @@ private struct Rounds {
   var memory: [String] = []
   var tellsStamps = true
   var unchecked: Set<String> = []
+  /// The user has only SCRAM-SHA-512 here.
+  var sourcesMechanism = ScramMechanism.sha512
 
   mutating func plan(source: UInt8?, local: UInt8?, mayDelete: Bool = true) -> UserPlan {
     func credential(_ salt: UInt8) -> ScramCredential {
@@ -84,7 +86,7 @@ private struct Rounds {
     var response = DescribeUserScramCredentialsResponse()
     if let source {
       var info = DescribeUserScramCredentialsResponse.CredentialInfo()
-      info.mechanism = ScramMechanism.sha512.rawValue
+      info.mechanism = sourcesMechanism.rawValue
       if tellsStamps { info.addStamp(of: credential(source)) }
       response.results = [.init()]
       (response.results[0].user, response.results[0].credentialInfos) = ("app", [info])
@@ -114,6 +116,19 @@ private func deletions(_ steps: [(source: UInt8?, local: UInt8?)], after earlier
   #expect(deletions([(1, 10), (2, 10), (2, 11), (2, 11)]) == [false, true, false, false])
   #expect(deletions([(1, 10), (1, 11), (2, 11), (3, 11)]) == [false, false, false, true])
   #expect(deletions([(nil, 10), (1, 10), (1, 11), (nil, 11)]) == [false, false, false, true])
+}
+
+@Test func aPasswordGoesAlsoIfTheSourceHasOnlyTheOtherMechanism() {
+  let other = Rounds(sourcesMechanism: .sha256)
+  #expect(deletions([(1, 10), (1, 10), (2, 10), (2, 11)], after: other) == [false, false, true, false])
+  #expect(
+    deletions([(1, 10), (nil, 10)], after: Rounds(tellsStamps: false, sourcesMechanism: .sha256)) == [false, true])
+}
+
+@Test func theWayBackNamesAUserThatItsMemoryLacks() {
+  var rounds = Rounds(memory: ["other:1:2:", UserPlan.apart])
+  let deleted = rounds.run([(1, 10), (1, 10)])
+  #expect(deleted == [false, false] && rounds.unchecked == ["app"])
 }
 
 @Test func aSourceWithoutStampsTellsOnlyOfDeletedUsers() {

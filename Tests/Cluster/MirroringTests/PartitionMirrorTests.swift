@@ -74,6 +74,15 @@ private func compared(_ local: Log, with source: Log, by earlier: PartitionMirro
   #expect(compared(Log(epochs: [], end: .zero, highWatermark: .zero), with: source).isVerified)
 }
 
+@Test func aRejoinedLogIsNotDeletedBecauseItsSourceBeginsAtItsEnd() {
+  let source = Log(epochs: [(500, 100)], start: Offset(100))
+  let rejoined = compared(Log(), with: source)
+  #expect(rejoined.trouble == .diverged && rejoined.ownFrom == .zero)
+  var old = PartitionMirror()
+  old.wasComplete = true
+  #expect(compared(Log(), with: source, by: old).isVerified)
+}
+
 @Test func aNewLeadersLowHighWatermarkProvesNothing() {
   var mirror = compared(Log(), with: Log(epochs: [(0, 0), (1, 110)], end: Offset(110)))
   mirror.fetched(sourceEnd: Offset(95), askedAt: .milliseconds(5), Log())

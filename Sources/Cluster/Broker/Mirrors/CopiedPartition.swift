@@ -19,6 +19,8 @@ final class CopiedPartition {
   var isAsked = false
   /// Where the log ended after the last copied batch.
   private(set) var copiedEnd: Offset
+  /// That of the first batch, if this leader has copied it into an empty log.
+  private var firstTimestamp: Int64?
   private let localEpoch: LeaderEpoch
   private var loggedTrouble: MirrorReport.Trouble?
   /// Where the log ended after each of the last large appends.
@@ -46,6 +48,11 @@ final class CopiedPartition {
 
   /// Whether the local followers are far behind. The mirror waits for them, as a producer would.
   var isAhead: Bool { largeEnds.count == 8 && largeEnds[0] > partition.highWatermark }
+
+  /// Whether it is still making its first copy of a log that has records from before this moment.
+  func beginsCopy(ofRecordsBefore moment: Int64) -> Bool {
+    core.progress.caughtUpAt == nil && firstTimestamp ?? .max < moment && log.end < core.progress.sourceEnd
+  }
 
   func step(at now: Instant) -> PartitionMirror.Step { isCurrent ? core.step(log, below: mark.epoch, at: now) : .wait }
 
@@ -78,6 +85,7 @@ final class CopiedPartition {
           return core.stop(.unreadable, at: now)
         }
         (last, next) = (header.leaderEpoch, header.nextOffset)
+        if start == log.start, firstTimestamp == nil { firstTimestamp = header.maxTimestamp }
         if header.isControl { lastMarkerAt = now }
         records += Int(max(0, header.recordCount))
       }

@@ -92,9 +92,20 @@ final class RunningMirror {
     records.tick(at: now)
     let isInContact = link.lastContact.map { now - $0 < .seconds(5) } ?? false
     waitingSince = isInContact && definition.state.isCopying && !waits.isEmpty ? waitingSince ?? now : nil
+    withdrawCompleteness(at: now)
     guard definition.state.isCopying, isSteward else { return }
     catalog.tick(definition.state, at: now)
     access.tick(definition.state, at: now)
+  }
+
+  /// The stored moment does not hold for an old topic that the login has only just got to see.
+  private func withdrawCompleteness(at now: Instant) {
+    guard definition.state.isCopying, let moment = definition.completeUntil, now - lastStored >= .milliseconds(200),
+      records.copies.contains(where: { $0.beginsCopy(ofRecordsBefore: moment) })
+    else { return }
+    lastStored = now
+    orders.begin(StewardRound(seen: data.cluster.offset))
+    orders.store(.complete, [])
   }
 
   /// Takes the reports of all brokers, which were asked at `began`.

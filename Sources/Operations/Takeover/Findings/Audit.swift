@@ -83,6 +83,17 @@ struct Audit {
     return open.isEmpty ? [] : ["one cluster has compacted records because of newer ones in \(open.listed)"]
   }
 
+  /// The source has older records there than the copy. That passes only if the source deletes them, too.
+  var shorterPartitions: [TopicPartition] {
+    source.starts.filter { areRelated($0.key.topic) && here.starts[$0.key] ?? 0 > $0.value }.keys.sorted()
+  }
+
+  /// A sentence about one of `shorterPartitions`.
+  func lateStart(of place: TopicPartition) -> String {
+    "\(place) begins at offset \(here.starts[place] ?? 0) here, and the source has older records. If they are to go, "
+      + "delete them there, too. Otherwise delete the topic here, so that it is copied anew"
+  }
+
   /// After a takeover: the partitions in which the source has records beyond the copied ones.
   var partitionsLeftBehind: [TopicPartition] {
     let open = topics.filter { name in

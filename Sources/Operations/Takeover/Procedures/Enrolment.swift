@@ -108,6 +108,7 @@ package struct Enrolment: Procedure {
     let back = WayBack(
       local: entries[0], source: entries[1], legacy: legacy, isNew: related.isEmpty && entries[0].isEmpty)
     (wayBack, definition.rights, definition.users) = (back, back.rights, wasCopy ? legacy?.users ?? [] : back.users)
+    if !definition.users.isEmpty { definition.users.append(UserPlan.apart) }
     if legacy?.users.isEmpty != false, here.users?.isEmpty != true { definition.users = UserPlan.lostMemory }
   }
 

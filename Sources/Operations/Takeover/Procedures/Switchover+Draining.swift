@@ -72,6 +72,10 @@ extension Switchover {
     if let reason = obstacle(inTopicsOf: audit) ?? obstacle(inProgressOf: audit.status) {
       return [try patience.wait(reason, at: now)] + Self.progress
     }
+    // The source will follow this cluster, and then delete what it has before these starts.
+    if let place = audit.shorterPartitions.first {
+      return [try patience.wait(audit.lateStart(of: place), at: now)] + Self.progress
+    }
     let stillOpen = audit.here.producers.filter { old?.contains($0) != false }
     phase = .catchingUp(old: Set(stillOpen))
     if let producer = stillOpen.first, !flaw("a switch fences behind an old transaction") {
@@ -79,8 +83,13 @@ extension Switchover {
       return [try patience.wait(reason, at: now, next: advice), .look(.source, [.transactions])] + Self.progress
     }
     phase = .comparing
-    var ranges = audit.commonRanges(options.depth, limits: audit.highWatermarks)
-    let partly = audit.commonRanges(.everything, limits: audit.highWatermarks).filter { ranges[$0] != $1 }.keys.sorted()
+    return compare(audit, upTo: audit.highWatermarks)
+  }
+
+  /// Leaves out what was compared before.
+  mutating func compare(_ audit: Audit, upTo limits: [TopicPartition: Int64]) -> [ProcedureEffect] {
+    var ranges = audit.commonRanges(options.depth, limits: limits)
+    let partly = audit.commonRanges(.everything, limits: limits).filter { ranges[$0] != $1 }.keys.sorted()
     if !partly.isEmpty { unread = ["--quick has compared only the newest records of \(partly.listed)"] }
     for (place, end) in comparedUpTo { ranges[place] = ranges[place]?.clamped(to: end..<Int64.max) }
     return [.compare(ranges)]

@@ -15,6 +15,7 @@ import Wire
 /// | auditing | offsets and rights are equal | no |
 /// | promoting | this cluster's leaders take writes | no |
 /// | confirming | the source was searched for later records | no |
+/// | comparingAgain | the copied records are equal. Only if an earlier run has switched | no |
 /// | aborting | the fence is lifted, after a failure before the promotion | again |
 package struct Switchover: Procedure {
   package struct Options {
@@ -30,7 +31,7 @@ package struct Switchover: Procedure {
   package struct Outcome {
     /// Nil if an earlier run has switched.
     package var pauseMilliseconds: Int64?
-    /// How many offsets were read in both clusters before the pause. Nil if this run has read none.
+    /// How many offsets were read in both clusters. Nil if this run has read none.
     package var comparedOffsets: Int64?
     package var coverage = Coverage()
     /// The source has taken records there since the switch.
@@ -54,7 +55,7 @@ package struct Switchover: Procedure {
     /// The mirror has had all records up to `ends` since then. `groups` are the source's at the last look.
     case auditing(since: Int64, ends: [TopicPartition: Int64], groups: [ClusterFacts.Group])
     case promoting(since: Int64)
-    case confirming
+    case confirming, comparingAgain
     case aborting(cause: TakeoverError?)
     case aborted
   }
@@ -115,6 +116,13 @@ package struct Switchover: Procedure {
       return beginConfirming()
     case .confirming:
       conclude(audit)
+      guard outcome.pauseMilliseconds == nil else { return [] }
+      // Nothing tells how much the earlier run has compared.
+      phase = .comparingAgain
+      return compare(audit, upTo: audit.here.copiedEnds)
+    case .comparingAgain:
+      try takeComparison(audit)
+      outcome.coverage.unseen += unread
       return []
     case .aborting(let cause): return try liftFence(audit, cause: cause, at: now)
     case .aborted: return []
@@ -161,7 +169,7 @@ package struct Switchover: Procedure {
     phase = .confirming
     return [
       .look(.here, [.statuses, .definitions, .agreedMarks, .starts, .copiedEnds, .rights, .groups]),
-      .look(.source, fence.aspects + [.ends, .rights, .hiddenTopics, .allGroups]),
+      .look(.source, fence.aspects + [.starts, .ends, .rights, .hiddenTopics, .allGroups]),
     ]
   }
 
@@ -197,8 +205,11 @@ package struct Switchover: Procedure {
     case .planning where isUntouched, .measuring where isUntouched, .comparingPast where isUntouched:
       throw TakeoverError(error.kind, "not switched: \(error). Nothing was changed", next: error.next)
     case .comparing where error.kind == .denied:
-      unread = ["no records were compared, only the ends of the logs: \(error)"]
+      unread = [Self.unreadBecause(error)]
       return beginDraining(at: now)
+    case .comparingAgain where error.kind == .denied:
+      outcome.coverage.unseen.append(Self.unreadBecause(error))
+      return []
     case .draining where fence == .denial && error.kind == .denied:
       // A first entry for a topic ends `allow.everyone.if.no.acl.found` for it, also for reading.
       let hint = "If a topic relies on allow.everyone.if.no.acl.found, give its users their rights there explicitly"
@@ -208,7 +219,7 @@ package struct Switchover: Procedure {
     case .promoting:
       throw TakeoverError(
         error.kind, "it is not known whether this cluster takes writes: \(error)", next: (.here, again))
-    case .confirming:
+    case .confirming, .comparingAgain:
       throw TakeoverError(
         error.kind, "this cluster takes writes, but the last check has failed: \(error)", next: (.here, again))
     case .aborting(let cause?):
@@ -217,6 +228,10 @@ package struct Switchover: Procedure {
     case .aborting(nil): throw TakeoverError(error.kind, "not aborted: \(error)", next: error.next)
     case .aborted: throw error
     }
+  }
+
+  private static func unreadBecause(_ error: TakeoverError) -> String {
+    "no records were compared, only the ends of the logs: \(error)"
   }
 
   /// The controller refuses the first change after a promotion, so the fence then stays.

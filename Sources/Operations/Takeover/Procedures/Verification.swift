@@ -15,7 +15,7 @@ package struct Verification: Procedure {
     package var coverage = Coverage()
     /// They have members, so their offsets were not compared.
     package var runningGroups: [String] = []
-    /// Each cluster applies retention at its own time, so the source may still have older records.
+    /// After a takeover, each cluster applies retention at its own time, so the source may still have older records.
     package var shorterPartitions: [TopicPartition] = []
     package var localRights: [AccessControlEntry] = []
   }
@@ -51,7 +51,7 @@ package struct Verification: Procedure {
       patience.renew(at: now)
       // These ends stay the goal while writers go on.
       let marks: [ClusterFacts.Aspect] = audit.source.statuses == nil ? [] : [.marks]
-      return [.look(.source, marks + [.starts, .ends, .rights, .hiddenTopics])] + Self.looks
+      return [.look(.source, marks + [.ends, .rights, .hiddenTopics])] + Self.looks
     case .catchingUp(let groups): return catchUp(audit, groups: groups, at: now)
     case .comparing:
       outcome.differences = audit.differences + outcome.differences
@@ -63,14 +63,14 @@ package struct Verification: Procedure {
 
   private static var looks: [ProcedureEffect] {
     [
-      .look(.source, [.allGroups, .rights]),
+      .look(.source, [.allGroups, .rights, .starts]),
       .look(.here, [.statuses, .marks, .starts, .ends, .copiedEnds, .groups, .rights]),
     ]
   }
 
   private mutating func catchUp(_ audit: Audit, groups: [ClusterFacts.Group], at now: Int64) -> [ProcedureEffect] {
     outcome.coverage = Coverage(audit)
-    outcome.shorterPartitions = audit.source.starts.filter { (audit.here.starts[$0.key] ?? 0) > $0.value }.keys.sorted()
+    outcome.shorterPartitions = audit.shorterPartitions
     phase = .comparing
     guard definition.state.isCopying else { return compareAfterTakeover(audit) }
     let troubles = audit.status?.troubles ?? []
@@ -90,6 +90,7 @@ package struct Verification: Procedure {
   private func gaps(_ audit: Audit, groups: [ClusterFacts.Group]) -> [String] {
     var gaps = audit.topics.filter { !audit.areRelated($0) }.map { "the topic \($0) has no copy here" }
     gaps += audit.orphans.map { "the source does not show the topic \($0)" }
+    gaps += audit.shorterPartitions.map(audit.lateStart)
     let rows = Dictionary((audit.status?.partitions ?? []).map { ($0.place, $0) }) { $1 }
     for (place, end) in audit.source.ends.sorted(by: { $0.key < $1.key }) where audit.areRelated(place.topic) {
       let reached = rows[place]?.highWatermark ?? 0

@@ -3,6 +3,7 @@ import CommandLineTool
 import JSON
 import KafkaClient
 import Records
+import Settings
 
 /// The first line of a saved topic. Then follow the records, as `consume` prints them, and a `Seal`.
 struct SavedTopic {
@@ -20,7 +21,10 @@ struct SavedTopic {
     replicationFactor = Int16(clamping: topic.partitions.map(\.replicas.count).min() ?? 1)
     (settings, defaults) = ([:], [:])
     // A mirror's mark and the throttles of a move describe the old topic's place in its cluster.
-    for setting in all where !setting.name.hasPrefix("streamsocial.") && !setting.name.hasSuffix("throttled.replicas") {
+    for setting in all where !setting.name.hasSuffix("throttled.replicas") {
+      if setting.name.hasPrefix("streamsocial."), !setting.isOwn || setting.name != TopicSettings.balance.name {
+        continue
+      }
       if setting.isOwn { settings[setting.name] = setting.value } else { defaults[setting.name] = setting.value }
     }
   }

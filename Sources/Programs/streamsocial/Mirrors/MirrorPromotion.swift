@@ -73,6 +73,10 @@ enum MirrorPromotion {
     lines += MirrorSession.naming("Rights name these topics, but they are not here", outcome.absentTopics)
     lines += MirrorSession.naming(
       "These groups have read here, so their offsets are not the source's", outcome.status.localGroups)
+    if outcome.status.knownGroupCount != 0 {
+      lines.append(
+        "A group's offsets may be newer than the records, so what it wrote for its last inputs may be missing.")
+    }
     let partial = outcome.partialTransactions
     if !partial.isEmpty { lines.append("Readers may see only a part of these producers' last transactions:") }
     for transaction in partial.prefix(20) {

@@ -90,9 +90,10 @@ enum MirrorSwitch {
   private static func details(_ outcome: Switchover.Outcome) -> [String] {
     let naming = MirrorSession.naming
     var lines = ["The switch covers \(outcome.coverage.contents). Passwords and quotas are not copied."]
+    let moment = outcome.pauseMilliseconds == nil ? "" : " before the pause"
     lines.append(
       outcome.comparedOffsets.map {
-        "Compared the records at \(MirrorSession.count(Int($0), "offset")) before the pause, and then the logs' ends."
+        "Compared the records at \(MirrorSession.count(Int($0), "offset"))\(moment), and then the logs' ends."
       } ?? "This run has compared only the logs' ends. `mirror verify` compares the records.")
     lines += outcome.coverage.lines
     lines += naming("These groups still have members at the source", outcome.groupsWithMembers).map {
