@@ -12,12 +12,13 @@ struct S3Reply {
   var tag: String { Self.tag(answer.headers["etag"] ?? "") }
 
   /// Nil after a success. The store's own message is left out, because it may quote a key.
-  func failure(of key: String, isConditional: Bool) -> ObjectFailure? {
+  func failure(of key: String, isConditional: Bool, isHead: Bool = false) -> ObjectFailure? {
     if (200..<300).contains(answer.status) {
       return answer.interruption.map { ObjectFailure(.unavailable, "the bucket's answer broke off: \($0)") }
     }
     let code = Self.elements("Code", in: answer.body[...]).first.map(Self.text)?.filter(\.isLetter).prefix(60) ?? ""
-    let isMissing = answer.status == 404 && (code.isEmpty || code == "NoSuchKey")
+    // A proxy may answer 404 while the store is away. The answer to HEAD has no body that would tell.
+    let isMissing = answer.status == 404 && (isHead || code == "NoSuchKey")
     // S3 answers 409 if another conditional write is under way, and 404 if the object was deleted.
     if isConditional, isMissing || answer.status == 409 || answer.status == 412 {
       return ObjectFailure(.conflict, "somebody else has changed \(key)")

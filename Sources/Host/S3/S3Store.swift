@@ -159,7 +159,9 @@ package final class S3Store: ObjectStore {
     do { reply = S3Reply(answer: try request.send(over: connections)) } catch {
       throw ObjectFailure(.unavailable, "\(settings.origin) does not answer: \(error.reason)")
     }
-    guard let failure = reply.failure(of: key ?? "", isConditional: isConditional) else { return reply }
+    guard let failure = reply.failure(of: key ?? "", isConditional: isConditional, isHead: method == "HEAD") else {
+      return reply
+    }
     throw key == nil
       ? ObjectFailure(.unavailable, failure.kind == .missing ? "there is no such bucket" : "\(failure)") : failure
   }

@@ -91,13 +91,21 @@ final class ClusterSite: ErasureSite, @unchecked Sendable {
     if case .history(let name) = log { (source, partitions) = (name.topic, counts[name.topic]) }
     let theirs = try cluster.settings(of: source.nameInCluster)
     let largest = min(Int64(Int32.max), 2 * max(1 << 20, theirs["max.message.bytes"].flatMap { Int64($0) } ?? 0))
-    let settings = [
-      "cleanup.policy": "delete", "retention.ms": "\(try retention(of: source) ?? -1)", "retention.bytes": "-1",
+    let kept = try retention(of: source) ?? -1
+    var settings = [
+      "cleanup.policy": "delete", "retention.ms": "\(kept)", "retention.bytes": "-1",
       "segment.ms": Self.segment, "file.delete.delay.ms": "\(Self.deleteDelay)", "compression.type": "producer",
       "max.message.bytes": "\(largest)", "min.insync.replicas": theirs["min.insync.replicas"] ?? "1",
       // The events are deleted once it has them. So a power failure of all brokers must not take them away.
       "flush.messages": "1", "unclean.leader.election.enable": "false",
     ]
+    if case .history = log, theirs["remote.storage.enable"] == "true" {
+      // Otherwise the old events would come back from the bucket to the disks.
+      let local = theirs["local.retention.ms"].flatMap { Int64($0) } ?? -2
+      settings["remote.storage.enable"] = "true"
+      settings["local.retention.ms"] = "\(local >= 0 && (kept < 0 || local <= kept) ? local : -2)"
+      settings["local.retention.bytes"] = theirs["local.retention.bytes"]
+    }
     try cluster.create(log.topic, partitions: partitions, like: source.nameInCluster, settings)
     try logs.require(log)
   }

@@ -79,12 +79,16 @@ package struct BucketSettings: Equatable, Sendable {
     let usualPort = isEncrypted ? ":443" : ":80"
     host = name.hasSuffix(usualPort) ? String(name.dropLast(usualPort.count)) : name
     let labels = host.split(separator: ".")
-    let service = host.hasSuffix(".amazonaws.com") ? labels.lastIndex { $0 == "s3" || $0.hasPrefix("s3-") } : nil
-    let isInHost = text(.streamsocialRemoteAddressing).map { $0 == "host" } ?? (service ?? 0 > 0)
+    let isAWS = [".amazonaws.com", ".amazonaws.com.cn"].contains(where: host.hasSuffix)
+    let service = isAWS ? labels.lastIndex { $0 == "s3" || $0.hasPrefix("s3-") } : nil
+    // The name of a private endpoint has two labels before the service's.
+    let ownLabels = host.contains(".vpce.") ? 2 : 0
+    let isInHost = text(.streamsocialRemoteAddressing).map { $0 == "host" } ?? (service ?? 0 > ownLabels)
     bucket = isInHost ? nil : parts.popFirst().map(String.init)
     guard isInHost || bucket != nil else { throw wrong("names no bucket") }
     prefix = parts.map { $0 + "/" }.joined()
-    let named = service.flatMap { $0 < labels.count - 3 ? String(labels[labels.count - 3]) : nil }
+    let named = labels.dropFirst(service ?? labels.count).map { String($0.trimmingPrefix("s3-")) }
+      .first { $0.split(separator: "-").count > 2 && $0.last?.isNumber == true }
     region = text(.streamsocialRemoteRegion) ?? named ?? "us-east-1"
     guard isPlain(region[...], "-_") else {
       throw Problem(

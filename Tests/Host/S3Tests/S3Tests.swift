@@ -58,6 +58,7 @@ import Testing
       (403, "InvalidAccessKeyId", false, .unavailable), (503, "SlowDown", true, .unavailable),
       (409, "ConditionalRequestConflict", true, .conflict), (412, "PreconditionFailed", true, .conflict),
       (404, "NoSuchKey", true, .conflict), (416, "InvalidRange", false, .damaged), (301, "", false, .unavailable),
+      (404, "", false, .unavailable),
     ]
     for (status, code, isConditional, kind) in cases {
       let answer = reply(status, "<Error><Code>\(code)</Code><AWSAccessKeyId>hunter2</AWSAccessKeyId></Error>")
@@ -90,6 +91,19 @@ import Testing
     let host = try settings("https://logs.s3.eu-west-1.amazonaws.com:443/one")
     #expect(host.bucket == nil && host.prefix == "one/" && host.host == "logs.s3.eu-west-1.amazonaws.com")
     #expect(try settings("http://127.0.0.1:8333/logs").region == "us-east-1")
+  }
+
+  @Test(
+    arguments: [
+      ("s3-eu-west-1.amazonaws.com/logs", "eu-west-1", "logs"), ("logs.s3-eu-west-1.amazonaws.com", "eu-west-1", nil),
+      ("logs.s3.dualstack.us-gov-west-1.amazonaws.com", "us-gov-west-1", nil),
+      ("a-b-1.s3.amazonaws.com", "us-east-1", nil),
+      ("logs.s3.cn-north-1.amazonaws.com.cn", "cn-north-1", nil),
+      ("bucket.vpce-1a-2b.s3.eu-west-1.vpce.amazonaws.com/logs", "eu-west-1", "logs"),
+    ] as [(String, String, String?)])
+  func addressesOfAWSNameTheirRegion(_ address: String, _ region: String, _ bucket: String?) throws {
+    let found = try settings("https://" + address)
+    #expect(found.region == region && found.bucket == bucket)
   }
 
   @Test(arguments: ["", "s3://logs", "http://store", "http://id:hunter2@store/logs", "http://store/logs?key=hunter2"])

@@ -73,17 +73,23 @@ final class BackupRounds {
     let keepsCatalog = data.cluster.image.liveBrokers.first?.id == data.cluster.nodeID
     guard tiers.backsUp else { return keepsCatalog ? catalog.tidy(done) : done(nil) }
     tiers.backUp(partitions.all, completeAt: moment)
-    guard keepsCatalog else { return writeReport(moment, catalog: nil, done) }
+    guard keepsCatalog else {
+      return writeReport(catalog: nil) { [self] failure in
+        if failure == nil { completeAt = moment }
+        done(failure)
+      }
+    }
     let end = partitions.metadata.end
     catalog.store(data.cluster.image, end: end) { [self] failure in
-      writeReport(moment, catalog: failure == nil ? Uploader.Goal(.zero..<end, at: moment) : nil) {
+      writeReport(catalog: failure == nil ? Uploader.Goal(.zero..<end, at: moment) : nil) {
         [self] second in
+        if failure == nil, second == nil { completeAt = moment }
         catalog.tidy { done(failure ?? second ?? $0) }
       }
     }
   }
 
-  private func writeReport(_ moment: Int64, catalog: Uploader.Goal?, _ done: @escaping (ObjectFailure?) -> Void) {
+  private func writeReport(catalog: Uploader.Goal?, _ done: @escaping (ObjectFailure?) -> Void) {
     guard report != nil else {
       // It has what this broker once led. Its successors may not have reported yet.
       return tiers.bucket.send(.get(key)) { answer throws(ObjectFailure) in
@@ -91,7 +97,7 @@ final class BackupRounds {
       } then: { [self] result in
         if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
         report = (try? result.get()) ?? BackupReport()
-        writeReport(moment, catalog: catalog, done)
+        writeReport(catalog: catalog, done)
       }
     }
     let isIdle = { [tiers] in tiers.isIdle }
@@ -104,9 +110,8 @@ final class BackupRounds {
       let deleted = Set(data.cluster.image.topicsDeletedInBucket)
       next.reached = next.reached.filter { !deleted.contains($0.key.topic) }
       report = next
-      tiers.bucket.send(.put(key, next.encoded)) { [self] result in
+      tiers.bucket.send(.put(key, next.encoded)) { result in
         if case .failure(let failure) = result { return done(failure) }
-        completeAt = moment
         done(nil)
       }
     }

@@ -68,9 +68,21 @@ struct BucketTool {
     _ manifest: Manifest, upTo end: Offset, into log: PartitionLog,
     visit: (UnsafeRawBufferPointer, PieceIndex) -> Void = { _, _ in }
   ) throws {
+    var previous: (piece: Piece, index: PieceIndex)?
     for piece in manifest.pieces(in: min(log.logEndOffset, end)..<end) {
+      if let previous, previous.piece.end < piece.base {
+        // A restore has gone on without some pieces. Their markers must not be replaced by those of later transactions.
+        let markers = previous.index.markers(
+          for: log.producers, after: previous.piece, now: max(0, previous.piece.maxTimestamp))
+        for var batch in markers where log.logEndOffset < piece.base {
+          _ = try batch.withUnsafeMutableBytes {
+            try log.append($0, leaderEpoch: log.latestEpoch ?? .zero, now: bench.now())
+          }
+        }
+      }
       let object = try perform(.get(layout.key(of: piece, in: manifest.id))).bytes
       let index = try piece.check(object)
+      previous = (piece, index)
       try object[..<piece.recordBytes].withUnsafeBytes { all in
         var batches = RecordBatchSequence(all)
         var (from, to) = (0, 0)

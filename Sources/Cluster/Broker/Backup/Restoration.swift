@@ -1,5 +1,4 @@
 import CommitLog
-import JSON
 import Machine
 import Metadata
 import Primitives
@@ -37,6 +36,7 @@ package struct Restoration {
     let (files, mark) = (bench.files, Self.mark(in: directory.path))
     let content = try files.list(directory.path).filter { $0 != ".lock" && $0 != "lost+found" }
     guard content.isEmpty || files.exists(mark) else {
+      if let findings = try? findingsIfRestored() { return findings }
       throw ConfigurationError("\(directory.path) is not empty. A restore never replaces data: move it away first")
     }
     guard configuration.voters.contains(where: { $0.id == configuration.nodeID }) || !configuration.roles.isController,
@@ -45,29 +45,51 @@ package struct Restoration {
       throw ConfigurationError("a restore needs controller.quorum.voters. Other nodes can join when the cluster runs")
     }
     let (plan, id) = try plan()
-    let findings = RestoreFindings(try JSON(parsing: String(decoding: plan.restoration, as: UTF8.self)))
+    let findings = try RestoreFindings(of: plan)
     try files.replace(mark, with: [], durable: true)
     try directory.removeBucketGuard()
     for folder in try directory.partitions() { try directory.removeFolder(named: folder.name) }
     let node = configuration.nodeID
     _ = try directory.open(clusterID: id, nodeID: node, newDirectoryID: findings.disk(of: node))
-    let bucket = BucketTool(store: store, layout: BucketLayout(cluster: id), bench: bench)
-    try RestoredLogs(bucket, directory, try MetadataImage(plan), findings, configuration).fill()
+    try RestoredLogs(tool(store, id), directory, try MetadataImage(plan), findings, configuration).fill()
     try writeMetadata(plan, cluster: id)
     try files.unlink(mark)
     try files.syncDirectory(directory.path)
     return findings
   }
 
+  private func tool(_ store: any ObjectStore, _ cluster: String) -> BucketTool {
+    BucketTool(store: store, layout: BucketLayout(cluster: cluster), bench: bench)
+  }
+
+  /// Nil unless an interrupted command for several nodes has finished this one.
+  private func findingsIfRestored() throws -> RestoreFindings? {
+    guard let own = try directory.properties() else { return nil }
+    let bucket = tool(store, own.clusterID)
+    let findings = try RestoreFindings(of: Catalog(bucket.perform(.get(bucket.layout.catalog)).bytes))
+    guard own.directoryID == findings.disk(of: configuration.nodeID) else { return nil }
+    bench.tell("Node \(configuration.nodeID) is already restored")
+    return findings
+  }
+
   /// The new cluster's catalog and id. If an earlier node has made that catalog, it stays.
   private func plan() throws -> (Catalog, cluster: String) {
-    func tool(_ store: any ObjectStore, _ cluster: String) -> BucketTool {
-      BucketTool(store: store, layout: BucketLayout(cluster: cluster), bench: bench)
-    }
     let id = try configuration.clusterID ?? sourceCluster(in: tool(source ?? store, ""))
     let target = tool(store, id)
     let stored = try target.get(target.layout.catalog)
-    if let plan = try stored.map({ try Catalog($0.bytes) }), !plan.restoration.isEmpty { return (plan, id) }
+    if let plan = try stored.map({ try Catalog($0.bytes) }), !plan.restoration.isEmpty,
+      try cluster == nil || [cluster, id].contains(RestoreFindings(of: plan).cluster)
+    {
+      // Without a backup there are no reports, so nothing would show that the cluster still runs.
+      guard configuration.span(.streamsocialBackupIntervalMs) > .zero, try hasRun(plan, target) else {
+        return (plan, id)
+      }
+      // It has stored no catalog of its own yet, and maybe no report.
+      try awaitSilence(target, inFull: true)
+      let planner = RestorePlanner(
+        source: target, target: target, isInPlace: true, brokers: try newBrokers(), allowsLoss: allowsLoss)
+      return (try planner.plan(cluster: id, replacing: stored?.tag), id)
+    }
     let old = try sourceCluster(in: tool(source ?? store, ""))
     let isInPlace = source == nil && old == id
     guard isInPlace || stored == nil else {
@@ -80,6 +102,16 @@ package struct Restoration {
       source: tool(source ?? store, old), target: target, isInPlace: isInPlace, brokers: try newBrokers(),
       allowsLoss: allowsLoss)
     return (try planner.plan(cluster: old, replacing: stored?.tag), id)
+  }
+
+  /// Whether a leader has written a manifest since the plan was made.
+  private func hasRun(_ plan: Catalog, _ bucket: BucketTool) throws -> Bool {
+    try MetadataImage(plan).sortedTopics.contains { topic in
+      try topic.partitions.enumerated().contains { number, registration in
+        let id = TopicIDPartition(topic.id, PartitionID(Int32(clamping: number)))
+        return try bucket.manifest(of: id)?.writer != registration.leaderEpoch
+      }
+    }
   }
 
   private func sourceCluster(in bucket: BucketTool) throws -> String {
@@ -108,11 +140,11 @@ package struct Restoration {
   }
 
   /// Two clusters must not share their objects. One that runs writes its reports twice in an interval.
-  private func awaitSilence(_ bucket: BucketTool) throws {
+  private func awaitSilence(_ bucket: BucketTool, inFull: Bool = false) throws {
     let quorum = configuration.span(.controllerQuorumFetchTimeoutMs) * 4
     let silence = max(.zero, configuration.span(.streamsocialBackupIntervalMs)) + quorum
     let last = try bucket.report().writtenAt
-    let left = min(silence, silence - .milliseconds(bench.now().subtracting(clamping: last)))
+    let left = inFull ? silence : min(silence, silence - .milliseconds(bench.now().subtracting(clamping: last)))
     guard left > .zero else { return }
     bench.tell("Waiting \(left.milliseconds / 1000 + 1) s to see that the old cluster no longer writes to the bucket")
     bench.sleep(left)

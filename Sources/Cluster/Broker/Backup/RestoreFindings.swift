@@ -1,5 +1,6 @@
 import JSON
 import Primitives
+import Tiering
 
 /// What a restore has found in the bucket.
 package struct RestoreFindings: Sendable {
@@ -72,7 +73,8 @@ package struct RestoreFindings: Sendable {
 }
 
 extension RestoreFindings {
-  init(_ json: JSON) {
+  init(of plan: Catalog) throws {
+    let json = try JSON(parsing: String(decoding: plan.restoration, as: UTF8.self))
     func time(_ value: JSON?) -> Int64? { value?.integer.map(Int64.init) }
     func range(_ value: JSON?) -> Range<Offset> {
       let ends = (value?.array ?? []).map { Offset(time($0) ?? 0) }

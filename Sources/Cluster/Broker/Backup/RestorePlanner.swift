@@ -98,7 +98,7 @@ struct RestorePlanner {
   private func secure(_ piece: Piece, of id: TopicIDPartition) throws(ObjectFailure) -> String? {
     let key = source.layout.key(of: piece, in: id)
     do throws(ObjectFailure) {
-      if isInPlace, case let tag = try source.perform(.head(key)).tag, piece.has(tag: tag) { return tag }
+      if isInPlace, let tag = try? source.perform(.head(key)).tag, piece.has(tag: tag) { return tag }
       let object = try source.perform(.get(key))
       _ = try piece.check(object.bytes)
       return isInPlace ? object.tag : try target.perform(.put(target.layout.key(of: piece, in: id), object.bytes)).tag
