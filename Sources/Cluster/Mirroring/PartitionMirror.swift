@@ -5,8 +5,6 @@ import Wire
 /// The local log as `PartitionMirror` sees it.
 package protocol MirroredLog {
   var start: Offset { get }
-  /// Earlier batches are in a bucket, and cannot be compared.
-  var localStart: Offset { get }
   var end: Offset { get }
   var highWatermark: Offset { get }
   /// The epoch of the last record. Nil if there is none.
@@ -15,10 +13,6 @@ package protocol MirroredLog {
   func endOffset(for epoch: LeaderEpoch) -> (epoch: LeaderEpoch, offset: Offset)?
   /// The batch that contains the offset, or the next one.
   func batch(from offset: Offset) -> RecordBatchHeader?
-}
-
-extension MirroredLog {
-  package var localStart: Offset { start }
 }
 
 /// Decides how the leader of one partition follows the same partition of another cluster, for one local leader epoch.
@@ -167,7 +161,7 @@ package struct PartitionMirror: Sendable {
     if asked == last, answer.epoch == last, flaw("a mirror ignores a fork") {
       beginCopying()
     } else if asked == last, answer.epoch == last, answer.epochEnd >= log.end {
-      proceed(ContentCheck(from: max(log.localStart, answer.start), to: log.end), nil, log, at: now)
+      proceed(ContentCheck(from: max(log.start, answer.start), to: log.end), nil, log, at: now)
     } else {
       searchFork(answer, about: asked, log, at: now)
     }
@@ -197,7 +191,7 @@ package struct PartitionMirror: Sendable {
     let canCut = firstEnd <= fork && (epoch > log.lastEpoch ?? .none || flaw("a cut ignores reused epochs"))
     // Before its start, the source cannot tell what it once had.
     let found = Fork(ownFrom: fork <= answer.start ? log.start : fork, resumeAt: canCut ? fork : .none)
-    proceed(ContentCheck(from: max(log.localStart, answer.start), to: fork), found, log, at: now)
+    proceed(ContentCheck(from: max(log.start, answer.start), to: fork), found, log, at: now)
   }
 
   /// The answer to `Step.sample`. Nil if compaction has left no batch from that offset on.

@@ -61,7 +61,9 @@ extension HostedPartition {
       var batches = RecordBatchSequence(UnsafeRawBufferPointer(rebasing: payload.bytes[..<payload.count]))
       var end = bound ?? slice.baseOffset
       while bound == nil, let (header, _) = try? batches.next() { end = header.nextOffset }
-      let inBucket = block(of: slice)?.aborted.filter { $0.lastOffset >= slice.baseOffset && $0.firstOffset < end }
+      let inBucket = try block(of: slice).map(abortedTransactions)?.filter {
+        $0.lastOffset >= slice.baseOffset && $0.firstOffset < end
+      }
       let found = if let inBucket { inBucket } else { try log.abortedTransactions(from: slice.baseOffset, to: end) }
       return found.map { aborted in
         var entry = FetchResponse.AbortedTransaction()

@@ -5,6 +5,13 @@ import Primitives
 /// The object that says which pieces are a partition's log. Only the leader replaces it, and only if nobody else has
 /// done so meanwhile. A piece exists before a manifest names it, and is deleted after a manifest has dropped it.
 package struct Manifest: Equatable, Sendable {
+  /// The history has changed from `offset` on, so the transactions that were open there may end in another way. The
+  /// indexes of the pieces below `revisedFrom` may still have their old ends.
+  package struct Cut: Equatable, Sendable {
+    let offset: Offset
+    var revisedFrom: Offset
+  }
+
   package let id: TopicIDPartition
   /// The leader that has written it. Earlier ones must leave it alone.
   package var writer = LeaderEpoch.none
@@ -21,6 +28,8 @@ package struct Manifest: Equatable, Sendable {
   /// Pieces with records that a later leader did not have, and since when. They are kept for a while.
   package var setAside: [Piece] = []
   package private(set) var setAsideAt: Int64 = 0
+  /// Nil once all indexes are right.
+  package internal(set) var unrevisedCut: Cut?
 
   package init(_ id: TopicIDPartition, start: Offset) { (self.id, self.start, end) = (id, start, start) }
 
@@ -66,6 +75,8 @@ package struct Manifest: Equatable, Sendable {
     if kept > 0 { pieces[kept - 1].end = min(offset, pieces[kept - 1].end) }
     if offset <= start { start = logStart }
     end = kept > 0 ? offset : start
+    unrevisedCut =
+      kept > 0 && !flaw("pieces keep the aborts from before a cut") ? Cut(offset: end, revisedFrom: end) : nil
     epochs.truncate(to: kept > 0 ? end : .zero)
   }
 
@@ -110,6 +121,10 @@ package struct Manifest: Equatable, Sendable {
       out.add(entry.startOffset)
     }
     for list in [pieces, setAside] { out.add(list) { $1.write(to: &$0) } }
+    out.add(unrevisedCut.map { [$0] } ?? []) { out, cut in
+      out.add(cut.offset)
+      out.add(cut.revisedFrom)
+    }
     return out.finished()
   }
 
@@ -120,6 +135,7 @@ package struct Manifest: Equatable, Sendable {
     for (epoch, offset) in fields.list({ ($0.epoch(), $0.offset()) }) { epochs.assign(epoch, startOffset: offset) }
     pieces = fields.list { Piece(&$0) }
     setAside = fields.list { Piece(&$0) }
+    unrevisedCut = fields.list { Cut(offset: $0.offset(), revisedFrom: $0.offset()) }.first
     try fields.finish(self.id == id && start <= end && pieces.allSatisfy { $0.base <= $0.end })
   }
 }

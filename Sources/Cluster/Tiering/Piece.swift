@@ -111,8 +111,36 @@ extension Piece {
 
   /// The object for this piece, made of the batches that it has in common with an earlier piece's.
   package mutating func cut(from object: [UInt8], of old: Piece) throws(ObjectFailure) -> [UInt8] {
-    let oldIndex = try old.check(object)
-    var index = PieceIndex(end: oldIndex.end, aborted: oldIndex.aborted, producers: oldIndex.producers)
+    let index = try old.check(object)
+    return cut(from: object, of: old, index, aborted: index.aborted)
+  }
+
+  /// The same with the index for the history after a cut of the log.
+  ///
+  /// - Parameters:
+  ///   - later: the transactions that were open at the cut, and have been aborted since.
+  ///   - producers: their state at `base`.
+  /// - Returns: also whether earlier pieces have records of such transactions.
+  package mutating func revise(
+    _ object: [UInt8], of old: Piece, cutAt offset: Offset, later: [AbortedTransaction], producers: ProducerStateTable,
+    producerExpiration: Int64
+  ) throws(ObjectFailure) -> (bytes: [UInt8], reachesBack: Bool) {
+    let index = try old.check(object)
+    let aborted = index.aborted.filter { $0.lastOffset < offset } + later.filter { $0.firstOffset < end }
+    var bytes = cut(from: object, of: old, index, aborted: aborted)
+    if index.end != end {
+      bytes.removeLast(indexBytes)
+      guard seal(&bytes, aborted: aborted, producers: producers, producerExpiration: producerExpiration) != nil else {
+        throw .damaged(old.name)
+      }
+    }
+    return (bytes, (index.aborted + later).contains { $0.lastOffset >= offset && $0.firstOffset < base })
+  }
+
+  private mutating func cut(
+    from object: [UInt8], of old: Piece, _ oldIndex: PieceIndex, aborted: [AbortedTransaction]
+  ) -> [UInt8] {
+    var index = PieceIndex(end: oldIndex.end, aborted: aborted, producers: oldIndex.producers)
     var bytes: [UInt8] = []
     object[..<old.recordBytes].withUnsafeBytes { all in
       var batches = RecordBatchSequence(all)

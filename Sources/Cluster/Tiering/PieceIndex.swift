@@ -133,6 +133,13 @@ package final class Block: StoredFile, Sendable {
     return (slice, limit == ends.count)
   }
 
+  package func header(at position: Int) -> RecordBatchHeader? {
+    bytes[position...].withUnsafeBytes {
+      var batches = RecordBatchSequence($0)
+      return try? batches.next()?.header
+    }
+  }
+
   /// The first record in the range whose timestamp is at least `timestamp`. It may have to decompress much.
   package func search(_ timestamp: Int64, within range: Range<Offset>) -> TimestampedOffset? {
     bytes.withUnsafeBytes { all in

@@ -23,6 +23,8 @@ package struct Uploader: Sendable {
     package var mayUpload = true
     /// Whether records that only the bucket has may be added to the log.
     package var mayAdopt = true
+    /// An operator's order to give up the records from an offset on, unless the last one is newer than the epoch.
+    package var orderedCut: (from: Offset, lastEpoch: LeaderEpoch)?
 
     package init() {}
   }
@@ -35,6 +37,8 @@ package struct Uploader: Sendable {
     case upload(Range<Offset>)
     /// Write a piece again without deleted records, from the log or from its object. Pass the result to `rewritten`.
     case rewrite(Piece)
+    /// Write a piece again with the index for the history after a cut. Pass the result to `revised`.
+    case revise(Piece, cutAt: Offset)
     /// List the objects, and pass them to `listed`.
     case sweep
   }
@@ -111,6 +115,14 @@ package struct Uploader: Sendable {
       return .rewrite(piece)
     }
     if let first = manifest.pieces.first, first.base < manifest.start, !lost.contains(first) { return .rewrite(first) }
+    // This comes before any upload, because the new markers must still be on the disk.
+    if let cut = manifest.unrevisedCut, log.cleanedUpTo == nil, log.stableEnd >= cut.offset {
+      if let piece = manifest.pieces.last(where: { $0.base < cut.revisedFrom }), !lost.contains(piece) {
+        return .revise(piece, cutAt: cut.offset)
+      }
+      manifest.unrevisedCut = nil
+      return .publish(successor(of: manifest, log))
+    }
     let from = max(manifest.end, log.start)
     if log.mayUpload, from < min(log.stableEnd, max(goal ?? .zero, log.closedEnd)) {
       return .upload((mergeStart(manifest, log, newBytes: pendingBytes(from)) ?? from)..<log.stableEnd)
@@ -151,7 +163,12 @@ package struct Uploader: Sendable {
     guard next.writer <= epoch else { return .superseded }
     if hasOffloaded, !next.covers(below: log.localStart, of: log.epochs) { return .incomplete }
     let fork = next.fork(from: log.epochs, within: log.start..<log.end)
-    if fork == nil, log.end < next.end, log.mayAdopt, !next.pieces.isEmpty { return .adopt(next) }
+    var wanted = next
+    if let cut = log.orderedCut, next.end > cut.from, next.epochs.epoch(at: next.end - 1) ?? .none <= cut.lastEpoch {
+      // Only the end of a piece has the producers' state.
+      wanted.cut(at: next.pieces.last { $0.end <= cut.from }?.end ?? next.start, logStart: log.start, now: wallClock)
+    }
+    if fork == nil, log.end < wanted.end, log.mayAdopt, !wanted.pieces.isEmpty { return .adopt(wanted) }
     if fork != nil || log.end < next.end { next.cut(at: fork ?? log.end, logStart: log.start, now: wallClock) }
     return .publish(successor(of: next, log))
   }
@@ -172,7 +189,7 @@ package struct Uploader: Sendable {
   /// Whether objects may exist that the manifest has dropped.
   package var mayHaveLeftovers: Bool { nextSweep == .zero && manifest?.revision != 0 }
 
-  /// An object could not be deleted.
+  /// An object may exist that no manifest names.
   package mutating func sweepSoon() { nextSweep = .zero }
 
   /// The piece's object exists. Returns the manifest to publish, if there is one yet.
@@ -189,10 +206,13 @@ package struct Uploader: Sendable {
       (next.pieces, next.cleanedUpTo, draft, mayRenew) = (pieces, draft?.cleanedUpTo ?? cleaned, nil, false)
     } else {
       refusesMerge = piece.base < next.end && !isWhole
-      guard !refusesMerge else { return nil }
+      guard !refusesMerge else {
+        sweepSoon()
+        return nil
+      }
       next.pieces = next.pieces[..<next.place(of: piece.base)] + [piece]
     }
-    (next.end, next.epochs) = (piece.end, log.epochs)
+    (next.end, next.epochs, next.unrevisedCut) = (piece.end, log.epochs, nil)
     next.epochs.truncate(to: next.end)
     next.pieces.removeFirst(next.place(of: next.start))
     return next
@@ -202,6 +222,12 @@ package struct Uploader: Sendable {
     guard var next = manifest, let place = next.pieces.firstIndex(of: old) else { return nil }
     next.pieces[place] = new
     return successor(of: next, log)
+  }
+
+  package func revised(_ old: Piece, as new: Piece, reachesBack: Bool, _ log: Log) -> Manifest? {
+    var next = rewritten(old, as: new, log)
+    if reachesBack { next?.unrevisedCut?.revisedFrom = old.base } else { next?.unrevisedCut = nil }
+    return next
   }
 
   /// The piece's object is missing or has changed.

@@ -21,7 +21,7 @@ struct Simulate {
   static let erasure = Option<Bool>.flag("erasure", help: "Simulate erasures that are killed or overtake each other")
   static let growth = Option<Bool>.flag("growth", help: "Simulate up to nine nodes that join, leave and change votes")
   static let regions = Option<Bool>.flag("regions", help: "Simulate two clusters, a mirror, and a link that fails")
-  static let bucket = Option<Bool>.flag("bucket", help: "Simulate three nodes with a bucket that fails, and a restore")
+  static let bucket = Option<Bool>.flag("bucket", help: "Simulate a bucket that fails, and a restore; with --regions, tiered mirrors")
   static let flaw = Option<String>.text(
     "flaw", "NAME", help: "Break this rule on purpose, and stop when the simulation finds it")
   static let troubles = Option<String>.text(
@@ -74,7 +74,9 @@ struct Simulate {
   }
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
-    guard [quorum, consumers, database, growth, regions, erasure, bucket].count(where: { arguments[$0] }) < 2 else {
+    let kinds = [quorum, consumers, database, growth, regions, erasure, bucket].count(where: { arguments[$0] })
+    if kinds == 2, arguments[regions], arguments[bucket] { return try run(TieredRegionSimulation.self, arguments) }
+    guard kinds < 2 else {
       throw UsageError("use only one of --quorum, --consumers, --postgres, --erasure, --growth, --regions and --bucket")
     }
     if arguments[regions] { return try run(RegionSimulation.self, arguments) }
@@ -137,7 +139,7 @@ struct Simulate {
     if arguments[database] { return [DatabaseSimulation.self] }
     if arguments[erasure] { return [ErasureSimulation.self] }
     if arguments[growth] { return [GrowthSimulation.self] }
-    if arguments[regions] { return [RegionSimulation.self] }
+    if arguments[regions] { return [arguments[bucket] ? TieredRegionSimulation.self : RegionSimulation.self] }
     if arguments[bucket] { return [BucketSimulation.self] }
     return allSimulations
   }
@@ -146,7 +148,7 @@ struct Simulate {
     [
       RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, RegionSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self,
       ErasureSimulation.self,
-      BucketSimulation.self,
+      BucketSimulation.self, TieredRegionSimulation.self,
     ]
   }
 
@@ -166,6 +168,7 @@ struct Simulate {
           + "with --regions:\(list(RegionSimulation.flaws.map(\.name)))\n"
           + "with --erasure:\(list(ErasureSimulation.flaws.map(\.name)))\n"
           + "with --bucket:\(list(BucketSimulation.flaws.map(\.name)))\n"
+          + "with --regions --bucket:\(list(TieredRegionSimulation.flaws.map(\.name)))\n"
           + "with --consumers:\(list(ConsumerSimulation.flaws.map(\.name)))\n"
           + "and with --postgres:\(list(DatabaseSimulation.flaws.map(\.name)))")
     }

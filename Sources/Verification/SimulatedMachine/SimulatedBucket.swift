@@ -7,6 +7,8 @@ import Primitives
 public final class SimulatedBucket: ObjectStore, @unchecked Sendable {
   public var objects: [String: ObjectAnswer] = [:]
   public var isAway = false
+  /// Writes of keys that begin like this fail, as when S3 slows one prefix down.
+  public var refusedPrefix: String?
   /// The probability that a request fails although it is carried out, at once or much later.
   public var doubt = 0.0
   /// Whether a write is acknowledged but not stored.
@@ -26,6 +28,9 @@ public final class SimulatedBucket: ObjectStore, @unchecked Sendable {
     after(1...10) { [self] in
       let isDoubtful = random.chance(doubt)
       if isAway { return after(1...100) { done(.failure(Self.noAnswer)) } }
+      if case .put(let key, _, _) = request, refusedPrefix.map(key.hasPrefix) == true {
+        return done(.failure(ObjectFailure(.unavailable, "the bucket answers 503")))
+      }
       if isDoubtful, case .put = request, random.chance(0.5) {
         lateWrites += 1
         after(20...1000) { [self] in _ = perform(request) }

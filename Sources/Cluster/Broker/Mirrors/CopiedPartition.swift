@@ -54,7 +54,13 @@ final class CopiedPartition {
     core.progress.caughtUpAt == nil && firstTimestamp ?? .max < moment && log.end < core.progress.sourceEnd
   }
 
-  func step(at now: Instant) -> PartitionMirror.Step { isCurrent ? core.step(log, below: mark.epoch, at: now) : .wait }
+  func step(at now: Instant) -> PartitionMirror.Step {
+    guard isCurrent, !partition.awaitsBucket else { return .wait }
+    let step = core.step(log, below: mark.epoch, at: now)
+    // A batch in the bucket can be compared once it is downloaded.
+    guard case .sample(let offset) = step, offset < partition.log.localStartOffset else { return step }
+    return partition.header(from: offset) == nil ? .wait : step
+  }
 
   /// Takes the response to `Step.sample`. Returns whether the comparison has come further.
   ///
@@ -68,6 +74,8 @@ final class CopiedPartition {
     }
     guard first != nil || isWhole && partition.log.config.compacts else { return false }
     core.sampled(first, log, at: now)
+    // The log may have taken records over from the bucket.
+    copiedEnd = partition.log.logEndOffset
     return true
   }
 
@@ -121,12 +129,14 @@ final class CopiedPartition {
   struct Log: MirroredLog {
     let partition: HostedPartition
     var start: Offset { partition.logStartOffset }
-    var localStart: Offset { partition.log.localStartOffset }
     var end: Offset { partition.log.logEndOffset }
     var highWatermark: Offset { partition.highWatermark }
     var lastEpoch: LeaderEpoch? { partition.lastRecordEpoch }
 
-    func batch(from offset: Offset) -> RecordBatchHeader? { try? partition.log.header(from: offset) }
+    func batch(from offset: Offset) -> RecordBatchHeader? {
+      flaw("a mirror compares only local batches")
+        ? try? partition.log.header(from: offset) : partition.header(from: offset)
+    }
 
     func endOffset(for epoch: LeaderEpoch) -> (epoch: LeaderEpoch, offset: Offset)? {
       partition.log.endOffset(for: epoch)

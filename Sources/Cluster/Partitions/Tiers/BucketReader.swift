@@ -203,6 +203,26 @@ extension HostedPartition {
   /// Nil if the slice is a part of a segment.
   func block(of slice: LogSlice) -> Block? { data.tiers == nil ? nil : slice.file as? Block }
 
+  /// The block's aborted transactions. After a cut its index may be wrong about markers that the segments have.
+  func abortedTransactions(in block: Block) throws(LogError) -> [AbortedTransaction] {
+    if let manifest = data.tiers?[self].uploads?.manifest, manifest.unrevisedCut == nil { return block.aborted }
+    let start = log.localStartOffset
+    return try block.aborted.filter { $0.lastOffset < start } + log.abortedTransactions(from: start, to: start)
+  }
+
+  /// As `PartitionLog.header`, for both tiers. Nil while the batch is being downloaded.
+  package func header(from offset: Offset) -> RecordBatchHeader? {
+    guard offset < log.localStartOffset else { return try? log.header(from: offset) }
+    switch locateInBucket(from: offset, maxBytes: 0, upTo: log.logEndOffset, minOneBatch: true, wake: {}) {
+    case .local(let start): return try? log.header(from: start)
+    case .slice(let slice?): return block(of: slice)?.header(at: slice.position)
+    case .slice(nil), .error: return nil
+    }
+  }
+
+  /// Whether a leader must hear from the bucket before it knows where its log ends.
+  package var awaitsBucket: Bool { awaitsBucketUntil != nil }
+
   /// The block was checked when it arrived.
   func read(_ slice: LogSlice, from block: Block, into payload: OutputBuffer) -> OutputBuffer {
     let space = UnsafeMutableRawBufferPointer(rebasing: payload.bytes[..<slice.length])

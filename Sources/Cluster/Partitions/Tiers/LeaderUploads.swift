@@ -49,7 +49,8 @@ final class LeaderUploads {
     facts.epochs = log.epochs
     facts.cleanedUpTo = log.config.compacts && !log.hasOffloadedRecords ? log.cleanedUpTo : nil
     facts.mayUpload = log.config.mayUpload
-    facts.mayAdopt = !log.config.compacts && !partition.isMirror
+    facts.mayAdopt = !log.config.compacts && (!partition.isMirror || partition.awaitsBucketUntil != nil)
+    facts.orderedCut = partition.orderedCut
     return facts
   }
 
@@ -57,7 +58,7 @@ final class LeaderUploads {
     core.noteProgress()
     switch isHalted ? nil : core.step(facts, at: now, wallClock: data.storage.retentionTime, pendingBytes: { _ in 0 }) {
     case nil: return false
-    case .upload, .rewrite: return bucket.uploads.closedUntil(at: now) == nil
+    case .upload, .rewrite, .revise: return bucket.uploads.closedUntil(at: now) == nil
     default: return true
     }
   }
@@ -71,6 +72,7 @@ final class LeaderUploads {
     case .publish(let next): publish(next) { done(true, $0) }
     case .upload(let range): upload(range, facts) { done(true, $0) }
     case .rewrite(let piece): rewrite(piece, facts) { done(true, $0) }
+    case .revise(let piece, let offset): revise(piece, cutAt: offset, facts) { done(true, $0) }
     case .sweep: sweep { done(true, $0) }
     }
   }
@@ -186,8 +188,11 @@ final class LeaderUploads {
   private func store(
     _ piece: Piece, _ bytes: [UInt8], _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void
   ) {
-    bucket.send(.put(bucket.layout.key(of: piece, in: core.id), bytes)) { result in
-      guard case .success(let answer) = result else { return done(result.failure) }
+    bucket.send(.put(bucket.layout.key(of: piece, in: core.id), bytes)) { [self] result in
+      guard case .success(let answer) = result else {
+        core.sweepSoon()
+        return done(result.failure)
+      }
       var stored = piece
       stored.note(tag: answer.tag)
       next(stored)
@@ -233,11 +238,33 @@ final class LeaderUploads {
     }
   }
 
+  private func revise(_ old: Piece, cutAt offset: Offset, _ facts: Uploader.Log, _ done: @escaping PartitionTier.Done) {
+    let later: [AbortedTransaction]
+    do throws(LogError) { later = try log.abortedTransactions(from: offset, to: offset) } catch {
+      return tier.failed(error, done)
+    }
+    let (draft, expiration) = (newPiece(old.base..<old.end), log.config.producerIDExpirationMs)
+    producers(at: old.base, done) { [self] producers in
+      bucket.send(.get(bucket.layout.key(of: old, in: core.id))) { answer throws(ObjectFailure) in
+        var piece = draft
+        let (bytes, reachesBack) = try piece.revise(
+          answer.bytes, of: old, cutAt: offset, later: later, producers: producers, producerExpiration: expiration)
+        return (piece, bytes, reachesBack)
+      } then: { [self] result in
+        if result.failure?.isLasting == true { core.suspect(old) }
+        guard case .success(let (piece, bytes, reachesBack)) = result, isCurrent else { return done(result.failure) }
+        store(piece, bytes, done) { [self] in publish(core.revised(old, as: $0, reachesBack: reachesBack, facts), done)
+        }
+      }
+    }
+  }
+
   // MARK: the backup and figures
 
   func backUp(completeAt moment: Int64) {
     guard partition.awaitsBucketUntil == nil else { return }
-    core.add(Uploader.Goal(min(log.logStartOffset, partition.highWatermark)..<partition.highWatermark, at: moment))
+    // With acks=1, records are acknowledged above the high watermark.
+    core.add(Uploader.Goal(log.logStartOffset..<log.logEndOffset, at: moment))
   }
 
   var problem: String? {

@@ -102,7 +102,8 @@ extension PartitionTier {
     }
   }
 
-  /// A leader that has lost records takes them over from the bucket, with the ends of their transactions.
+  /// A leader that has lost records takes them over from the bucket, with the ends of their transactions. A mirror gets
+  /// those from its source.
   func adopt(_ stored: Manifest, _ done: @escaping Done) {
     let epoch = partition.leaderEpoch
     guard let piece = stored.pieces.last else { return done(nil) }
@@ -110,7 +111,9 @@ extension PartitionTier {
     verify(local.isEmpty ? [] : stored.pieces(in: local)) { [self] failure in
       guard failure == nil else { return done(failure) }
       continueLog(after: piece, of: stored, epoch: epoch, requiresEnd: local.upperBound) { [self] failure, index in
-        guard log.logEndOffset == piece.end, partition.isLeader, failure == nil else { return done(failure) }
+        guard log.logEndOffset == piece.end, partition.isLeader, !partition.isMirror, failure == nil else {
+          return done(failure)
+        }
         do throws(LogError) { try log.beginEpoch(epoch) } catch { return failed(error, done) }
         partition.awaitsBucketUntil = nil
         for var batch in index?.markers(for: log.producers, after: piece, now: data.wallClock) ?? [] {

@@ -122,11 +122,19 @@ extension HostedPartition {
   /// Hides the committed records below `offset`.
   func advanceStart(to offset: Offset) { followStart(ofSource: offset) }
 
+  var orderedCut: (from: Offset, lastEpoch: LeaderEpoch)? {
+    if case .tail(let offset, let epoch) = mirrorMark?.cuts[id.partition] { (offset, epoch) } else { nil }
+  }
+
   /// Call it when this replica has become the leader. If it has lost its whole log, new records would take the offsets
   /// of those in the bucket. So it waits for the manifest, and without a limit if that may be the whole history.
+  ///
+  /// A mirror's cut below the segments empties the log, too. Otherwise it would copy the whole history again.
   func beginToLead(_ registration: PartitionRegistration, _ tiers: Tiers) {
     let mayHaveLostAll = registration.leaderRecoveryState == .recovering && log.logEndOffset == log.logStartOffset
-    guard mayHaveLostAll, !log.config.compacts, !isMirror else { return }
+    let wasCutShort =
+      log.config.isTiered && log.logEndOffset < orderedCut?.from ?? .zero && !flaw("a cut gives up the whole bucket")
+    guard mayHaveLostAll && !isMirror || wasCutShort, !log.config.compacts else { return }
     awaitsBucketUntil = log.config.isTiered ? .distantFuture : data.now + .seconds(60)
     data.endOfTurn.add { tiers.enqueue(tiers[self], isUrgent: true) }
   }

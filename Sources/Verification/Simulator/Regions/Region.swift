@@ -21,6 +21,8 @@ final class Region {
   var offsetsReplicas = 3
   /// From the operator's login.
   var hidesTransactions = false
+  /// For the nodes that start from now on.
+  var bucket: (store: SimulatedBucket, settings: String)?
   private let world: SimulatedWorld
   private let tell: (String) -> Void
   private var channels: [Int: PeerChannel] = [:]
@@ -39,11 +41,12 @@ final class Region {
     let host = hosts[index]
     // A whole world runs on one thread, so the closures below are never called at the same time.
     nonisolated(unsafe) weak let region = self
-    let machine = host.start().machine { line in
+    var machine = host.start().machine { line in
       region?.tell("\(region?.name ?? "") \(line)")
     } ended: { end in
       region?.failures.append("\(region?.name ?? "")-\(index + 1): \(end)")
     }
+    machine.bucket = bucket?.store
     let settings = """
       node.id=\(index + 1)
       cluster.id=\(name)
@@ -59,6 +62,7 @@ final class Region {
       offsets.topic.replication.factor=\(offsetsReplicas)
       authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
       allow.everyone.if.no.acl.found=true
+      \(bucket?.settings ?? "")
       """
     do {
       if !host.disk.exists("/data") { try host.disk.makeDirectory("/data") }
@@ -148,11 +152,15 @@ final class Region {
   var logs: RegionLogs {
     var logs = RegionLogs()
     for place in clientsPlaces {
-      let batches = replicas(of: place).map(\.replica).max { $0.highWatermark < $1.highWatermark }?.batches ?? []
+      let batches =
+        replicas(of: place).map(\.replica).max { $0.highWatermark < $1.highWatermark }.map(self.batches) ?? []
       logs[place] = Dictionary(batches.map { ($0.header.baseOffset, $0) }) { $1 }
     }
     return logs
   }
+
+  /// The committed ones of both tiers.
+  func batches(of replica: Node.Replica) -> [StoredBatch] { offloadedBatches(of: replica) + replica.localBatches }
 
   func replicas(of place: TopicPartition) -> [(node: Int, replica: Node.Replica)] {
     nodes.indices.compactMap { index in nodes[index]?.replicas.first { $0.name == place }.map { (index, $0) } }
@@ -178,22 +186,16 @@ struct StoredBatch: Equatable {
 
 extension Node.Replica {
   /// The committed ones.
-  var batches: [StoredBatch] {
-    var (all, next): ([StoredBatch], Offset) = ([], log.logStartOffset)
+  var localBatches: [StoredBatch] {
+    var (all, next): ([StoredBatch], Offset) = ([], log.localStartOffset)
     while next < highWatermark,
       let slice = try? log.locate(from: next, maxBytes: 1 << 20, upTo: highWatermark, minOneBatch: true)
     {
       var bytes = [UInt8](repeating: 0, count: slice.length)
-      let before = next
-      bytes.withUnsafeMutableBytes { buffer in
-        _ = try? slice.read(into: buffer)
-        var batches = RecordBatchSequence(UnsafeRawBufferPointer(buffer))
-        while let (header, batch) = try? batches.next() {
-          all.append(StoredBatch(header: header, bytes: Array(batch)))
-          next = header.nextOffset
-        }
-      }
-      if next == before { break }
+      _ = bytes.withUnsafeMutableBytes { try? slice.read(into: $0) }
+      all += StoredBatch.all(in: bytes)
+      guard let end = all.last?.header.nextOffset, end > next else { break }
+      next = end
     }
     return all
   }

@@ -27,11 +27,11 @@ struct RegionInvariants {
 
   func checkCopies() throws {
     for place in RegionPair.places {
-      let originals = east.replicas(of: place).flatMap(\.replica.batches)
+      let originals = east.replicas(of: place).flatMap { east.batches(of: $0.replica) }
       let known = Dictionary(originals.map { ($0.header.baseOffset, $0) }) { $1 }
       for (node, replica) in west.replicas(of: place) {
         var next = Offset.zero
-        for batch in replica.batches {
+        for batch in west.batches(of: replica) {
           // A new leader's high watermark may be lower than the last one's.
           let isRight = batch.header.baseOffset == next && known[next] ?? batch == batch
           try pair.require(isRight, "M1: \(place) differs at \(next) on west-\(node + 1)")
@@ -132,8 +132,10 @@ struct RegionInvariants {
       pair.world.run(for: .milliseconds(500))
       return (RegionPair.places + [RegionPair.notes]).allSatisfy { place in
         guard source.image?.topic(named: place.topic) != nil else { return true }
-        let (replicas, wanted) = (region.replicas(of: place), source.leader(of: place)?.replica.batches)
-        return replicas.count == 3 && replicas.allSatisfy { $0.replica.batches == wanted }
+        let (replicas, wanted) = (
+          region.replicas(of: place), source.leader(of: place).map { source.batches(of: $0.replica) }
+        )
+        return replicas.count == 3 && replicas.allSatisfy { region.batches(of: $0.replica) == wanted }
       }
     }
     try pair.calmDown()

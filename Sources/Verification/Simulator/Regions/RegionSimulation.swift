@@ -23,6 +23,7 @@ package struct RegionSimulation: FlawedSimulation {
   package func run() -> SimulationOutcome<RegionCounters> {
     let pair = RegionPair(world, seed: seed, narrates: narrates)
     defer { pair.end() }
+    let buckets = world.hasBuckets ? RegionBuckets(pair) : nil
     let history = RegionHistory(pair)
     var violation: String?
     do {
@@ -35,6 +36,7 @@ package struct RegionSimulation: FlawedSimulation {
         try history.failOver(eastSurvives: world.ending == .cutOff)
       }
       try history.goBack()
+      try buckets?.check()
     } catch { violation = (error as? RegionPair.Violation)?.text ?? "S1: \(error)" }
     var hash = ContentHash()
     hash.add("\(pair.world.time) \(pair.counters.all)".utf8)
@@ -132,6 +134,8 @@ package struct RegionWorld: Sendable {
   package var killsCommands = true
   /// Whether the rejoin cannot see east's transactions, so that the brokers must end them.
   package var hidesTransactions = false
+  /// Whether the regions keep their old records in buckets.
+  package var hasBuckets = false
   /// For how long west follows. A step takes about 0.15 s.
   package var steps = 30
 }

@@ -40,6 +40,7 @@ package struct BucketSimulation: FlawedSimulation {
         for disturbance in world.disturbances { storm.schedule(disturbance.kind, mean: disturbance.mean) }
         bucket.begin()
         storm.run(for: world.safetyPhase)
+        bucket.holdOneTopicBack()
         trial.loseEverything()
         bucket.heal()
       }

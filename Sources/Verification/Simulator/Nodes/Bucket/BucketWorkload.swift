@@ -42,7 +42,8 @@ final class BucketWorkload {
 
   func end() { (bucket.changed, bucket.swallows, invariants.offloaded) = (nil, nil, nil) }
 
-  static func manifest(of id: TopicIDPartition, _ bucket: SimulatedBucket) -> Manifest? {
+  static func manifest(of id: TopicIDPartition, _ bucket: SimulatedBucket, _ layout: BucketLayout = layout) -> Manifest?
+  {
     bucket.objects[layout.manifest(of: id)].flatMap { try? Manifest($0.bytes, of: id) }
   }
 
@@ -82,6 +83,14 @@ final class BucketWorkload {
       storm.cluster.narrate("the bucket is \(bucket.isAway ? "away" : "back")")
       toggleOutage()
     }
+  }
+
+  /// Sometimes one topic falls behind the rest of the backup, and so behind the offsets of its group.
+  func holdOneTopicBack() {
+    guard random.chance(0.4), let topic = invariants.image.topicID("events") else { return }
+    bucket.refusedPrefix = Self.layout.folder(of: topic)
+    storm.run(for: .seconds(2))
+    bucket.refusedPrefix = nil
   }
 
   func heal() {
