@@ -26,6 +26,9 @@ jobs:
           mkdir "$KAFKA_HOME"
           curl -fsSL https://archive.apache.org/dist/kafka/4.3.1/kafka_2.13-4.3.1.tgz | tar -xz --strip-components 1 -C "$KAFKA_HOME"
       - uses: azure/setup-helm@v4
+      - uses: mamba-org/setup-micromamba@v2 # scripts/setup installs SeaweedFS with it
+        with:
+          init-shell: none
       - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: always()

@@ -41,7 +41,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "seeds-quorum": "scripts/simulate --quorum --seeds 10000",
         "seeds-growth": "scripts/simulate --growth --seeds 200",
         "seeds-regions": "scripts/simulate --regions --seeds 200",
-        "seeds-bucket": "scripts/simulate --bucket --seeds 200",
+        "seeds-bucket": "scripts/simulate --bucket --seeds 200 && scripts/simulate --bucket --regions --seeds 100",
         "seeds-consumers": "scripts/simulate --consumers --seeds 1000",
         "seeds-postgres": "scripts/simulate --postgres --seeds 100",
         "upgrade": f'old={previous} && ./streamsocial --version && scripts/test-upgrade "$old"',

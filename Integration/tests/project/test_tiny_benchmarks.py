@@ -19,7 +19,7 @@ from suite import BENCHMARKS, jit, projection, scale  # noqa: E402
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 IN_SWIFT = ("sinks", "recommendations")
-NEEDS = {"bucket": [pytest.mark.may_skip, pytest.mark.skipif(not bucket.PROGRAM.exists(), reason=bucket.MISSING)]}
+NEEDS = {"bucket": [pytest.mark.skipif(not bucket.PROGRAM.exists(), reason=bucket.MISSING)]}
 
 
 @pytest.mark.parametrize("name", [pytest.param(name, marks=NEEDS.get(name, ())) for name in BENCHMARKS])

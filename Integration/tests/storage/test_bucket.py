@@ -27,7 +27,6 @@ from support.waiting import until
 pytestmark = [
     pytest.mark.long,
     pytest.mark.embedded_only,
-    pytest.mark.may_skip,
     pytest.mark.skipif(not store.PROGRAM.exists(), reason=f"skipped: {store.MISSING}"),
 ]
 
@@ -124,6 +123,20 @@ def test_aborted_transactions_stay_hidden(cluster):
     assert read_committed(cluster.bootstrap, "money", [0]) == [b"first", b"last"]
 
 
+@pytest.mark.parametrize(
+    ("settings", "words"),
+    [
+        ("local.retention.ms=604800001", "more than retention.ms property value: 604800000"),
+        ("local.retention.ms=-1", "must not be -1"),
+        ("local.retention.ms=1 remote.log.copy.disable=true", "identical value"),
+        ("cleanup.policy=compact", "only supports"),
+    ],
+)
+def test_settings_that_contradict_the_tiers_are_refused(cluster, settings, words):
+    options = [word for one in ["remote.storage.enable=true", *settings.split()] for word in ("-c", one)]
+    assert words in run(PROGRAM, "topics", "create", "refused", *options, "-b", cluster.bootstrap).error
+
+
 def test_deletions_reach_the_bucket(cluster, bucket):
     offload(cluster, "erased", numbered("forget", 10))
     cluster.create_topic("untiered", 1)
@@ -172,6 +185,7 @@ def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
 
         status = until(complaint, 60, "status names the partition")
         assert status["verdict"] == "degraded" and "403" in problems(status)
+        assert status["bucket"]["stored_bytes"] is None
         page = figures(cluster, 1)
         assert page.get("streamsocial_bucket_failed_requests_total") > 0
         assert "streamsocial_bucket_problems" in page.types
@@ -180,6 +194,7 @@ def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
         bucket.write_keys(store.SECRET)
     await_empty_disks(cluster, "Backlog")
     cluster.wait_until_healthy()
+    until(lambda: cluster.status().get("bucket", {}).get("stored_bytes"), 60, "the size is known again")
     said = json.dumps(status) + "".join(log.read_text() for log in cluster.directory.glob("*/*.log"))
     assert "403" in said and "hunter2" not in said and store.SECRET not in said
 
@@ -227,6 +242,31 @@ def test_a_mirror_copies_from_a_bucket_into_its_own(cluster, buckets, start_clus
     assert "Equal" in mirror(west, "verify", "east")
 
 
+def test_a_rejoin_cuts_in_the_bucket_and_takes_the_new_end_of_a_transaction(buckets, start_cluster):
+    tiers = ["streamsocial.remote.new.topics=true", "log.local.retention.ms=100"]
+    bucket = next(buckets)
+    east, west = (start_cluster(name, brokers=1, properties=bucket.properties() + QUICK + tiers) for name in "ew")
+    # Large enough not to be merged with what follows.
+    values = [b"x" * 100_000, b"kept"]
+    offload(east, "far", values)
+    (first,) = bucket.holders(b"kept")
+    producer = ManualProducer(east, "teller", "far")
+    assert producer.init() == 0
+    producer.begin(0, b"undecided")
+    mirror(west, "create", "east", "--from", east.bootstrap)
+    mirror(west, "status", "east", "--wait")
+    mirror(west, "promote", "east")
+    assert producer.end(True) == 0 and write(west, "far", [b"new"]) == []
+    await_empty_disks(east, "far")
+    assert read_committed(east.bootstrap, "far", [0]) == [*values, b"undecided"]
+
+    mirror(east, "create", "west", "--from", west.bootstrap, "--rejoin", "--discard")
+    mirror(east, "status", "west", "--wait")
+    await_empty_disks(east, "far")
+    assert read_committed(east.bootstrap, "far", [0]) == [*values, b"new"]
+    assert [key for key in bucket.holders(b"kept") if key.split("/")[0] == first.split("/")[0]] == [first]
+
+
 def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
     cluster = start_cluster(properties=next(buckets).properties() + QUICK)
     offload(cluster, "old", numbered("old", 10))
@@ -243,6 +283,9 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
 
     found = json.loads(cli(cluster, "restore", "--output", "json"))
     assert found["complete_at_ms"] and found["exceptions"] == []
+    # As after an interruption before the last node.
+    shutil.rmtree(cluster.log_directory(3))
+    assert json.loads(cli(cluster, "restore", "--output", "json")) == found
     cluster.up()
     assert write(cluster, "old", [b"new"]) == []
     assert read_committed(cluster.bootstrap, "old", [0]) == [*numbered("old", 10), b"new"]
@@ -254,8 +297,8 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
 
 def test_the_platforms_erasure_reaches_the_bucket(buckets, start_cluster, tmp_path):
     bucket = next(buckets)
-    tiers = ["streamsocial.remote.new.topics=true", "log.local.retention.ms=100"]
-    cluster = start_cluster(brokers=1, platform=True, properties=bucket.properties() + QUICK + tiers)
+    cluster = start_cluster(brokers=1, platform=True, properties=bucket.properties() + QUICK)
+    cli(cluster, "topics", "alter", "user-actions", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=100")
     machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
     machine.gateway.post({"type": "post", "user_id": 1, "text": "livingpost"})
     post = machine.gateway.post({"type": "post", "user_id": 1, "text": "quincelane"})["post_id"]
@@ -273,6 +316,7 @@ def test_the_platforms_erasure_reaches_the_bucket(buckets, start_cluster, tmp_pa
     assert stored(tmp_path / "before") == {"livingpost", "quincelane"}
     machine.ok("erase", "--now", "-b", cluster.bootstrap)
     assert stored(tmp_path / "after") == {"livingpost"}
+    until(lambda: not places(["livingpost"], cluster.log_directory(1)), 60, "the history leaves the disk", every=0.3)
     machine.verify()
 
 

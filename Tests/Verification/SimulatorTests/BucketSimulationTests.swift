@@ -7,3 +7,9 @@ private let batch = SimulationBatch<BucketSimulation>(
 /// Goal: no record is lost or skipped in two tiers, and a restore keeps its word. Method: random histories;
 /// `BucketWorkload` and `RestoreTrial` list what is checked.
 @Test func aBucketThatFailsHarmsNobody() { batch.keepsItsPromises() }
+
+private let regions = SimulationBatch<TieredRegionSimulation>(
+  variable: "TIERED_REGION_SEED", test: "tieredRegionsKeepTheirPromises", seeds: 3)
+
+/// Goal: mirrors, switches and rejoins are right in both tiers. Method: random histories; see `RegionBuckets`.
+@Test func tieredRegionsKeepTheirPromises() { regions.keepsItsPromises() }
