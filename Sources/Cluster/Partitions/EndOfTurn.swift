@@ -16,11 +16,6 @@ final class EndOfTurn {
   @exclusivity(unchecked) private var released: [any PartitionWatcher] = []
   @exclusivity(unchecked) private var woken = 0
   @exclusivity(unchecked) private var gathering = AnswerGathering()
-  @exclusivity(unchecked) private var pace = ReplicationPace()
-  /// Partitions with new records that their followers hear of in the next round of `pace`.
-  @exclusivity(unchecked) private var paced: [HostedPartition] = []
-  /// Begins that round if no other turn does.
-  private var paceTimer: (any Timer)?
 
   init(_ loop: any Loop) { self.loop = loop }
 
@@ -40,33 +35,11 @@ final class EndOfTurn {
     moved.append(partition)
   }
 
-  /// `bytes` of records were appended to a partition that this broker leads, so its followers have something to read.
-  func recordsAppended(_ bytes: Int, to partition: HostedPartition, hasLingered: Bool, at now: Instant) {
-    guard hasLingered, pace.admit(at: now) else {
-      gathering.appended(bytes)
-      beginRound(at: now)
-      return partitionMoved(partition)
-    }
-    // Not weak, because that would make each use of this object slower. `release` closes the timer.
-    if paceTimer == nil { paceTimer = loop.timer { self.beginRound(at: self.loop.now) } }
-    if paced.isEmpty { paceTimer?.start(after: max(.zero, pace.nextRound - loop.now)) }
-    paced.append(partition)
-  }
-
-  private func beginRound(at now: Instant) {
-    pace.roundBegan(at: now)
-    guard !paced.isEmpty else { return }
-    for partition in paced { partitionMoved(partition) }
-    paced.removeEach()
-    paceTimer?.stop()
-  }
+  /// `bytes` of records were appended to a partition that this broker leads.
+  func recordsAppended(_ bytes: Int) { gathering.appended(bytes) }
 
   /// Must be called at the end of each turn.
   func perform() {
-    if !paced.isEmpty {
-      let now = loop.now
-      if now >= pace.nextRound { beginRound(at: now) }
-    }
     let isGathering = gathering.mustWait()
     guard hasNews || !work.isEmpty else { return }
     // Thousands of fetches may wait for many partitions. The next turn wakes those that are left.
@@ -102,9 +75,7 @@ final class EndOfTurn {
   /// Forgets everything, because it may hold the owner of this object.
   func release() {
     work = []
-    (moved, paced) = ([], [])
-    paceTimer?.close()
-    paceTimer = nil
+    moved = []
     (released, woken) = ([], 0)
   }
 }

@@ -2,7 +2,6 @@ import CommitLog
 import LogStore
 import Metadata
 import Primitives
-import Records
 import Replication
 import Wire
 
@@ -178,10 +177,8 @@ package final class HostedPartition {
     if data.storage.room.isFull { return refuseForLackOfSpace() }
     if awaitsBucketUntil != nil { return .failed(.notEnoughReplicas, "The leader looks for its records in the bucket") }
     do throws(LogError) {
-      let wallClock = data.wallClock
-      let result = try log.append(batch, leaderEpoch: leaderEpoch, now: wallClock)
-      let hasLingered = batch.baseAddress.map { ReplicationPace.hasLingeredInVain(.read(at: $0), wallClock: wallClock) }
-      appended(bytes: batch.count, records: records, hasLingered: hasLingered == true && hasOtherReplicas)
+      let result = try log.append(batch, leaderEpoch: leaderEpoch, now: data.wallClock)
+      appended(bytes: batch.count, records: records)
       return .appended(base: result.baseOffset, end: result.lastOffset + 1, appendTime: result.appendTime)
     } catch {
       storageFailed(error)
@@ -190,7 +187,7 @@ package final class HostedPartition {
   }
 
   /// The leader has written to its log.
-  @inline(__always) func appended(bytes: Int, records: Int, hasLingered: Bool = false) {
+  @inline(__always) func appended(bytes: Int, records: Int) {
     let now = data.turnBegan
     parts.busy.note(id, last: &lastWritten)
     meter.written += bytes
@@ -201,7 +198,9 @@ package final class HostedPartition {
     topicMetrics.counters.bytesIn += bytes
     parts.flusher.appended(self, at: now)
     replica.appended(logEndOffset: log.logEndOffset, at: now, into: &effects)
-    data.endOfTurn.recordsAppended(bytes, to: self, hasLingered: hasLingered, at: now)
+    data.endOfTurn.recordsAppended(bytes)
+    // Followers' long polls have something to read.
+    data.endOfTurn.partitionMoved(self)
   }
 
   /// Runs `work` once the records so far are as durable as the topic requires. If they already are, it returns false
