@@ -3,6 +3,13 @@ import Partitions
 import Primitives
 import Records
 
+/// The fields of `ShardEffect.append`. A queue of the generic effects would look up their type at each use.
+private struct Append {
+  let token: UInt64
+  let records: [(key: [UInt8], value: [UInt8]?)]
+  let producer: ProducerIdentity?
+}
+
 /// Runs a shard for each partition of an internal topic that this broker leads: loads it, appends its records, tells
 /// it when they are replicated, and ends it when another broker leads.
 package final class Coordinator<State: Shard>: PartitionObserver {
@@ -12,7 +19,7 @@ package final class Coordinator<State: Shard>: PartitionObserver {
     var state: State
     var loader: ShardLoader?
     /// An append's result may come at once and cause further appends. These must not overtake earlier ones.
-    var unwritten: ArraySlice<ShardEffect<State.Response>> = []
+    var unwritten: ArraySlice<Append> = []
 
     init(_ partition: HostedPartition, _ state: State) {
       self.partition = partition
@@ -172,14 +179,14 @@ package final class Coordinator<State: Shard>: PartitionObserver {
     arm(shard.state.nextDeadline)
     // Thousands of clients are answered in several turns of the loop. Everything else is done at once.
     let isPaced = effects.count > 500
-    for effect in effects { if case .append = effect { shard.unwritten.append(effect) } }
+    for case .append(let token, let records, let producer) in effects {
+      shard.unwritten.append(Append(token: token, records: records, producer: producer))
+    }
     for effect in effects {
       switch effect {
       case .reply(let token, let response): if !isPaced { replies.removeValue(forKey: token)?(response) }
       case .append:
-        while case .append(let token, let records, let producer)? = shard.unwritten.popFirst() {
-          write(records, by: producer, token, shard)
-        }
+        while let next = shard.unwritten.popFirst() { write(next.records, by: next.producer, next.token, shard) }
       case .announce(let news): announced?(shard.partition.id.partition, news)
       case .skippedRecord(let reason):
         data.log.warn("\(subject) record skipped", "shard=\(shard.partition.id.partition) reason=\"\(reason)\"")

@@ -141,9 +141,11 @@ public struct PartitionReplica: Sendable {
 
   /// Changes the leader's state in place. Nil if this replica is not the leader.
   mutating func withLeader<Result>(_ body: (inout LeaderState) -> Result) -> Result? {
-    guard case .leader(var leader) = role else { return nil }
-    // While `role` has the same arrays, each change of one would copy it.
-    role = .offline
+    guard isLeader else { return nil }
+    // The state is moved out of `role` and back. A copy would count a reference to each of its arrays.
+    var taken = ReplicaRole.offline
+    swap(&taken, &role)
+    guard case .leader(var leader) = consume taken else { return nil }
     let result = body(&leader)
     role = .leader(leader)
     return result

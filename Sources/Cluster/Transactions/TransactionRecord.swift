@@ -96,7 +96,8 @@ extension TransactionRecord {
 extension Collection<TopicPartition> {
   /// One row for each topic, with its partitions' indexes. Both are sorted.
   package func byTopic<Row>(_ row: (String, [Int32]) -> Row) -> [Row] {
-    var rest = sorted()[...]
+    // Sorting a collection of an unknown type takes several times as long.
+    var rest = Array(self).sorted()[...]
     var rows: [Row] = []
     while let topic = rest.first?.topic {
       let same = rest.prefix { $0.topic == topic }

@@ -481,8 +481,11 @@ final class FetchOperation {
       // After an error, the client must get the high watermark again.
       if answer.errorCode != 0 { part.toldHighWatermark = -1 }
     }
+    // There may be hundreds, and their partitions are seldom in the processor's cache. One of each topic is enough.
+    var metrics: TopicMetrics?
     for part in unchanged {
-      part.partition(in: partitions)?.topicMetrics.counters.fetchRequests += 1
+      if metrics == nil || !rows.isInTopic(of: part) { metrics = part.partition(in: partitions)?.topicMetrics }
+      metrics?.counters.fetchRequests += 1
       rows.add(part.lastRow, nil, of: part)
     }
     data.metrics.counts.all.fetchRequests += rows.count

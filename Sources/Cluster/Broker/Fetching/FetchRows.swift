@@ -20,7 +20,7 @@ struct FetchRows {
 
   @inline(__always)
   mutating func add(_ row: consuming LeanFetchResponse.Row, _ payload: OutputBuffer?, of part: FetchedPartition) {
-    if last?.key.hasSameTopic(as: part.key) != true { continueWithTopic(of: part) }
+    if !isInTopic(of: part) { continueWithTopic(of: part) }
     if let payload {
       row.records = 0..<payload.count
       payloadsOfTopics[place].append(payload)
@@ -28,6 +28,9 @@ struct FetchRows {
     response.topics[place].rows.append(row)
     count += 1
   }
+
+  /// Whether the last row is of the same topic.
+  @inline(__always) func isInTopic(of part: FetchedPartition) -> Bool { last?.key.hasSameTopic(as: part.key) == true }
 
   private mutating func continueWithTopic(of part: FetchedPartition) {
     if let last { places[last.key.topicOnly] = place }
