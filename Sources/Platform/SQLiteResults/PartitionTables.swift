@@ -17,7 +17,7 @@ final class PartitionTables: CommonTables {
   private let tables: any SinkTables
   private var check: RecordCheck
 
-  private let insertSeen: Statement
+  private var seen: SeenTable
   private let insertAside: Statement
   private let findEnd: Statement
   private let insertEnd: Statement
@@ -38,7 +38,7 @@ final class PartitionTables: CommonTables {
     self.connection = connection
     check = RecordCheck(sink: sink, partition: partition, counts: counts)
     tables = try sink.tables(connection)
-    insertSeen = try connection.prepare("INSERT OR IGNORE INTO seen VALUES (?)")
+    seen = try SeenTable(connection)
     insertAside = try connection.prepare("INSERT OR REPLACE INTO aside VALUES (?, ?, ?, ?)")
     findEnd = try connection.prepare("SELECT stamp FROM ended WHERE user = ? AND kind = ? AND target = ?")
     insertEnd = try connection.prepare("INSERT OR REPLACE INTO ended VALUES (?, ?, ?, ?)")
@@ -54,6 +54,7 @@ final class PartitionTables: CommonTables {
     asides = cursor.asides
     lastMinute = cursor.clock / 60_000
     tables.discard()
+    try seen.load()
     gone = Set(try connection.prepare("SELECT user FROM gone").all { $0.user(0) })
     check.skipped = Set(try connection.prepare("SELECT offset FROM skip").all { $0.integer(0) })
   }
@@ -65,15 +66,18 @@ final class PartitionTables: CommonTables {
   }
 
   /// Must be called before the transaction is committed.
-  func flush() throws(DatabaseError) { try tables.flush() }
+  func flush() throws(DatabaseError) {
+    try tables.flush()
+    try seen.flush()
+  }
 
   private func expire() throws(DatabaseError) {
     lastMinute = clock.milliseconds / 60_000
     let memory = flaw("applied events are forgotten after a minute") ? 60_000 : CommonLimits.memory
     let prune = try connection.prepare("DELETE FROM seen WHERE id < ?")
     prune.bind(1, EventID(atLeast: clock.milliseconds - memory))
-    try prune.run()
     try flush()
+    try prune.run()
     for (table, column, oldest) in check.sink.expiries(now: clock.milliseconds) where expired[table] != oldest {
       try connection.execute("DELETE FROM \(table) WHERE \(column) < \(oldest)")
       expired[table] = oldest
@@ -84,11 +88,7 @@ final class PartitionTables: CommonTables {
 
   func isGone(_ user: UserID) -> Bool { gone.contains(user) }
 
-  func isFirst(_ change: Change) throws(DatabaseError) -> Bool {
-    insertSeen.bind(1, change.event.id)
-    try insertSeen.run()
-    return connection.changes > 0
-  }
+  func isFirst(_ change: Change) throws(DatabaseError) -> Bool { try seen.insert(change.event.id) }
 
   func end(of bond: Bond) throws(DatabaseError) -> Int64? {
     findEnd.bind(bond)

@@ -264,6 +264,26 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   #expect(try Verdict.violation(sink, partition, log, in: folder.path) == nil)
 }
 
+/// New ids wait in memory until there are enough for one statement.
+@Test func anIDIsKnownWhileItWaitsAndAfterItWasStored() throws {
+  let folder = TemporaryFolder()
+  let time: Int64 = 1_750_000_000_000
+  var next: Int64 = 0
+  // Each post has another author, so only its id shows that it is a copy.
+  func posts(_ numbers: [UInt64]) -> [LogRecord] {
+    numbers.map { number in
+      defer { next += 1 }
+      let id = EventID(milliseconds: time, random: (1, number))
+      return LogRecord(offset: next, timestamp: time, value: Event(id: id, user: UserID(number: next + 1), .post(text: "rain")).json)
+    }
+  }
+  let first = posts(Array(2...21) + [21, 20, 2, 1, 1])
+  #expect(try claim(folder, log: 0..<0).apply(first) == .applied)
+  #expect(try found(folder) == 21)
+  #expect(try claim(folder, log: 0..<next).apply(first.suffix(1) + posts(Array(1...22))) == .applied)
+  #expect(try found(folder) == 22)
+}
+
 /// Some programs write ids in capitals. Consumers and checker still expect the event in the same partition.
 @Test func capitalsInAnIDChangeNothing() throws {
   let folder = TemporaryFolder()

@@ -29,9 +29,13 @@ package struct PersonTables {
         INSERT INTO mark AS m SELECT user, max(until) FROM given GROUP BY user
         ON CONFLICT (user) DO UPDATE SET until = excluded.until WHERE m.until < excluded.until
         """))
+    // For `IN`, SQLite would create a temporary table each time.
     clearWords = try prepare(
       WriteSQL(
-        given: "user bytea, stamp bigint", "DELETE FROM word WHERE user IN (SELECT g.user FROM given g \(isPresent))"))
+        sqlite:
+          "DELETE FROM word WHERE user = (SELECT user FROM profile WHERE user = ? AND part = 'name' AND stamp = ?)",
+        columns: "user bytea, stamp bigint",
+        postgres: "DELETE FROM word WHERE user IN (SELECT g.user FROM given g \(isPresent))"))
     addWord = try prepare(
       WriteSQL(
         given: "user bytea, stamp bigint, key text",
