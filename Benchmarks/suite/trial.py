@@ -8,6 +8,7 @@ from support.cluster import Cluster
 from support.load import Generator
 from support.meter import Meter
 from support.report import Failure
+from support.waiting import until
 
 from .engines import PARTITIONS, operate
 from .jit import Figures
@@ -116,6 +117,9 @@ class Trial:
 
     def delete_topic(self, topic: str) -> None:
         operate(self.cluster, "topics", "delete", topic)
+        # Removing a thousand folders takes seconds of processor time, which must not count for the next run.
+        folders = [self.cluster.log_directory(broker) for broker in (1, 2, 3)]
+        until(lambda: not any(any(one.glob(f"{topic}-*")) for one in folders), 300, f"{topic} is gone", every=0.1)
         rest(1)
 
     def transact(self, seconds: float) -> Figures:

@@ -9,7 +9,8 @@
 //   load follow SERVERS TOPIC EVENTS BYTES GROUP
 //       Joins the group, and prints a line when it has its partitions. Then checks the events while they are written.
 //   load transact SERVERS TOPIC PRODUCERS BYTES MILLISECONDS
-//       Prints a line when the producers are ready. Then each commits transactions with events in two partitions.
+//       Prints a line when the producers are ready, and waits for the end of its input. Then each commits transactions
+//       with events in two partitions.
 //
 // The number of an event determines its partition, its offset and its bytes. So `read` needs no list from `write`.
 // The brokers must create topics by themselves, with three replicas.
@@ -286,6 +287,8 @@ static void *transact(void *argument) {
   require(rd_kafka_init_transactions(self->client, PATIENCE_MS));
   // The first transaction waits for connections. It is not measured.
   commit_two_events(self, topic, event);
+  // Once to say that it is ready, and once for the start.
+  pthread_barrier_wait(&all_ready);
   pthread_barrier_wait(&all_ready);
   int64_t end = now() + transacting_time;
   do {
@@ -311,6 +314,9 @@ static void run_transactors(rd_kafka_conf_t *settings, long count, long millisec
   }
   pthread_barrier_wait(&all_ready);
   announce_readiness();
+  // Beside so many busy threads, the caller would read the brokers' clocks late.
+  while (getchar() != EOF) continue;
+  pthread_barrier_wait(&all_ready);
   int64_t began = now();
   long commits = 0;
   for (int number = 0; number < count; number++) {

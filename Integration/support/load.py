@@ -40,7 +40,7 @@ class CProgram:
     def started(self, *words: object) -> Iterator[subprocess.Popen[bytes]]:
         # Without a buffer, `await_readiness` takes nothing of the result.
         command, pipe = [str(word) for word in (self.program, *words)], subprocess.PIPE
-        with subprocess.Popen(command, bufsize=0, stdout=pipe, stderr=pipe) as process:
+        with subprocess.Popen(command, bufsize=0, stdin=pipe, stdout=pipe, stderr=pipe) as process:
             try:
                 yield process
             finally:
