@@ -9,7 +9,9 @@ package enum ImportErasure {
     guard access(path, F_OK) == 0 else { return }
     let file = try LedgerFile(path: path, isCopy: false)
     try file.transaction {
-      _ = try PlatformDeletions(file) { take in try gone { take(.user($0)) } }
+      _ = try PlatformDeletions(file) { take in
+        try withoutActuallyEscaping(take) { take in try gone { take(.user($0)) } }
+      }
       try hideHandles(in: file)
       return true
     }
