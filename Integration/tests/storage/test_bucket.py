@@ -242,14 +242,14 @@ def test_a_mirror_copies_from_a_bucket_into_its_own(cluster, buckets, start_clus
     assert "Equal" in mirror(west, "verify", "east")
 
 
-def test_a_rejoin_cuts_in_the_bucket_and_takes_the_new_end_of_a_transaction(buckets, start_cluster):
+def test_a_rejoin_cuts_in_the_bucket_and_takes_the_new_end_of_a_transaction(buckets, start_cluster, tmp_path):
     tiers = ["streamsocial.remote.new.topics=true", "log.local.retention.ms=100"]
     bucket = next(buckets)
-    east, west = (start_cluster(name, brokers=1, properties=bucket.properties() + QUICK + tiers) for name in "ew")
+    east = start_cluster("east", brokers=1, properties=bucket.properties() + QUICK + tiers)
+    west = start_cluster("west", brokers=1)
     # Large enough not to be merged with what follows.
     values = [b"x" * 100_000, b"kept"]
     offload(east, "far", values)
-    (first,) = bucket.holders(b"kept")
     producer = ManualProducer(east, "teller", "far")
     assert producer.init() == 0
     producer.begin(0, b"undecided")
@@ -260,11 +260,11 @@ def test_a_rejoin_cuts_in_the_bucket_and_takes_the_new_end_of_a_transaction(buck
     await_empty_disks(east, "far")
     assert read_committed(east.bootstrap, "far", [0]) == [*values, b"undecided"]
 
-    mirror(east, "create", "west", "--from", west.bootstrap, "--rejoin", "--discard")
+    mirror(east, "create", "west", "--from", west.bootstrap, "--rejoin", "--discard", "--save-to", tmp_path / "saved")
     mirror(east, "status", "west", "--wait")
     await_empty_disks(east, "far")
     assert read_committed(east.bootstrap, "far", [0]) == [*values, b"new"]
-    assert [key for key in bucket.holders(b"kept") if key.split("/")[0] == first.split("/")[0]] == [first]
+    until(lambda: len(bucket.holders(b"kept")) == 1, 60, "the old records were not copied again", every=0.3)
 
 
 def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):

@@ -93,7 +93,7 @@ final class LeaderUploads {
         isHalted = true
         done(ObjectFailure(.conflict, "a later leader writes to the bucket; has this cluster been restored elsewhere?"))
       case .publish(let next):
-        if let stored, next.setAside.count > stored.setAside.count {
+        if let stored, next.setAside.count > stored.setAside.count, !partition.isMirror {
           data.log.error(
             "the bucket has records that this leader lacks; they are set aside",
             "partition=\(partition.name) from=\(next.end) to=\(stored.end) folder=\(bucket.layout.folder(of: core.id))")

@@ -64,7 +64,10 @@ package struct BucketSimulation: FlawedSimulation {
     NodeFlaw("a failed download is out of range", noticedBy: ["B3"]),
     NodeFlaw("deleted records stay in the bucket", noticedBy: ["B4"]),
     NodeFlaw("deleted topics stay in the bucket", noticedBy: ["B4"]),
-    NodeFlaw("a backup claims what it has not uploaded", noticedBy: ["B5"]),
+    NodeFlaw("a backup claims what it has not uploaded", noticedBy: ["B5"]) {
+      // Otherwise the end of a segment causes the upload before a round of the backup does.
+      $0.settings.append("log.roll.ms=60000")
+    },
     NodeFlaw("a restore leaves transactions open", noticedBy: ["B6"], manyTransactions),
     NodeFlaw("a restore keeps offsets beyond the logs", noticedBy: ["B6"]),
     NodeFlaw("pieces lack their aborted transactions", noticedBy: ["T1", "T2", "B6"], manyTransactions),
