@@ -91,6 +91,7 @@ package struct BucketCounters: SimulationCounters {
   package var batchesReadFromBucket = 0
   package var timesFound = 0
   package var claimsOfRestores = 0
+  package var offsetsOfRestores = 0
   package var transactionsEndedByRestores = 0
 
   package init() {}

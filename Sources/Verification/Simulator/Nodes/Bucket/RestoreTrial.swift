@@ -129,8 +129,9 @@ final class RestoreTrial {
     var (request, topic) = (OffsetFetchRequest(), OffsetFetchRequest.OffsetFetchRequestTopic())
     (topic.name, topic.partitionIndexes) = ("events", Array(0..<NodeStorm.eventPartitions))
     (request.groupId, request.topics) = (SimulatedGroupMember.group, [topic])
-    cluster.world.run(for: .milliseconds(100))
+    cluster.world.run(for: .milliseconds(500))
     for row in cluster.hosts.indices.flatMap({ cluster.ask($0, request, version: 5)?.topics.first?.partitions ?? [] }) {
+      if row.committedOffset > 0 { workload.counters.offsetsOfRestores += 1 }
       let end = leaders.first { $0.name == TopicPartition("events", PartitionID(row.partitionIndex)) }?.log.logEndOffset
       invariants.require(
         Offset(row.committedOffset) <= end ?? .zero,
