@@ -190,7 +190,7 @@ func aGivenTypeMakesNoOtherReactionALike(_ column: String, _ like: String, _ oth
 }
 
 @Test func blocksAreNotTakenForUsers() throws {
-  let (bench, file) = (Bench(), "user_id,blocked_id\n7,8")
+  let (bench, file) = (Bench(), "user_id,target_id\n7,8")
   #expect(try bench.run("user_id,target_id,type\n7,8,user", as: "blocks.csv").map(\.action) == [.block(8)])
   #expect(try bench.run(file, as: "blocked_users.csv").isEmpty && bench.answers.first == "blocked_users.csv=block")
   bench.options.types.all = .profile

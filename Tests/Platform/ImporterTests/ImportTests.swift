@@ -341,7 +341,7 @@ func monthsMayHaveOtherLanguages(_ time: String) throws {
 
 @Test func whatWasDeletedOnThePlatformDoesNotComeBack() throws {
   let bench = Bench()
-  let posts = "id,user_id,text,created_at\n1,7,regretted,2021-04-01\n2,7,living,2021-04-02\n3,leaver,left,2021-04-03"
+  let posts = "id,author,text,created_at\n1,7,regretted,2021-04-01\n2,7,living,2021-04-02\n3,leaver,left,2021-04-03"
   let deleted = try #require(try bench.run(posts).first).postID
   bench.options.eachDeletion = { take in [Bond.Target.post(deleted), .user(8)].forEach(take) }
   let events = try bench.run(files: [
