@@ -89,17 +89,28 @@ def test_a_killed_worker_loses_nothing_and_no_answer_hides_it(machines):
     citus.verify()
 
 
-def test_an_old_transaction_on_a_worker_fails_an_erasure(machines):
-    _, citus = machines
-    (port,) = workers("timeline")
+@pytest.fixture
+def erasable(cluster, scratch):
+    """It has topics of its own, because an erasure changes them."""
+    machine = Machine(scratch / "erasable", free_port(), cluster.bootstrap, DATABASE, f"{PREFIX}erasable.")
+    try:
+        machine.up()
+        machine.wait_until_current()
+        yield machine
+    finally:
+        machine.down()
+
+
+def test_an_old_transaction_on_a_worker_fails_an_erasure(erasable):
+    (port,) = workers("erasable.timeline")
     (host,) = sql(f"SELECT nodename FROM pg_dist_node WHERE nodeport = {port}")
-    written = citus.gateway.post({"type": "post", "user_id": 7, "text": "regretted"})
-    citus.verify()
-    erase = ["erase", "--now", "-b", citus.brokers]
+    written = erasable.gateway.post({"type": "post", "user_id": 7, "text": "regretted"})
+    erasable.verify()
+    erase = ["erase", "--now", "-b", erasable.brokers]
     with subprocess.Popen(["psql", "-XAtq", DATABASE], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as old:
         print(f"\\c - - {host} {port}\nBEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;", file=old.stdin, flush=True)
         assert old.stdout.readline() == "1\n"
-        citus.gateway.post({"type": "delete", "user_id": 7, "post_id": written["post_id"]})
-        ended = citus.command(*erase)
+        erasable.gateway.post({"type": "delete", "user_id": 7, "post_id": written["post_id"]})
+        ended = erasable.command(*erase)
         assert ended.code != 0 and f"keeps deleted rows in the worker {host}:{port}" in ended.error
-    citus.ok(*erase)
+    erasable.ok(*erase)
