@@ -22,8 +22,11 @@ struct Cursor: Equatable {
   var asides: Int64 = 0
   /// Whether there is a newer generation.
   var isSuperseded = false
-  /// The value of `next` at the last claim.
+  /// The value of `next` when an owner last began its first write, or that of a single record.
   var claimed: Int64 = -1
+
+  /// Whether that write has not ended. Perhaps a record crashes the process.
+  var isStuck: Bool { claimed == next }
 
   static let schema = """
     CREATE TABLE cursor(

@@ -8,8 +8,6 @@ struct Generation {
   var number: Int
   var connection: Connection
   var cursor: Cursor
-  /// The last owner wrote nothing. Perhaps a record crashes the process.
-  var isSuspicious = false
 
   /// `partitions`: the topic's number of partitions. One process may write them all, so they share 96 MiB of memory, and
   /// each gets at most 32 MiB.
@@ -67,13 +65,12 @@ struct Generation {
     }
     try beginSyncs(of: connection)
     guard try folder.generations(of: partition).first == number else { return nil }
-    let isSuspicious = cursor.claimed == cursor.next
-    if !isSuspicious {
-      let note = try connection.prepare("UPDATE cursor SET claimed = next WHERE epoch = ?")
-      note.bind(1, cursor.epoch)
-      try note.run()
-    }
-    return Generation(number: number, connection: connection, cursor: cursor, isSuspicious: isSuspicious)
+    return Generation(number: number, connection: connection, cursor: cursor)
+  }
+
+  /// Notes that this owner begins to write the next record. The note outlasts a crash, unlike the write.
+  func noteAttempt() throws(DatabaseError) {
+    try connection.execute("UPDATE cursor SET claimed = next WHERE epoch = \(cursor.epoch)")
   }
 
   /// Increases the epoch, or creates the tables. The caller must have an open transaction.

@@ -33,6 +33,7 @@ public final class PartitionFile {
   private var isStale = false
   /// How many records to write one at a time.
   private var careful: Int
+  private var hasWritten = false
   /// Called between any two steps, so that tests can simulate a crash there.
   package var onStep: (() -> Void)?
   /// For tests of a full disk.
@@ -89,7 +90,7 @@ public final class PartitionFile {
     self.log = log
     self.generation = generation
     continuity = Continuity(tail: generation.cursor.tail)
-    careful = generation.isSuspicious ? Continuity.carefulCount : 0
+    careful = generation.cursor.isStuck ? Continuity.carefulCount : 0
     let connection = generation.connection
     tables = try PartitionTables(connection, sink, partition, counts, generation.cursor)
     admit = try Self.admission(connection)
@@ -108,7 +109,8 @@ public final class PartitionFile {
   }
 
   /// Skips the next record of a sink's consumer, for example because it crashes the process. Returns its offset. The
-  /// current owner loses the partition, and skips the record after claiming it again. For operators.
+  /// current owner loses the partition, and skips the record after claiming it again. Throws if no write of that record
+  /// has failed. For operators.
   public static func skip(_ sink: Sink, _ partition: PartitionName, in directory: String) throws(DatabaseError) -> Int64
   {
     let folder = SinkDirectory(directory, sink)
@@ -117,9 +119,12 @@ public final class PartitionFile {
     _ = try Connection(path: file, .read)
     let connection = try Connection(path: file, .write)
     return try connection.transaction { () throws(DatabaseError) in
-      let next = try connection.integer("SELECT next FROM cursor") ?? 0
-      try connection.execute("INSERT OR IGNORE INTO skip VALUES (\(next)); UPDATE cursor SET epoch = epoch + 1")
-      return next
+      guard let cursor = try Cursor.read(connection), cursor.isStuck else {
+        let refusal = "no record stops \(sink.rawValue) in \(partition), so none is skipped"
+        throw DatabaseError(code: 1, message: refusal, context: file)
+      }
+      try connection.execute("INSERT OR IGNORE INTO skip VALUES (\(cursor.next)); UPDATE cursor SET epoch = epoch + 1")
+      return cursor.next
     }
   }
 
@@ -180,6 +185,8 @@ public final class PartitionFile {
       isStale = false
     }
     do throws(DatabaseError) {
+      if !hasWritten || careful > 0 { try generation.noteAttempt() }
+      hasWritten = true
       try connection.execute("BEGIN IMMEDIATE")
       onStep?()
       admit.bind(5, cursor.next)

@@ -170,13 +170,27 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
 @Test func anOperatorCanSkipARecordThatEndsTheProcess() throws {
   let folder = TemporaryFolder()
   let records = (0..<6).map { post($0) }
-  _ = try claim(folder, log: 0..<6)
-  #expect(try claim(folder, log: 0..<6).apply(Array(records[..<3])) == .applied)
+  for _ in 0..<2 {
+    let file = try claim(folder, log: 0..<6)
+    try file.connection.execute(
+      "CREATE TEMP TRIGGER crash BEFORE UPDATE OF next ON cursor WHEN new.next > 3 BEGIN SELECT RAISE(ABORT, 'crash'); END")
+    #expect(throws: DatabaseError.self) { try file.apply(records) }
+  }
   #expect(try PartitionFile.skip(.searchIndex, partition, in: folder.path) == 3)
   let file = try claim(folder, log: 0..<6)
   #expect(try file.apply(Array(records[2...])) == .applied)
   #expect(file.asideCount == 1)
   #expect(try found(folder) == 5)
+}
+
+@Test func aHealthyConsumerSkipsNothing() throws {
+  let folder = TemporaryFolder()
+  #expect(try claim(folder, log: 0..<1).apply([post(0)]) == .applied)
+  _ = try claim(folder, log: 0..<1)
+  let file = try claim(folder, log: 0..<1)
+  #expect(throws: DatabaseError.self) { try PartitionFile.skip(.searchIndex, partition, in: folder.path) }
+  #expect(try file.apply([post(1)]) == .applied)
+  #expect(try found(folder) == 2)
 }
 
 @Test func aGapIsAcceptedWhenItIsReadTwice() throws {
