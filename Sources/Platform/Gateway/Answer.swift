@@ -67,7 +67,9 @@ extension Question {
       try out.notices(reader.notifications(of: user, limit: limit, before: before))
     case .recommendations(let user): try out.recommendations(reader.recommendations(for: user, limit: limit))
     case .trends(let minutes): try out.trends(reader.trends(minutes: minutes, now: now, limit: limit))
-    case .counts(let minutes, _): try out.counts(reader.results.counts(minutes: minutes, now: now))
+    case .counts(let minutes, _):
+      try out.counts(reader.results.counts(minutes: minutes, now: now))
+      try out.activeUsers(reader.results.activeUsers(minutes: minutes, now: now))
     }
     return Answer(members: out.json.bytes)
   }

@@ -234,6 +234,16 @@ struct AnswerWriter {
     }
   }
 
+  mutating func activeUsers(_ days: [(time: Int64, users: Int64)]) {
+    json.name("days")
+    json.list(days) { json, day in
+      json.open("{")
+      json.member("time", day.time)
+      json.member("active_users", day.users)
+      json.close("}")
+    }
+  }
+
   mutating func counts(_ counts: [String: Int64]) {
     json.member("counts", JSON.object(counts.sorted { $0.key < $1.key }.map { ($0.key, $0.value.json) }))
   }

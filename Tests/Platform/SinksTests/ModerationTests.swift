@@ -129,6 +129,18 @@ extension World {
   #expect(try world.reader.views(of: post, now: world.now).map(\.views) == [2, 1])
 }
 
+@Test(arguments: Store.allCases) func activeUsersAreCountedForEachDay(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: "a"))
+  world.wait(hours: 24)
+  try world.add(1, .post(text: "b"))
+  try world.add(1, .post(text: "c"))
+  try world.add(2, .post(text: "d"))
+  try world.add(3, .view(post, milliseconds: 5))
+  #expect(try world.reader.activeUsers(minutes: 10_080, now: world.now).map(\.users) == [1, 2])
+  #expect(try world.reader.activeUsers(minutes: 1, now: world.now).map(\.users) == [2])
+}
+
 @Test(arguments: Store.allCases) func aMentionMeansTheOwnerOfItsOwnTime(_ store: Store) throws {
   let world = try World(store)
   let late = world.event(4, .profile([.handle: "owl"]))

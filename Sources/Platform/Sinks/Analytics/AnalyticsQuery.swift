@@ -115,4 +115,15 @@ extension SocialReader {
       return Dictionary(sums, uniquingKeysWith: +)
     }
   }
+
+  /// How many users were active on each day (UTC) that the last minutes touch, the oldest first.
+  public func activeUsers(minutes: Int, now: Int64) throws(DatabaseError) -> [(time: Int64, users: Int64)] {
+    let first = (now - Int64(minutes - 1) * AnalyticsTables.minute) / AnalyticsTables.day
+    return try store.read(.analytics) { rows throws(DatabaseError) in
+      let found = try rows.all(
+        "SELECT day, n FROM crowd WHERE day >= ?1 AND day <= ?2 AND n > 0", first, now / AnalyticsTables.day
+      ) { ($0.integer(0) * AnalyticsTables.day, $0.integer(1)) }
+      return Dictionary(found, uniquingKeysWith: +).sorted { $0.key < $1.key }.map { (time: $0.key, users: $0.value) }
+    }
+  }
 }
