@@ -43,6 +43,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "seeds-regions": "scripts/simulate --regions --seeds 200",
         "seeds-bucket": "scripts/simulate --bucket --seeds 200 && scripts/simulate --bucket --regions --seeds 100",
         "seeds-consumers": "scripts/simulate --consumers --seeds 1000",
+        "seeds-erasure": "scripts/simulate --erasure --seeds 500",
         "seeds-postgres": "scripts/simulate --postgres --seeds 100",
         "upgrade": f'old={previous} && ./streamsocial --version && scripts/test-upgrade "$old"',
         "packages": "scripts/test-packages",

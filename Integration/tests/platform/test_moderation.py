@@ -76,7 +76,8 @@ def test_only_moderators_read_reports_and_decide(gateway, scratch):
         assert (item["text"], item["people"], item["reports"][0]["user_id"]) == ("buy now", 1, 12)
 
     at = ask(gateway, moderators[1], "/v1/events", takedown)[1]["at"]
-    until(lambda: gateway.ask("GET", f"/v1/posts/{spam}?after={at}")[0] == 404, 60, "the post is gone")
+    until(lambda: gateway.get(f"/v1/users/1?after={at}")["behind_ms"] == 0, 60, "the timeline has it")
+    assert gateway.ask("GET", f"/v1/posts/{spam}")[0] == 404
     refused = gateway.post({"type": "like", "user_id": 12, "post_id": spam}, status=403)
     assert refused["error"]["code"] == "post_unavailable"
     send(gateway, takedown | {"type": "restore", "reason": "a mistake"})

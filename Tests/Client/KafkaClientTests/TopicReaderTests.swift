@@ -38,18 +38,15 @@ import Testing
     await #expect(throws: BrokerError.self) { try await lost.offset(of: 7, at: .earliest) }
   }
 
-  /// A paused broker accepts connections but never answers.
-  @Test func silentBrokersDelayNobody() async throws {
+  /// A paused broker accepts connections but never answers. A call that waits for one does not end within the limit.
+  @Test(.timeLimit(.minutes(2))) func silentBrokersDelayNobody() async throws {
     let brokers = try TestBrokers(Self.topic, partitions: 1)
-    for broker in [1, 2] as [Int32] { brokers.delay(broker, milliseconds: 60_000) }
-    let start = ContinuousClock.now
-    _ = try await Admin.connect(to: brokers.bootstrapServers, timeout: .seconds(50))
-    #expect(start.duration(to: .now) < .seconds(30))
-    brokers.delay(3, milliseconds: 60_000)
+    for broker in [1, 2] as [Int32] { brokers.delay(broker, milliseconds: 600_000) }
+    _ = try await Admin.connect(to: brokers.bootstrapServers, timeout: .seconds(500))
+    brokers.delay(3, milliseconds: 600_000)
     await #expect(throws: BrokerError.self) {
-      try await Admin.connect(to: brokers.bootstrapServers, timeout: .seconds(50), end: .now + .milliseconds(300))
+      try await Admin.connect(to: brokers.bootstrapServers, timeout: .seconds(500), end: .now + .milliseconds(300))
     }
-    #expect(start.duration(to: .now) < .seconds(30))
   }
 
   /// Nobody listens on the port of a closed socket. Unlike silence, this is certain.

@@ -119,9 +119,9 @@ import Testing
       usleep(200_000)
       loop.stop()
     }
-    loop.run()
+    let whole = ContinuousClock().measure { loop.run() }
     poll.close()
-    #expect(loop.slept < .milliseconds(100))
+    #expect(loop.slept + .milliseconds(150) < .milliseconds(Int64(whole / .milliseconds(1))))
   }
 
   /// Work that waits for the next turn continues even if timers take long in every turn.
