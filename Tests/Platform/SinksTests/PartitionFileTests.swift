@@ -185,11 +185,12 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
 
 @Test func aHealthyConsumerSkipsNothing() throws {
   let folder = TemporaryFolder()
-  #expect(try claim(folder, log: 0..<1).apply([post(0)]) == .applied)
+  let records = [post(0), post(1)]
+  #expect(try claim(folder, log: 0..<1).apply([records[0]]) == .applied)
   _ = try claim(folder, log: 0..<1)
   let file = try claim(folder, log: 0..<1)
   #expect(throws: DatabaseError.self) { try PartitionFile.skip(.searchIndex, partition, in: folder.path) }
-  #expect(try file.apply([post(1)]) == .applied)
+  #expect(try file.apply(records) == .applied)
   #expect(try found(folder) == 2)
 }
 
