@@ -11,14 +11,14 @@ struct CheckedBody {
     case md5
   }
 
-  var bytes: [UInt8] = []
+  var parts: [ArraySlice<UInt8>] = []
   let headers: [String: String]
 
   private static let chunkBytes = 1 << 20
 
   init(_ content: [UInt8], _ digest: Digest) {
     guard digest == .crc32c else {
-      bytes = content
+      parts = [content[...]]
       headers = ["x-amz-content-sha256": "UNSIGNED-PAYLOAD", "content-md5": Base64.text(md5(content))]
       return
     }
@@ -26,14 +26,12 @@ struct CheckedBody {
       "x-amz-content-sha256": "STREAMING-UNSIGNED-PAYLOAD-TRAILER", "content-encoding": "aws-chunked",
       "x-amz-decoded-content-length": "\(content.count)", "x-amz-trailer": "x-amz-checksum-crc32c",
     ]
-    bytes.reserveCapacity(content.count + content.count / 1000 + 100)
     for start in stride(from: 0, to: content.count, by: Self.chunkBytes) {
       let chunk = content[start...].prefix(Self.chunkBytes)
-      bytes += "\(String(chunk.count, radix: 16))\r\n".utf8
-      bytes += chunk
-      bytes += "\r\n".utf8
+      parts += [ArraySlice("\(String(chunk.count, radix: 16))\r\n".utf8), chunk, ArraySlice("\r\n".utf8)]
     }
     let sum = content.withUnsafeBytes { CRC32C.checksum($0) }
-    bytes += "0\r\nx-amz-checksum-crc32c:\(withUnsafeBytes(of: sum.bigEndian) { Base64.text($0) })\r\n\r\n".utf8
+    let text = withUnsafeBytes(of: sum.bigEndian) { Base64.text($0) }
+    parts.append(ArraySlice("0\r\nx-amz-checksum-crc32c:\(text)\r\n\r\n".utf8))
   }
 }

@@ -72,7 +72,7 @@ package final class S3Store: ObjectStore {
     if case .replaces(let tag) = condition {
       headers[tag == nil ? "if-none-match" : "if-match"] = tag.map { "\"\($0)\"" } ?? "*"
     }
-    let tag = try ask("PUT", key, headers: headers, body: body.bytes, isConditional: condition != .always).tag
+    let tag = try ask("PUT", key, headers: headers, body: body.parts, isConditional: condition != .always).tag
     guard !tag.isEmpty else {
       throw ObjectFailure(.unavailable, "the answer has no ETag; check streamsocial.remote.url")
     }
@@ -117,7 +117,7 @@ package final class S3Store: ObjectStore {
         "the store ignores If-Match or If-None-Match, so leaders could undo each other's work; use another")
     }
     var wrong = CheckedBody(bytes, .crc32c)
-    wrong.bytes.replace(bytes, with: bytes.reversed())
+    wrong.parts.replace([bytes[...]], with: [ArraySlice(bytes.reversed())])
     // After any doubt MD5 is used, which all stores know.
     var isChecked = false
     do { _ = try put(key, wrong) } catch { isChecked = error.description.hasPrefix(S3Reply.badRequest) }
@@ -139,21 +139,22 @@ package final class S3Store: ObjectStore {
   /// - Parameter key: nil for the bucket itself.
   private func ask(
     _ method: String, _ key: String?, query values: [String: String] = [:], headers: [String: String] = [:],
-    body: [UInt8]? = nil, expecting answerBytes: Int = 0, isConditional: Bool = false
+    body: [ArraySlice<UInt8>] = [], expecting answerBytes: Int = 0, isConditional: Bool = false
   ) throws(ObjectFailure) -> S3Reply {
     let parts = [settings.bucket, key.map { settings.prefix + $0 }].compactMap { $0 }
     let path = "/" + RequestSigner.encoded(parts.joined(separator: "/"), keeping: "/")
     let query = RequestSigner.query(values)
     var headers = headers
     headers["host"] = settings.host
-    if body == nil { headers["x-amz-content-sha256"] = RequestSigner.sha256([]) }
+    if body.isEmpty { headers["x-amz-content-sha256"] = RequestSigner.sha256([]) }
     headers = try signer().signed(
       method, path: path, query: query, headers: headers, region: settings.region, now: Int64(time(nil)) * 1000)
     // Ten seconds, and one more for each 200 kB.
-    let patience = Duration.seconds(10 + ((body?.count ?? 0) + answerBytes) / 200_000)
+    let patience = Duration.seconds(10 + body.reduce(answerBytes) { $0 + $1.count } / 200_000)
     var request = WebRequest(url: settings.origin + path + (query.isEmpty ? "" : "?" + query), patience: patience)
-    (request.method, request.body, request.headers) = (method, body, headers.map { "\($0.key): \($0.value)" })
+    (request.method, request.bodyParts, request.headers) = (method, body, headers.map { "\($0.key): \($0.value)" })
     (request.authorities, request.answerBytesMax) = (settings.authorities, Self.largestAnswer)
+    if headers["range"] != nil { request.answerBytesExpected = answerBytes }
     request.usesProxies = !["127.", "localhost", "[::1]"].contains(where: settings.host.hasPrefix)
     let reply: S3Reply
     do { reply = S3Reply(answer: try request.send(over: connections)) } catch {

@@ -31,12 +31,16 @@ package struct WebRequest: Sendable {
   /// Lines such as `Accept: text/plain`.
   package var headers: [String] = []
   package var body: [UInt8]?
+  /// Instead of `body`, one whose parts are too large to be copied together.
+  package var bodyParts: [ArraySlice<UInt8>] = []
   /// A file with trusted certificates (PEM), instead of the system's.
   package var authorities: String?
   /// Whether to use proxies from the environment, like curl (`https_proxy`, `no_proxy`).
   package var usesProxies = true
   /// The rest of a longer response body is ignored.
   package var answerBytesMax = 64 << 10
+  /// The likely size of the response's body. Memory that grows step by step costs more than the download.
+  package var answerBytesExpected = 0
 
   package init(url: String, patience: Duration) {
     self.url = url
@@ -63,12 +67,16 @@ package struct WebRequest: Sendable {
       list = longer
     }
     var received = Received(bytesMax: answerBytesMax)
+    received.answer.body.reserveCapacity(answerBytesExpected)
+    let parts = BodyParts(bodyParts)
+    defer { withExtendedLifetime(parts) {} }
     var message = [CChar](repeating: 0, count: Int(CURL_ERROR_SIZE))
     let code = (body ?? []).withUnsafeBytes { body in
       withUnsafeMutablePointer(to: &received) { received in
         message.withUnsafeMutableBufferPointer { message in
           let codes =
-            setUpTransport(handle) + setUpMessage(handle, list, body) + Self.receive(handle, received, message.baseAddress)
+            setUpTransport(handle) + parts.setUp(handle) + setUpMessage(handle, list, body)
+            + Self.receive(handle, received, message.baseAddress)
           return codes.first { $0 != CURLE_OK } ?? curl.easy_perform(handle.pointer)
         }
       }

@@ -167,6 +167,8 @@ final class LeaderUploads {
       tiers.spareBuffer = []
       data.loop.offload { () -> (Piece, [UInt8], ProducerStateTable)? in
         var (piece, bytes) = (draft, spare.open())
+        // With room for the index and for the next piece. Pages that are never written cost nothing.
+        if excerpt.bytes > 1 << 20 { bytes.reserveCapacity(Piece.fullBytes + Piece.fullBytes / 8) }
         guard (try? excerpt.read(into: &bytes)) != nil,
           let after = piece.seal(&bytes, aborted: excerpt.aborted, producers: producers, producerExpiration: expiration)
         else { return nil }
