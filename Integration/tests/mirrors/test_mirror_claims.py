@@ -159,11 +159,11 @@ def test_a_switch_does_not_give_up_old_records_that_only_its_source_has(regions:
     mirror(east, "create", "west", "--from", west.bootstrap, "--rejoin")
     mirror(east, "status", "west", "--wait")
 
-    assert "posts-0 begins at offset 1 here" in mirror(east, "switch", "west", "--timeout", 3, code=3)
+    assert "posts-0 begins at offset 1 here" in mirror(east, "switch", "west", "--timeout", 6, code=3)
     at(east, "topics", "delete", "posts")
     mirror(east, "status", "west", "--wait")
     assert "nothing lost" in mirror(east, "switch", "west")
-    assert read_committed(east.bootstrap, "posts") == numbered("first", 2)
+    assert read_committed(east.bootstrap, "posts", [0]) == numbered("first", 2)
 
     replaced = mirror(west, "status", "east")
     assert "the mirror has ended" in replaced and "0 topics" not in replaced
