@@ -185,7 +185,8 @@ def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
 
         status = until(complaint, 60, "status names the partition")
         assert status["verdict"] == "degraded" and "403" in problems(status)
-        assert status["bucket"]["stored_bytes"] is None
+        cluster.create_topic("unclaimed", 1)
+        until(lambda: cluster.status().get("bucket", {}).get("stored_bytes", 0) is None, 60, "the size is unknown")
         page = figures(cluster, 1)
         assert page.get("streamsocial_bucket_failed_requests_total") > 0
         assert "streamsocial_bucket_problems" in page.types

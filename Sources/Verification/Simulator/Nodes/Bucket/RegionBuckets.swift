@@ -22,6 +22,8 @@ final class RegionBuckets {
     for region in pair.conditions.incident == .restore ? [pair.west] : regions {
       let store = SimulatedBucket(in: pair.world, random: random.stream(region.name))
       store.doubt = random.chance(0.5) ? 0.03 : 0
+      // With a long local retention, a cut falls into the segments, and shortens a piece.
+      let retention = random.chance(0.5) ? 600_000 : Int.random(in: 0...2500, using: &random)
       let settings = """
         remote.log.storage.system.enable=true
         streamsocial.remote.url=http://bucket/\(region.name)
@@ -31,7 +33,7 @@ final class RegionBuckets {
         log.retention.check.interval.ms=300
         log.retention.ms=-1
         log.roll.ms=\(Int.random(in: 300...2000, using: &random))
-        log.local.retention.ms=\(Int.random(in: 0...2500, using: &random))
+        log.local.retention.ms=\(retention)
         """
       region.bucket = (store, settings)
       if random.chance(0.6) { toggleOutage(of: store) }
@@ -52,7 +54,9 @@ final class RegionBuckets {
     hasFaults = false
     for store in regions.compactMap(\.bucket?.store) { (store.isAway, store.doubt) = (false, 0) }
     try pair.calmDown()
-    pair.world.run(for: .seconds(4))
+    let offload = IncrementalAlterConfigsRequest(type: 2, name: RegionPair.topic, [("local.retention.ms", "0")])
+    for region in regions { region.insist(offload, version: 1) { $0.responses.first?.errorCode == 0 } }
+    pair.world.run(for: .seconds(3))
     for region in regions where region.bucket != nil {
       for place in RegionPair.places {
         for (node, replica) in region.replicas(of: place) { try read(replica, on: node, of: region) }
