@@ -63,7 +63,8 @@ package struct GrowthSimulation: FlawedSimulation {
   }
 
   package static let flaws = [
-    NodeFlaw("a move drops a replica", noticedBy: ["N1"]),
+    // A move that would drop all replicas never ends.
+    NodeFlaw("a move drops a replica", noticedBy: ["N1", "N3"]),
     NodeFlaw("moves ignore racks", noticedBy: ["N1"]) { $0.racks = 3 },
     NodeFlaw("a node is removed before it is empty", noticedBy: ["N2"]),
     NodeFlaw("removed nodes register", noticedBy: ["N2"]),
