@@ -23,7 +23,7 @@ package struct RegionSimulation: FlawedSimulation {
   package func run() -> SimulationOutcome<RegionCounters> {
     let pair = RegionPair(world, seed: seed, narrates: narrates)
     defer { pair.end() }
-    let buckets = world.hasBuckets ? RegionBuckets(pair) : nil
+    let buckets = world.localRetention.map { RegionBuckets(pair, localRetention: $0) }
     let history = RegionHistory(pair)
     var violation: String?
     do {
@@ -134,8 +134,8 @@ package struct RegionWorld: Sendable {
   package var killsCommands = true
   /// Whether the rejoin cannot see east's transactions, so that the brokers must end them.
   package var hidesTransactions = false
-  /// Whether the regions keep their old records in buckets.
-  package var hasBuckets = false
+  /// Older records are only in the regions' buckets. Nil if they have none.
+  package var localRetention: TimeSpan?
   /// For how long west follows. A step takes about 0.15 s.
   package var steps = 30
 }

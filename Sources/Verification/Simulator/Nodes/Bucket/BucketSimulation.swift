@@ -69,7 +69,10 @@ package struct BucketSimulation: FlawedSimulation {
       $0.settings.append("log.roll.ms=60000")
     },
     NodeFlaw("a restore leaves transactions open", noticedBy: ["B6"], manyTransactions),
-    NodeFlaw("a restore keeps offsets beyond the logs", noticedBy: ["B6"]),
+    NodeFlaw("a restore keeps offsets beyond the logs", noticedBy: ["B6"]) {
+      $0.disturbances.removeAll { $0.kind != .produce }
+      $0.safetyPhase = .seconds(2)
+    },
     NodeFlaw("pieces lack their aborted transactions", noticedBy: ["T1", "T2", "B6"], manyTransactions),
     NodeFlaw("uploads pass open transactions", noticedBy: ["T1", "T2", "B6"], manyTransactions),
     NodeFlaw("a new follower forgets the producers", noticedBy: ["P14"]) { $0.replace(.loseDisk, every: 500) },

@@ -16,14 +16,12 @@ final class RegionBuckets {
   private var hasFaults = true
   private var regions: [Region] { [pair.east, pair.west] }
 
-  init(_ pair: RegionPair) {
+  init(_ pair: RegionPair, localRetention: TimeSpan) {
     (self.pair, random) = (pair, pair.random.stream("buckets"))
     // Disks that go back to an older copy would find later leaders in their bucket.
     for region in pair.conditions.incident == .restore ? [pair.west] : regions {
       let store = SimulatedBucket(in: pair.world, random: random.stream(region.name))
       store.doubt = random.chance(0.5) ? 0.03 : 0
-      // With a long local retention, a cut falls into the segments, and shortens a piece.
-      let retention = random.chance(0.5) ? 600_000 : Int.random(in: 0...2500, using: &random)
       let settings = """
         remote.log.storage.system.enable=true
         streamsocial.remote.url=http://bucket/\(region.name)
@@ -33,7 +31,7 @@ final class RegionBuckets {
         log.retention.check.interval.ms=300
         log.retention.ms=-1
         log.roll.ms=\(Int.random(in: 300...2000, using: &random))
-        log.local.retention.ms=\(retention)
+        log.local.retention.ms=\(localRetention.milliseconds)
         """
       region.bucket = (store, settings)
       if random.chance(0.6) { toggleOutage(of: store) }

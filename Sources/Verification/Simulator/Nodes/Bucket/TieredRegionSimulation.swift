@@ -1,3 +1,5 @@
+import Primitives
+
 /// A history of `RegionSimulation` in which both clusters keep their old records in buckets that fail. Its invariants
 /// read through both tiers, and `RegionBuckets` adds two.
 package struct TieredRegionSimulation: FlawedSimulation {
@@ -7,7 +9,8 @@ package struct TieredRegionSimulation: FlawedSimulation {
 
   package init(seed: UInt64) {
     (self.seed, world) = (seed, RegionSimulation(seed: seed).world)
-    world.hasBuckets = true
+    var draw = RandomSource(seed: seed).stream("tiers")
+    world.localRetention = draw.chance(0.4) ? Self.untilTheEnd : draw.span(in: .zero ... .milliseconds(2500))
   }
 
   package func run() -> SimulationOutcome<RegionCounters> {
@@ -16,11 +19,19 @@ package struct TieredRegionSimulation: FlawedSimulation {
     return base.run()
   }
 
+  /// Then a cut falls into the segments, and shortens a piece.
+  private static let untilTheEnd = TimeSpan.seconds(600)
+
   package static let flaws = [
-    RegionFlaw("pieces keep the aborts from before a cut", noticedBy: ["B7"]) {
-      ($0.ending, $0.incident) = (.cutOff, nil)
+    RegionFlaw("pieces keep the aborts from before a cut", noticedBy: ["B7"]) { calm(&$0, nil, keeping: untilTheEnd) },
+    RegionFlaw("a cut gives up the whole bucket", noticedBy: ["B8"]) { calm(&$0, nil, keeping: .zero) },
+    RegionFlaw("a mirror compares only local batches", noticedBy: ["M1", "M6", "M7"]) {
+      calm(&$0, .restore, keeping: .zero)
     },
-    RegionFlaw("a cut gives up the whole bucket", noticedBy: ["B8"]) { ($0.ending, $0.incident) = (.cutOff, nil) },
-    RegionFlaw("a mirror compares only local batches", noticedBy: ["M1", "M6", "M7"]) { $0.incident = .restore },
   ]
+
+  private static func calm(_ world: inout RegionWorld, _ incident: RegionWorld.Incident?, keeping retention: TimeSpan) {
+    (world.ending, world.incident, world.localRetention) = (.cutOff, incident, retention)
+    (world.killsNodes, world.killsCommands, world.steps) = (false, false, 12)
+  }
 }
