@@ -56,11 +56,12 @@ def meters(cluster: Cluster) -> dict[str, Meter]:
     }
 
 
-def database_bytes(file: pathlib.Path) -> int:
-    """With the pages that are still in its write-ahead log, but without that log."""
+def lasting_bytes(file: pathlib.Path) -> int:
+    """The pages of a file's tables and indexes. Analytics and the ids of applied events expire after a week."""
+    if file.parent.name == "analytics":
+        return 0
     with contextlib.closing(sqlite3.connect(f"{file.as_uri()}?mode=ro", uri=True)) as database:
-        pages, page_bytes = (database.execute(f"PRAGMA {name}").fetchone()[0] for name in ("page_count", "page_size"))
-        return int(pages * page_bytes)
+        return int(database.execute("SELECT total(pgsize) FROM dbstat WHERE name <> 'seen'").fetchone()[0])
 
 
 def totals(cluster: Cluster, results: pathlib.Path) -> dict[str, float]:
@@ -80,7 +81,7 @@ def totals(cluster: Cluster, results: pathlib.Path) -> dict[str, float]:
         "others": sum(events[1:]),
         projection.ACTION_BYTES: logs[0],
         projection.OTHER_BYTES: sum(logs[1:]),
-        projection.RESULT_BYTES: sum(map(database_bytes, results.glob("**/*.db"))),
+        projection.RESULT_BYTES: sum(map(lasting_bytes, results.glob("**/*-*.db"))),
     }
 
 
