@@ -305,6 +305,8 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
         9,
         1,
     )
+    # The command does not wait for this consumer.
+    until(lambda: app.read("users", "old17", "notifications")["notifications"], 300, "the comment notifies")
     assert app.read("users", "old1", "notifications")["notifications"] == []
     assert [one["kind"] for one in app.read("users", "old17", "notifications")["notifications"]] == ["comment"]
 
