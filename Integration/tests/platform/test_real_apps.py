@@ -295,6 +295,11 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
     report = json.loads(ended.stdout)
     assert (ended.returncode, report["stored"], report["rejected"], report["searchable"]) == (1, count + 9, 1, True)
     assert f"posts.csv: line {count + 3}: created_at: “never”" in ended.stderr.decode()
+
+    def is_current():
+        return all(one["behind_ms"] == 0 for one in app.ask("GET", "/health/ready")[2]["results"])
+
+    until(is_current, 300, "all consumers have the import, because the command waits only for search", every=0.2)
     assert app.read("users", "old1")["user"]["posts"] == count // 50
     app.send("comment", "fan1", post_id=17, text="still true")
     post = app.read("posts", 17)["post"]
@@ -305,8 +310,6 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
         9,
         1,
     )
-    # The command does not wait for this consumer.
-    until(lambda: app.read("users", "old17", "notifications")["notifications"], 300, "the comment notifies")
     assert app.read("users", "old1", "notifications")["notifications"] == []
     assert [one["kind"] for one in app.read("users", "old17", "notifications")["notifications"]] == ["comment"]
 
