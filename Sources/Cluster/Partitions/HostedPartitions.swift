@@ -40,8 +40,8 @@ package final class HostedPartitions {
   package func observe(_ topic: String, with observer: any PartitionObserver) { table.observers[topic] = observer }
 
   /// Call this before the metadata arrives.
-  package func use(_ bucket: any ObjectStore, cluster: String, random: RandomSource) {
-    data.tiers = Tiers(bucket, cluster: cluster, data, random: random)
+  package func use(_ bucket: any ObjectStore, cluster: String, files: any FileSystem, random: RandomSource) {
+    data.tiers = Tiers(bucket, cluster: cluster, data, files: files, random: random)
   }
 
   // MARK: look-ups

@@ -43,7 +43,7 @@ final class BrokerRole: @unchecked Sendable {
     let network = BrokerNetwork(listener: toBrokers, security: security, controller: calls, leaders: leaders)
     partitions = HostedPartitions(data, network)
     if let bucket = machine.bucket {
-      partitions.use(bucket, cluster: directory.clusterID, random: random.stream("bucket"))
+      partitions.use(bucket, cluster: directory.clusterID, files: machine.files, random: random.stream("bucket"))
     } else if storage.directory.hasBucketGuard {
       throw ConfigurationError(
         "some records of \(configuration.logDirectory) are only in a bucket. Put the bucket's settings back; to do "

@@ -11,7 +11,8 @@ extension PartitionTier {
     let ends: [Offset]
     do throws(LogError) {
       ends = try log.offloadableEnds(
-        now: data.storage.retentionTime, highWatermark: partition.highWatermark, mayRoll: !data.storage.room.isFull)
+        now: data.storage.retentionTime, highWatermark: partition.highWatermark, mayRoll: !data.storage.room.isFull
+      ).filter(keepsProducers)
     } catch { return failed(error, done) }
     guard let first = ends.first,
       first <= uploads?.manifest?.end ?? first || flaw("segments are removed before their upload")
@@ -32,6 +33,17 @@ extension PartitionTier {
         }
       }
     }
+  }
+
+  /// Whether the log has its producers' state at this beginning of a segment. The recovery after a crash removes such
+  /// snapshots, and without the earlier segments nothing could make one again.
+  private func keepsProducers(at offset: Offset) -> Bool {
+    let (files, digits) = (tiers.files, offset.description)
+    let path = "\(log.directory)/\(String(repeating: "0", count: max(0, 20 - digits.count)))\(digits).snapshot"
+    if offset == log.logEndOffset, !files.exists(path) {
+      try? files.replace(path, with: log.producers.snapshot(), durable: false)
+    }
+    return files.exists(path)
   }
 
   private func verify(_ pieces: ArraySlice<Piece>, _ done: @escaping Done) {

@@ -10,6 +10,7 @@ import Tiering
 package final class Tiers {
   package let bucket: Bucket
   let data: DataLoop
+  let files: any FileSystem
   let cache: BlockCache
   var random: RandomSource
   /// Memory for the next piece. To get new memory from the system takes longer than to fill it.
@@ -24,8 +25,8 @@ package final class Tiers {
 
   private static let mostAtOnce = 4
 
-  init(_ store: any ObjectStore, cluster: String, _ data: DataLoop, random: RandomSource) {
-    (self.data, self.random) = (data, random)
+  init(_ store: any ObjectStore, cluster: String, _ data: DataLoop, files: any FileSystem, random: RandomSource) {
+    (self.data, self.files, self.random) = (data, files, random)
     bucket = Bucket(store, BucketLayout(cluster: cluster), data)
     cache = BlockCache(bucket, data, capacity: data.cluster.file.integer(.streamsocialRemoteCacheBytes))
     backsUp = data.cluster.file.integer(.streamsocialBackupIntervalMs) > 0
