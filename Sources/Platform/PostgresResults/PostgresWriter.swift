@@ -19,6 +19,7 @@ public final class PostgresWriter: ResultWriter {
     var asides: Int64
     var check: RecordCheck
     var continuity: Continuity
+    var isOnlyCopy: Bool
     /// How many records to write one at a time.
     var careful: Int
   }
@@ -121,6 +122,13 @@ public final class PostgresWriter: ResultWriter {
     try answers[1].eachRow { row throws(DatabaseError) in
       let (partition, next) = (numbers.names[Int(row.integer(0))], row.integer(1))
       let isAhead = row.integer(7) == 1 && !flaw("results are not compared with their log")
+      let isCompacted = compactedTopics.contains(partition.topic)
+      let isOnlyCopy =
+        logs[partition].map { OnlyCopy.applies(to: partition, log: $0, isCompacted: isCompacted) } == true
+      if isAhead, isOnlyCopy, let refusal = try refusalToRebuild() {
+        (failures[partition], claims[partition]) = (refusal, nil)
+        return
+      }
       // The former owner may have written after the log's end was asked. Now it cannot, so the next claim decides.
       if isAhead, ahead[partition] == next, row.integer(6) == 0 { try stop(partition) }
       ahead[partition] = isAhead ? next : nil
@@ -134,10 +142,16 @@ public final class PostgresWriter: ResultWriter {
       claims[partition] = Claim(
         owner: owner, next: next, tail: row.optionalInteger(2), clock: LogClock(milliseconds: row.integer(3)),
         asides: row.integer(4), check: check,
-        continuity: Continuity(tail: row.optionalInteger(2), isCompacted: compactedTopics.contains(partition.topic)),
+        continuity: Continuity(tail: row.optionalInteger(2), isCompacted: isCompacted), isOnlyCopy: isOnlyCopy,
         careful: row.integer(5) >= Self.suspiciousTries ? Continuity.carefulCount : 0)
     }
     return failures
+  }
+
+  /// Nil if an operator has ordered a rebuild.
+  private func refusalToRebuild() throws(DatabaseError) -> DatabaseError? {
+    guard try store.generations(of: generation.sink).last?.number == generation.number else { return nil }
+    return DatabaseError(state: "55000", OnlyCopy.refusal(of: generation.sink))
   }
 
   /// The partitions share their counts, so the whole sink must be rebuilt. The others continue meanwhile.
@@ -172,6 +186,7 @@ public final class PostgresWriter: ResultWriter {
         guard let (next, tail) = claims[partition].map({ ($0.next, $0.tail) }) else { return .fenced }
         guard case .write(var rest, let outcome) = claims[partition]?.continuity.take(records, next: next, tail: tail)
         else {
+          if claims[partition]?.isOnlyCopy == true, let refusal = try refusalToRebuild() { throw refusal }
           try stop(partition)
           return .fenced
         }

@@ -105,9 +105,18 @@ struct Generation {
   /// Whether the file matches this log and can be continued. A migrated one, or an older one with the present tables, is
   /// continued only if a rebuild would lose results.
   func fits(_ sink: Sink, _ log: Range<Int64>, isCompacted: Bool) throws(DatabaseError) -> Bool {
-    let version = try connection.integer("PRAGMA user_version") ?? 0
-    let isUsable = (Sink.firstVersionOfTables...sink.version).contains(abs(version))
-    return (version == sink.version || isUsable && (log.lowerBound > 0 || isCompacted)) && cursor.next <= log.upperBound
+    let isCurrent = try connection.integer("PRAGMA user_version") == sink.version
+    let mustServe = try isUsable(by: sink) && (log.lowerBound > 0 || isCompacted)
+    return (isCurrent || mustServe) && cursor.next <= log.upperBound
+  }
+
+  /// Whether it has the present tables, and no operator has ordered a rebuild.
+  func isUsable(by sink: Sink) throws(DatabaseError) -> Bool {
+    (Sink.firstVersionOfTables...sink.version).contains(abs(try connection.integer("PRAGMA user_version") ?? 0))
+  }
+
+  func refusal(of sink: Sink) -> DatabaseError {
+    DatabaseError(code: 1, message: OnlyCopy.refusal(of: sink), context: connection.path)
   }
 
   /// Starts the next generation. Nil if another process has claimed this one. The transaction prevents others from

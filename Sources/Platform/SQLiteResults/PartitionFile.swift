@@ -62,6 +62,8 @@ public final class PartitionFile {
         guard var generation = try Generation.claimSound(sink, partition, counts, log, folder) else { continue }
         let isFitting = try generation.fits(sink, log, isCompacted: isCompacted) || flaw("results are not compared with their log")
         if rebuild || !isFitting {
+          let isOnlyCopy = OnlyCopy.applies(to: partition, log: log, isCompacted: isCompacted)
+          if isOnlyCopy, !rebuild, try generation.isUsable(by: sink) { throw generation.refusal(of: sink) }
           guard let next = try generation.next(sink, partition, counts, log, folder) else { continue }
           generation = next
         }
@@ -166,6 +168,9 @@ public final class PartitionFile {
 
   /// The file was made from another log, so rebuild the results from this one.
   private func beginAgain() throws(DatabaseError) -> WriteOutcome {
+    if OnlyCopy.applies(to: partition, log: log, isCompacted: continuity.isCompacted) {
+      throw generation.refusal(of: sink)
+    }
     guard let next = try generation.next(sink, partition, counts, log, folder) else { return .fenced }
     let tables = try PartitionTables(next.connection, sink, partition, counts, next.cursor)
     admit = try Self.admission(next.connection)

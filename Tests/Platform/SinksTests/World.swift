@@ -18,7 +18,7 @@ final class World {
   lazy var reader = SocialReader(database.map(ResultPlace.database) ?? .files(folder.path))
   private(set) var log = MemoryLog()
   private var count: Int64 = 0
-  private var writers: [Sink: any ResultWriter] = [:]
+  private(set) var writers: [Sink: any ResultWriter] = [:]
 
   init(_ store: Store) throws {
     database = store == .database ? try TemporaryPostgres.newStore() : nil
