@@ -15,12 +15,13 @@ package struct Coverage: Sendable {
   init() {}
 
   /// Needs both clusters' rights, and the source's hidden topics and groups.
-  init(_ audit: Audit) {
+  /// - Parameter uncompared: groups that do not count.
+  init(_ audit: Audit, without uncompared: [String] = []) {
     let (source, mirrored) = (audit.source, Set(audit.topics))
     topics = mirrored.count
     topicsLeftOut = source.topics { !mirrored.contains($0) && !MirrorDefinition.belongsToCluster(topic: $0) }
     unseen = Self.sentences(aboutHidden: source.hiddenTopics)
-    addGroups(audit, of: mirrored)
+    addGroups(audit, of: mirrored, without: uncompared)
     switch (source.rights, audit.here.rights) {
     case (.entries(let theirs), .entries(let ours)): rights = theirs.intersection(ours).count
     case (.invisible, _): unseen.append("the source does not show its rights")
@@ -39,11 +40,12 @@ package struct Coverage: Sendable {
     return (named.isEmpty ? [] : [some]) + (patterns.contains("*") ? [any] : [])
   }
 
-  private mutating func addGroups(_ audit: Audit, of mirrored: Set<String>) {
+  private mutating func addGroups(_ audit: Audit, of mirrored: Set<String>, without uncompared: [String]) {
     guard let all = audit.source.groups else { return unseen.append("the source does not list its groups") }
     groupsLeftOut = all.map(\.id).filter { !audit.definition.copies(group: $0) }
     let copied = all.filter { audit.definition.copies(group: $0.id) }
-    groups = copied.count { $0.offsets?.keys.contains { mirrored.contains($0.topic) } == true }
+    let counted = copied.filter { !uncompared.contains($0.id) }
+    groups = counted.count { $0.offsets?.keys.contains { mirrored.contains($0.topic) } == true }
     let denied = Set((copied + (audit.here.groups ?? [])).filter { $0.offsets == nil }.map(\.id)).sorted()
     if !denied.isEmpty { unseen.append("the login may not read the offsets of these groups: \(denied.listed)") }
   }

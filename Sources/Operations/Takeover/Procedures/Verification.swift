@@ -82,6 +82,7 @@ package struct Verification: Procedure {
     outcome.differences = troubles + gaps
     let all = (audit.source.groups ?? []) + (audit.here.groups ?? [])
     outcome.runningGroups = Set(all.filter { $0.hasMembers && definition.copies(group: $0.id) }.map(\.id)).sorted()
+    outcome.coverage = Coverage(audit, without: outcome.runningGroups)
     outcome.localRights = audit.rights(onlyAt: .here)
     return [.compare(audit.commonRanges(depth, limits: audit.highWatermarks))]
   }
