@@ -42,7 +42,11 @@ enum Status {
       Terminal.print("\nThis login may not see all topics. The verdict and the tolerated failures cover only those it sees.")
     }
     let erase = SharedOptions.place(arguments).command("erase --now")
-    if !isJSON, let line = look.model.platform?.erasure?.text(at: look.model.at, command: erase) { Terminal.print("\n\(line)") }
+    if !isJSON, let platform = look.model.platform {
+      let isStandby = platform.gateways.contains { $0.isStandby == true }
+      let line = platform.erasure?.text(at: look.model.at, isStandby: isStandby, command: erase)
+      if let line { Terminal.print("\n\(line)") }
+    }
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")
     }
