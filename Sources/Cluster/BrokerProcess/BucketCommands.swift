@@ -61,6 +61,11 @@ struct BucketCommand {
     let findings = try restoration.run()
     guard values["--output"] != "none" else { return }
     print(isJSON ? findings.json.text() : ControlCharacters.escaped(findings.text))
+    if restoration.source != nil || configuration.clusterID ?? findings.cluster != findings.cluster {
+      bench.tell(
+        "The new cluster has a copy of the backup. Its deletions and erasures do not reach the old objects. If the "
+          + "old cluster is gone, delete the folder \(findings.cluster) at its address once the new one runs.")
+    }
   }
 }
 

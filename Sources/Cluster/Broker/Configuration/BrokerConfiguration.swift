@@ -91,7 +91,7 @@ public struct BrokerConfiguration: Sendable {
   /// A message, followed by the lines of the settings that it names.
   package func withLines(_ message: String) -> String { stated.withLines(message) }
 
-  var clusterID: String? { stated.text(.clusterID) }
+  package var clusterID: String? { stated.text(.clusterID) }
   package var clientListeners: [Endpoint] { listeners.forClients }
   var advertisedListeners: [Endpoint] { listeners.advertised }
   var interBrokerListener: Endpoint { listeners.forBrokers }
