@@ -119,12 +119,14 @@ struct RestorePlanner {
     ids.nextProducerId = image.nextProducerID.rawValue.adding(clamping: Self.idMargin)
     var elections = FeatureLevelRecord()
     (elections.name, elections.featureLevel) = (Feature.eligibleLeaders.name, 1)
+    // The catalog may be newer than the logs, so a mirror must find out anew up to when it is complete.
+    let claims = image.mirrors.filter(\.state.isCopying).map { MirrorDefinition.key($0.name, .complete) }
     return image.records().compactMap { record in
       switch record {
       case .registerBroker, .registerController, .producerIds: return nil
       case .featureLevel(let feature): return feature.name == elections.name ? nil : record
       case .topic(let topic): return topic.name == InternalTopics.transactions ? nil : record
-      case .config(let setting): return isKept(setting) ? record : nil
+      case .config(let setting): return isKept(setting) && !claims.contains(setting.name) ? record : nil
       case .partition(let old):
         guard let manifest = manifests[TopicIDPartition(old.topicId, PartitionID(old.partitionId))] else { return nil }
         var replicas = old.replicas.filter { !old.removingReplicas.contains($0) }
