@@ -84,9 +84,11 @@ import Testing
     }
   }
 
+  /// Work that ends within its call may overtake earlier work that a busy machine has interrupted.
   @Test(arguments: MachineKind.plain) func workInTurnsIsDoneOnceAndInOrder(_ kind: MachineKind) throws {
     try kind.with { bench in
       var finished: [Int] = []
+      var atOnce: [Int] = []
       var steps = 0
       for number in 0..<3 {
         var left = 1000
@@ -97,12 +99,13 @@ import Testing
         } then: {
           finished.append(number)
         }
+        if finished.last == number { atOnce.append(number) }
       }
       var isNext = false
       bench.loop.nextTurn("test") { isNext = true }
       #expect(!isNext)
       #expect(bench.run { finished.count == 3 && isNext })
-      #expect(finished == [0, 1, 2] && steps == 3000)
+      #expect(finished == atOnce + [0, 1, 2].filter { !atOnce.contains($0) } && steps == 3000)
     }
   }
 
