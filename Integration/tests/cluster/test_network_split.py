@@ -54,7 +54,10 @@ class Hosts:
             words = self.network.words(host) + [BROKER, "--config", file]
             with open(self.directory / f"{host}.log", "w") as log:
                 self.processes[host] = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        until(self.is_whole, 30, "all brokers are there")
+        until(self.is_whole, 30, "the cluster is healthy")
+        # A voter that has not registered as a broker yet looks like a controller of a healthy cluster.
+        for host in HOSTS:
+            until(lambda host=host: self.count_brokers(host) == len(HOSTS), 30, "all brokers are there")
 
     def stop(self):
         for process in self.processes.values():
@@ -79,6 +82,10 @@ class Hosts:
 
     def connect(self, host):
         return Connection(self.network.address(host), 9092)
+
+    def count_brokers(self, host):
+        with contextlib.suppress(OSError), self.connect(host) as connection:
+            return len(connection.metadata([])["brokers"])
 
     def create(self, topic):
         words = ["topics", "create", topic, "--partitions", PARTITIONS, "--replication-factor", 3]
