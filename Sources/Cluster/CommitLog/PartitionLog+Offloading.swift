@@ -86,7 +86,8 @@ extension PartitionLog {
     if draft.producers != nil, logEndOffset >= end { try truncate(to: copiedUpTo) }
     try io { () throws(FileError) in
       if let producers = draft.producers {
-        try fileSystem.replace(draft.snapshotPath, with: producers.snapshot(), durable: false)
+        // No segment could give these producers again after a power failure.
+        try fileSystem.replace(draft.snapshotPath, with: producers.snapshot(), durable: true)
       }
       try fileSystem.rename(draft.path, to: directory + "/" + OffloadMark.name)
     }

@@ -70,9 +70,11 @@ package final class HostedPartition {
     let replication = ReplicationConfiguration(
       replicaLagTimeMax: parts.replicaLagTimeMax, minInSyncReplicas: configuration.minInSyncReplicas)
     let stored = data.storage.checkpoints.highWatermarksAtStart[name] ?? .zero
+    // Records in a bucket were committed, but a log that is in doubt may be cut below them.
+    let committed = min(max(log.localStartOffset, stored), log.doubtfulFrom ?? log.logEndOffset)
     replica = PartitionReplica(
       partition: id, localID: data.cluster.nodeID, brokerEpoch: data.cluster.brokerEpoch, configuration: replication,
-      highWatermark: max(log.localStartOffset, min(stored, log.doubtfulFrom ?? log.logEndOffset)))
+      highWatermark: max(log.logStartOffset, committed))
     notedHighWatermark = data.storage.noteHighWatermark(replica.highWatermark, of: name)
   }
 
