@@ -59,6 +59,13 @@ class Group:
             raise
         assert self.read == self.written
 
+    def commit(self) -> None:
+        """Without this, records may be read again after an outage, because a member's last commit can then fail."""
+        for member in self.members:
+            read = [place for place in member.position(member.assignment()) if place.offset >= 0]
+            if read:
+                member.commit(offsets=read, asynchronous=False)
+
     def described(self) -> dict[str, Any]:
         words = ["groups", "describe", self.name, "-o", "json", "-b", self.cluster.bootstrap]
         return dict(json.loads(self.cluster.command(*words).stdout))

@@ -36,9 +36,10 @@ def cli(cluster):
     return call
 
 
-def test_the_first_topic_can_be_pasted(cluster):
+def test_the_first_topic_can_be_pasted(start_cluster):
     """Runs the page's commands line by line, except those that start and stop a cluster on the default ports, and
     `traffic`."""
+    cluster = start_cluster()
     (block,) = [block for block in blocks("docs/start/first-topic.md") if "topics create posts" in block]
     lines = [line for line in block.splitlines() if not re.search(r" (up|down|traffic)\b", line)]
     assert len(lines) >= 7 and not any(line.startswith("$") for line in lines)
@@ -46,7 +47,6 @@ def test_the_first_topic_can_be_pasted(cluster):
     for line in lines:
         ended = subprocess.run(line, shell=True, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=60)
         assert ended.returncode in ((0, 10) if " status" in line else (0,)), f"{line}\n{ended.stdout}{ended.stderr}"
-    cluster.make_whole()
 
 
 def test_hints_can_be_pasted(cluster, cli, topic):
@@ -202,6 +202,7 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
     mixed.add(f"^{shared}.*", group_instance_id="static")
     mixed.settle(shared, 1, 2)
     members = {member["id"] for member in mixed.described()["members"]}
+    mixed.commit()
     cluster.down()
     place = ("-b", cluster.bootstrap)
     try:
