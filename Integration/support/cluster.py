@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Self
 
 from .frames import Connection
+from .messages import ask
 from .paths import PROGRAM
 from .ports import Ports
 from .processes import Family
@@ -126,13 +127,30 @@ class Cluster:
         self.command("start", broker, "--data-dir", self.directory)
 
     def make_whole(self):
-        """Starts dead brokers and resumes paused ones. Returns when every replica is in sync."""
+        """Starts dead brokers and resumes paused ones. Returns when every replica is in sync, and leaders stay put."""
         for entry in self.status()["brokers"]:
             if entry["pid"] is None:
                 self.start(entry["id"])
             else:
                 os.kill(entry["pid"], signal.SIGCONT)
         self.wait_until_healthy()
+        self.elect_preferred_leaders()
+
+    def elect_preferred_leaders(self) -> None:
+        """The controller would do this some seconds later, in the middle of whatever comes next. A consumer of
+        librdkafka never reads if its coordinator moves just when it asks for its offsets."""
+
+        def all_agree() -> bool:
+            for broker in self.status()["brokers"]:
+                with self.connect(broker["id"]) as connection:
+                    topics = ask(connection, "Metadata", 1, {"topics": None})["topics"]
+                    partitions = [partition for topic in topics for partition in topic["partitions"]]
+                    if any(entry["leader_id"] != entry["replica_nodes"][0] for entry in partitions):
+                        ask(connection, "ElectLeaders", 2, {"topic_partitions": None, "timeout_ms": 5000})
+                        return False
+            return True
+
+        until(all_agree, 60, "every broker knows that the preferred replicas lead")
 
     def wait_until_healthy(self, limit=90):
         """Waits until every broker runs and every replica is in sync. A mirror may still be in trouble."""

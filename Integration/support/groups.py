@@ -18,6 +18,7 @@ class Group:
         self.members: list[confluent_kafka.Consumer] = []
         self.read: collections.Counter[bytes] = collections.Counter()
         self.written: collections.Counter[bytes] = collections.Counter()
+        self.errors: list[confluent_kafka.KafkaError] = []
 
     def add(self, topic: str, protocol: str = "consumer", **settings: str) -> confluent_kafka.Consumer:
         own = {"group.id": self.name, "group.protocol": protocol, "auto.offset.reset": "earliest"}
@@ -34,7 +35,9 @@ class Group:
     def poll(self) -> list[int]:
         """Returns the numbers of the members' partitions, sorted. No partition may have two owners."""
         for member in self.members:
-            self.read.update(record.value() for record in member.consume(100, 0.02) if not record.error())
+            records = member.consume(100, 0.02)
+            self.read.update(record.value() for record in records if not record.error())
+            self.errors += [record.error() for record in records if record.error()]
         shares = [[(place.topic, place.partition) for place in member.assignment()] for member in self.members]
         owned = [place for share in shares for place in share]
         assert len(owned) == len(set(owned)), shares
@@ -55,7 +58,8 @@ class Group:
             until(lambda: self.poll() == list(shares) and len(self.read) == len(self.written), 60, f"{shares}", every=0)
         except AssertionError as timeout:
             unread = sorted(self.written - self.read)
-            timeout.add_note(f"shares: {self.poll()}; unread: {unread}; the coordinator says: {self.described()}")
+            timeout.add_note(f"shares: {self.poll()}; unread: {unread}; the members' errors: {self.errors}")
+            timeout.add_note(f"the coordinator says: {self.described()}")
             raise
         assert self.read == self.written
 

@@ -107,13 +107,17 @@ final class ConsumerQueue: Sendable {
 
   func subscribe(as group: String) throws(ClientError) {
     isInGroup.store(true, ordering: .relaxed)
+    try withClient { client throws(ClientError) in
+      let error = subscribe(client)
+      guard error == RD_KAFKA_RESP_ERR_NO_ERROR else { throw ClientError(error, doing: "join \(group)") }
+    }
+  }
+
+  @discardableResult private func subscribe(_ client: OpaquePointer) -> rd_kafka_resp_err_t {
     let list = rd_kafka_topic_partition_list_new(Int32(clamping: topics.count))
     defer { rd_kafka_topic_partition_list_destroy(list) }
     for topic in topics { rd_kafka_topic_partition_list_add(list, topic, -1) }
-    try withClient { client throws(ClientError) in
-      let error = rd_kafka_subscribe(client, list)
-      guard error == RD_KAFKA_RESP_ERR_NO_ERROR else { throw ClientError(error, doing: "join \(group)") }
-    }
+    return rd_kafka_subscribe(client, list)
   }
 
   /// Reads only these partitions, from these offsets on. Nil for none.
@@ -280,6 +284,12 @@ final class ConsumerQueue: Sendable {
       kind = rd_kafka_fatal_error(client, &text, text.count) == RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID ? .fenced : .final
     }
     let reason = rd_kafka_event_error_string(event).map { String(cString: $0) } ?? "unknown error"
+    // If the coordinator has just moved, librdkafka does not ask again for the group's offsets, and never reads these
+    // partitions. A new subscription makes it ask.
+    if case .passing = kind, hasJoined, reason.hasPrefix("Failed to fetch committed offset") {
+      rd_kafka_unsubscribe(client)
+      subscribe(client)
+    }
     return failure(kind, place, ClientError(code: code.rawValue, reason))
   }
 

@@ -55,6 +55,19 @@ import Testing
     #expect(await !producer.finish())
   }
 
+  @Test func aMemberReadsAlthoughItsCoordinatorMovedBeforeItKnewItsOffsets() async throws {
+    let brokers = try TestBrokers(Self.topic, partitions: 2)
+    let producer = try Producer(bootstrapServers: brokers.bootstrapServers)
+    try await producer.send(ProducerRecord(topic: Self.topic, value: "hello"))
+    await producer.finish()
+    brokers.refuseNextOffsetFetch()
+    let consumer = try Consumer(
+      bootstrapServers: brokers.bootstrapServers, topics: [Self.topic], group: "readers",
+      settings: [ClientSetting("session.timeout.ms", "3000")])
+    #expect(try await consumer.records.first { _ in true }?.text == "hello")
+    await consumer.finish()
+  }
+
   /// A record counts as processed when the next one is requested. So the last delivered record is read again.
   @Test func aGroupContinuesAfterTheLastProcessedRecord() async throws {
     let brokers = try TestBrokers(Self.topic, partitions: 1)

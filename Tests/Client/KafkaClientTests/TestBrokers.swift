@@ -25,6 +25,11 @@ final class TestBrokers: @unchecked Sendable {
     rd_kafka_mock_broker_set_rtt(cluster, broker, milliseconds)
   }
 
+  /// Answers the next OffsetFetch like a broker that has just ceased to be the coordinator.
+  func refuseNextOffsetFetch() {
+    rd_kafka_mock_push_request_errors_array(cluster, 9, 1, [RD_KAFKA_RESP_ERR_NOT_COORDINATOR])
+  }
+
   func lead(_ topic: String, _ partition: Int32, by broker: Int32) {
     rd_kafka_mock_partition_set_leader(cluster, topic, partition, broker)
   }
