@@ -114,17 +114,25 @@ struct RegionHistory {
 
   /// Records, offsets and rights are still on their way when the fence goes up.
   private func hurry(after effect: ProcedureEffect) {
-    func slowDown(_ node: Int?) {
+    func slowDown(_ node: Int?, milliseconds: ClosedRange<Int> = 200...3000) {
       pair.cutLink(of: node)
-      pair.world.schedule(after: .milliseconds(Int64(pair.any(200...3000)))) { [pair] in pair.cutLink(false) }
+      pair.world.schedule(after: .milliseconds(Int64(pair.any(milliseconds)))) { [pair] in pair.cutLink(false) }
     }
-    if case .compare = effect, pair.random.chance(0.4) {
-      // Only records wait for a node that coordinates no group.
+    // Only records wait for a node that copies neither the rights nor a group's offsets.
+    func copierOfRecordsAlone() -> Int? {
       let coordinators = (0..<2).map { west.leader(of: TopicPartition(InternalTopics.offsets, PartitionID($0)))?.node }
-      slowDown(west.hosts.indices.last { !coordinators.contains($0) })
-      pair.world.run(for: .milliseconds(200))
+      return places.compactMap { west.leader(of: $0)?.node }.first { $0 != 0 && !coordinators.contains($0) }
+    }
+    // This is the last effect before the fence, so the switch has already seen the mirror catch up.
+    if case .compare = effect, mirror(in: west).state == .switching, let node = copierOfRecordsAlone(),
+      pair.random.chance(0.5)
+    {
+      slowDown(node, milliseconds: 2000...3000)
+      pair.world.run(for: .milliseconds(300))
     }
     guard effect.fencesSource else { return }
+    // While it waited for offsets or rights, the switch would get the last records, too.
+    if let node = copierOfRecordsAlone(), pair.world.network[east.hosts[0].name, west.hosts[node].name].isCut { return }
     pair.world.run(for: .milliseconds(Int64(pair.any(0...800))))
     // The first node copies the rights.
     if pair.random.chance(0.6) {

@@ -48,7 +48,7 @@ package struct RegionSimulation: FlawedSimulation {
     RegionFlaw("a mirror skips a record", noticedBy: ["M1"]),
     RegionFlaw("clients write to a mirror", noticedBy: ["M2"]),
     RegionFlaw("a mirror copies after its promotion", noticedBy: ["M2"]) { $0.ending = .cutOff },
-    RegionFlaw("a switch does not wait for the last records", noticedBy: ["M3"]) { $0.ending = .planned },
+    RegionFlaw("a switch does not wait for the last records", noticedBy: ["M3"], calmSwitch),
     RegionFlaw("a mirror claims what it has not copied", noticedBy: ["M3"]) { $0.ending = .lost },
     RegionFlaw("copied offsets pass the end", noticedBy: ["M4"]) { $0.ending = .lost },
     RegionFlaw("copied transactions stay open", noticedBy: ["M5"]) { $0.ending = .lost },
@@ -67,8 +67,8 @@ package struct RegionSimulation: FlawedSimulation {
     RegionFlaw("groups of a dead coordinator count as copied", noticedBy: ["M4"]) { $0.incident = .deadCoordinator },
     RegionFlaw("a tried group keeps its offsets", noticedBy: ["M4"]) { $0.incident = .triedGroup },
     RegionFlaw("a mirror forgets the brokers of its source", noticedBy: ["M7"]) { $0.incident = .lostAddress },
-    RegionFlaw("a switch does not wait for the last offsets", noticedBy: ["M4"]) { $0.ending = .planned },
-    RegionFlaw("a switch does not wait for the last rights", noticedBy: ["M9"]) { $0.ending = .planned },
+    RegionFlaw("a switch does not wait for the last offsets", noticedBy: ["M4"], calmSwitch),
+    RegionFlaw("a switch does not wait for the last rights", noticedBy: ["M9"], calmSwitch),
     RegionFlaw("a switch fences behind an old transaction", noticedBy: ["M8"]) {
       ($0.incident, $0.ending) = (.stuckTransaction, .planned)
     },
@@ -97,6 +97,12 @@ package struct RegionSimulation: FlawedSimulation {
     RegionFlaw("the way back keeps old passwords", noticedBy: ["M9"]),
     RegionFlaw("the way back keeps deleted topics", noticedBy: ["M9"]),
   ]
+
+  /// Every other fault delays the switch, and the copy catches up meanwhile.
+  @Sendable private static func calmSwitch(_ world: inout RegionWorld) {
+    (world.ending, world.incident) = (.planned, nil)
+    (world.killsNodes, world.killsCommands, world.cutsLink) = (false, false, false)
+  }
 }
 
 package typealias RegionFlaw = SimulatedFlaw<RegionWorld>
