@@ -48,5 +48,6 @@ extension SeededSimulation {
 }
 
 extension FlawedSimulation {
-  fileprivate static var flawKeys: [String] { flaws.map { key(ofFlaw: $0.name) } }
+  static var flawNames: [String] { flaws.map(\.name) }
+  fileprivate static var flawKeys: [String] { flawNames.map(key(ofFlaw:)) }
 }

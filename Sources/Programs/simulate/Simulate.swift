@@ -14,6 +14,7 @@ struct Simulate {
   static let seed = Option<Int>.integer(
     "seed", in: 0...(1 << 40), default: 1, showsDefault: false, help: "Run only this seed")
   static let trace = Option<Bool>.flag("trace", help: "Print all events")
+  static let nodes = Option<Bool>.flag("nodes", help: "Simulate three whole nodes, which is the default without --flaws")
   static let quorum = Option<Bool>.flag("quorum", help: "Simulate only the metadata quorum, which is much faster")
   static let consumers = Option<Bool>.flag(
     "consumers", help: "Simulate only the platform's consumers and their result files")
@@ -42,7 +43,7 @@ struct Simulate {
     summary: "Simulate three nodes in virtual time with crashes, network cuts and lost disks, and check all promises",
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
-      seeds.spec, from.spec, seed.spec, trace.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
+      seeds.spec, from.spec, seed.spec, trace.spec, nodes.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
       regions.spec, erasure.spec, bucket.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
     ],
     examples: [
@@ -53,6 +54,7 @@ struct Simulate {
       Example("simulate --growth --seeds 200", "two hundred histories of a cluster that grows and shrinks"),
       Example("simulate --flaws", "checks that the simulations find all planted flaws"),
       Example("simulate --flaws --renew", "the same, and remembers the seed that finds each"),
+      Example("simulate --flaws --nodes", "only the flaws of one simulation"),
     ],
     run: run)
 
@@ -73,53 +75,61 @@ struct Simulate {
     execv(Share.executable, &arguments)
   }
 
+  private typealias Choice = (flags: [String], type: any FlawedSimulation.Type)
+
+  /// The quickest come first.
+  private static var simulations: [Choice] {
+    [
+      (["--quorum"], RaftSimulation.self), (["--erasure"], ErasureSimulation.self),
+      (["--consumers"], ConsumerSimulation.self), (["--postgres"], DatabaseSimulation.self),
+      (["--nodes"], NodeSimulation.self), (["--growth"], GrowthSimulation.self), (["--bucket"], BucketSimulation.self),
+      (["--regions"], RegionSimulation.self), (["--regions", "--bucket"], TieredRegionSimulation.self),
+    ]
+  }
+
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
-    let kinds = [quorum, consumers, database, growth, regions, erasure, bucket].count(where: { arguments[$0] })
-    if kinds == 2, arguments[regions], arguments[bucket] { return try run(TieredRegionSimulation.self, arguments) }
-    guard kinds < 2 else {
-      throw UsageError("use only one of --quorum, --consumers, --postgres, --erasure, --growth, --regions and --bucket")
+    let kinds = [nodes, quorum, consumers, database, erasure, growth, regions, bucket]
+    let flags = kinds.filter { arguments[$0] }.map { "--\($0.spec.name)" }
+    guard let chosen = simulations.first(where: { $0.flags == (flags.isEmpty ? ["--nodes"] : flags) }) else {
+      throw UsageError(
+        "use only one of --nodes, --quorum, --consumers, --postgres, --erasure, --growth, --regions and --bucket")
     }
-    if arguments[regions] { return try run(RegionSimulation.self, arguments) }
-    if arguments[erasure] { return try run(ErasureSimulation.self, arguments) }
-    if arguments[bucket] { return try run(BucketSimulation.self, arguments) }
-    if arguments[growth] { return try run(GrowthSimulation.self, arguments) }
-    if arguments[database] { return try run(DatabaseSimulation.self, arguments) }
-    if arguments[quorum] { return try run(RaftSimulation.self, arguments) }
-    if arguments[consumers] { return try run(ConsumerSimulation.self, arguments) }
-    return try run(NodeSimulation.self, arguments)
+    if arguments[renew], !arguments[flaws] { throw UsageError("--renew needs --flaws") }
+    if arguments[flaws] || arguments.has(flaw), !Share.canPlant { throw Unbuilt() }
+    if arguments[flaws], !arguments.has(seed), !arguments.has(flaw) {
+      return try findFlaws(of: flags.isEmpty ? simulations : [chosen], arguments)
+    }
+    return try run(chosen.type, flags, arguments)
   }
 
   private static func run<Simulation: FlawedSimulation>(
-    _: Simulation.Type, _ arguments: Arguments
+    _: Simulation.Type, _ flags: [String], _ arguments: Arguments
   ) throws -> ExitCode {
-    if arguments[renew], !arguments[flaws] { throw UsageError("--renew needs --flaws") }
     if arguments.has(seed) { return try tell(Simulation.self, arguments) }
-    let first = UInt64(arguments[from])
-    // The search for a flaw ends at the first seed that shows it, and some are rare.
-    let isSearch = (arguments[flaws] || arguments.has(flaw)) && !arguments.has(seeds)
-    let range = first..<(first + UInt64(isSearch ? 1000 : arguments[seeds]))
-    var remembered = try FlawSeeds(path: arguments.has(seedFile) ? arguments[seedFile] : "scripts/flaw-seeds.txt")
-    let share = Share(number: arguments[Self.share], of: arguments[shares], remembered: remembered)
-    let troubled = arguments.has(troubles) ? try named(arguments[troubles], in: Simulation.self) : nil
-    if arguments.has(shares) {
-      if arguments[flaws] { return share.findFlaws(of: simulations(arguments), in: range) }
-      return share.run(Simulation.self, range) { troubled?.change(&$0) }
-    }
+    let (range, share) = (seedRange(arguments), Share(number: arguments[Self.share], of: arguments[shares]))
     if arguments.has(flaw) {
       let flaw = try named(arguments[flaw], in: Simulation.self)
-      return share.find(flaw, of: Simulation.self, in: range) ? .success : .invariantViolated
+      let isFound = Share.find(flaw, of: Simulation.self, in: range, remembered: try flawSeeds(arguments))
+      return isFound ? .success : .invariantViolated
     }
-    if arguments[flaws], !Share.canPlant { throw Unbuilt() }
-    let options =
-      [flaws, quorum, consumers, database, growth, regions, erasure, bucket].filter { arguments[$0] }.map { "--\($0.spec.name)" }
-      + (arguments.has(troubles) ? ["--troubles-of", arguments[troubles]] : [])
+    let troubled = arguments.has(troubles) ? try named(arguments[troubles], in: Simulation.self) : nil
+    if arguments.has(shares) { return share.run(Simulation.self, range) { troubled?.change(&$0) } }
+    let options = flags + options(for: range) + (troubled.map { ["--troubles-of", $0.name] } ?? [])
+    let tasks = (0..<arguments[jobs]).map { options + ["--share", "\($0)", "--shares", "\(arguments[jobs])"] }
+    return Share.runAll(tasks, jobs: tasks.count) { _ in }
+  }
+
+  /// Each flaw gets a process of its own, so one that crashes its process does not end the search for the others.
+  private static func findFlaws(of chosen: [Choice], _ arguments: Arguments) throws -> ExitCode {
+    var remembered = try flawSeeds(arguments)
     if arguments[renew] {
-      remembered.forgetFlaws(notIn: allSimulations)
+      remembered.forgetFlaws(notIn: simulations.map(\.type))
       try remembered.save()
     }
+    let options = options(for: seedRange(arguments)) + ["--flaw-seeds", remembered.path]
+    let tasks = chosen.flatMap { flags, type in type.flawNames.map { flags + ["--flaw", $0] + options } }
     var searched = 0
-    let passedOn = options + ["--flaw-seeds", remembered.path]
-    let code = try Share.runAll(arguments[jobs], range, findsFlaws: arguments[flaws], passedOn) { line in
+    let code = try Share.runAll(tasks, jobs: arguments[jobs]) { line in
       searched += 1
       try remembered.add(line)
       // After each flaw, so that an interrupted search keeps the seeds that it has printed.
@@ -132,24 +142,19 @@ struct Simulate {
     return code
   }
 
-  /// The simulations whose flaws `--flaws` plants.
-  private static func simulations(_ arguments: Arguments) -> [any FlawedSimulation.Type] {
-    if arguments[quorum] { return [RaftSimulation.self] }
-    if arguments[consumers] { return [ConsumerSimulation.self] }
-    if arguments[database] { return [DatabaseSimulation.self] }
-    if arguments[erasure] { return [ErasureSimulation.self] }
-    if arguments[growth] { return [GrowthSimulation.self] }
-    if arguments[regions] { return [arguments[bucket] ? TieredRegionSimulation.self : RegionSimulation.self] }
-    if arguments[bucket] { return [BucketSimulation.self] }
-    return allSimulations
+  private static func seedRange(_ arguments: Arguments) -> Range<UInt64> {
+    let first = UInt64(arguments[from])
+    // The search for a flaw ends at the first seed that shows it, and some are rare.
+    let isSearch = (arguments[flaws] || arguments.has(flaw)) && !arguments.has(seeds)
+    return first..<(first + UInt64(isSearch ? 1000 : arguments[seeds]))
   }
 
-  private static var allSimulations: [any FlawedSimulation.Type] {
-    [
-      RaftSimulation.self, NodeSimulation.self, GrowthSimulation.self, RegionSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self,
-      ErasureSimulation.self,
-      BucketSimulation.self, TieredRegionSimulation.self,
-    ]
+  private static func options(for range: Range<UInt64>) -> [String] {
+    ["--from", "\(range.lowerBound)", "--seeds", "\(range.count)"]
+  }
+
+  private static func flawSeeds(_ arguments: Arguments) throws -> FlawSeeds {
+    try FlawSeeds(path: arguments.has(seedFile) ? arguments[seedFile] : "scripts/flaw-seeds.txt")
   }
 
   private struct Unbuilt: Error, CustomStringConvertible {
@@ -160,17 +165,10 @@ struct Simulate {
     _ name: String, in _: Simulation.Type
   ) throws -> SimulatedFlaw<Simulation.World> {
     guard let flaw = Simulation.flaws.first(where: { $0.name == name }) else {
-      func list(_ names: [String]) -> String { names.map { "\n  \($0)" }.joined() }
-      throw UsageError(
-        "no such flaw; the flaws are:\(list(NodeSimulation.flaws.map(\.name)))\n"
-          + "with --quorum:\(list(RaftSimulation.flaws.map(\.name)))\n"
-          + "with --growth:\(list(GrowthSimulation.flaws.map(\.name)))\n"
-          + "with --regions:\(list(RegionSimulation.flaws.map(\.name)))\n"
-          + "with --erasure:\(list(ErasureSimulation.flaws.map(\.name)))\n"
-          + "with --bucket:\(list(BucketSimulation.flaws.map(\.name)))\n"
-          + "with --regions --bucket:\(list(TieredRegionSimulation.flaws.map(\.name)))\n"
-          + "with --consumers:\(list(ConsumerSimulation.flaws.map(\.name)))\n"
-          + "and with --postgres:\(list(DatabaseSimulation.flaws.map(\.name)))")
+      let lists = simulations.map { flags, type in
+        "\nwith \(flags.joined(separator: " ")):" + type.flawNames.map { "\n  \($0)" }.joined()
+      }
+      throw UsageError("this simulation has no such flaw; the flaws are\(lists.joined())")
     }
     return flaw
   }
