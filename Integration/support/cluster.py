@@ -9,7 +9,6 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Self
 
 from .frames import Connection
-from .messages import ask
 from .paths import PROGRAM
 from .ports import Ports
 from .processes import Family
@@ -143,10 +142,10 @@ class Cluster:
         def all_agree() -> bool:
             for broker in self.status()["brokers"]:
                 with self.connect(broker["id"]) as connection:
-                    topics = ask(connection, "Metadata", 1, {"topics": None})["topics"]
+                    topics = connection.metadata()["topics"].values()
                     partitions = [partition for topic in topics for partition in topic["partitions"]]
-                    if any(entry["leader_id"] != entry["replica_nodes"][0] for entry in partitions):
-                        ask(connection, "ElectLeaders", 2, {"topic_partitions": None, "timeout_ms": 5000})
+                    if any(entry["leader"] != entry["replicas"][0] for entry in partitions):
+                        connection.elect_preferred_leaders()
                         return False
             return True
 

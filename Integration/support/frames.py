@@ -10,6 +10,7 @@ import struct
 from .records import START
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, FIND_COORDINATOR, API_VERSIONS, CREATE_TOPICS = 0, 1, 2, 3, 10, 18, 19
+ELECT_LEADERS = 43
 
 UNKNOWN_SERVER_ERROR = -1
 NONE = 0
@@ -235,6 +236,10 @@ class Connection:
         assert reader.int32() == 1
         reader.string()
         return reader.int16(), reader.string()
+
+    def elect_preferred_leaders(self) -> None:
+        """Asks for these elections in all partitions."""
+        self.ask(ELECT_LEADERS, 0, array(None) + struct.pack(">i", 5000))
 
     def produce(self, topic, partition, records, acks=-1, timeout=15000):
         """Sends a record batch with Produce v3. Returns error code and base offset. `timeout`: milliseconds."""
