@@ -86,6 +86,7 @@ class Engine:
             port,
             program=program,
             engine="kafka" if self.has_jit else "embedded",
+            kafka_metrics=False,
             platform=False if b"--gateway-port" in subprocess.check_output([program, "up", "--help"]) else None,
             properties=["auto.create.topics.enable=true", f"num.partitions={PARTITIONS}", *own, *properties],
             environment={name: os.environ.get(name, value) for name, value in KAFKA_VARIABLES.items() if self.has_jit},

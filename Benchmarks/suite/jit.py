@@ -35,7 +35,7 @@ def is_settled(cores: list[float]) -> bool:
 
 
 def when_settled(processes: list[int], limit_seconds: float, measure: Callable[[], Figures]) -> tuple[Figures, Figures]:
-    """Returns the figures of the last run, and the evidence on the JIT. No run begins after the limit.
+    """Returns the figures of the last run, and the evidence on the JIT. After the limit, only quiet runs are repeated.
 
     `measure` must return the length of its load as "seconds". All compilation since the run before is charged to that
     time, so pauses between the loads cannot make a run look quiet.
@@ -48,13 +48,13 @@ def when_settled(processes: list[int], limit_seconds: float, measure: Callable[[
         before, compiled = compiled, sum(map(compilation_seconds, processes))
         cores.append((compiled - before) / figures["seconds"])
         announce(f"  run {len(cores)}: the JVMs compiled for {cores[-1]:.3f} s a second (quiet: {QUIET_CORES})")
-        if is_settled(cores) or time.monotonic() - began >= limit_seconds:
+        if is_settled(cores) or (cores[-1] > QUIET_CORES and time.monotonic() - began >= limit_seconds):
             evidence = {"warm_up_seconds": warm_up, "first_jit_cores": cores[0], "jit_cores": cores[-1]}
             return figures, evidence | {"jit_settled": int(is_settled(cores))}
 
 
 def describe(subject: str, evidence: Figures) -> str:
-    verdict = "had settled" if evidence["jit_settled"] else "had NOT settled (raise --warm-up)"
+    verdict = "had settled" if evidence["jit_settled"] else "had NOT settled (allow a longer warm-up)"
     return (
         f"{subject}: after {evidence['warm_up_seconds']:.0f} s, the JIT {verdict}. The JVMs compiled for "
         f"{rounded(evidence['first_jit_cores'])} s a second in the first run, and for "

@@ -3,11 +3,12 @@
 import contextlib
 import dataclasses
 import itertools
+import time
 
-from support.cluster import Cluster
+from support.cluster import Cluster, CommandFailed
 from support.load import Generator
 from support.meter import Meter
-from support.report import Failure
+from support.report import TIMED_OUT, Failure, TimedOut
 from support.waiting import until
 
 from .engines import PARTITIONS, operate
@@ -39,6 +40,8 @@ ROWS = {
         "bulk_read_cpu_seconds": "bulk: processor time to read a GB, s",
     },
     "full": {"full_write_cpu_seconds": "full: processor time to write a GB, s"},
+    "transaction": {"transaction_cpu_microseconds": "transaction: processor time, µs"},
+    # These come last, because brokers that they overload are replaced, and so lose their compiled code.
     "spread": {
         "spread_cores": "spread: cores",
         "spread_p50_ms": "spread: latency p50, ms",
@@ -49,7 +52,6 @@ ROWS = {
         "followed_p50_ms": "followed: latency p50, ms",
         "followed_p99_ms": "followed: latency p99, ms",
     },
-    "transaction": {"transaction_cpu_microseconds": "transaction: processor time, µs"},
 }
 
 
@@ -82,6 +84,9 @@ LOADS = {
     "followed": Load(300, 3_500, ("linger.ms=5",), most_partitions=1_000, groups=5),
 }
 TRANSACTORS = 32
+# If a load ends this long after its schedule, the brokers have not kept up: they have served a lower rate.
+OVERLOADED_SECONDS = 1
+REQUEST_TIMED_OUT = 7
 
 
 class Trial:
@@ -96,6 +101,7 @@ class Trial:
         self.start_seconds = self.meter.age_seconds()
 
     def measure(self, row: str, seconds: float) -> Figures:
+        """After `TimedOut`, the brokers may still be busy with this row."""
         if row == "start":
             return {"seconds": self.start_seconds}
         if row == "idle":
@@ -109,17 +115,24 @@ class Trial:
         topic = next(self.topics)
         if partitions != PARTITIONS:
             with self.cluster.connect_to_any() as connection:
+                connection.socket.settimeout(300)
                 error, message = connection.create_topic(topic, partitions, 3, ())
-            if error:
+            # The creation goes on after that error, and the generator waits for its end.
+            if error and error != REQUEST_TIMED_OUT:
                 raise Failure(f"cannot create a topic with {partitions} partitions: error {error}, {message}")
         self.generator.run("create", self.cluster.bootstrap, topic)
         return topic
 
     def delete_topic(self, topic: str) -> None:
-        operate(self.cluster, "topics", "delete", topic)
-        # Removing a thousand folders takes seconds of processor time, which must not count for the next run.
         folders = [self.cluster.log_directory(broker) for broker in (1, 2, 3)]
-        until(lambda: not any(any(one.glob(f"{topic}-*")) for one in folders), 300, f"{topic} is gone", every=0.1)
+        try:
+            operate(self.cluster, "topics", "delete", topic)
+            # Removing a thousand folders takes seconds of processor time, which must not count for the next run.
+            until(lambda: not any(any(one.glob(f"{topic}-*")) for one in folders), 300, f"{topic} is gone", every=0.1)
+        except AssertionError as error:
+            if isinstance(error, CommandFailed) and error.code != TIMED_OUT:
+                raise
+            raise TimedOut(f"{topic} was not deleted in time") from None
         rest(1)
 
     def transact(self, seconds: float) -> Figures:
@@ -146,14 +159,16 @@ class Trial:
             members = [stack.enter_context(group) for group in groups]
             for member in members:
                 self.generator.await_readiness(member)
+            writer = stack.enter_context(self.generator.started("write-on-cue", *events, rate, *load.properties))
+            self.generator.await_readiness(writer)
             if load.partitions > PARTITIONS:
                 # The brokers finish creating the logs, and the groups find their offsets.
                 rest(2)
-            before = self.meter.processor_seconds()
-            written = self.generator.run("write", *events, rate, *load.properties)
+            began, before = time.monotonic(), self.meter.processor_seconds()
+            written = self.generator.result(writer)
             for member in members:
                 self.generator.result(member)
-            between = self.meter.processor_seconds()
+            between, span = self.meter.processor_seconds(), time.monotonic() - began
         self.generator.run("read", *events)
         write_cpu, read_cpu = between - before, self.meter.processor_seconds() - between
         megabytes = self.meter.resident_bytes() / 1e6
@@ -161,7 +176,8 @@ class Trial:
 
         gigabytes = measured * load.event_bytes / 1e9
         return written | {
-            "cores": write_cpu / written["seconds"],
+            "cores": write_cpu / span,
+            "overloaded": int(load.has_schedule and span > seconds + OVERLOADED_SECONDS and not Pace.is_tiny),
             "megabytes": megabytes,
             "megabytes_per_second": gigabytes * 1000 / written["seconds"],
             "cpu_microseconds": write_cpu / measured * 1e6,

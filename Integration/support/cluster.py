@@ -34,6 +34,9 @@ class Cluster:
 
     `options` are further words for `up`, and `environment` has further variables for all commands. `platform=None` is
     for a release that has no platform, and so no option to leave it out.
+
+    With `kafka_metrics=False`, Apache Kafka runs without the agent for its metrics. Otherwise each `status` makes the
+    JVMs build their pages, which takes seconds of processor time, and on a busy machine keeps them from being healthy.
     """
 
     def __init__(
@@ -50,6 +53,7 @@ class Cluster:
         program: pathlib.Path = PROGRAM,
         environment: Mapping[str, str] | None = None,
         port: int | None = None,
+        kafka_metrics: bool = True,
     ) -> None:
         self.program = pathlib.Path(program)
         self.engine = engine
@@ -66,6 +70,7 @@ class Cluster:
         self.restart = restart
         self.family = Family()
         self.environment = {**(environment or {}), **self.family.mark}
+        self.kafka_metrics = kafka_metrics
 
     def __enter__(self) -> Self:
         try:
@@ -99,6 +104,8 @@ class Cluster:
         return process
 
     def up(self):
+        if self.engine == "kafka" and not self.kafka_metrics:
+            self.environment["KAFKA_HOME"] = str(kafka_without_agent(self.directory.with_name("kafka-home")))
         words = ["up", "--engine", self.engine, "--detach", "--restart", self.restart]
         words += ["--port", self.port, "--data-dir", self.directory, *self.options]
         for line in self.properties:
@@ -153,8 +160,7 @@ class Cluster:
 
     def wait_until_healthy(self, limit=90):
         """Waits until every broker runs and every replica is in sync. A mirror may still be in trouble."""
-        # Each look makes Apache Kafka's JVMs build their metrics pages, which takes the time of one that is starting.
-        pause = {"every": 2} if self.engine == "kafka" else {}
+        pause = {"every": 2 if self.kafka_metrics else 0.2} if self.engine == "kafka" else {}
         return until(lambda: is_whole(status := self.status()) and status, limit, "the cluster is healthy", **pause)
 
     # The cluster's state
@@ -247,6 +253,16 @@ class Cluster:
             )
 
         until(whole, 30, f"topic {name} is whole")
+
+
+def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:
+    """Fills the folder with links to all other parts of KAFKA_HOME."""
+    if not folder.exists():
+        folder.mkdir(parents=True)
+        for part in pathlib.Path(os.environ["KAFKA_HOME"]).absolute().iterdir():
+            if part.name != "agent":
+                (folder / part.name).symlink_to(part)
+    return folder.absolute()
 
 
 def is_whole(status: Mapping[str, Any]) -> bool:

@@ -4,6 +4,8 @@
 //       Waits until the brokers have created the topic, and all its replicas are in sync.
 //   load write SERVERS TOPIC EVENTS BYTES RATE [PROPERTY=VALUE]...
 //       Writes the events to a new topic, RATE of them a second. With 0, as fast as the brokers take them.
+//   load write-on-cue SERVERS TOPIC EVENTS BYTES RATE [PROPERTY=VALUE]...
+//       The same, but after the first event of each partition it prints a line, and waits for the end of its input.
 //   load read SERVERS TOPIC EVENTS BYTES
 //       Checks that the topic has exactly these events, in order.
 //   load follow SERVERS TOPIC EVENTS BYTES GROUP
@@ -14,7 +16,8 @@
 //
 // The number of an event determines its partition, its offset and its bytes. So `read` needs no list from `write`.
 // The brokers must create topics by themselves, with three replicas.
-// Exit codes: 0, 1 for an error, 2 for a wrong command line, 11 if the topic does not have what was written.
+// Exit codes: 0, 1 for an error, 2 for a wrong command line, 3 if the brokers were too slow, 11 if the topic does not
+// have what was written.
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -25,7 +28,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { FAILED = 1, WRONG_USAGE = 2, WRONG_EVENTS = 11 };
+enum { FAILED = 1, WRONG_USAGE = 2, TIMED_OUT = 3, WRONG_EVENTS = 11 };
 enum { REPLICAS = 3, PATIENCE_MS = 60000, MILLISECOND = 1000000, SECOND = 1000000000 };
 
 static const char *topic_name;
@@ -41,6 +44,23 @@ static _Noreturn __attribute__((format(printf, 2, 3))) void fail(int code, const
   fputc('\n', stderr);
   // `exit` would end libraries that librdkafka's threads still use.
   _Exit(code);
+}
+
+static int exit_code(rd_kafka_resp_err_t error) {
+  bool is_late = error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT || error == RD_KAFKA_RESP_ERR__TIMED_OUT ||
+                 error == RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE || error == RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT;
+  return is_late ? TIMED_OUT : FAILED;
+}
+
+static void announce_readiness(void) {
+  puts("ready");
+  fflush(stdout);
+}
+
+/// The caller reads the brokers' clocks meanwhile. So they count only the work that is measured.
+static void await_cue(void) {
+  announce_readiness();
+  while (getchar() != EOF) continue;
 }
 
 static int64_t now(void) {
@@ -90,7 +110,7 @@ static rd_kafka_topic_t *await_topic(rd_kafka_t *client) {
     rd_kafka_metadata_destroy(metadata);
     if (whole > 0 && whole == partitions) return topic;
   }
-  fail(FAILED, "topic %s did not get %d replicas in sync within %d s", topic_name, REPLICAS, PATIENCE_MS / 1000);
+  fail(TIMED_OUT, "topic %s did not get %d replicas in sync within %d s", topic_name, REPLICAS, PATIENCE_MS / 1000);
 }
 
 // Writing
@@ -101,7 +121,9 @@ static long acknowledged;
 static void note_acknowledgement(rd_kafka_t *client, const rd_kafka_message_t *message, void *unused) {
   (void)client, (void)unused;
   long number = (long)(intptr_t)message->_private;
-  if (message->err) fail(FAILED, "event %ld was not acknowledged: %s", number, rd_kafka_err2str(message->err));
+  if (message->err) {
+    fail(exit_code(message->err), "event %ld was not acknowledged: %s", number, rd_kafka_err2str(message->err));
+  }
   times[number] = now() - times[number];
   acknowledged++;
 }
@@ -135,7 +157,7 @@ static void print_latencies(int64_t *latencies, long count) {
 
 /// Events are due at whole milliseconds of a fixed schedule, and latency counts from then. So a stall of the brokers or
 /// of this program counts for every event that it delays, and not only for those that were under way.
-static void write_events(rd_kafka_conf_t *settings, long rate) {
+static void write_events(rd_kafka_conf_t *settings, long rate, bool has_cue) {
   rd_kafka_conf_set_dr_msg_cb(settings, note_acknowledgement);
   rd_kafka_t *client = new_client(RD_KAFKA_PRODUCER, settings);
   rd_kafka_topic_t *topic = await_topic(client);
@@ -146,6 +168,7 @@ static void write_events(rd_kafka_conf_t *settings, long rate) {
   long first = partitions < event_count ? partitions : event_count;
   for (long number = 0; number < first; number++) send_event(topic, event, number, now());
   while (acknowledged < first) rd_kafka_poll(client, 1);
+  if (has_cue) await_cue();
 
   pthread_t listener;
   if (pthread_create(&listener, NULL, await_acknowledgements, client)) fail(FAILED, "cannot start a thread");
@@ -194,11 +217,11 @@ static void read_events(rd_kafka_conf_t *settings) {
   long found = 0;
   for (int ended = 0; ended < partitions;) {
     rd_kafka_message_t *message = rd_kafka_consume_queue(queue, PATIENCE_MS);
-    if (!message) fail(FAILED, "nothing of %s arrived for %d s", topic_name, PATIENCE_MS / 1000);
+    if (!message) fail(TIMED_OUT, "nothing of %s arrived for %d s", topic_name, PATIENCE_MS / 1000);
     if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
       ended++;
     } else if (message->err) {
-      fail(FAILED, "cannot read %s: %s", topic_name, rd_kafka_message_errstr(message));
+      fail(exit_code(message->err), "cannot read %s: %s", topic_name, rd_kafka_message_errstr(message));
     } else {
       check_event(message, next_numbers[message->partition], expected);
       next_numbers[message->partition] += partitions;
@@ -208,11 +231,6 @@ static void read_events(rd_kafka_conf_t *settings) {
   }
   if (found < event_count) fail(WRONG_EVENTS, "%s has only %ld of %ld events", topic_name, found, event_count);
   printf("{\"events\": %ld}\n", found);
-}
-
-static void announce_readiness(void) {
-  puts("ready");
-  fflush(stdout);
 }
 
 /// A consumer with librdkafka's default settings, as an application has it.
@@ -240,9 +258,9 @@ static void follow_events(rd_kafka_conf_t *settings, const char *group) {
     }
     if (!message) {
       if (now() - last_news < (int64_t)PATIENCE_MS * MILLISECOND) continue;
-      fail(FAILED, "group %s got nothing of %s for %d s", group, topic_name, PATIENCE_MS / 1000);
+      fail(TIMED_OUT, "group %s got nothing of %s for %d s", group, topic_name, PATIENCE_MS / 1000);
     }
-    if (message->err) fail(FAILED, "cannot read %s: %s", topic_name, rd_kafka_message_errstr(message));
+    if (message->err) fail(exit_code(message->err), "cannot read %s: %s", topic_name, rd_kafka_message_errstr(message));
     check_event(message, next_numbers[message->partition], expected);
     next_numbers[message->partition] += partitions;
     found++;
@@ -265,7 +283,7 @@ static pthread_barrier_t all_ready;
 static int64_t transacting_time;
 
 static void require(rd_kafka_error_t *error) {
-  if (error) fail(FAILED, "a transaction failed: %s", rd_kafka_error_string(error));
+  if (error) fail(exit_code(rd_kafka_error_code(error)), "a transaction failed: %s", rd_kafka_error_string(error));
 }
 
 static void commit_two_events(struct transactor *self, rd_kafka_topic_t *topic, char *event) {
@@ -313,9 +331,7 @@ static void run_transactors(rd_kafka_conf_t *settings, long count, long millisec
     if (pthread_create(&all[number].thread, NULL, transact, &all[number])) fail(FAILED, "cannot start a thread");
   }
   pthread_barrier_wait(&all_ready);
-  announce_readiness();
-  // Beside so many busy threads, the caller would read the brokers' clocks late.
-  while (getchar() != EOF) continue;
+  await_cue();
   pthread_barrier_wait(&all_ready);
   int64_t began = now();
   long commits = 0;
@@ -339,7 +355,8 @@ static long number_from(const char *text, long least) {
 
 int main(int count, char **words) {
   bool creates = count == 4 && !strcmp(words[1], "create");
-  bool writes = count >= 7 && !strcmp(words[1], "write");
+  bool has_cue = count >= 7 && !strcmp(words[1], "write-on-cue");
+  bool writes = has_cue || (count >= 7 && !strcmp(words[1], "write"));
   bool reads = count == 6 && !strcmp(words[1], "read");
   bool follows = count == 7 && !strcmp(words[1], "follow");
   bool transacts = count == 7 && !strcmp(words[1], "transact");
@@ -368,7 +385,7 @@ int main(int count, char **words) {
       *equals = 0;
       set(settings, words[index], equals + 1);
     }
-    write_events(settings, number_from(words[6], 0));
+    write_events(settings, number_from(words[6], 0), has_cue);
   } else if (follows) {
     follow_events(settings, words[6]);
   } else if (transacts) {

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .paths import PROGRAM
-from .report import WRONG_EVENTS, Failure
+from .report import TIMED_OUT, WRONG_EVENTS, Failure, TimedOut
 
 
 @contextlib.contextmanager
@@ -54,6 +54,8 @@ class CProgram:
         output, errors = process.communicate()
         if process.returncode != 0:
             reason = errors.decode(errors="replace").strip() or f"{self.program.name} ended with {process.returncode}"
+            if process.returncode == TIMED_OUT:
+                raise TimedOut(reason)
             raise Failure(reason, WRONG_EVENTS if process.returncode == WRONG_EVENTS else 1)
         return dict(json.loads(output))
 

@@ -6,7 +6,7 @@ import statistics
 from collections.abc import Sequence
 from typing import Any
 
-WRONG_EVENTS, LIMIT_MISSED = 11, 12
+TIMED_OUT, WRONG_EVENTS, LIMIT_MISSED = 3, 11, 12
 
 
 class Failure(Exception):
@@ -17,15 +17,26 @@ class Failure(Exception):
         self.exit_code = exit_code
 
 
+class TimedOut(Failure):
+    """The brokers did not do something within a generous limit."""
+
+
 @dataclasses.dataclass
 class Row:
     at_least: float | None
     at_most: float | None
     rounds: dict[str, list[float]] = dataclasses.field(default_factory=dict)
+    # The columns that show this word, and no figure.
+    overloaded: list[str] = dataclasses.field(default_factory=list)
 
     @property
     def medians(self) -> dict[str, float]:
-        return {column: statistics.median(values) for column, values in self.rounds.items()}
+        return {column: statistics.median(values) for column, values in self.rounds.items() if values}
+
+    def cell(self, column: str) -> str:
+        if column in self.overloaded:
+            return "overloaded"
+        return rounded(self.medians[column]) if column in self.medians else ""
 
     @property
     def is_missed(self) -> bool:
@@ -62,7 +73,15 @@ class Report:
         at_most: float | None = None,
     ) -> None:
         """The name ends with the unit. A cell that gets several values shows their median, with the range beside it."""
-        self.rows.setdefault(name, Row(at_least, at_most)).rounds.setdefault(column, []).append(value)
+        row = self.rows.setdefault(name, Row(at_least, at_most))
+        if column not in row.overloaded:
+            row.rounds.setdefault(column, []).append(value)
+
+    def add_overloaded(self, name: str, column: str) -> None:
+        """The cell then shows no figure, because the median of the other rounds would look too good."""
+        row = self.rows.setdefault(name, Row(None, None))
+        row.rounds[column] = []
+        row.overloaded.append(column)
 
     @property
     def is_missed(self) -> bool:
@@ -81,7 +100,7 @@ class Report:
         columns = [[machine, *self.rows]]
         for name in names:
             rounds = [row.rounds.get(name, []) for row in rows]
-            columns.append([name, *(rounded(statistics.median(values)) if values else "" for values in rounds)])
+            columns.append([name, *(row.cell(name) for row in rows)])
             if any(len(values) > 1 for values in rounds):
                 for head, place in (("least", 0), ("most", -1)):
                     columns.append([head, *(rounded(sorted(one)[place]) if one[1:] else "" for one in rounds)])

@@ -9,13 +9,14 @@ import sys
 import pytest
 
 from support import bucket
+from support.load import Generator
 from support.meter import Meter, seconds_with_children
 from support.paths import RELEASE, ROOT
 from support.report import Report
 
 sys.path.append(str(ROOT / "Benchmarks"))
 
-from suite import BENCHMARKS, jit, projection, scale  # noqa: E402
+from suite import BENCHMARKS, compare, jit, projection, scale, trial  # noqa: E402
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 IN_SWIFT = ("sinks", "recommendations")
@@ -56,6 +57,25 @@ def test_a_report_has_one_figure_in_a_cell_and_judges_the_median():
         ["wait, s", "2.00", "1.00", "30.0", "at most 2"],
         ["events", "1,200", "", "", "at least 2,000: MISSED"],
     ]
+
+
+def test_a_cell_that_was_overloaded_in_one_round_has_no_figure():
+    report = Report()
+    report.has_ratio = True
+    report.add("cores", 1.0, "quick")
+    report.add("cores", 1.5, "slow")
+    report.add_overloaded("cores", "slow")
+    report.add("cores", 1.6, "slow")
+    assert report.markdown("").splitlines()[2].split() == "| cores | 1.00 | overloaded | |".split()
+    rounds = [{"eager_cores": 1.0, "idle_cores": 0.5}, {"eager_overloaded": 1, "idle_cores": 1.5}]
+    assert compare.medians(rounds) == {"idle_cores": 1.0, "eager_overloaded": 1}
+
+
+def test_a_load_that_ends_long_after_its_schedule_is_overloaded(start_cluster, tmp_path):
+    """The client holds its events back for 1.5 s."""
+    cluster = start_cluster(properties=["auto.create.topics.enable=true", "num.partitions=7", *trial.PROPERTIES])
+    found = trial.Trial(cluster, Generator(tmp_path)).drive(trial.Load(300, 1000, ("linger.ms=1500",)), 0.1)
+    assert found["overloaded"] and 0 < found["cores"] <= os.cpu_count()
 
 
 def test_the_meter_sees_what_a_process_has_used_also_after_its_end():
