@@ -13,3 +13,8 @@ private let regions = SimulationBatch<TieredRegionSimulation>(
 
 /// Goal: mirrors, switches and rejoins are right in both tiers. Method: random histories; see `RegionBuckets`.
 @Test func tieredRegionsKeepTheirPromises() { regions.keepsItsPromises() }
+
+/// These seeds have found a tiered log that was set aside, taken back, and cut below its high watermark.
+@Test(arguments: [300_024, 300_082] as [UInt64]) func aTieredLogThatWasSetAsideIsUsedAgain(seed: UInt64) {
+  #expect(BucketSimulation(seed: seed).run().violation == nil)
+}
