@@ -402,7 +402,8 @@ let testParts: [[Target]] = [
         "BrokerTests",
         [
           "Broker", "BrokerProcess", "CommitLog", "Controller", "Metadata", "Partitions", "Machine", "BrokerMetrics",
-          "PosixFiles", "Primitives", "ProcessResources", "Settings", "SimulatedMachine", "Wire", "Security",
+          "PosixFiles", "Primitives", "ProcessResources", "Settings", "SimulatedMachine", "Wire", "Security", "Quorum",
+          "Tiering",
         ]),
       tests(
         "NodeTests",

@@ -15,11 +15,15 @@ struct BucketCommand {
     case download = "--download"
   }
 
-  static let options = ["--from", "--cluster", "--brokers", "--output"]
+  /// The last four are for `Restoration.madeUpID` and `CommandForm`.
+  static let options = [
+    "--from", "--cluster", "--brokers", "--output", "--made-up-id", "--program", "--typed", "--place",
+  ]
 
   var kind: Kind?
   var values: [String: String] = [:]
   var allowsLoss = false
+  var makesCopy = false
 
   func run(_ configuration: BrokerConfiguration) throws {
     guard configuration.sources.flag(.remoteLogStorageSystemEnable) else {
@@ -47,25 +51,47 @@ struct BucketCommand {
       let text = "Node \(node) has all its records on its disk. Downloaded: \(bytes) bytes of \(partitions) partitions."
       return print(isJSON ? json.text() : text)
     }
-    var restoration = Restoration(configuration, store, bench)
-    if let other = try values["--from"].map({ try BucketSettings(configuration.sources, url: $0) }),
-      other.url != own.url
-    {
-      restoration.source = S3Store(other)
-    }
-    (restoration.cluster, restoration.allowsLoss) = (values["--cluster"], allowsLoss)
+    try restore(configuration, into: (own, store), bench)
+  }
+
+  private func restore(
+    _ configuration: BrokerConfiguration, into own: (bucket: BucketSettings, store: any ObjectStore), _ bench: Workbench
+  ) throws {
+    var restoration = Restoration(configuration, own.store, bench)
+    let old = try values["--from"].map { try BucketSettings(configuration.sources, url: $0) } ?? own.bucket
+    if old.url != own.bucket.url { restoration.source = S3Store(old) }
+    (restoration.cluster, restoration.madeUpID) = (values["--cluster"], values["--made-up-id"])
+    (restoration.allowsLoss, restoration.makesCopy) = (allowsLoss, makesCopy)
     restoration.brokers = try (values["--brokers"] ?? "").split(separator: ",").map { word in
       guard let id = Int32(word), id >= 0 else { throw ConfigurationError("--broker-ids needs ids, such as 1,2,3") }
       return BrokerID(id)
     }
+    var form = CommandForm(configuration)
+    (form.program, form.place) = (values["--program"] ?? form.program, values["--place"])
+    form.restore = values["--typed"] ?? "streamsocial-broker … --restore"
+    (restoration.form, restoration.address) = (form, old.url)
     let findings = try restoration.run()
     guard values["--output"] != "none" else { return }
-    print(isJSON ? findings.json.text() : ControlCharacters.escaped(findings.text))
-    if restoration.source != nil || configuration.clusterID ?? findings.cluster != findings.cluster {
-      bench.tell(
-        "The new cluster has a copy of the backup. Its deletions and erasures do not reach the old objects. If the "
-          + "old cluster is gone, delete the folder \(findings.cluster) at its address once the new one runs.")
+    print(values["--output"] == "json" ? findings.json(form).text() : ControlCharacters.escaped(findings.text(form)))
+    fflush(nil)
+    guard let address = findings.copiedFrom else {
+      return bench.tell(
+        "The new nodes have taken over the id \(findings.newCluster) and its objects. The old disks must never run again."
+      )
     }
+    let original = Self.folder(of: findings.cluster, in: try BucketSettings(configuration.sources, url: address))
+    bench.tell("This is a copy. Deletions and erasures in one cluster never reach the objects of the other.")
+    bench.tell("If the old cluster is gone for good, and the new one runs, delete \(original)")
+    bench.tell("After a drill, stop the new nodes, and delete \(Self.folder(of: findings.newCluster, in: own.bucket))")
+  }
+
+  /// A cluster's folder, and a command that deletes it if the bucket's name is known.
+  private static func folder(of cluster: String, in bucket: BucketSettings) -> String {
+    let command = bucket.bucket.map { name in
+      let path = CommandForm.word("s3://\(name)/\(bucket.prefix)\(cluster)/")
+      return ", for example with: aws s3 rm --recursive \(path) --endpoint-url \(CommandForm.word(bucket.origin))"
+    }
+    return "the folder \(bucket.url)\(cluster)/" + (command ?? "")
   }
 }
 

@@ -9,6 +9,8 @@ package struct BackupReport: Equatable, Sendable {
 
   /// When it was written. Milliseconds since 1970.
   package var writtenAt: Int64 = 0
+  /// The interval of the backup at that time. Milliseconds. A restore may have other settings than the cluster.
+  package var interval: Int64 = 0
   /// Everything that was acknowledged before a goal's moment is below its end. This stays true when others lead.
   package var reached: [TopicIDPartition: Uploader.Goal] = [:]
 
@@ -16,13 +18,14 @@ package struct BackupReport: Equatable, Sendable {
 
   /// Keeps the newer goal of each partition.
   package mutating func merge(_ other: BackupReport) {
-    writtenAt = max(writtenAt, other.writtenAt)
+    if other.writtenAt >= writtenAt { (writtenAt, interval) = (other.writtenAt, other.interval) }
     reached.merge(other.reached) { $0.at >= $1.at ? $0 : $1 }
   }
 
   package var encoded: [UInt8] {
     var out = FieldWriter(.report)
     out.add(writtenAt)
+    out.add(interval)
     out.add(reached.sorted { $0.key < $1.key }) { out, row in
       out.add(row.key)
       for number in [row.value.range.lowerBound.rawValue, row.value.range.upperBound.rawValue, row.value.at] {
@@ -34,7 +37,7 @@ package struct BackupReport: Equatable, Sendable {
 
   package init(_ bytes: [UInt8]) throws(ObjectFailure) {
     var fields = try FieldReader(bytes, .report, name: "report")
-    writtenAt = fields.number()
+    (writtenAt, interval) = (fields.number(), fields.number())
     for (id, start, end, at) in fields.list({ ($0.partition(), $0.offset(), $0.offset(), $0.number()) }) {
       reached[id] = Uploader.Goal(min(start, end)..<end, at: at)
     }
@@ -48,7 +51,7 @@ package struct Catalog: Sendable {
   package var end: Offset
   /// By these, a cluster tells its own catalog from that of an earlier cluster with the same id.
   package var topics: [TopicID]
-  /// A snapshot of the metadata.
+  /// A snapshot of the metadata, without the values of secret settings.
   package var snapshot: [UInt8]
   /// What the restore has found that wrote this catalog. Empty once the cluster has run.
   package var restoration: [UInt8] = []

@@ -104,7 +104,7 @@ final class BackupRounds {
     wait(max(tiers.interval / 4, .milliseconds(500)), until: isIdle) { [weak self] _ in
       guard let self, var next = report else { return }
       var news = BackupReport()
-      (news.writtenAt, news.reached) = (data.loop.wallClock, tiers.reached)
+      (news.writtenAt, news.interval, news.reached) = (data.loop.wallClock, tiers.interval.milliseconds, tiers.reached)
       news.reached[BackupReport.catalog] = catalog
       next.merge(news)
       let deleted = Set(data.cluster.image.topicsDeletedInBucket)

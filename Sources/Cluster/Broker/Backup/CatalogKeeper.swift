@@ -60,7 +60,7 @@ final class CatalogKeeper {
   private func write(_ image: MetadataImage, end: Offset, replacing tag: String?, _ done: @escaping Done) {
     let now = data.loop.wallClock
     data.loop.offload {
-      (try? MetadataSnapshot.encode(image.records(), now: now))
+      (try? MetadataSnapshot.encode(image.records().map(MissingSecret.hidden), now: now))
         .map { Catalog(end: end, topics: image.topics.keys.sorted(), snapshot: $0).encoded }
     } then: { [weak self] bytes in
       guard let self else { return }

@@ -11,12 +11,19 @@ import Wire
 package struct Restoration {
   /// The bucket with the backup. Nil if it is the one in the node's settings.
   package var source: (any ObjectStore)?
+  /// The backup's address, for the findings.
+  package var address = ""
   /// The id of the cluster that was backed up. Nil if there is no choice.
   package var cluster: String?
   /// The brokers of the new cluster. If empty, the voters in the settings.
   package var brokers: [BrokerID] = []
   /// Whether to go on without objects that are missing or damaged.
   package var allowsLoss = false
+  /// Whether the old objects may stay behind. With a `source`, they always do.
+  package var makesCopy = false
+  /// An id that no user has chosen. Nodes that have it take the old cluster's instead.
+  package var madeUpID: String?
+  package var form = CommandForm()
 
   private let configuration: BrokerConfiguration
   private let store: any ObjectStore
@@ -74,34 +81,74 @@ package struct Restoration {
 
   /// The new cluster's catalog and id. If an earlier node has made that catalog, it stays.
   private func plan() throws -> (Catalog, cluster: String) {
-    let id = try configuration.clusterID ?? sourceCluster(in: tool(source ?? store, ""))
+    let id = try newCluster()
     let target = tool(store, id)
     let stored = try target.get(target.layout.catalog)
-    if let plan = try stored.map({ try Catalog($0.bytes) }), !plan.restoration.isEmpty,
-      try cluster == nil || [cluster, id].contains(RestoreFindings(of: plan).cluster)
+    if let plan = try stored.map({ try Catalog($0.bytes) }), let earlier = try findings(of: plan),
+      [nil, id, earlier.cluster].contains(cluster), earlier.copiedFrom != nil || !makesCopy
     {
       // Without a backup there are no reports, so nothing would show that the cluster still runs.
       guard configuration.span(.streamsocialBackupIntervalMs) > .zero, try hasRun(plan, target) else {
         return (plan, id)
       }
       // It has stored no catalog of its own yet, and maybe no report.
-      try awaitSilence(target, inFull: true)
+      try awaitSilence(of: id, inFull: true)
       let planner = RestorePlanner(
         source: target, target: target, isInPlace: true, brokers: try newBrokers(), allowsLoss: allowsLoss)
-      return (try planner.plan(cluster: id, replacing: stored?.tag), id)
+      return (try planner.plan((earlier.cluster, id, earlier.copiedFrom), replacing: stored?.tag), id)
     }
-    let old = try sourceCluster(in: tool(source ?? store, ""))
-    let isInPlace = source == nil && old == id
+    let old = try sourceCluster()
+    let isInPlace = source == nil && old == id && !makesCopy
     guard isInPlace || stored == nil else {
       throw ConfigurationError(
-        "the bucket already has a cluster with the id \(id). Give the new nodes another cluster.id. If they belong to "
-          + "that cluster and it runs, just start them")
+        "the bucket already has a cluster with the id \(id). If these nodes belong to it and it runs, just start them. "
+          + "For a copy, \(newPlace), and repeat the command")
     }
-    if isInPlace { try awaitSilence(target) }
+    if isInPlace { try awaitSilence(of: id) }
     let planner = RestorePlanner(
       source: tool(source ?? store, old), target: target, isInPlace: isInPlace, brokers: try newBrokers(),
       allowsLoss: allowsLoss)
-    return (try planner.plan(cluster: old, replacing: stored?.tag), id)
+    return (try planner.plan((old, id, isInPlace ? nil : address), replacing: stored?.tag), id)
+  }
+
+  /// Nil unless a restore has written this catalog.
+  private func findings(of catalog: Catalog) throws -> RestoreFindings? {
+    catalog.restoration.isEmpty ? nil : try RestoreFindings(of: catalog)
+  }
+
+  /// The old id, unless the user wants a copy. No deletion in a copy reaches the old objects.
+  private func newCluster() throws -> String {
+    guard let own = configuration.clusterID else { return try sourceCluster() }
+    guard source == nil, !makesCopy else { return own }
+    let (old, bucket) = (try sourceCluster(), tool(store, own))
+    // An earlier node may have made a copy.
+    guard old != own,
+      try bucket.get(bucket.layout.catalog).flatMap({ try findings(of: Catalog($0.bytes)) })?.cluster != old
+    else { return own }
+    guard try tool(store, old).get(BucketLayout(cluster: old).catalog) != nil else {
+      throw ConfigurationError("the bucket has no backup of a cluster with the id \(old)")
+    }
+    guard own == madeUpID else {
+      throw ConfigurationError(
+        """
+        the backup is of cluster \(old), but these nodes have the id \(own). Nothing was restored.
+        If the old cluster is gone, give all nodes cluster.id=\(old), and repeat the command. They then take its objects over.
+        For a copy, whose deletions and erasures never reach the old objects: \(form.restore) --copy
+        """)
+    }
+    return old
+  }
+
+  /// What gives a copy a folder of its own in the bucket.
+  private var newPlace: String {
+    configuration.clusterID != nil && configuration.clusterID == madeUpID
+      ? "use a new --data-dir and --port with the bucket's --broker-property options"
+      : "give all nodes a new id, such as cluster.id=\(exampleID)"
+  }
+
+  private var exampleID: UUID128 {
+    var random = bench.random
+    return .random(using: &random)
   }
 
   /// Whether a leader has written a manifest since the plan was made.
@@ -114,8 +161,9 @@ package struct Restoration {
     }
   }
 
-  private func sourceCluster(in bucket: BucketTool) throws -> String {
+  private func sourceCluster() throws -> String {
     if let cluster { return cluster }
+    let bucket = tool(source ?? store, "")
     let ids = try bucket.perform(.folders("")).entries.map(\.name).filter { id in
       do throws(ObjectFailure) { _ = try bucket.perform(.head(BucketLayout(cluster: id).catalog)) } catch {
         guard error.kind == .missing else { throw error }
@@ -125,10 +173,19 @@ package struct Restoration {
     }
     if let own = configuration.clusterID, ids.contains(own) { return own }
     if ids.count == 1 { return ids[0] }
-    throw ConfigurationError(
-      ids.isEmpty
-        ? "there is no backup at the bucket's address. It must be the old cluster's streamsocial.remote.url"
-        : "the bucket has backups of several clusters. Choose one with --cluster: \(ids.joined(separator: ", "))")
+    guard !ids.isEmpty else {
+      throw ConfigurationError(
+        source != nil
+          ? "there is no backup at the address of --from. It must be the old cluster's streamsocial.remote.url"
+          : "there is no backup at the nodes' streamsocial.remote.url. Give them the old cluster's address, or copy "
+            + "the backup from there: \(form.restore) --from OLD_ADDRESS")
+    }
+    let choices = try ids.map { id in
+      let last = try tool(bucket.store, id).report().writtenAt
+      let time = last == 0 ? "at an unknown time" : String(decoding: Timestamp.text(milliseconds: last), as: UTF8.self)
+      return "\n  last written \(time): \(form.restore) --cluster \(ControlCharacters.escaped(CommandForm.word(id)))"
+    }
+    throw ConfigurationError("the bucket has backups of several clusters. Choose one:" + choices.joined())
   }
 
   private func newBrokers() throws(ConfigurationError) -> [BrokerID] {
@@ -140,18 +197,22 @@ package struct Restoration {
   }
 
   /// Two clusters must not share their objects. One that runs writes its reports twice in an interval.
-  private func awaitSilence(_ bucket: BucketTool, inFull: Bool = false) throws {
-    let quorum = configuration.span(.controllerQuorumFetchTimeoutMs) * 4
-    let silence = max(.zero, configuration.span(.streamsocialBackupIntervalMs)) + quorum
-    let last = try bucket.report().writtenAt
+  private func awaitSilence(of id: String, inFull: Bool = false) throws {
+    let bucket = tool(store, id)
+    let report = try bucket.report()
+    let (last, quorum) = (report.writtenAt, configuration.span(.controllerQuorumFetchTimeoutMs) * 4)
+    let interval: TimeSpan =
+      last == 0 ? configuration.span(.streamsocialBackupIntervalMs) : .milliseconds(report.interval)
+    let silence = max(.zero, interval) + quorum
     let left = inFull ? silence : min(silence, silence - .milliseconds(bench.now().subtracting(clamping: last)))
     guard left > .zero else { return }
     bench.tell("Waiting \(left.milliseconds / 1000 + 1) s to see that the old cluster no longer writes to the bucket")
     bench.sleep(left)
     guard try bucket.report().writtenAt == last else {
+      let copy = configuration.clusterID ?? id == id ? ", \(newPlace), and add --copy" : ": \(form.restore) --copy"
       throw ConfigurationError(
-        "the cluster still runs. A node that has lost its disk needs no restore: just start it. For a copy of the "
-          + "cluster, give the new nodes another cluster.id")
+        "the cluster \(id) still runs. A node that has lost its disk needs no restore: just start it.\nFor a copy "
+          + "beside that cluster\(copy)")
     }
   }
 

@@ -14,12 +14,17 @@ package struct RestoreFindings: Sendable {
     package var lost: [Range<Offset>] = []
   }
 
+  /// The id of the cluster that was backed up.
   package var cluster: String
+  package var newCluster: String
+  /// The address at which the old objects stay behind. Nil if the new cluster has taken them over.
+  package var copiedFrom: String?
   /// The same for topics, settings, users and rights.
   package var catalogAt: Int64?
   /// When the restore began.
   var restoredAt: Int64
   package var partitions: [Partition] = []
+  package var missingSecrets: [MissingSecret] = []
 
   /// Everything is there that was acknowledged before this moment, apart from the `exceptions`.
   package var completeAt: Int64? { catalogAt.map { partitions.compactMap(\.completeAt).reduce($0, min) } }
@@ -41,7 +46,13 @@ package struct RestoreFindings: Sendable {
     }
   }
 
-  package var text: String {
+  package func text(_ form: CommandForm) -> String {
+    let heading = "The backup has no secret settings. When the cluster runs, give it these again:"
+    return ([text] + (missingSecrets.isEmpty ? [] : [heading]) + missingSecrets.map { "  " + $0.line(form) })
+      .joined(separator: "\n")
+  }
+
+  var text: String {
     let offsets = partitions.reduce(0) { $0 + ($1.offsets.upperBound - $1.offsets.lowerBound) }
     let topics = Set(partitions.map(\.name.topic)).count
     let size =
@@ -56,7 +67,7 @@ package struct RestoreFindings: Sendable {
       .joined(separator: "\n")
   }
 
-  package var json: JSON {
+  package func json(_ form: CommandForm) -> JSON {
     func pair(_ range: Range<Offset>) -> JSON { [range.lowerBound.rawValue, range.upperBound.rawValue].json }
     let rows = partitions.map { partition -> JSON in
       [
@@ -68,6 +79,8 @@ package struct RestoreFindings: Sendable {
     return [
       "cluster": cluster.json, "complete_at_ms": completeAt.json, "exceptions": exceptions.json,
       "catalog_at_ms": catalogAt.json, "restored_at_ms": restoredAt.json, "partitions": rows.json,
+      "new_cluster": newCluster.json, "copied_from": copiedFrom.json,
+      "missing_secrets": missingSecrets.map { $0.json(form) }.json,
     ]
   }
 }
@@ -81,8 +94,10 @@ extension RestoreFindings {
       return (ends.min() ?? .zero)..<(ends.max() ?? .zero)
     }
     self.init(
-      cluster: json["cluster"]?.string ?? "", catalogAt: time(json["catalog_at_ms"]),
+      cluster: json["cluster"]?.string ?? "", newCluster: json["new_cluster"]?.string ?? "",
+      copiedFrom: json["copied_from"]?.string, catalogAt: time(json["catalog_at_ms"]),
       restoredAt: time(json["restored_at_ms"]) ?? 0)
+    missingSecrets = (json["missing_secrets"]?.array ?? []).map { MissingSecret($0) }
     partitions = (json["partitions"]?.array ?? []).map { row in
       Partition(
         name: TopicPartition(row["topic"]?.string ?? "", PartitionID(Int32(clamping: row["partition"]?.integer ?? 0))),

@@ -21,17 +21,23 @@ struct RestorePlanner {
   /// metadata begin far beyond. So clients believe it, and leaders of the old one can no longer write to the bucket.
   private static let (epochMargin, idMargin): (Int32, Int64) = (100_000, 1 << 32)
 
+  /// - Parameter origin: what the findings say about both clusters.
   /// - Parameter replacing: the tag of the target's catalog.
-  func plan(cluster: String, replacing tag: String?) throws -> Catalog {
+  func plan(_ origin: (old: String, new: String, copiedFrom: String?), replacing tag: String?) throws -> Catalog {
     // In this order, because what a report says stays true for later catalogs and manifests.
     let report = try source.report()
     guard let stored = try source.get(source.layout.catalog) else {
-      throw ConfigurationError("the bucket has no backup of a cluster with the id \(cluster)")
+      throw ConfigurationError("the bucket has no backup of a cluster with the id \(origin.old)")
     }
     let catalog = try Catalog(stored.bytes)
     let image = try MetadataImage(catalog)
     let known = report.reached[BackupReport.catalog].flatMap { $0.range.upperBound <= catalog.end ? $0.at : nil }
-    var findings = RestoreFindings(cluster: cluster, catalogAt: known, restoredAt: target.bench.now())
+    var findings = RestoreFindings(
+      cluster: origin.old, newCluster: origin.new, copiedFrom: origin.copiedFrom, catalogAt: known,
+      restoredAt: target.bench.now())
+    findings.missingSecrets = MissingSecret.all(in: image).filter { secret in
+      Int32(secret.broker).map { brokers.contains(BrokerID($0)) } ?? true
+    }
     var manifests: [TopicIDPartition: Manifest] = [:]
     // Transactions are ended by their markers, and their producers get new ids.
     let topics = image.sortedTopics.filter { $0.name != InternalTopics.transactions }
@@ -60,7 +66,7 @@ struct RestorePlanner {
     }
     let snapshot = try MetadataSnapshot.encode(records(of: image, manifests, findings), now: findings.restoredAt)
     var plan = Catalog(end: catalog.end + Self.idMargin, topics: topics.map(\.id), snapshot: snapshot)
-    plan.restoration = Array(findings.json.text().utf8)
+    plan.restoration = Array(findings.json(CommandForm()).text().utf8)
     _ = try target.perform(.put(target.layout.catalog, plan.encoded, .replaces(tag)))
     // They are about the old cluster.
     for entry in try target.perform(.list(target.layout.reports)).entries {
@@ -147,6 +153,7 @@ struct RestorePlanner {
   private func isKept(_ setting: ConfigRecord) -> Bool {
     if setting.resourceType == 2 { return setting.resourceName != InternalTopics.transactions }
     guard setting.resourceType == 4 else { return true }
+    if MissingSecret.isSecret(setting) { return MirrorDefinition.field(setting.name) != nil }
     if let id = Int32(setting.resourceName) { return brokers.contains(BrokerID(id)) }
     if setting.name == NodeSettings.replicationFactor.name { return Int(setting.value ?? "") ?? 0 <= brokers.count }
     return NodeSettings.setting(setting.name) == nil

@@ -53,6 +53,7 @@ final class SourceLink {
       guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()) else { return nil }
       return Address(host: String(text[..<colon].filter { $0 != "[" && $0 != "]" }), port: port)
     }
+    guard definition.login != MissingSecret.placeholder else { return }
     do { security = try Self.security(definition.login, on: data, parts) } catch {
       obstacle = "the mirror's login cannot be used: \(error)"
     }
@@ -83,6 +84,10 @@ final class SourceLink {
   /// Why the link cannot work, apart from silence.
   var trouble: String? {
     if let obstacle { return obstacle }
+    if definition.login == MissingSecret.placeholder, definition.state.isCopying, !isClosed {
+      return "the mirror has no login, because this cluster was restored and a backup has no secrets. Repeat "
+        + "`mirror create` with --source-config"
+    }
     // A broker that dies during a handshake fails it only once.
     let lasting = rejections.filter { $1.last - $1.first >= .seconds(1) && data.now - $1.last < Self.rejectionLasts }
     if let reason = lasting.values.map(\.reason).min() {

@@ -83,6 +83,11 @@ enum MirrorCommand {
       let words = "mirror create \(status.name) --from \(Shell.word(status.servers)) --rejoin\(login)"
       lines.append("To save what exists only here, and follow again: \(place.command(words))")
     }
+    if status.needsLogin {
+      let words =
+        "mirror create \(status.name) --from \(Shell.word(status.servers)) --source-config FILE_FOR_THE_SOURCE"
+      lines.append("To give it a login: \(place.command(words))")
+    }
     if let row = status.partitions.first(where: { $0.trouble == .deleted }) {
       lines.append("To delete the copy, too: \(place.command("topics delete \(row.topic)"))")
     }
@@ -115,6 +120,8 @@ enum MirrorCommand {
 }
 
 extension MirrorStatus {
+  var needsLogin: Bool { troubles.contains { $0.hasSuffix("--source-config") } }
+
   /// Whether the source's topics, records, offsets and rights of this moment are here.
   func hasAll(from moment: Int64) -> Bool {
     min(completeUntil ?? -1, groupsCopiedAt ?? -1, rightsCopiedAt ?? -1) >= moment && troubles.isEmpty

@@ -103,6 +103,7 @@ enum MirrorCreation {
       if status.word == .disconnected {
         return "the mirror is stored, but this cluster's brokers do not reach \(status.servers); their logs say why"
       }
+      if status.needsLogin, WallClock.milliseconds < began + 5000 { return "the brokers are trying the login" }
       if status.topicsCopiedAt ?? -1 < began { return status.troubles.isEmpty ? "topics are being created" : nil }
       let isCopied = status.groupsCopiedAt != nil && status.rightsCopiedAt != nil
       return isCopied || WallClock.milliseconds >= began + 3000 ? nil : "offsets and rights are being copied"
