@@ -151,7 +151,7 @@ let platform: [Target] = part(
   [
     library("Social", ["Primitives", "JSON"]),
     library("Visibility", ["Social", "Primitives"]),
-    library("SQLiteResults", ["Sinks", "Database", "Social", "Language", "Primitives", "Libc"]),
+    library("SQLiteResults", ["Sinks", "Database", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
     library("PostgresResults", ["Sinks", "Database", "Postgres", "Social", "Language", "Primitives"]),
     library("Results", ["SQLiteResults", "PostgresResults", "Sinks", "Database", "Social"]),
     library(

@@ -10,8 +10,8 @@ import Synchronization
 
 /// Finds the oldest deletion or edit that is not erased. A record that brings erased words back counts as one.
 ///
-/// It reads each partition of `user-actions` from where erasure has come to, up to its first deletion. Once it knows one
-/// and has seen every partition, it reads no more until the next erasure.
+/// It reads each partition of `user-actions` from where erasure has come to, both in the log and in the results, up to its
+/// first deletion. Once it knows one and has seen every partition, it reads no more until the next erasure.
 package final class DeletionWatch: Sendable {
   package struct Finding: Sendable, Equatable {
     /// Unix milliseconds. Nil if everything is erased.
@@ -30,9 +30,12 @@ package final class DeletionWatch: Sendable {
 
   package init() {}
 
-  /// Runs until the task is cancelled.
-  package func run(servers: String, counts: PartitionCounts, results: SocialReader) async {
-    var search = Search(servers: servers, counts: counts, results: results)
+  /// Runs until the task is cancelled. `lastCleaning` gives the journal of the last erasure that has cleaned the results.
+  package func run(
+    servers: String, counts: PartitionCounts, results: SocialReader,
+    lastCleaning: @escaping @Sendable () throws -> [UInt8]
+  ) async {
+    var search = Search(servers: servers, counts: counts, results: results, lastCleaning: lastCleaning)
     while !Task.isCancelled {
       do {
         defer { horizons.withLock { $0 = search.journal.erasedBelow } }
@@ -52,10 +55,13 @@ private struct Search {
   private let servers: String
   private let counts: PartitionCounts
   private let results: SocialReader
+  private let lastCleaning: @Sendable () throws -> [UInt8]
   private let journals: BrokerLogs
   private let histories: Histories
   var reader: TopicReader?
   private(set) var journal = Journal()
+  /// How far erasure has come in the results. An erasure at the source does not reach those of a standby.
+  private var cleanedBelow: [PartitionName: Int64] = [:]
   private var journalIsDue = ContinuousClock.now
   /// The next offset of each partition that may have an older deletion than the known ones.
   private var open: [Int32: Int64] = [:]
@@ -64,8 +70,11 @@ private struct Search {
   /// The partition with that deletion.
   private var place: Int32?
 
-  init(servers: String, counts: PartitionCounts, results: SocialReader) {
-    (self.servers, self.counts, self.results) = (servers, counts, results)
+  init(
+    servers: String, counts: PartitionCounts, results: SocialReader,
+    lastCleaning: @escaping @Sendable () throws -> [UInt8]
+  ) {
+    (self.servers, self.counts, self.results, self.lastCleaning) = (servers, counts, results, lastCleaning)
     histories = Histories(servers: servers)
     journals = BrokerLogs(servers: servers, clientID: "streamsocial-deletions")
   }
@@ -81,9 +90,14 @@ private struct Search {
     var isCut = false
     if journal == Journal(), let place { isCut = try await topic.offset(of: place, at: .earliest) ?? 0 > 0 }
     if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal() }
+    if cleanedBelow != journal.erasedBelow {
+      let present = try await WorkerThread.run { [lastCleaning] in Journal(try lastCleaning()).erasedBelow }
+      if present != cleanedBelow { (cleanedBelow, hasBegun) = (present, false) }
+    }
     if !hasBegun {
       for number in 0..<counts[.userActions] {
-        open[number] = journal.erasedBelow[PartitionName(.userActions, number)] ?? 0
+        let name = PartitionName(.userActions, number)
+        open[number] = min(journal.erasedBelow[name] ?? 0, cleanedBelow[name] ?? 0)
       }
       (oldest, hasBegun) = (nil, true)
     }
@@ -123,11 +137,12 @@ private struct Search {
 
   private mutating func look(at records: [LogRecord], in partition: Int32, next: Int64) async throws {
     var found = records.first { isDeletion($0, in: partition) }
-    let earlier = Array(records.prefix { $0.offset != found?.offset })
+    let name = PartitionName(.userActions, partition)
+    let horizon = journal.erasedBelow[name] ?? 0
+    let earlier = records.prefix { $0.offset != found?.offset }.filter { $0.offset >= horizon }
     // The erased deletions are no longer in this part of the log, but the results know them.
     if let until = journal.erasedUntil, !earlier.isEmpty {
-      let name = PartitionName(.userActions, partition)
-      let returned = try await WorkerThread.run { [results, counts, horizon = journal.erasedBelow[name] ?? 0] in
+      let returned = try await WorkerThread.run { [results, counts] in
         try results.firstOutdated(of: earlier, in: name, counts, erasedUntil: until, erasedBelow: horizon)
       }
       found = returned ?? found

@@ -25,8 +25,6 @@ package struct Eraser: Sendable {
 
   private var options: EraserOptions
   private let isStopped: @Sendable () -> Bool
-  /// On a standby, up to which time its results were cleaned.
-  private var cleanedUntil: Int64?
 
   package init(_ options: EraserOptions, isStopped: @escaping @Sendable () -> Bool) {
     (self.options, self.isStopped) = (options, isStopped)
@@ -40,20 +38,28 @@ package struct Eraser: Sendable {
     let site = ClusterSite(options, counts: counts, progress: progress, isStopped: isStopped)
     var pass = ErasurePass(site, counts: counts, periods: options.periods)
     var report = Report(outcome: .waiting(until: site.now), isStandby: options.isStandby)
-    if options.isStandby {
-      if let until = try Journal(in: site).erasedUntil, until != cleanedUntil {
-        try pass.cleanResults()
-        (report.outcome, cleanedUntil) = (.erased(until: until), until)
-      }
-    } else {
+    let wereClean = try areResultsClean(for: Journal(in: site))
+    if !options.isStandby {
       report.outcome = try advance(&pass, site)
       report.blankedRecords = pass.blanked
     }
+    let journal = try Journal(in: site)
+    if let until = journal.erasedUntil, try options.isImmediate || !areResultsClean(for: journal) {
+      // A continuous pass cleans only what it has cut. The results of a promoted standby may have missed earlier ones.
+      let hasCleanedAll = report.outcome == .erased(until: until) && (wereClean || options.isImmediate)
+      if !hasCleanedAll { try pass.cleanResults() }
+      try options.results.noteCleaning(journal.value)
+    }
+    if options.isStandby, let until = journal.erasedUntil { report.outcome = .erased(until: until) }
     // Also between erasures, because the file is on one machine only, whose eraser may never have the turn.
     try ImportErasure.run(
       ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
     if case .erased = report.outcome { try site.waitForDeletedFiles() }
     return report
+  }
+
+  private func areResultsClean(for journal: Journal) throws -> Bool {
+    Journal(try options.results.lastCleaning()).erasedBelow == journal.erasedBelow
   }
 
   private func advance(_ pass: inout ErasurePass, _ site: ClusterSite) throws -> ErasurePass.Outcome {

@@ -35,7 +35,7 @@ package struct Journal: Sendable, Equatable {
     self.plan = Plan(time: time, cuts: Self.partitions(plan["cuts"], Cut.init), copiedAt: plan.number("copied_at"))
   }
 
-  var value: [UInt8] {
+  package var value: [UInt8] {
     let plan = plan.map { ["time": $0.time.json, "copied_at": $0.copiedAt.json, "cuts": Self.json($0.cuts)] as JSON }
     let json: JSON = [
       "erased_until": erasedUntil.json, "erased_below": Self.json(erasedBelow), "overdue": isOverdue.json,

@@ -85,7 +85,7 @@ final class GatewayService: @unchecked Sendable {
       intake?.textCheck = textCheck
       guard servesStreams else { return doWithoutLog(counts) }
       deletionSearch = Task.detached { [deletions, servers = bootstrapServers, place = reader.place] in
-        await deletions.run(servers: servers, counts: counts, results: SocialReader(place))
+        await deletions.run(servers: servers, counts: counts, results: SocialReader(place)) { try place.lastCleaning() }
       }
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
       streams?.reviews.mayBeSanctioned = facts.mayBeSanctioned

@@ -39,6 +39,21 @@ extension PostgresStore {
     try? server.execute("VACUUM FULL pg_catalog.pg_statistic")
   }
 
+  package func lastCleaning() throws(DatabaseError) -> [UInt8] {
+    let sql = "SELECT coalesce(obj_description(to_regclass($1::text), 'pg_class'), '')"
+    let note = try pool.with { server throws(DatabaseError) in try server.run(sql, "\(catalog).platform".parameter) }
+    return Array(note.text(0).utf8)
+  }
+
+  /// It is a comment, because a new table or column would stop the subscribers of a logical replication.
+  package func noteCleaning(_ note: [UInt8]) throws(DatabaseError) {
+    let text = String(decoding: note, as: UTF8.self)
+    try change { server throws(DatabaseError) in
+      let literal = try server.run("SELECT quote_literal($1::text)", text.parameter).text(0)
+      try server.execute("COMMENT ON TABLE \(catalog).platform IS \(literal)")
+    }
+  }
+
   private func eachGeneration(
     of sink: Sink?, _ server: PostgresConnection,
     _ body: (PostgresGeneration, PostgresConnection) throws(DatabaseError) -> Void

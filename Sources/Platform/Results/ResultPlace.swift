@@ -32,6 +32,21 @@ public enum ResultPlace: Sendable, CustomStringConvertible {
     try store.skip(sink, partition)
   }
 
+  /// The journal of the last erasure that has cleaned these results. Empty if none has.
+  package func lastCleaning() throws(DatabaseError) -> [UInt8] {
+    switch self {
+    case .files(let directory): try FileCleaning(directory).lastCleaning()
+    case .database(let store): try store.lastCleaning()
+    }
+  }
+
+  package func noteCleaning(_ journal: [UInt8]) throws {
+    switch self {
+    case .files(let directory): try FileCleaning(directory).noteCleaning(journal)
+    case .database(let store): try store.noteCleaning(journal)
+    }
+  }
+
   public var description: String {
     switch self {
     case .files(let directory): directory

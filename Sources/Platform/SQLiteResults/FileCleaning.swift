@@ -1,4 +1,6 @@
 import Database
+import Libc
+import PosixFiles
 import Sinks
 import Social
 
@@ -33,6 +35,19 @@ package struct FileCleaning {
         try connection.removeDeletedBytes()
       }
     }
+  }
+
+  private var notePath: String { directory + "/erased.json" }
+
+  package func lastCleaning() throws(DatabaseError) -> [UInt8] {
+    do { return try PosixFileSystem().contents(of: notePath) } catch {
+      if error.code == ENOENT { return [] }
+      throw DatabaseError.unreadable(notePath, reason: errorText(error.code))
+    }
+  }
+
+  package func noteCleaning(_ note: [UInt8]) throws {
+    try PosixFileSystem().replace(notePath, with: note, durable: true)
   }
 
   private func eachFile(of sink: Sink, _ body: (PartitionName, Connection) throws(DatabaseError) -> Void)

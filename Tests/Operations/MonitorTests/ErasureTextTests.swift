@@ -2,8 +2,8 @@ import Testing
 
 @testable import Monitor
 
-@Test func aStandbyDoesNotCallItsResultsErased() {
-  let erasure = PlatformView.Erasure(oldestDeletion: nil, isInUse: true)
-  #expect(erasure.text(at: 0, isStandby: false, command: "erase") == "Erasure: every deletion is erased.")
-  #expect(erasure.text(at: 0, isStandby: true, command: "erase")?.contains("its results may still have them") == true)
+@Test func aStandbySaysWhereADeletionMustBeErased() {
+  let erasure = PlatformView.Erasure(oldestDeletion: 0, isInUse: true)
+  #expect(erasure.text(at: 1000, isStandby: false, command: "erase")?.hasSuffix(" old.") == true)
+  #expect(erasure.text(at: 1000, isStandby: true, command: "erase")?.hasSuffix("source, and then here: erase") == true)
 }

@@ -17,14 +17,10 @@ public struct PlatformView: Codable, Sendable, Equatable {
 
     /// For `status`. Nil if there is nothing to say.
     public func text(at now: Int64, isStandby: Bool, command: String) -> String? {
-      // The gateway looks only at the log, and an erasure at the source does not reach a standby's results.
-      if isStandby, isInUse, oldestDeletion == nil {
-        return "Erasure: every deletion is erased from the log. This region stands by, so its results may still have "
-          + "them. To erase them there: \(command)"
-      }
       guard let oldestDeletion else { return isInUse ? "Erasure: every deletion is erased." : nil }
       let age =
         "Erasure: the oldest deletion that is not erased is \(Phrase.time(Double(max(0, now - oldestDeletion)))) old."
+      if isStandby { return "\(age) This region stands by. Erase at its source, and then here: \(command)" }
       return isInUse ? age : "\(age) To erase it: \(command)"
     }
   }
