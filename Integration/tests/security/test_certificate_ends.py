@@ -14,6 +14,15 @@ from support.waiting import until
 pytestmark = pytest.mark.embedded_only
 
 
+def shorten_certificate(folder, node):
+    file, short = folder / f"broker-{node}/certificate.pem", folder / "short.pem"
+    authority = ["-CA", folder / "authority.pem", "-CAkey", folder / "authority.key"]
+    names = ["-subj", f"/CN=node-{node}", "-addext", "subjectAltName=IP:127.0.0.1"]
+    openssl("req", "-x509", "-new", "-key", file, *names, *authority, "-days", 10, "-out", short)
+    short.write_text(short.read_text() + file.read_text().partition("-----END CERTIFICATE-----\n")[2])
+    short.rename(file)
+
+
 def test_a_certificate_that_ends_soon_is_announced(start_cluster):
     cluster = start_cluster(brokers=1, options=["--secure"])
     folder = cluster.directory
@@ -31,14 +40,15 @@ def test_a_certificate_that_ends_soon_is_announced(start_cluster):
     assert alerts_from_afar() == []
     assert days_left("CONTROLLER") == 825
 
-    file, short = folder / "broker-1/certificate.pem", folder / "short.pem"
-    authority = ["-CA", folder / "authority.pem", "-CAkey", folder / "authority.key"]
-    names = ["-subj", "/CN=node-1", "-addext", "subjectAltName=IP:127.0.0.1"]
-    openssl("req", "-x509", "-new", "-key", file, *names, *authority, "-days", 10, "-out", short)
-    short.write_text(short.read_text() + file.read_text().partition("-----END CERTIFICATE-----\n")[2])
-    short.rename(file)
+    shorten_certificate(folder, 1)
 
     (summary,) = until(alerts_from_afar, 30, "status announces the end")
     assert "expires in 10 d" in summary
     until(lambda: days_left("CONTROLLER") == 10, 30, "the metric has the new end")
     assert "expires soon" in (folder / "broker-1/broker.log").read_text()
+
+    added = cluster.command("nodes", "add", "--roles", "controller", "--data-dir", folder, "-o", "json")
+    (controller,) = json.loads(added.stdout)["added"]
+    shorten_certificate(folder, controller)
+    wanted = f"a certificate of node {controller}, or its authority, expires in 10 d"
+    until(lambda: wanted in json.dumps(cluster.status()["alerts"]), 30, "status names the controller")

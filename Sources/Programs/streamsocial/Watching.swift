@@ -13,7 +13,16 @@ enum Watching {
     try PlatformWatch.apply(arguments, to: &options)
     guard let path = local else { return options }
     options.processes = { (try? await LocalBroker.all(in: path)).map { $0.map { .init($0) } } ?? [] }
+    options.controllerMetricsURLs = { controllerMetricsURLs(in: path) }
     return options
+  }
+
+  /// Those of a local cluster's nodes that are only controllers.
+  static func controllerMetricsURLs(in path: String) -> [Int32: String] {
+    guard let description = try? ClusterDirectory(path).description() else { return [:] }
+    var urls: [Int32: String] = [:]
+    for node in description.nodes where !node.roles.hasBroker { urls[node.id] = description.metricsURL(of: node.id) }
+    return urls
   }
 
   /// The directory of the cluster to watch. Nil if it runs elsewhere.

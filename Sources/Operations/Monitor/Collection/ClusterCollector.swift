@@ -50,6 +50,7 @@ actor ClusterCollector {
   private var reading: Set<Int32> = []
   private let farewells: FarewellWatch
   private let platform: PlatformCollector
+  private let controllers: ControllerCertificates
   private let transactions = TransactionWatch()
   private let growth = GrowthWatch()
   private var replicationFactors: [String: Int] = [:]
@@ -66,6 +67,7 @@ actor ClusterCollector {
     self.options = options
     farewells = FarewellWatch(onFarewell: onFarewell)
     platform = PlatformCollector(options)
+    controllers = ControllerCertificates(options)
     strangers = bootstrap.map { BrokerProbe(id: -1, address: $0) }
   }
 
@@ -80,6 +82,7 @@ actor ClusterCollector {
     var observation = ClusterObservation(at: now())
     observation.processes = await options.processes?()
     let pages = Task { [processes = observation.processes] in await scrape(processes, by: deadline) }
+    let certificates = Task { [controllers] in await controllers.look(by: deadline) }
     let users = Task { [platform] in await platform.observe(by: deadline) }
     wantsAnother = false
     if let metadata = await metadata(&observation, by: deadline) { await take(metadata, &observation) }
@@ -105,6 +108,10 @@ actor ClusterCollector {
     observation.wasStarved = starvation.end()
     (observation.metrics, observation.metricsFailures) = await pages.value
     observation.platform = await users.value
+    observation.controllerCertificates = await certificates.value
+    if let voters = observation.quorum?.voters.map(\.id), !voters.isEmpty {
+      await controllers.note(voters: Set(voters).subtracting(probes.keys))
+    }
     let gone = observation.answers.filter { $0.wasRefused || $0.wasCutOff }.map(\.broker)
     observation.farewells = await farewells.take(gone: gone, by: deadline)
     observation = await growth.complete(observation)

@@ -138,6 +138,8 @@ public struct ClusterObservation: Sendable, Equatable {
   public var farewells: Set<Int32> = []
   /// Brokers without a metrics page in this round, with the reason.
   public var metricsFailures: [Int32: String] = [:]
+  /// When the certificates of nodes that are only controllers expire.
+  var controllerCertificates: [Int32: Int64] = [:]
   /// Nil if not requested in this round (large clusters are asked in turns).
   public var extents: [Extent]?
   /// Nil if no broker returned its groups.

@@ -9,7 +9,8 @@ public struct CertificateView: Codable, Sendable, Equatable {
     let shown = observation.answers.map { ($0.broker, $0.certificateExpiresAt) }
     let reported = observation.metrics.map { ($0.broker, $0.certificateExpiresAt) }
     let known = (shown + reported).compactMap { broker, end in end.map { (broker, $0) } }
-    let views = Dictionary(known, uniquingKeysWith: min).map { CertificateView(broker: $0.key, expiresAt: $0.value) }
+    let ends = observation.controllerCertificates.merging(known, uniquingKeysWith: min)
+    let views = ends.map { CertificateView(broker: $0.key, expiresAt: $0.value) }
     return views.isEmpty ? nil : views.sorted { $0.broker < $1.broker }
   }
 }
