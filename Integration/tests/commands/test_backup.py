@@ -45,7 +45,7 @@ def settings(cli, topic):
 
 
 def test_records_that_the_topic_would_now_reject_are_restored_with_its_settings(cli, topic, file):
-    cli("topics", "alter", topic, "-c", "retention.ms=-1")
+    cli("topics", "alter", topic, "-c", "retention.ms=-1", "-c", "streamsocial.balance=false")
     cli("produce", topic, given=OLD + '{"key": "gone", "value": null}\n' + "x" * 5000 + "\n" + "no key\n" * 300)
     strict = ["cleanup.policy=compact", "max.message.bytes=500", "message.timestamp.type=LogAppendTime"]
     cli("topics", "alter", topic, *[f"--config={setting}" for setting in strict])
@@ -53,6 +53,7 @@ def test_records_that_the_topic_would_now_reject_are_restored_with_its_settings(
     assert "303 records" in cli("topics", "restore", f"{topic}-2", file)
     assert records(cli, f"{topic}-2") == records(cli, topic)
     assert settings(cli, f"{topic}-2") == settings(cli, topic)
+    assert "streamsocial.balance" in cli("topics", "describe", f"{topic}-2")
 
 
 def test_a_retention_that_came_from_the_brokers_moves_with_the_topic(start_cluster, cli, file):

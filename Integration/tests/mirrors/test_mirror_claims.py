@@ -18,6 +18,7 @@ from support.commands import ok
 from support.frames import Connection
 from support.regions import mirror, mirror_status, numbered, write
 from support.transactions import ManualProducer, read_committed
+from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
@@ -205,3 +206,17 @@ def test_a_late_creation_starts_no_promoted_mirror_and_unknown_groups_are_not_co
     west.up()
     status = mirror_status(west, "east")
     assert status["state"] == "promoted" and status["groups"] is None
+
+
+def test_a_standby_keeps_the_minimum_that_replicate_has_set(regions: Regions) -> None:
+    east, west = regions
+    follow(east, west)
+    at(west, "nodes", "add", "--count", 2)
+    assert "at least 3 replicas in sync" in at(west, "replicate", "posts")
+
+    def settings() -> str:
+        return " ".join(at(west, "topics", "describe", "posts").split())
+
+    at(east, "topics", "alter", "posts", "-c", "retention.ms=987654321")
+    until(lambda: "987654321" in settings(), 60, "the mirror has copied the settings again")
+    assert "min.insync.replicas 2 topic" in settings()

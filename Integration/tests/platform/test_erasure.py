@@ -8,6 +8,7 @@ import tarfile
 
 import confluent_kafka
 import pytest
+from confluent_kafka.admin import AdminClient
 
 from releases.build import Build
 from releases.stored import wrong_answers
@@ -26,6 +27,7 @@ DELETED = ["quincelane", "olivetag", "firsttext", "secondtext", "firstpicture", 
 DELETED += ["leaverpost", "leavercomment", "leavername", "leaverhandle", "leaverreaction", "leaverrubbish", "ownfield"]
 DELETED += ["importedtext", "importedhandle", "deletedquote", "undonequote"]
 LIVING = ["livingpost", "thirdtext", "newbiography", "livingrubbish", "importedliving"]
+NOTHING_PENDING = {"oldest_deletion": None, "in_use": True}
 
 
 def machine_of(cluster):
@@ -104,6 +106,11 @@ def pending(cluster):
     return cluster.status()["erasure"] or {}
 
 
+def pending_at(machine):
+    """The same, of one gateway."""
+    return machine.gateway.ask("GET", "/health/ready")[2]["erasure"]
+
+
 def streamed(machine, last_id=None):
     """What a server's stream sends from this position on, up to a new post. Also returns the next position."""
     token = commands.ok(PLATFORM, "token", "--user", "any", "--data-dir", machine.directory).text.strip()
@@ -131,7 +138,7 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
     assert_erased(cluster.directory)
     assert answers(machine, questions) == before
     machine.verify()
-    until(lambda: pending(cluster) == {"oldest_deletion": None, "in_use": True}, 60, "status shows none")
+    until(lambda: pending(cluster) == NOTHING_PENDING, 60, "status shows none")
     assert b"\nstreamsocial_erasure_pending_seconds 0" in API(machine.gateway.port).ask("GET", "/metrics").body
     rebuild(machine)
     assert answers(machine, questions) == before
@@ -151,7 +158,7 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
     machine.gateway.post({"type": "delete", "user_id": 23, "post_id": post})
     erase(machine)
     assert places([*DELETED, "thirdtext"], cluster.directory) == {}
-    until(lambda: pending(cluster) == {"oldest_deletion": None, "in_use": True}, 60, "status shows none again")
+    until(lambda: pending(cluster) == NOTHING_PENDING, 60, "status shows none again")
 
     machine.verify()
     before = answers(machine, [question for question in questions if "search" not in question])
@@ -195,13 +202,37 @@ def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluste
         copy.verify()
         erase(machine, "--ignore-group", "slow")
         assert_erased(source.directory)
+        journal = machine.ok("consume", "erasures", "-e")
+        until(lambda: copy.command("consume", "erasures", "-e").text == journal, 60, "the journal is copied")
+        until(lambda: (pending_at(copy) or {}).get("in_use"), 90, "the standby's gateway has read it")
+        # The standby's log has followed, but its results still have the words.
+        assert places(DELETED, standby.directory / "platform")
+        assert pending_at(copy)["oldest_deletion"]
         until(lambda: erase(copy)["erased_until"], 60, "the standby knows of the erasure")
         assert_erased(standby.directory)
+        until(lambda: pending_at(copy) == NOTHING_PENDING, 60, "the standby shows no deletion")
 
         source.down()
         mirror(standby, "promote", "east")
         rebuild(copy, ["timeline"])
         assert answers(copy, questions) == before
+
+
+@pytest.mark.long
+@pytest.mark.embedded_only
+def test_an_invalid_record_that_has_left_the_log_leaves_the_results(start_cluster):
+    cluster = start_cluster(brokers=1, platform=True)
+    machine, results = machine_of(cluster), cluster.directory / "platform"
+    producer = confluent_kafka.Producer({"bootstrap.servers": machine.brokers})
+    producer.produce("content-interactions", '{"text": "expiredrubbish', partition=0)
+    assert producer.flush(60) == 0
+    machine.verify()
+    admin = AdminClient({"bootstrap.servers": machine.brokers})
+    everything = confluent_kafka.TopicPartition("content-interactions", 0, confluent_kafka.OFFSET_END)
+    admin.delete_records([everything])[everything].result(60)
+    assert places(["expiredrubbish"], results)
+    erase(machine)
+    assert places(["expiredrubbish"], results) == {}
 
 
 @pytest.mark.long
@@ -236,6 +267,7 @@ def test_the_platform_erases_postgres_by_itself(start_cluster):
         database.sql("CHECKPOINT")
         assert_erased(cluster.directory, machine.directory, tables)
         assert database.sql(samples) == "0"
+        until(lambda: pending_at(machine) == NOTHING_PENDING, 60, "the gateway shows no deletion")
         machine.verify()
         rebuild(machine, ["timeline"])
         assert answers(machine, questions) == before
