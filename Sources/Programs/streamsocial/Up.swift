@@ -179,7 +179,7 @@ enum Up {
       """
       Ready after \(Text.fixed(seconds, 2)) s. Next:
         \(place.command("status"))
-        \(place.command("topics create posts --partitions 3 --replication-factor \(min(3, options.brokerCount))"))
+        \(place.command("topics create posts --partitions 3"))
         echo hello | \(place.command("produce posts"))
         \(place.command("consume posts -e"))
         \(place.command("kill \(options.brokerIDs[0])"))

@@ -170,7 +170,8 @@ struct Replicate {
   private func result(_ layout: ClusterLayout) -> String {
     let state = "at least \(plan.factor) \(plan.factor == 1 ? "replica" : "replicas") in sync"
     guard plan.names.isEmpty else { return "Each partition of these topics has \(state)." }
-    return "Each partition of the \(layout.topics.count) topics that this client sees has \(state). "
+    let topics = layout.topics.count == 1 ? "topic" : "\(layout.topics.count) topics"
+    return "Each partition of the \(topics) that this client sees has \(state). "
       + "New topics get \(layout.defaults.factor)."
   }
 

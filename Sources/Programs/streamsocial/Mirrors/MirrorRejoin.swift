@@ -32,7 +32,7 @@ struct MirrorRejoin {
       "The source has deleted these topics, so \(isFollowing ? "they were deleted" : "--discard deletes them") here",
       outcome.deletedTopics)
     lines += naming("These topics are copied anew", outcome.topicsCopiedAnew)
-    lines += naming("These groups have read discarded records, and still run", outcome.runningGroups)
+    lines += naming("These groups have read discarded records, and still have members", outcome.runningGroups)
     lines += naming("The source has withdrawn these users' passwords, so they were removed here", outcome.removedUsers)
     return lines + enrolment.lines
   }

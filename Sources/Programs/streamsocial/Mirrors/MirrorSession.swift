@@ -161,7 +161,7 @@ extension MirrorStatus {
   }
 
   func completeness(despite troubles: [String]) -> String {
-    guard let time = completeUntil.map(MirrorSession.time) else { return "It has never had everything." }
+    guard let time = completeUntil.map(MirrorSession.time) else { return "It is not known to have been complete." }
     return troubles.isEmpty ? "Complete until \(time)." : "Apart from the troubles below, complete until \(time)."
   }
 
