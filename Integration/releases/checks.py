@@ -45,6 +45,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "seeds-consumers": "scripts/simulate --consumers --seeds 1000",
         "seeds-erasure": "scripts/simulate --erasure --seeds 500",
         "seeds-postgres": "scripts/simulate --postgres --seeds 100",
+        "fuzz": "scripts/fuzz",
         "upgrade": f'old={previous} && ./streamsocial --version && scripts/test-upgrade "$old"',
         "packages": "scripts/test-packages",
         "compose": f"scripts/test-compose{containers}",
@@ -141,6 +142,8 @@ def main() -> int:
     checks = [Check(name, command, code).resumed() for name, command in known.items()]
     chosen = [check for check in checks if check.name in (options.names or known) and not options.list]
     waiting = [check for check in chosen if options.again or check.result != "passed"]
+    if "KAFKA_HOME" not in os.environ and any("KAFKA_HOME" in check.command for check in waiting):
+        print("KAFKA_HOME names no folder with Apache Kafka, so the check `applications` will fail.", file=sys.stderr)
     FOLDER.mkdir(parents=True, exist_ok=True)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)
