@@ -12,8 +12,16 @@ extension Node {
     _ configuration: BrokerConfiguration, files: any FileSystem, random: RandomSource
   ) throws {
     let directory = LogDirectory(path: configuration.logDirectory, fileSystem: files)
-    var random = random
     let clusterID = try configuration.clusterID(in: directory, files, random: random, nil)
+    try declareMetadataComplete(configuration, of: clusterID, files: files, random: random)
+  }
+
+  /// A restore may give a node another id than its settings have.
+  static func declareMetadataComplete(
+    _ configuration: BrokerConfiguration, of clusterID: String, files: any FileSystem, random: RandomSource
+  ) throws {
+    let directory = LogDirectory(path: configuration.logDirectory, fileSystem: files)
+    var random = random
     let folder = "\(configuration.logDirectory)/\(QuorumWire.topic)-0"
     let file = QuorumStateFile(
       path: "\(folder)/quorum-state", files: files, voters: configuration.voters.map(\.id), clusterID: clusterID)

@@ -220,6 +220,6 @@ package struct Restoration {
     let name = TopicPartition(QuorumWire.topic, PartitionID(0))
     try directory.createFolder(of: name, topicID: .metadataTopic)
     try MetadataLog.found(in: directory.folder(of: name), snapshot: plan.snapshot, end: plan.end, files: bench.files)
-    try Node.declareMetadataComplete(configuration, files: bench.files, random: bench.random)
+    try Node.declareMetadataComplete(configuration, of: cluster, files: bench.files, random: bench.random)
   }
 }

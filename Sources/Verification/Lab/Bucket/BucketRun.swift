@@ -111,7 +111,7 @@ package struct BucketRun: Sendable {
       let file = "\(cluster.options.directory(of: id))/server.properties"
       try await finish([BrokerExecutable.path(), "--config", file, "--restore", "--output", "json"], output)
     }
-    return try JSON(parsing: String(LocalFiles.read(output)?.split(separator: "\n").last ?? ""))
+    return try JSON(parsing: String(LocalFiles.read(output)?.split(separator: "\n").last { $0.hasPrefix("{") } ?? ""))
   }
 
   private func finish(_ words: [String], _ output: String) async throws {
