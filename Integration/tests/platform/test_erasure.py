@@ -311,6 +311,20 @@ def test_a_log_of_the_last_release_is_erased(tmp_path, port):
         assert wrong_answers(build, {"answers": own}) == {}
 
 
+def test_an_import_is_not_repeated_while_nobody_knows_what_was_deleted(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+    past = tmp_path / "past.jsonl"
+    past.write_text('{"type": "post", "id": 1, "user_id": "u1", "text": "old", "created_at": 1600000000}\n')
+    words = ["import", past, "--no-wait", "--data-dir", cluster.directory]
+    # No platform has run here, so nothing was deleted.
+    for _ in range(2):
+        cluster.command(*words)
+    written = cluster.command("consume", "user-actions", "-e", "-b", cluster.bootstrap).stdout
+    refusal = cluster.command(*words, "--database", f"postgresql://127.0.0.1:{free_port()}/away", expected=range(1, 99))
+    assert "could bring back what users have deleted" in refusal.stderr
+    assert cluster.command("consume", "user-actions", "-e", "-b", cluster.bootstrap).stdout == written
+
+
 def test_a_user_gets_everything_about_themselves_and_nobody_else_does(start_cluster):
     cluster = start_cluster(brokers=1, platform=True)
     gateway, api = GatewayClient(cluster.ports.gateway), API(cluster.ports.gateway)

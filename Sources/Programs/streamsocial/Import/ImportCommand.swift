@@ -7,6 +7,7 @@ import KafkaClient
 import Primitives
 import Sinks
 import Social
+import Synchronization
 
 /// `streamsocial import`: loads an app's past into the platform.
 enum ImportCommand {
@@ -47,10 +48,15 @@ enum ImportCommand {
   ) { arguments in
     var options = try ImportArguments.options(arguments)
     options.isDryRun = arguments[dryRun]
+    let unreadable = Mutex<String?>(nil)
     if let results = try? SharedOptions.results(arguments) {
-      // Without results, the deleted words are written again. Then `status` counts them, and erasure removes them.
       options.eachDeletion = { take in
-        try? SocialReader(results).reduceBarriers(into: ()) { _, user, target in if target.user == user { take(target) }
+        do {
+          try SocialReader(results).reduceBarriers(into: ()) { _, user, target in
+            if target.user == user { take(target) }
+          }
+        } catch {
+          unreadable.withLock { $0 = "\(error)" }
         }
       }
     }
@@ -61,7 +67,15 @@ enum ImportCommand {
     var run = options.isDryRun ? nil : try await connect(arguments, report)
     let directory = SupervisorDirectory.ofPlatform(in: arguments[SharedOptions.dataDirectory]).path
     if !options.isDryRun { SinkDirectory.create(directory) }
-    let history = try survey(inputs, ledger: directory + "/import.db", options, report)
+    let ledger = directory + "/import.db"
+    let isRepeated = LocalFiles.read(ledger, lastBytes: 1) != nil
+    let history = try survey(inputs, ledger: ledger, options, report)
+    if isRepeated, !options.isDryRun, let reason = unreadable.withLock({ $0 }) {
+      throw ClusterError(
+        .environment,
+        "the platform's results cannot be read (\(reason)), so this import could bring back what users have deleted. "
+          + "Nothing was stored. Run the command again when the platform answers")
+    }
     let plan = history.plan
     var lines = options.isDryRun ? plan.files.flatMap { $0.lines + [""] } : []
     if !plan.questions.isEmpty {
