@@ -58,10 +58,16 @@ package struct Restoration {
     for folder in try directory.partitions() { try directory.removeFolder(named: folder.name) }
     let node = configuration.nodeID
     _ = try directory.open(clusterID: id, nodeID: node, newDirectoryID: findings.disk(of: node))
-    try RestoredLogs(tool(store, id), directory, try MetadataImage(plan), findings, configuration).fill()
+    let image = try MetadataImage(plan)
+    try RestoredLogs(tool(store, id), directory, image, findings, configuration).fill()
     try writeMetadata(plan, cluster: id)
     try files.unlink(mark)
     try files.syncDirectory(directory.path)
+    if configuration.authorizer == nil, !image.security.acls.entries.isEmpty {
+      bench.tell(
+        "warning: the backup has rights, but node \(node) has no authorizer, so everybody may do everything there. "
+          + (madeUpID == nil ? "Set authorizer.class.name before it starts" : "Give `up` the option --secure"))
+    }
     return findings
   }
 
