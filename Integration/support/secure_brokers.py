@@ -1,48 +1,40 @@
 """Three brokers with encrypted connections, each with its own certificate."""
 
-import subprocess
-
 import confluent_kafka.admin
 
-from .paths import BROKER
+from .nodes import Nodes
 from .ports import free_port
 from .waiting import until
 
 PROPERTIES = """\
-node.id={broker}
 cluster.id=zs_OPuowQV646xy5vBa1wg
 controller.quorum.voters={voters}
 listeners={listeners},CONTROLLER://127.0.0.1:{controller}
 listener.security.protocol.map=CLIENTS:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL,NODES:SSL,CONTROLLER:SSL
-log.dirs={data}
 ssl.keystore.location={certificate}
 ssl.truststore.location={authority}
 listener.name.controller.ssl.client.auth=required
 """
 
 
-class SecureBrokers:
+class SecureBrokers(Nodes):
     """`listeners`: the names of the listeners for clients.
     `properties`: additional lines for each broker, where `{broker}` stands for its number."""
 
     IDS = (1, 2, 3)
 
     def __init__(self, directory, authority, listeners=("SSL",), properties=()):
-        self.directory = directory
+        super().__init__(directory)
         self.ports = {(name, broker): free_port() for name in (*listeners, "CONTROLLER") for broker in self.IDS}
         self.authority = authority
         self.listeners = listeners
         self.properties = properties
-        self.processes = {}
 
     def servers(self, listener=None):
         return ",".join(f"127.0.0.1:{self.ports[listener or self.listeners[0], broker]}" for broker in self.IDS)
 
     def certificate(self, broker):
         return self.directory / f"{broker}.pem"
-
-    def log(self, broker):
-        return (self.directory / f"{broker}.log").read_text()
 
     def renew(self, broker):
         """Gives the broker a new certificate. It needs no restart."""
@@ -57,20 +49,14 @@ class SecureBrokers:
                 self.renew(broker)
             listeners = [f"{name}://127.0.0.1:{self.ports[name, broker]}" for name in self.listeners]
             text = PROPERTIES.format(
-                broker=broker,
                 voters=",".join(f"{other}@127.0.0.1:{self.ports['CONTROLLER', other]}" for other in self.IDS),
                 listeners=",".join(listeners),
                 controller=self.ports["CONTROLLER", broker],
-                data=self.directory / str(broker),
                 certificate=self.certificate(broker),
                 authority=self.authority.file,
             )
-            file = self.directory / f"{broker}.properties"
-            own = "\n".join(self.properties).replace("{broker}", str(broker))
-            file.write_text(f"{text}{own}\n")
-            words = [BROKER, "--config", file]
-            with open(self.directory / f"{broker}.log", "a") as log:
-                self.processes[broker] = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.configure(broker, text, *(line.replace("{broker}", str(broker)) for line in self.properties))
+            self.launch(broker)
 
     def wait(self, **client):
         """Waits until a client with these settings sees all brokers."""
@@ -83,9 +69,3 @@ class SecureBrokers:
                 return 0
 
         until(lambda: count() == len(self.IDS), 30, "all brokers are there")
-
-    def stop(self):
-        for process in self.processes.values():
-            process.terminate()
-        codes = {broker: process.wait(30) for broker, process in self.processes.items()}
-        assert set(codes.values()) <= {0}, codes

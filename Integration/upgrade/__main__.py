@@ -80,7 +80,7 @@ def upgrade(old, new, port, rate, pause, say):
     brokers = Brokers(directory, cluster.bootstrap)
     try:
         for broker in BROKERS:
-            brokers.start(broker, old)
+            brokers.launch(broker, old / "streamsocial-broker")
         brokers.wait_until_whole()
         writers = [Kept(cluster.bootstrap, "kept", rate), LastValues(cluster.bootstrap, "last-values", rate, random.Random(1))]
         for writer in writers:
@@ -91,7 +91,7 @@ def upgrade(old, new, port, rate, pause, say):
             time.sleep(pause)
             assert features(cluster).items() <= before.items(), "a feature is on, but some broker has the old build"
             brokers.stop(broker)
-            brokers.start(broker, new)
+            brokers.launch(broker, new / "streamsocial-broker")
             brokers.wait_until_whole()
             found = commit(cluster.bootstrap, count + 1)
             assert found == count, f"the group committed {count} and found {found}"
@@ -106,7 +106,7 @@ def upgrade(old, new, port, rate, pause, say):
         rows.append(("new features", ", ".join(f"{name}={gained[name]}" for name in sorted(gained)) or "none"))
         rows.append(("longest silence", f"{max(writer.longest_silence for writer in writers):.2f} s without an acknowledgement"))
     finally:
-        brokers.stop_all()
+        brokers.kill()
     shutil.rmtree(directory.parent)
     return rows
 

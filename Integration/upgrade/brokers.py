@@ -1,42 +1,19 @@
 """Three brokers as plain processes, so that each can have another build."""
 
-import pathlib
-import signal
-import subprocess
-
 import confluent_kafka
 from confluent_kafka.admin import AdminClient
 
 from support.cluster import BROKERS
+from support.nodes import Nodes
 from support.waiting import until
 
 
-class Brokers:
+class Brokers(Nodes):
     """Brokers for a data directory that `streamsocial up` created."""
 
     def __init__(self, directory, servers):
-        self.directory, self.servers = pathlib.Path(directory), servers
-        self.processes = {}
-
-    def start(self, broker, build):
-        folder = self.directory / f"broker-{broker}"
-        with open(folder / "broker.log", "ab") as log:
-            words = [pathlib.Path(build) / "streamsocial-broker", "--config", folder / "server.properties"]
-            self.processes[broker] = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def stop(self, broker):
-        """Shuts the broker down cleanly, as an operator does for an upgrade."""
-        process = self.processes.pop(broker)
-        process.send_signal(signal.SIGTERM)
-        code = process.wait(60)
-        assert code == 0, f"broker {broker} ended with {code}"
-
-    def stop_all(self):
-        for process in self.processes.values():
-            process.send_signal(signal.SIGTERM)
-        for process in self.processes.values():
-            process.wait(60)
-        self.processes = {}
+        super().__init__(directory)
+        self.servers = servers
 
     def wait_until_whole(self, limit=90):
         """Waits until every partition has a leader and all replicas in sync."""

@@ -6,7 +6,6 @@ acknowledged record must be there, once and in order, and the logs of all three 
 
 import contextlib
 import json
-import pathlib
 import subprocess
 import time
 
@@ -15,14 +14,14 @@ import pytest
 from support import commands, metrics
 from support.frames import NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, Connection, record_batch
 from support.network import HOSTS, Network
-from support.paths import BROKER, PROGRAM
+from support.nodes import Nodes
+from support.paths import PROGRAM
 from support.traffic import PARTITIONS, Traffic, check_history, read_everything
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
 PROPERTIES = """\
-node.id={broker}
 process.roles=broker,controller
 cluster.id=zs_OPuowQV646xy5vBa1wg
 controller.quorum.voters={voters}
@@ -30,45 +29,28 @@ controller.listener.names=CONTROLLER
 listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9102
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 streamsocial.metrics.listener={address}:9404
-log.dirs={data}
 default.replication.factor=3
 min.insync.replicas=2
 """
 
 
-class Hosts:
+class Hosts(Nodes):
     """A broker on each host of the network."""
 
     def __init__(self, network, directory):
+        super().__init__(directory)
         self.network = network
-        self.directory = pathlib.Path(directory)
         self.servers = ",".join(f"{network.address(host)}:9092" for host in HOSTS)
-        self.processes = {}
 
     def start(self):
         voters = ",".join(f"{host}@{self.network.address(host)}:9102" for host in HOSTS)
         for host in HOSTS:
-            file = self.directory / f"{host}.properties"
-            data, address = self.directory / str(host), self.network.address(host)
-            file.write_text(PROPERTIES.format(broker=host, voters=voters, address=address, data=data))
-            words = self.network.words(host) + [BROKER, "--config", file]
-            with open(self.directory / f"{host}.log", "w") as log:
-                self.processes[host] = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.configure(host, PROPERTIES.format(voters=voters, address=self.network.address(host)))
+            self.launch(host, before=self.network.words(host))
         until(self.is_whole, 30, "the cluster is healthy")
         # A voter that has not registered as a broker yet looks like a controller of a healthy cluster.
         for host in HOSTS:
             until(lambda host=host: self.count_brokers(host) == len(HOSTS), 30, "all brokers are there")
-
-    def stop(self):
-        for process in self.processes.values():
-            process.terminate()
-        codes = {host: process.wait(30) for host, process in self.processes.items()}
-        assert set(codes.values()) == {0}, codes
-
-    def kill(self):
-        for process in self.processes.values():
-            process.kill()
-            process.wait()
 
     def status(self, first=1):
         """`status`, with this host as the first address."""
@@ -117,8 +99,8 @@ class Hosts:
         page = metrics.page(f"http://{self.network.address(controller)}:9404/metrics")
         return controller, page.get("kafka_server_raftmetrics_current_epoch")
 
-    def log(self, host, topic, partition):
-        place = self.directory / str(host) / f"{topic}-{partition}"
+    def stored(self, host, topic, partition):
+        place = self.path(host, f"data/{topic}-{partition}")
         return b"".join(file.read_bytes() for file in sorted(place.glob("*.log")))
 
 
@@ -165,7 +147,7 @@ def written(hosts, topic, is_told=True):
     check_history(traffic, read_everything(hosts.servers, topic))
     hosts.stop()
     for partition in range(PARTITIONS):
-        logs = {hosts.log(host, topic, partition) for host in HOSTS}
+        logs = {hosts.stored(host, topic, partition) for host in HOSTS}
         assert len(logs) == 1 and b"" not in logs, f"the logs of {topic}-{partition} differ"
 
 

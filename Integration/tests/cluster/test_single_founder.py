@@ -4,12 +4,12 @@ import json
 import shutil
 import socket
 import struct
-import subprocess
 
 import pytest
 
 from support.commands import ok, run
-from support.paths import BROKER, PROGRAM
+from support.nodes import Nodes
+from support.paths import PROGRAM
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only
@@ -18,52 +18,40 @@ NOTE = "server.properties.grown"
 METADATA = "data/__cluster_metadata-0"
 
 
-class Nodes:
+class Founded(Nodes):
     """Node 1 founds the cluster alone, and has a topic with three records."""
 
     def __init__(self, folder, port):
-        self.folder, self.port, self.processes = folder, port, {}
+        super().__init__(folder)
+        self.port = port
 
     def found(self):
-        self.path(1).mkdir()
-        lines = [
-            "node.id=1",
+        self.configure(
+            1,
             f"cluster.id={CLUSTER}",
-            f"log.dirs={self.path(1, 'data')}",
             f"controller.quorum.voters=1@127.0.0.1:{self.port + 11}",
             f"listeners=PLAINTEXT://{self.server(1)},CONTROLLER://127.0.0.1:{self.port + 11}",
             "offsets.topic.num.partitions=3",
-        ]
-        self.path(1, "server.properties").write_text("\n".join(lines) + "\n")
+        )
         self.start(1)
         self.ask("topics", "create", "posts", "--partitions", 3)
         records = [json.dumps({"partition": index, "value": value}) for index, value in enumerate("abc")]
         self.ask("produce", "posts", given="\n".join(records))
 
-    def path(self, node, name=""):
-        return self.folder / f"node-{node}" / name
-
     def server(self, node):
         return f"127.0.0.1:{self.port + 10 * node}"
 
     def start(self, node, *, logs="to=RUNNING"):
-        with self.path(node, "log").open("w") as log:
-            words = [BROKER, "--config", self.path(node, "server.properties")]
-            self.processes[node] = subprocess.Popen(words, stdout=log, stderr=log)
+        self.launch(node)
         self.awaits(node, logs)
 
     def awaits(self, node, text):
-        until(lambda: text in self.path(node, "log").read_text(), 60, f"node {node} logs {text}")
+        until(lambda: text in self.log(node), 60, f"node {node} logs {text}")
 
     def join(self, node, roles="broker,controller"):
         place = ("--port", self.port + 10 * node, "--data-dir", self.path(node))
         ok(PROGRAM, "join", self.server(1), "--roles", roles, "--no-start", *place)
         self.start(node)
-
-    def kill(self, *nodes):
-        for node in nodes:
-            self.processes[node].kill()
-            self.processes.pop(node).wait()
 
     def lose_disk_of_founder(self):
         self.kill(1)
@@ -87,12 +75,12 @@ class Nodes:
 
 @pytest.fixture
 def nodes(tmp_path, port):
-    nodes = Nodes(tmp_path, port)
+    nodes = Founded(tmp_path, port)
     try:
         nodes.found()
         yield nodes
     finally:
-        nodes.kill(*nodes.processes)
+        nodes.kill()
 
 
 def test_one_node_grows_until_its_disk_may_be_lost(nodes):
