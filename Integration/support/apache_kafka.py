@@ -11,6 +11,14 @@ from .commands import run
 from .kafka_tools import LIGHT_JVM
 from .waiting import until
 
+# Three JVMs that start on a busy machine answer each other slowly. With the timeouts of `up`, they hold one election
+# after the other, and fence each other.
+PATIENT_KAFKA = (
+    "controller.quorum.election.timeout.ms=3000",
+    "controller.quorum.fetch.timeout.ms=8000",
+    "broker.session.timeout.ms=20000",
+)
+
 
 @contextlib.contextmanager
 def started_on_copy(

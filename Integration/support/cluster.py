@@ -160,8 +160,13 @@ class Cluster:
 
     def wait_until_healthy(self, limit=90):
         """Waits until every broker runs and every replica is in sync. A mirror may still be in trouble."""
-        pause = {"every": 2 if self.kafka_metrics else 0.2} if self.engine == "kafka" else {}
-        return until(lambda: is_whole(status := self.status()) and status, limit, "the cluster is healthy", **pause)
+        pause = {"every": 2 if self.kafka_metrics else 0.5} if self.engine == "kafka" else {}
+        try:
+            return until(lambda: is_whole(status := self.status()) and status, limit, "the cluster is healthy", **pause)
+        except AssertionError as timeout:
+            if not isinstance(timeout, CommandFailed):
+                timeout.add_note(self.status()["sentence"])
+            raise
 
     # The cluster's state
 

@@ -11,6 +11,7 @@ from confluent_kafka import TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from support import metrics
+from support.apache_kafka import PATIENT_KAFKA
 from support.cluster import BROKERS, Cluster
 from support.commands import ok
 from support.gateway import GatewayClient, new_id
@@ -321,9 +322,7 @@ def test_the_guide_from_apache_kafka_and_kafka_on_our_directories(start: Start, 
 
     for file in new.directory.glob("cluster.json*"):
         file.write_text(json.dumps(json.loads(file.read_text()) | {"engine": "kafka"}))
-    # Three JVMs that start on a busy machine answer each other slowly.
-    patience = ["controller.quorum.election.timeout.ms=3000", "controller.quorum.fetch.timeout.ms=8000"]
-    new.engine, new.properties = "kafka", [*QUICK_GROUPS, *patience, "broker.session.timeout.ms=20000"]
+    new.engine, new.kafka_metrics, new.properties = "kafka", False, [*QUICK_GROUPS, *PATIENT_KAFKA]
     new.up()
     assert write(new, "posts", [b"on Kafka"], 2) == []
     assert read_committed(new.bootstrap, "posts") == [*everything, b"on Kafka"]

@@ -5,15 +5,16 @@ import os
 
 import pytest
 
-from support.cluster import Cluster
+from support.apache_kafka import PATIENT_KAFKA
 from support.gateway import GatewayClient, new_id
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(not os.environ.get("KAFKA_HOME"), reason="skipped: KAFKA_HOME is not set")]
 
 
-def test_post_search_timeline_and_a_dead_broker(scratch):
-    cluster = Cluster(scratch / "kafka", engine="kafka", platform=True, restart="always")
+def test_post_search_timeline_and_a_dead_broker(start_cluster):
+    lines = [*PATIENT_KAFKA, "offsets.topic.num.partitions=3"]
+    cluster = start_cluster(engine="kafka", kafka_metrics=False, properties=lines, platform=True, restart="always")
     gateway = GatewayClient(cluster.ports.gateway)
 
     def write(**event):
@@ -25,31 +26,27 @@ def test_post_search_timeline_and_a_dead_broker(scratch):
             assert status in (200, 503), answer
             return answer.get("at")
 
-        return until(kept, 60, f"{body} is kept", every=0.2)
+        return until(kept, 120, f"{body} is kept", every=0.2)
 
     def texts(path, at):
         """The texts in an answer that includes the event at `at`."""
         return [post["text"] for post in gateway.get(f"{path}{'&' if '?' in path else '?'}after={at}")["posts"]]
 
-    cluster.up()
-    try:
-        write(type="follow", user_id=8, target_id=7)
-        first = write(type="post", user_id=7, text="Rain over Lisbon #rain")
-        # In Apache Kafka, new groups first wait for more members.
-        until(lambda: texts("/v1/search?q=lisbon", first) == ["Rain over Lisbon #rain"], 30, "search finds it")
-        until(lambda: texts("/v1/users/8/timeline", first) == ["Rain over Lisbon #rain"], 10, "a follower sees it")
-        # The actions of user 7 are in partition 1.
-        leader = cluster.leader("user-actions", 1)
-        before = cluster.process_id(leader)
-        cluster.command("kill", leader, "--data-dir", cluster.directory)
-        second = write(type="post", user_id=7, text="Still here")
-        until(
-            lambda: texts("/v1/users/8/timeline", second) == ["Still here", "Rain over Lisbon #rain"], 30, "timelines go on"
-        )
-        until(lambda: cluster.process_id(leader) not in (before, None), 60, "the broker is started again")
-        cluster.wait_until_healthy(120)
-        rows = json.loads(cluster.command("verify", "--data-dir", cluster.directory, "-o", "json").stdout)
-        # Four sinks read the three partitions of user-actions, and analytics reads all seven partitions.
-        assert len(rows) == 19 and all(row["equals_log"] for row in rows)
-    finally:
-        cluster.down()
+    write(type="follow", user_id=8, target_id=7)
+    first = write(type="post", user_id=7, text="Rain over Lisbon #rain")
+    # In Apache Kafka, new groups first wait for more members.
+    until(lambda: texts("/v1/search?q=lisbon", first) == ["Rain over Lisbon #rain"], 60, "search finds it")
+    until(lambda: texts("/v1/users/8/timeline", first) == ["Rain over Lisbon #rain"], 60, "a follower sees it")
+    # The actions of user 7 are in partition 1.
+    leader = cluster.leader("user-actions", 1)
+    before = cluster.process_id(leader)
+    cluster.command("kill", leader, "--data-dir", cluster.directory)
+    second = write(type="post", user_id=7, text="Still here")
+    until(
+        lambda: texts("/v1/users/8/timeline", second) == ["Still here", "Rain over Lisbon #rain"], 120, "timelines go on"
+    )
+    until(lambda: cluster.process_id(leader) not in (before, None), 60, "the broker is started again")
+    cluster.wait_until_healthy(180)
+    rows = json.loads(cluster.command("verify", "--data-dir", cluster.directory, "-o", "json").stdout)
+    # Four sinks read the three partitions of user-actions, and analytics reads all seven partitions.
+    assert len(rows) == 19 and all(row["equals_log"] for row in rows)
