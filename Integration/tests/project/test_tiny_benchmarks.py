@@ -30,6 +30,9 @@ def test_a_tiny_run_reports_and_leaves_nothing(name, tmp_path):
         if not (RELEASE / "platform-benchmark").exists():
             pytest.skip("platform-benchmark is not built; `scripts/test --long` builds it")
         words += ["--binaries", RELEASE]
+    if name == "compare":
+        # test_benchmark.py runs all rows.
+        words += ["--rows", "small"]
     variables = os.environ | {"TMPDIR": str(tmp_path), "STREAMSOCIAL_DATABASE": "the user's own"}
     ended = subprocess.run(words, env=variables, capture_output=True, text=True, timeout=400)
     assert ended.returncode == 0, ended.stdout + ended.stderr
