@@ -51,6 +51,11 @@ class Watch:
         word = next(word for word in self.lines[-1][1].split() if word.startswith("controller="))
         return None if word.endswith("?") else int(word.removeprefix("controller="))
 
+    def await_round(self) -> None:
+        """Waits for the line of a round that begins after this call."""
+        lines = len(self.lines)
+        until(lambda: len(self.lines) > lines + 1, 30, "the monitor has looked again")
+
     def first(self, alert, since):
         """How many seconds after `since` the alert was first seen. None if it was not."""
         return next((at - since for at, line in self.lines if at >= since and alert in self.alerts_of(line)), None)

@@ -119,8 +119,8 @@ def test_clients_that_ask_at_once_do_not_get_the_dead_leader(whole, topic, role)
     askers = [whole.connect(broker) for broker in others]
     for asker in askers:
         asker.metadata([topic])
-    # This pause is part of the test: a client that asks after more than a second gets its answer a moment later, for
-    # this case.
+    # This pause waits for nothing. It is the input: only a client that has not asked for a second gets its answer a
+    # moment later, and a longer pause changes nothing.
     time.sleep(1.1)
     os.kill(process, signal.SIGKILL)
     assert mine.is_closed_by_broker()

@@ -124,16 +124,13 @@ def test_typos_get_suggestions(cli, topic):
         assert ended.code == 1 and f"Did you mean {topic}?" in ended.error, words
 
 
+@pytest.mark.usefixtures("whole")
 def test_the_directory_is_enough(cluster, topic):
     """Without -b, commands use any broker of the cluster in --data-dir. So they also work if the first one is dead."""
     words = (cluster.program, "topics", "describe", topic, "--data-dir", cluster.directory)
     assert topic in ok(*words).text
     cluster.kill(1)
-    try:
-        assert topic in ok(*words).text
-    finally:
-        cluster.start(1)
-        cluster.wait_until_healthy()
+    assert topic in ok(*words).text
 
 
 def test_a_missing_cluster_is_explained(cluster, scratch):
@@ -143,6 +140,7 @@ def test_a_missing_cluster_is_explained(cluster, scratch):
     assert ended.code == 1 and f"streamsocial up --data-dir {scratch / 'none'}" in ended.error
 
 
+@pytest.mark.usefixtures("whole")
 def test_changes_without_a_controller_are_explained(cluster, topic):
     """Two of three brokers are dead, so there is no controller. The error says which change was not made."""
     survivor = cluster.leader(topic)

@@ -127,8 +127,7 @@ def test_a_broker_is_shut_down_cleanly(cluster, watch, role):
     # The broker must lead partitions to hand them over. After the previous tests, its leaderships must first return.
     leads = lambda: next(one["leaders"] for one in cluster.status()["brokers"] if one["id"] == victim)
     until(leads, 60, f"broker {victim} leads something")
-    lines = len(watch.lines)
-    until(lambda: len(watch.lines) > lines + 1, 10, "the monitor has seen that")
+    watch.await_round()
     begin = time.monotonic()
     os.kill(cluster.process_id(victim), signal.SIGTERM)
     until(lambda: f"BrokerLeft(broker_{victim})" in watch.alerts, 60, "the broker counts as left")
@@ -165,11 +164,10 @@ def test_groups_stop_making_progress(cluster, watch, stopped_group):
     """Events wait and no commits move. Without members the group is stopped, with a member it is stalled. When all is
     read, both alerts clear."""
     stopped, stalled = f"GroupStopped(group_{stopped_group})", "GroupStalled(group_stalled)"
-    # A group can stop only after the monitor has seen several commits. They are further apart than the monitor's
-    # rounds.
+    # A group can stop only after the monitor has seen its offsets move three times.
     for offset in range(11, 16):
         commit(cluster, stopped_group, offset)
-        time.sleep(1.5)
+        watch.await_round()
     commit(cluster, "stalled", 5)
     consumer = confluent_kafka.Consumer(
         {"bootstrap.servers": cluster.bootstrap, "group.id": "stalled", "enable.auto.commit": False}

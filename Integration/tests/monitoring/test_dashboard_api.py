@@ -336,6 +336,7 @@ def test_offsets_are_reset(api, cluster, topic):
     assert answer.status == 409 and answer.json["error"]["code"] == "in_use"
 
 
+@pytest.mark.usefixtures("whole")
 def test_a_broker_is_killed_and_started(api, cluster):
     victim = 3
     assert api.post(f"/api/v1/brokers/{victim}/kill").status == 202
@@ -371,6 +372,7 @@ def test_a_broker_is_killed_and_started(api, cluster):
     )
 
 
+@pytest.mark.usefixtures("whole")
 def test_commands_from_a_terminal_are_marked_too(api, cluster):
     victim = 2
     for command, kind in (("pause", "fault"), ("resume", "faultEnd")):

@@ -299,6 +299,7 @@ def test_groups_are_seen_by_their_coordinator(cluster, topic):
     until(lambda: total(cluster, prefix + "numgroupsstable") == stable - 1, 10, "the group is empty")
 
 
+@pytest.mark.usefixtures("whole")
 def test_a_kill_shows_and_clears(cluster, topic, engine):
     """kill -9 of a broker that leads and follows. The others report what is missing, and later that nothing is."""
     cluster.wait_until_healthy()
@@ -368,6 +369,7 @@ def test_a_kill_shows_and_clears(cluster, topic, engine):
     assert total(cluster, "kafka_controller_controllerstats_uncleanleaderelections_total") == 0
 
 
+@pytest.mark.usefixtures("whole")
 def test_offline_and_under_min_isr_show_and_clear(cluster, topic):
     """One topic has one copy, and another needs all three. When their broker dies, the first topic is offline and the
     second rejects writes."""
@@ -402,6 +404,7 @@ def test_offline_and_under_min_isr_show_and_clear(cluster, topic):
     assert {page.get(CONTROLLER + "offlinepartitionscount") for page in pages(cluster).values()} == {0}
 
 
+@pytest.mark.usefixtures("whole")
 def test_a_replica_without_a_leader_is_not_an_offline_one(cluster, topic):
     """The only in-sync replica of two is gone. The other is there but may not lead. No log directory has failed."""
     name = f"left-{topic}"
@@ -425,6 +428,7 @@ def test_a_replica_without_a_leader_is_not_an_offline_one(cluster, topic):
     until(lambda: {page.get(offline) for page in pages(cluster).values()} == {0}, 20, "every partition has a leader")
 
 
+@pytest.mark.usefixtures("whole")
 def test_without_a_majority_no_controller_is_active(cluster):
     cluster.wait_until_healthy()
     survivor, *victims = (1, 2, 3)
@@ -448,6 +452,7 @@ def test_without_a_majority_no_controller_is_active(cluster):
     assert total(cluster, REPLICAS + "underreplicatedpartitions") == 0
 
 
+@pytest.mark.usefixtures("whole")
 def test_a_restarted_broker_accepts_clients_after_its_registration(cluster):
     """A broker that restarts has old metadata, and the others' metadata still lists it as in sync."""
     cluster.wait_until_healthy()

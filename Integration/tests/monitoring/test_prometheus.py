@@ -188,6 +188,7 @@ def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
     assert not missing
 
 
+@pytest.mark.usefixtures("whole")
 def test_alerts_fire_on_a_kill_and_clear(cluster, prometheus, traffic):
     """One of three brokers is gone. The alerts name the cause but page nobody, and the rules know that the next loss
     would stop writes."""
@@ -204,6 +205,7 @@ def test_alerts_fire_on_a_kill_and_clear(cluster, prometheus, traffic):
     until(lambda: prometheus.value("kafka:failures_tolerated") == 1, 15, "one failure is tolerated again")
 
 
+@pytest.mark.usefixtures("whole")
 def test_two_lost_brokers_page_somebody(cluster, prometheus, traffic):
     """The symptoms of a lost majority. The remaining broker rejects writes."""
     cluster.kill(2)

@@ -119,14 +119,16 @@ def test_a_certificate_is_replaced_while_the_broker_runs(brokers, authority):
             with context.wrap_socket(raw, server_hostname="127.0.0.1") as tls:
                 return tls.getpeercert()["serialNumber"]
 
-    producer = confluent_kafka.Producer({"bootstrap.servers": brokers.servers(), **trusting(authority)})
+    outcomes = []
+    settings = {"bootstrap.servers": brokers.servers(), "on_delivery": lambda error, _: outcomes.append(error)}
+    producer = confluent_kafka.Producer({**settings, **trusting(authority)})
     producer.produce("replaced", b"before")
     assert producer.flush(30) == 0
     before = serial()
     brokers.renew(2)
     until(lambda: serial() != before, 30, "broker 2 shows its new certificate")
     producer.produce("replaced", b"after")
-    assert producer.flush(30) == 0
+    assert producer.flush(30) == 0 and outcomes == [None, None]
 
 
 def test_a_keystore_may_be_the_folder_of_a_kubernetes_secret(scratch, authority):

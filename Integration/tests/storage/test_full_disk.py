@@ -103,5 +103,6 @@ def test_a_topic_can_be_deleted_when_the_disk_is_full(with_small_disk):
     until(lambda: "to=RUNNING" in log.read_text().partition("the disk is full")[2], 60, "the broker runs")
     cluster.command("topics", "delete", "large", "--bootstrap-servers", cluster.bootstrap)
     cluster.wait_until_healthy()
-    producer.produce("kept", b"after")
-    assert producer.flush(30) == 0
+    outcomes = []
+    producer.produce("kept", b"after", on_delivery=lambda error, _: outcomes.append(error))
+    assert producer.flush(30) == 0 and outcomes == [None]
