@@ -1,7 +1,9 @@
 """Finds words in files, also in the compressed batches of logs."""
 
 import contextlib
+import errno
 import gzip
+import os
 import pathlib
 import struct
 from collections.abc import Iterable, Iterator
@@ -13,9 +15,21 @@ from kafka.codec import snappy_decode
 BATCH_HEADER = 61
 
 
+def read(path: pathlib.Path) -> bytes:
+    """Nothing for a file that is one hole. Apache Kafka's empty indexes are a gigabyte of such zeros."""
+    with path.open("rb", buffering=0) as file:
+        try:
+            file.seek(0, os.SEEK_DATA)
+        except OSError as error:
+            if error.errno == errno.ENXIO:
+                return b""
+        file.seek(0)
+        return file.read()
+
+
 def contents(path: pathlib.Path) -> Iterator[bytes]:
     """The file's bytes, and those of its batches if it is a segment."""
-    data, position = path.read_bytes(), 0
+    data, position = read(path), 0
     yield data
     while ".log" in path.suffixes and path.name[:20].isdigit() and position + BATCH_HEADER <= len(data):
         (length,), codec = struct.unpack_from(">i", data, position + 8), data[position + 22] & 7
