@@ -2,6 +2,8 @@
 comes back from it."""
 
 import json
+import re
+import shlex
 import shutil
 import subprocess
 import time
@@ -294,6 +296,71 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
     assert committed(cluster, "readers", "latest") == 4
     assert "ada" in cli(cluster, "users", "list") and "12345" in cli(cluster, "topics", "describe", "latest")
     await_backup(cluster)
+
+
+def restore_into(directory, cluster, *words):
+    """For a directory that does not exist yet."""
+    options = [word for line in cluster.properties for word in ("--broker-property", line)]
+    return run(PROGRAM, "restore", "--data-dir", directory, "--brokers", 1, "--port", cluster.port, *options, *words)
+
+
+def test_a_lost_directory_takes_the_objects_over_and_a_drill_gets_a_copy(buckets, start_cluster, tmp_path):
+    bucket = next(buckets)
+    cluster = start_cluster(brokers=1, properties=bucket.properties() + QUICK)
+    offload(cluster, "old", [b"forget-me"])
+    await_backup(cluster)
+    old = (cluster.directory / "cluster.id").read_text().strip()
+
+    drill = restore_into(tmp_path / "drill", cluster, "--copy", "-o", "json")
+    assert drill.code == 0, drill.error
+    copy = json.loads(drill.text)
+    assert copy["copied_from"] == f"{bucket.url}/" and copy["new_cluster"] != copy["cluster"] == old
+    assert all(f"s3://{bucket.name}/{one}/" in drill.error for one in (old, copy["new_cluster"]))
+
+    cluster.down()
+    shutil.rmtree(cluster.directory)
+    (choice,) = [line for line in restore_into(cluster.directory, cluster).error.splitlines() if line.endswith(old)]
+    found = json.loads(ok(PROGRAM, *shlex.split(choice.partition(": ")[2])[1:], "-o", "json").text)
+    assert (found["new_cluster"], found["copied_from"]) == (old, None)
+    cluster.up()
+    assert read_committed(cluster.bootstrap, "old", [0]) == [b"forget-me"]
+    cli(cluster, "topics", "delete", "old")
+
+    def folders():
+        return {key.partition("/")[0] for key in bucket.holders(b"forget-me")}
+
+    until(lambda: folders() == {copy["new_cluster"]}, 60, "only the drill's copy has the record", every=0.3)
+
+
+def test_a_mirrors_login_stays_out_of_the_bucket_and_can_be_given_again(buckets, start_cluster, tmp_path):
+    bucket, password = next(buckets), "only-for-the-mirror"
+    east = start_cluster("east", brokers=1, options=["--secure"])
+    ok(PROGRAM, "users", "create", "ada", "--password-stdin", "--data-dir", east.directory, given=password)
+    cli(east, "acls", "allow", "ada", "read", "describe", "describe-configs", "--topic", "*")
+    cli(east, "acls", "allow", "ada", "describe", "--group", "*", "--cluster")
+    file = tmp_path / "ada.properties"
+    admin = (east.directory / "client.properties").read_text().replace("=PLAIN\n", "=SCRAM-SHA-512\n")
+    file.write_text(re.sub(r'username="\w+" password="[^"]+"', f'username="ada" password="{password}"', admin))
+    cli(east, "topics", "create", "far", "-p", 1)
+    ok(PROGRAM, "produce", "far", "--data-dir", east.directory, given="first\n")
+    west = start_cluster("west", brokers=1, properties=bucket.properties() + QUICK)
+    mirror(west, "create", "east", "--from", east.bootstrap, "--source-config", file)
+    mirror(west, "status", "east", "--wait")
+    await_backup(west)
+    assert bucket.holders(b"streamsocial.mirror.east.login") and not bucket.holders(password.encode())
+
+    west.down()
+    shutil.rmtree(west.log_directory(1))
+    ok(PROGRAM, "produce", "far", "--data-dir", east.directory, given="second\n")
+    (secret,) = json.loads(cli(west, "restore", "-o", "json"))["missing_secrets"]
+    assert secret["command"] in cli(west, "restore")
+    west.up()
+    status = mirror(west, "status", "east", code=10)
+    assert "the mirror has no login" in status and secret["command"] in status
+    assert read_committed(west.bootstrap, "far", [0]) == [b"first"]
+    ok(PROGRAM, *shlex.split(secret["command"].replace("FILE_FOR_THE_SOURCE", str(file)))[1:])
+    mirror(west, "status", "east", "--wait")
+    assert read_committed(west.bootstrap, "far", [0]) == [b"first", b"second"]
 
 
 def test_the_platforms_erasure_reaches_the_bucket(buckets, start_cluster, tmp_path):
