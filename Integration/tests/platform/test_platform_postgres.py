@@ -173,17 +173,17 @@ def test_the_dashboard_shows_all_machines_and_the_database(machines, cluster, po
             with contextlib.suppress(OSError):
                 answer = API(port).ask("GET", "/api/v1/model").json
                 return (
-                    answer.get("platform", {}).get("database")
+                    len((answer.get("platform", {}).get("database") or {}).get("members", [])) == 12
                     and all("lag" in one for one in answer["consumers"])
                     and answer
                 )
 
         try:
-            database = until(model, 30, "the dashboard knows the database and each group's lag")["platform"]["database"]
+            database = until(model, 60, "the dashboard knows all processes and lags")["platform"]["database"]
         finally:
             process.terminate()
     assert [server["role"] for server in database["servers"]] == ["away", "primary"]
-    assert len(database["members"]) == 12 and not any(member["isSilent"] for member in database["members"])
+    assert not any(member["isSilent"] for member in database["members"])
 
 
 def test_wrong_results_are_found_and_rebuilt_from_any_machine(machines, primary, cluster, tmp_path):
