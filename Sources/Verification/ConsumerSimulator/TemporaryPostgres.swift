@@ -11,8 +11,9 @@ package enum TemporaryPostgres {
     package let description = "PostgreSQL did not start. To install it: scripts/setup --tests"
   }
 
-  /// PostgreSQL refuses to run as root. Its standard input ends when this process does.
+  /// PostgreSQL refuses to run as root. Its standard input ends when this process does. The script outlasts Ctrl-C.
   private static let script = """
+    trap : INT TERM HUP PIPE
     PATH=$(pg_config --bindir):$PATH
     run() { if [ "$(id -u)" = 0 ]; then setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"; else "$@"; fi; }
     folder=$(mktemp -d /tmp/streamsocial-postgres-XXXXXX) && cd "$folder" || exit
