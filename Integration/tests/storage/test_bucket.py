@@ -146,15 +146,15 @@ def test_deletions_reach_the_bucket(cluster, bucket):
     until(lambda: bucket.holders(b"only-a-backup"), 60, "the backup has the record", every=0.3)
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
     ends = [confluent_kafka.TopicPartition("erased", 0, 10), confluent_kafka.TopicPartition("untiered", 0, 1)]
-    write(cluster, "erased", [b"later"])
+    write(cluster, "erased", [b"outlasts-the-cut"])
     for future in admin.delete_records(ends).values():
         future.result(30)
     until(lambda: not bucket.holders(b"forget-0") + bucket.holders(b"only-a-backup"), 60, "they are gone", every=0.3)
     until(lambda: cluster.status().get("bucket", {}).get("pending_deletions") == 0, 60, "the brokers know that")
     await_empty_disks(cluster, "erased")
-    assert read_committed(cluster.bootstrap, "erased", [0]) == [b"later"]
+    assert read_committed(cluster.bootstrap, "erased", [0]) == [b"outlasts-the-cut"]
     cli(cluster, "topics", "delete", "erased")
-    until(lambda: not bucket.holders(b"later"), 60, "the deleted topic is gone", every=0.3)
+    until(lambda: not bucket.holders(b"outlasts-the-cut"), 60, "the deleted topic is gone", every=0.3)
 
     offload(cluster, "expiring", [b"expires"])
     cli(cluster, "topics", "alter", "expiring", "-c", "retention.ms=100")
