@@ -468,7 +468,8 @@ let testParts: [[Target]] = [
       tests("HostileBytesTests", ["HostileBytes"]),
       tests("SimulatorTests", ["Quorum", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
       tests("CheckerTests", ["Checker", "Primitives"]),
-      tests("LabTests", ["Lab", "Checker", "KafkaClient", "Sinks", "Social", "CommandLineTool", "JSON"]),
+      tests(
+        "LabTests", ["Lab", "Checker", "KafkaClient", "KafkaTestCluster", "Sinks", "Social", "CommandLineTool", "JSON"]),
       tests("StructureTests", []),
     ]),
   part(

@@ -20,14 +20,15 @@ enum LogRead {
   ) throws(ClientError) {
     let consumer = try Consumer(bootstrapServers: bootstrapServers, partitions: partitions)
     defer { consumer.close() }
-    var open = partitions.count
+    // A partition that grows reaches its end many times.
+    var open = Set(partitions.map { TopicPartition($0.topic, PartitionID($0.partition)) })
     var lastNews = MonotonicClock.nanoseconds
     var lastError: ClientError?
-    while open > 0 {
+    while !open.isEmpty {
       var isNews = true
       switch try consumer.next(timeoutMilliseconds: 100) {
       case .record(let record): if !body(record) { return }
-      case .end: open -= 1
+      case .end(let topic, let partition): open.remove(TopicPartition(topic, PartitionID(partition)))
       case .trouble(let error):
         lastError = error
         isNews = false
@@ -36,7 +37,7 @@ enum LogRead {
       let now = MonotonicClock.nanoseconds
       if isNews { lastNews = now }
       if now - lastNews > patienceNanoseconds {
-        throw lastError ?? ClientError(code: -185, "\(open) partitions could not be read to their end")
+        throw lastError ?? ClientError(code: -185, "\(open.count) partitions could not be read to their end")
       }
     }
   }

@@ -111,7 +111,7 @@ public struct ResultsCheck: Sendable {
     }
     if findings.contains(where: { $0.difference != nil }) {
       for (partition, log) in try await ranges(of: partitions)
-      where partition.topic == .userActions && log.lowerBound != present[partition]?.lowerBound {
+      where logs[partition]?.lowerBound == 0 && log.lowerBound != present[partition]?.lowerBound {
         throw LabError("the start of \(partition) has moved during the check, as in an erasure. Check again")
       }
     }
