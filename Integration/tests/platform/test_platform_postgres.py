@@ -105,6 +105,27 @@ def test_a_gateway_that_starts_before_its_results_learns_of_old_deletions(machin
     machines[1].gateway.post(event, status=403)
 
 
+def test_an_import_from_another_directory_takes_back_what_is_now_hidden(site, tmp_path):
+    files, database = site.start(0, has_database=False), site.start(1)
+    database.wait_until_current()
+    export = tmp_path / "posts.csv"
+
+    def load(machine, removed):
+        rows = [f"{number},7,past{number},2021-03-05,{number in removed}\n" for number in (1, 2, 3)]
+        export.write_text("id,user_id,text,created_at,removed\n" + "".join(rows))
+        said = machine.command("import", export, "-b", machine.brokers).error
+        for one in (files, database):
+            one.verify()
+            assert [number for number in (1, 2, 3) if not finds(one, f"past{number}")] == removed
+        return said
+
+    assert "import.db" not in load(files, [])
+    assert "import.db" in load(database, [1])
+    for file in (files.directory / "platform").glob("import.db*"):
+        file.unlink()
+    assert "import.db" in load(files, [1, 2])
+
+
 def test_verify_needs_results(machines, cluster, tmp_path):
     ended = Machine(tmp_path, 0, cluster.bootstrap, "").command("verify", "-b", cluster.bootstrap)
     assert ended.code != 0 and "there are no results" in ended.error

@@ -51,6 +51,12 @@ public final class HistoryImport {
     }
     try Self.explainingErrors {
       try ledger.file.transaction {
+        if try !ledger.knows("imported"), try ledger.inherit(options.eachImportedPost) {
+          plan.notes.append(
+            "The platform has posts of earlier imports, which \(path) does not know. Without their import.db, only posts "
+              + "with ids and their authors can be taken back, and users whom only earlier files have hidden count as "
+              + "public. If you have that file, put it there, and run the command again")
+        }
         let files = try survey(sources, options, times)
         if plan.questions.isEmpty { try prepareSteps(files, options) }
         return plan.questions.isEmpty

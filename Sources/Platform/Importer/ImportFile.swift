@@ -29,7 +29,7 @@ final class ImportFile {
     // An object that lacks a member has `NULL` there. That is known only once another object has had the member.
     if isJSON, !columns.ruled.isEmpty { (survey, reader) = try read(ledger) }
     times.settleOrder()
-    layout.nulls = reader.evidence.nulls
+    layout.nulls = reader.evidence.nulls.isEmpty ? reader.evidence.nullsInWords : reader.evidence.nulls
     let notes = survey.notes + reader.notes
     plan.files.append(survey.summary(format: isJSON ? "json" : layout.dialect.rawValue))
     plan.notes += notes.map { "\(source.name): \($0)" }

@@ -42,6 +42,8 @@ public struct ImportOptions: Sendable {
   public var now: Int64
   /// Calls its argument with every account and post that was deleted on the platform. Their words must not come back.
   package var eachDeletion: @Sendable ((Bond.Target) -> Void) -> Void = { _ in }
+  /// Calls its argument with every post and comment on the platform that has an id of the app.
+  package var eachImportedPost: @Sendable ((PostID) -> Void) -> Void = { _ in }
   private(set) var publicValues: [PublicValues] = []
 
   public init(now: Int64) { self.now = now }

@@ -22,6 +22,8 @@ struct Row {
   var mark: Mark?
   private var fields = [String?](repeating: nil, count: Column.visibility.rawValue)
   private var ranks = SIMD32<UInt8>(repeating: .max)
+  /// A bit for each column that the line has, even if it is empty.
+  private var present: UInt32 = 0
 
   init() {}
 
@@ -33,11 +35,15 @@ struct Row {
   /// `place` is no mark.
   mutating func set(_ place: (column: Column, rank: Int), to value: String) {
     let (column, text) = (place.column, place.column == .text ? value : Self.trimmed(value))
+    present |= 1 << column.rawValue
     guard !text.isEmpty, place.rank < ranks[column.rawValue] else { return }
     if column == .parent || column == .shared, Vocabulary.isNone(text) { return }
     fields[column.rawValue] = text
     ranks[column.rawValue] = UInt8(clamping: place.rank)
   }
+
+  /// Whether the line has this column, but no value in it.
+  func isBlank(_ column: Column) -> Bool { self[column] == nil && present & 1 << column.rawValue != 0 }
 
   /// Whether the field's value is that of the name with this rank.
   func hasValue(of place: (column: Column, rank: Int)) -> Bool { ranks[place.column.rawValue] == place.rank }

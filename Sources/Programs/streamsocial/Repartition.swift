@@ -20,9 +20,11 @@ enum Repartition {
     "repartition", summary: "Copy the platform's events to new topics with more partitions, while it runs",
     discussion: """
       Start a second platform with --topic-prefix and another --data-dir. When it has caught up, send the users to it, and
-      stop the old one. This command copies new events until the old topics have been silent for 12 s. An outage
-      looks the same, so run it again with --once before you delete them. Nothing is copied twice, also after an
-      interruption. Do not run two of it at once. The new topics get the settings and the number of replicas of the old ones.
+      stop the old one. If you have imported, copy DIR/platform/import.db to the new directory.
+
+      This command copies new events until the old topics have been silent for 12 s. An outage looks the same, so run it
+      again with --once before you delete them. Nothing is copied twice, also after an interruption. Do not run two of it
+      at once. The new topics get the settings and the number of replicas of the old ones.
       """,
     options: [
       partitions.spec, prefix.spec, once.spec, ResultOptions.partialLog.spec, SharedOptions.bootstrapServers.spec,

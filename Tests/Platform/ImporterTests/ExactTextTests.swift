@@ -43,6 +43,11 @@ func textsArriveAsTheDatabaseHadThem(_ name: String) throws {
   }
 }
 
+@Test func theWordNullIsATextBesideADatabasesOwnSign() throws {
+  let file = "id\tuser_id\ttitle\ttext\tdate\n1\t7\t\\N\tNULL\t2021-04-01\n"
+  #expect(try Bench().run(file).texts == ["NULL"])
+}
+
 @Test func aTitleIsThePostsFirstParagraph() throws {
   for header in ["id,user_id,title,text,date", "id,creator_id,name,body,published"] {
     #expect(

@@ -9,6 +9,9 @@ import Testing
   ("recipient_id", "", "812"), ("to_user_id", "", "812"), ("published", "t", ""), ("category", "news", "private"),
   ("comment_type", "1", "4"), ("followers_only", "f", "t"), ("min_role", "0", "2"), ("author_visible", "t", "f"),
   ("last_deleted_at", "", "2022-01-01"), ("secret_key", "", "a8f3e"), ("to_ids", "", #""{4,5}""#),
+  ("removed_by_email", "", "mod@example.org"), ("takedown_url", "", "https://example.org/1"), ("email_only", "f", "t"),
+  ("password", "", "sesame"), ("available", "t", "f"), ("post_visibility", "1", "0"), ("sichtbar", "t", "f"),
+  ("freigabe", "2022-01-01", ""), ("status_key", "live", "held"),
   ("meta", #""{""muffled"":false}""#, #""{""muffled"":true}""#),
 ])
 func aColumnThatMayHideRowsStopsTheImportUntilItIsExplained(_ column: String, _ shown: String, _ hidden: String) throws
@@ -21,12 +24,27 @@ func aColumnThatMayHideRowsStopsTheImportUntilItIsExplained(_ column: String, _ 
 
 @Test(arguments: [
   ("like_count", "0", "1"), ("language", "en", "de"), ("updated_at", "", "2022-01-01"), ("gesperrt", "f", "f"),
+  ("spam_count", "0", "1"), ("image_url", "", "https://example.org/1"), ("media_key", "", "a8f3e"),
   ("community_id", "1", "2"), ("pinned", "f", "t"), ("remark", "a long private remark", ""), ("score", "3", "-1"),
 ])
 func aHarmlessColumnIsNamedAndStopsNothing(_ column: String, _ first: String, _ second: String) throws {
   let bench = Bench()
   #expect(try bench.run(posts(column, [first, first, second])).count == 3)
   #expect(bench.plan.notes == ["posts.csv: these fields are not imported: “\(column)”"])
+}
+
+@Test func anUnknownFlagIsOfferedInBothDirections() throws {
+  let bench = Bench()
+  _ = try bench.run(posts("xq", ["f", "t"]))
+  #expect(bench.answers == ["post:xq=f", "post:xq=t", "xq=ignore"])
+}
+
+@Test func aUserWithTwoIDsStopsTheImport() throws {
+  let bench = Bench()
+  let files: KeyValuePairs = ["users.csv": "id,person_id,banned\n1,7,t", "posts.csv": posts("lang", ["en"])]
+  #expect(try bench.run(files: files).isEmpty && bench.answers == ["person_id=user_id", "person_id=ignore"])
+  _ = bench.options.names.add("person_id", meaning: "user_id")
+  #expect(try bench.run(files: files).isEmpty && bench.answers.isEmpty && bench.rejections.count == 2)
 }
 
 @Test(arguments: ["published_at", "published", "publish_at"])
@@ -70,7 +88,8 @@ func aFileWhoseNameMayMeanHiddenNeedsAType(_ name: String) throws {
 
 @Test(arguments: [
   ("score", "1", "-1"), ("is_upvote", "t", "f"), ("emoji", "👍", "👎"), ("richtung", "1", "-1"),
-  ("reaction_id", "1", "6"),
+  ("reaction_id", "1", "6"), ("reaction_key", "heart", "angry"), ("vote_flag", "t", "f"),
+  ("post_type", "Post", "Comment"),
 ])
 func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
   let bench = Bench()

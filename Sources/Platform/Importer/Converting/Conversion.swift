@@ -14,6 +14,7 @@ final class Conversion {
   private let files: [ImportFile]
   private let ledger: Ledger
   private let waiting: WaitingRows
+  private let profiles: ProfileParts
   private let now: Int64
   private var round = Round.files
   /// Nil until it is needed.
@@ -22,6 +23,7 @@ final class Conversion {
   init(_ files: [ImportFile], _ ledger: Ledger, now: Int64) throws {
     (self.files, self.ledger, self.now) = (files, ledger, now)
     waiting = try WaitingRows(ledger.file)
+    profiles = try ProfileParts(ledger)
   }
 
   /// Call it after the last file, until it returns false.
@@ -64,7 +66,7 @@ final class Conversion {
           return try waiting.add(row, file: number, line: line, awaiting: reference.id)
         }
       }
-      output.events.append(try accept(draft, row, id: id, about: about))
+      if let accepted = try accept(draft, row, id: id, about: about) { output.events.append(accepted) }
     } catch var mistake as Mistake {
       // A comment on nothing is rather a post with a wrong --type.
       if let (id, kind) = try? Draft.ownID(of: row), kind == .post || row[.post] ?? row[.parent] != nil {
@@ -151,8 +153,13 @@ final class Conversion {
     return try post(about, for: draft)
   }
 
-  private func accept(_ draft: Draft, _ row: Row, id: EventID, about: PostID?) throws -> (Event, [UInt8]) {
+  /// Nil if the row has nothing to store.
+  private func accept(_ draft: Draft, _ row: Row, id: EventID, about: PostID?) throws -> (Event, [UInt8])? {
     var event = try draft.event(id, about: about)
+    if case .profile(let given) = event.action {
+      guard let parts = try profiles.parts(given, of: event, row) else { return nil }
+      event.action = .profile(parts)
+    }
     let value = event.json
     do throws(EventError) { _ = try Event(json: value) } catch { throw Mistake(error.description) }
     if draft.type.publishes { try ledger.noteMember(draft.user) }

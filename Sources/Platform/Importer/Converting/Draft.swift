@@ -197,7 +197,7 @@ struct Draft {
       let parts: [ProfileField: String?] = [
         .name: row[.name], .handle: row[.handle], .picture: row[.picture], .bio: row[.bio],
       ]
-      return .profile(parts.values.contains { $0 != nil } ? parts.compactMapValues { $0 } : [.name: ""])
+      return .profile(parts.compactMapValues { $0 })
     default: break
     }
     let target = try Self.user(target, "target_id")

@@ -41,6 +41,21 @@ final class Ledger {
     return file.changes > 0 ? post : try self.post(appID, kind) ?? post
   }
 
+  /// For a new ledger: takes over the posts that earlier imports have stored with another. Returns whether there are any.
+  func inherit(_ each: ((PostID) -> Void) -> Void) throws -> Bool {
+    var (hasAny, failure): (Bool, (any Error)?) = (false, nil)
+    each { post in
+      hasAny = true
+      do {
+        try UnnamedPosts(file: file).add(post)
+        try noteMember(post.author)
+      } catch { failure = error }
+    }
+    if let failure { throw failure }
+    if hasAny { try note("imported") }
+    return hasAny
+  }
+
   /// Notes an id that the app has, although its row was not imported, or not yet.
   func reject(_ appID: String, _ kind: Kind) throws {
     try file.run("INSERT OR IGNORE INTO rejected VALUES (?, ?)", appID, number: kind.rawValue)

@@ -10,6 +10,14 @@ struct UnnamedPosts {
     try post(hashed.description) ?? post(Self.writtenKey(hashed, row))
   }
 
+  /// Notes a post of which the ledger does not know the app's id.
+  func add(_ post: PostID) throws {
+    try file.run("INSERT OR IGNORE INTO unnamed VALUES (?, ?)", post.description, post.description)
+  }
+
+  /// Whether `add` has noted it.
+  func has(_ post: PostID) throws -> Bool { try self.post(post.description) != nil }
+
   /// Posts with the same time get ascending ids, and so keep the order of the file.
   func findOrAdd(_ hashed: PostID, _ row: Row) throws -> PostID {
     if let known = try find(hashed.id, row) { return known }

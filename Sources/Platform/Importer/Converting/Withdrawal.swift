@@ -24,6 +24,8 @@ final class Withdrawal {
   /// The event that undoes a hidden row. Posts are only noted, for `nextDeletions`.
   func undo(_ written: Row, in file: ImportFile) throws -> Event? {
     guard let mark = written.mark, let type = written.type, try isCertain(mark, type) else { return nil }
+    // Its id is one of another table.
+    if file.columns.reference(describedBy: mark.column, type) != nil { return nil }
     if mark.column.person != nil {
       // It says something about an account, and nothing about this row.
       if let user = written.user(describedBy: mark.column) { try suspensions.note(user) }
@@ -33,7 +35,7 @@ final class Withdrawal {
     try ledger.replaceHandles(in: &row)
     let draft = try? Draft(row, in: file)
     if row[.shared] == nil || draft?.own != nil, let (id, kind) = try Draft.ownID(of: row) {
-      guard let post = try ledger.post(id, kind) else { return nil }
+      guard let post = try ledger.post(id, kind) ?? inherited(draft, row, in: file) else { return nil }
       // Apps often remove the author from a deleted post. With another author and time, it is another table's row.
       if try post.author == (try? Draft.actor(of: row)) || post.id.milliseconds == file.time(of: row) {
         try delete(post)
@@ -52,6 +54,13 @@ final class Withdrawal {
     }
     // With the row's own time, it undoes nothing that the user has done since.
     return try opposite(of: draft, mark).map { event($0, by: draft.user, undoing: id, at: min(now, id.milliseconds)) }
+  }
+
+  /// The row's post, if an import with another ledger has stored it.
+  private func inherited(_ draft: Draft?, _ row: Row, in file: ImportFile) throws -> PostID? {
+    guard let draft, let (id, kind) = draft.own else { return nil }
+    let post = PostID(author: draft.user, id: draft.id(at: try file.time(of: row)))
+    return try UnnamedPosts(file: ledger.file).has(post) ? ledger.add(id, kind, as: post) : nil
   }
 
   /// A deletion is for ever. So a mistyped `--public`, or one that selects another part of a file, must cause none.

@@ -41,13 +41,43 @@ struct ColumnValues {
       separator: ", ")
   }
 
-  /// If the column may hide rows, the values that most likely mean public. Nil if it is harmless.
-  func suspicion(_ column: FileColumn, _ type: EventType, rows: Int) -> [String]? {
-    let words = Vocabulary.words(in: column.name.split(separator: ".").last ?? "")
+  /// If the column may hide rows, the lists of values that may mean public, the likeliest first. Empty if it is harmless.
+  func suspicions(_ column: FileColumn, _ type: EventType, rows: Int) -> [[String]] {
+    guard let likely = suspicion(column, type, rows: rows) else { return [] }
+    let words = Self.words(of: column)
+    let isExplained = Vocabulary.hiding.hasAny(of: words) || Vocabulary.showing.hasAny(of: words)
+    guard !isExplained, !words.contains("locked"), isFlag, filled - falses < rows, likely == unset(rows: rows) else {
+      return [likely]
+    }
+    // Nothing tells whether this flag hides or shows, except that most rows are usually public.
+    let set = setValues.contains(where: Vocabulary.looksLikeTime) ? ["*"] : setValues
+    return 2 * (filled - falses) > rows ? [set, likely] : [likely, set]
+  }
+
+  /// For a column that says in which table an id is: the value that means `type`. Nil if all rows mean one table.
+  func table(of type: EventType) -> String? {
+    counts.count > 1 ? values.first { Vocabulary.words(in: $0).last.flatMap(Draft.type) == type } ?? values[0] : nil
+  }
+
+  private static func words(of column: FileColumn) -> [String] {
+    Vocabulary.words(in: column.name.split(separator: ".").last ?? "")
+  }
+
+  private var isFlag: Bool {
+    setValues.allSatisfy { Vocabulary.isTrue($0) || $0.lowercased() == "x" || Vocabulary.looksLikeTime($0) }
+  }
+
+  private func unset(rows: Int) -> [String] {
+    values.filter(Vocabulary.isFalse) + (filled < rows || falses == 0 ? ["NULL"] : [])
+  }
+
+  private func suspicion(_ column: FileColumn, _ type: EventType, rows: Int) -> [String]? {
+    let words = Self.words(of: column)
     let (set, isAlwaysSet) = (setValues, filled - falses >= rows)
-    let unset = values.filter(Vocabulary.isFalse) + (filled < rows || falses == 0 ? ["NULL"] : [])
+    let unset = unset(rows: rows)
     // Unlike the id of a row, that of a kind of reaction has few values.
-    let namesReaction = !hasMore && ["reactionid", "emojiid", "ratingid"].contains(column.key)
+    let namesReaction =
+      !hasMore && column.key.wholeMatch(of: /(reaction|emoji|rating)(id|key|name|code)|voteflag/) != nil
     if type == .like, filled > 0, hasNegative || Vocabulary.voting.hasAny(of: words.suffix(1)) || namesReaction {
       let likes = values.filter { Vocabulary.isTrue($0) || Vocabulary.likes.has($0.lowercased()) }
       return likes.count == counts.count && isAlwaysSet ? nil : likes.isEmpty ? ["1"] : likes
@@ -57,7 +87,10 @@ struct ColumnValues {
     let isLock = words.contains("locked")
     if isLock, type != .profile, !column.isInner { return nil }
     let isAddressed = type == .post && (column.place?.column == .target || ["to", "cc", "bcc"].contains(words.first))
-    if isLock || isAddressed || Vocabulary.hiding.hasAny(of: words) { return filled > falses ? unset : nil }
+    let isGuarded = type != .profile && Vocabulary.guarding.hasAny(of: words)
+    if isLock || isAddressed || isGuarded || Vocabulary.hiding.hasAny(of: words) {
+      return filled > falses ? unset : nil
+    }
     // With `--type`, the column `type` may still tell likes from other reactions, or posts from messages.
     let isOneKind =
       isAlwaysSet && counts.count == 1 || set.allSatisfy { Self.isOrdinary($0) || Draft.type(named: $0) != nil }
@@ -75,7 +108,6 @@ struct ColumnValues {
       return likelyPublic(type, or: unset)
     }
     if isHarmless { return nil }
-    let isFlag = set.allSatisfy { Vocabulary.isTrue($0) || $0.lowercased() == "x" || Vocabulary.looksLikeTime($0) }
     if isFlag, words.last != "id" { return isAlwaysSet && rows >= Self.manyRows ? nil : unset }
     if Vocabulary.classifying.hasAny(of: words) || words.contains("by") {
       // A user's status may be a motto, and the state a part of the address.
@@ -91,10 +123,12 @@ struct ColumnValues {
     return areDigits || repeats || set.contains(where: Self.isOrdinary) ? likelyPublic(type, or: unset) : nil
   }
 
-  /// `last_active` and a user's `private_key` hide nothing, but `last_banned_at` and a post's `secret_key` may.
+  /// `spam_count`, `last_active` and a user's `private_key` hide nothing. `last_banned_at`, `takedown_url` and a post's
+  /// `email_only` may.
   private static func measures(_ words: [String], _ type: EventType) -> Bool {
-    let weak = Vocabulary.hiding.hasAny(of: words) ? ["last"] + (type == .profile ? [] : ["key"]) : []
-    return Vocabulary.measuring.hasAny(of: words.filter { !weak.contains($0) })
+    if Vocabulary.counting.hasAny(of: words) { return true }
+    if type == .profile, !words.contains("by"), Vocabulary.personal.hasAny(of: words) { return true }
+    return !Vocabulary.hiding.hasAny(of: words) && Vocabulary.describing.hasAny(of: words)
   }
 
   private static func saysHidden(_ value: String, _ type: EventType) -> Bool {

@@ -21,6 +21,8 @@ struct FileSurvey {
   private var unknownKindOfUser: String?
   /// Whether a user's row has a column that can hide it, or is broken.
   private var mayHideUsers = false
+  /// The column `person_id`, if a user has one that is not the row's id.
+  private var secondUserID: FileColumn?
   private var firstBroken: (line: Int, reason: String)?
 
   init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
@@ -42,6 +44,11 @@ struct FileSurvey {
       let column = field.column
       let isRuled = !column.rules.isEmpty && column.publicValues(for: type) != nil
       let isUsed = isRuled || isUsed(field, in: row, type)
+      if !isUsed, type == .profile, column.key == "personid", column.place != nil, row[.user] == nil,
+        !["", row[.id]].contains(Row.trimmed(field.value))
+      {
+        secondUserID = column
+      }
       if isUsed { fates[column.index].isUsed = true }
       if !isUsed, !field.value.isEmpty { fates[column.index].isDropped = true }
       // One value of these says too little: an empty `published`, or a user's `status`.
@@ -82,6 +89,7 @@ struct FileSurvey {
   func summary(format: String) -> ImportPlan.File {
     let uses = zip(columns.all, fates).filter { !$0.isInner || $1.isUsed }.map { column, fate -> (String, String?) in
       guard fate.isUsed else { return (column.name, nil) }
+      if column.hasGivenTime { return (column.name, "created_at, and hides rows") }
       let meaning = column.place(for: columns.usualType)?.column
       return (column.name, meaning?.isMark ?? true ? "hides rows" : meaning == .text ? "text" : meaning?.names[0])
     }
@@ -107,8 +115,8 @@ struct FileSurvey {
   func questions(among others: [FileName]) -> [ImportPlan.Question] {
     let aboutColumns = sortedTables.flatMap { type, table in columns.all.compactMap { question(about: $0, type, table) }
     }
-    return [questionAboutName(among: others), questionAboutKindOfUser, questionAboutBrokenUser].compactMap(\.self)
-      + aboutColumns
+    let aboutUsers = [questionAboutKindOfUser, questionAboutUserID, questionAboutBrokenUser]
+    return ([questionAboutName(among: others)] + aboutUsers).compactMap(\.self) + aboutColumns
   }
 
   private func questionAboutName(among others: [FileName]) -> ImportPlan.Question? {
@@ -148,6 +156,18 @@ struct FileSurvey {
     }
   }
 
+  /// With the wrong one, another user would be hidden, and get the profile.
+  private var questionAboutUserID: ImportPlan.Question? {
+    secondUserID.map {
+      ImportPlan.Question(
+        file: name, text: "its users have an id and another \(Mistake.quoted($0.name))",
+        answers: [
+          .init(option: "column", value: "\($0.name)=user_id", meaning: "other rows name users by \($0.name)"),
+          .init(option: "column", value: "\($0.name)=ignore", meaning: "they name them by id"),
+        ])
+    }
+  }
+
   private var questionAboutBrokenUser: ImportPlan.Question? {
     guard let (line, reason) = firstBroken, columns.usualType == .profile || mayHideUsers,
       columns.all.contains(where: \.canMark)
@@ -162,17 +182,21 @@ struct FileSurvey {
     guard let values = table.unused[column.index] else { return nil }
     // In a table with several types, each leaves the others' columns empty.
     if values.filled == 0, tables.count > 1, type != .post { return nil }
-    guard let likely = values.suspicion(column, type, rows: table.publicRows) else { return nil }
-    let danger = type == .like ? "some rows are no likes" : "some \(type.rowName)s are hidden"
+    var offers = values.suspicions(column, type, rows: table.publicRows)
+    var danger = type == .like ? "some rows are no likes" : "some \(type.rowName)s are hidden"
+    if let (id, meant) = columns.reference(describedBy: column, type), let value = values.table(of: meant) {
+      (offers, danger) = ([[value]], "\(Mistake.quoted(id.name)) is not always a \(meant.rowName)")
+    }
+    guard !offers.isEmpty else { return nil }
+    let choices = offers.map {
+      ImportPlan.Answer(
+        option: "public", value: "\(type.rowName):\(column.name)=\($0.joined(separator: ","))",
+        meaning: "only rows with these values are to be imported")
+    }
     return ImportPlan.Question(
       file: name,
       text:
         "\(Mistake.quoted(column.name)) may mean that \(danger). Its values: \(values.summary(rows: table.publicRows))",
-      answers: [
-        .init(
-          option: "public", value: "\(type.rowName):\(column.name)=\(likely.joined(separator: ","))",
-          meaning: "only rows with these values are to be imported"),
-        .init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing"),
-      ])
+      answers: choices + [.init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing")])
   }
 }

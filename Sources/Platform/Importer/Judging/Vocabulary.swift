@@ -77,8 +77,8 @@ enum Vocabulary {
     unapproved unlisted unpublished whisper withdrawn withheld
     """
   static let showing: List = """
-    accepted activated active approved confirmed display enabled listed live public publish published searchable show
-    shown visible
+    accepted activated active approved available confirmed display enabled listed live public publish published
+    searchable show shown visible
     """
   static let classifying: List = """
     access acl archetype audience flag group kind level mod mode moderation permission privacy reason review scope
@@ -86,8 +86,14 @@ enum Vocabulary {
     """
   static let voting: List =
     "content direction emoji like liked point positive rating reaction score star up upvote value vote weight"
-  /// These make a name harmless whatever else it has, as in `spam_count` and `last_active`.
-  static let measuring: List = "count email key last notification num number total uri url"
+  /// What only some readers of a post have.
+  static let guarding: List = "passcode passphrase password"
+  /// These make a name harmless whatever else it has.
+  static let counting: List = "count num number total"
+  /// The same in a user's row.
+  static let personal: List = "email key notification"
+  /// These make a name harmless unless it also has a word that hides.
+  static let describing: List = "email last notification uri url"
 
   /// One harmless word is not enough, as `comment_type` and `author_only` show.
   static func isHarmless(_ words: [String]) -> Bool {

@@ -144,6 +144,7 @@ struct CSVRows: RowSplitter {
   private mutating func isNull(_ cell: CSVRecord.Cell, _ meaning: Column?) -> Bool {
     guard let null = cell.null else { return false }
     if meaning?.isWords == true {
+      if null == .backslash, evidence.hasTabs { evidence.nullsInWords = [.backslash] }
       if null == .backslash, layout.dialect.hasEscapes { return true }
       return null != .lowercase && (layout.nulls.isEmpty || layout.nulls.contains(null))
     }

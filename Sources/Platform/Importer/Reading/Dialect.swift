@@ -48,6 +48,8 @@ public enum Dialect: String, CaseIterable, Sendable {
     var hasTabs = false
     var hasQuotedHeader = false
     var nulls: Set<CSVRecord.Null> = []
+    /// Weaker than `nulls`, because people may have written these.
+    var nullsInWords: Set<CSVRecord.Null> = []
     /// The rows that a program of this dialect would not have written.
     var faults = 0
     fileprivate var escapes: Set<UInt8> = []

@@ -17,6 +17,8 @@ final class FileColumn {
   private(set) var hadPublicValue = false
   /// Its first values that hid nothing, as `--public` names them.
   private(set) var shownValues: [String] = []
+  /// Whether a column such as `published` has given a row its time.
+  fileprivate(set) var hasGivenTime = false
   /// For a member of an object that is a user: the column that then has this user's id.
   fileprivate(set) var person: Column?
   /// Its meaning in a user's row, where `name` is no title, and `creator_id` is somebody else.
@@ -105,6 +107,19 @@ final class FileColumns {
     return Draft.type(named: name) ?? givenType
   }
 
+  /// For a column such as `likeable_type`: the column `likeable_id`, and what the import takes its values for.
+  func reference(describedBy column: FileColumn, _ type: EventType) -> (FileColumn, EventType)? {
+    guard column.key.hasSuffix("type"), type != .profile, type != .post,
+      let id = all.first(where: { $0.key == column.key.dropLast(4) + "id" })
+    else { return nil }
+    return switch id.place?.column {
+    case .post, .shared: (id, .post)
+    case .comment where type != .comment, .parent: (id, .comment)
+    case .target: (id, .profile)
+    default: nil
+    }
+  }
+
   /// Adds the members of nested objects to `fields`.
   func row(_ fields: inout [Field]) throws(Mistake) -> Row {
     var row = Row()
@@ -127,7 +142,9 @@ final class FileColumns {
     for field in fields where !field.isNested {
       guard let place = field.column.place(for: row.type) else { continue }
       if place.column == .isPublic, !field.column.isInner, Mark.isTime(field.value) {
-        row.set((.time, Column.time.names.count - 2), to: field.value)
+        let time = (Column.time, Column.time.names.count - 2)
+        row.set(time, to: field.value)
+        if row.hasValue(of: time) { field.column.hasGivenTime = true }
       }
       if place.column.isMark || field.column.isTimeOfPublication && Vocabulary.isFalse(field.value) { continue }
       row.set(place, to: field.value)

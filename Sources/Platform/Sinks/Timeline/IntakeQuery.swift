@@ -38,6 +38,13 @@ extension SocialReader {
     }
   }
 
+  /// Calls `take` with every post and comment that has an id of the app.
+  package func eachImportedPost(_ take: (PostID) -> Void) throws(DatabaseError) {
+    try view { view throws(DatabaseError) in
+      try view.rows.scan("SELECT user, id FROM post WHERE app_id IS NOT NULL") { $0.entry(0).map(take) }
+    }
+  }
+
   /// What references stand for.
   public struct Originals: Sendable {
     /// For a share it is the shared post. Ids of which the results know nothing are missing.

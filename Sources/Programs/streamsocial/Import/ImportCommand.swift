@@ -59,6 +59,8 @@ enum ImportCommand {
           unreadable.withLock { $0 = "\(error)" }
         }
       }
+      // A first import also works while the results cannot be read.
+      options.eachImportedPost = { try? SocialReader(results).eachImportedPost($0) }
     }
     let inputs = try arguments.positionals.map { try ImportInput($0) }
     let report = ImportReport()

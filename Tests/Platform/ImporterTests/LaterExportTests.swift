@@ -1,0 +1,45 @@
+import Social
+import Testing
+
+@testable import Importer
+
+@Test func anEmptiedFieldRemovesOnlyWhatAnEarlierImportStored() throws {
+  let bench = Bench()
+  func run(_ files: KeyValuePairs<String, String>) throws -> [Event.Action] {
+    _ = try bench.run(files: files)
+    return bench.log.map(\.action)
+  }
+  for _ in 0..<2 {
+    #expect(
+      try run(["users.csv": "id,name,bio,picture\n7,Ada,rain,", "profiles.csv": "id,handle,bio\n7,ada,"])
+        == [.profile([.name: "Ada", .bio: "rain"]), .profile([.handle: "ada"])])
+  }
+  for _ in 0..<2 {
+    #expect(try run(["users.csv": "id,name,bio,picture\n7,Ada,,"]) == [.profile([.name: "Ada", .bio: ""])])
+  }
+}
+
+@Test func aRowWithoutAProfileLeavesTheName() throws {
+  let bench = Bench()
+  _ = try bench.run("id,name\n7,Ada", as: "users.csv")
+  #expect(try bench.run("id,banned\n7,f\n8,f", as: "users.csv").map(\.user) == [8])
+}
+
+@Test func withoutItsLedgerAnImportStillTakesBackPostsAndTheirAuthors() throws {
+  let stored = try Bench().run(posts("removed", ["f", "f", "f"])).map(\.postID)
+  let bench = Bench()
+  bench.options.eachImportedPost = { stored.forEach($0) }
+  #expect(try bench.run(posts("removed", ["f", "t"])).map(\.action) == [.post(text: "p1"), .delete(stored[1])])
+  #expect(bench.plan.notes.contains { $0.contains("import.db") })
+  _ = try bench.run(posts("removed", ["f", "t", "t", "t"]))
+  #expect(bench.log.map(\.action) == [.delete(stored[1]), .delete(stored[2]), .post(text: "p1")])
+  #expect(try bench.run("id,banned\n7,t", as: "users.csv").map(\.type) == [.suspend])
+}
+
+@Test func aLikeOfACommentTakesNoLikeOfAPostBack() throws {
+  let bench = Bench()
+  _ = try bench.run(posts("lang", ["en"]))
+  bench.options.takeOnly(["Post"], of: "like:post_type")
+  let likes = "user_id,post_type,post_id,date\n8,Post,1,2021-05-01\n8,Comment,1,2021-06-01"
+  #expect(try bench.run(likes, as: "likes.csv").map(\.type) == [.like])
+}
