@@ -93,7 +93,8 @@ package struct Eraser: Sendable {
     let progress = try Sink.allCases.flatMap { try reader.progress(of: $0) }
     guard !progress.isEmpty else {
       throw Refusal(
-        description: "there are no results in \(options.results). Name the platform with --data-dir or --database")
+        description: "there are no results in \(options.results). Name the platform with --data-dir or --database, "
+          + "or wait until its consumers have begun")
     }
     // Deletions would seem to be in the wrong partitions.
     for (partition, made) in progress where made.partitions != Int64(counts[partition.topic]) {
