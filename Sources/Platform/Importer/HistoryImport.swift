@@ -53,9 +53,9 @@ public final class HistoryImport {
       try ledger.file.transaction {
         if try !ledger.knows("imported"), try ledger.inherit(options.eachImportedPost) {
           plan.notes.append(
-            "The platform has posts of earlier imports, which \(path) does not know. Without their import.db, only posts "
-              + "with ids and their authors can be taken back, and users whom only earlier files have hidden count as "
-              + "public. If you have that file, put it there, and run the command again")
+            "The platform has posts of earlier imports, which \(path) does not know. So this import takes back only posts "
+              + "with ids and their authors, and takes users whom only earlier files have hidden for public. To avoid "
+              + "that, put the import.db of the earlier imports there before you import")
         }
         let files = try survey(sources, options, times)
         if plan.questions.isEmpty { try prepareSteps(files, options) }
@@ -93,6 +93,7 @@ public final class HistoryImport {
         files.append(file)
       } catch let mistake as Mistake { plan.questions.append(.init(file: source.name, text: mistake.reason)) }
     }
+    plan.questions += files.compactMap { $0.questionAboutUserID(among: files) }
     let ruled = Set(files.flatMap(\.columns.ruled).map(\.key))
     for rule in options.publicValues where !ruled.contains(rule.column) {
       plan.notes.append("--public: no file has a column \(Mistake.quoted(rule.column))")
@@ -102,11 +103,13 @@ public final class HistoryImport {
   }
 
   private func prepareSteps(_ files: [ImportFile], _ options: ImportOptions) throws {
+    let undone = try UndoneBonds(ledger.file)
     if try ledger.knows("imported") {
       let withdrawal = try Withdrawal(ledger, now: options.now)
       for file in files where file.hasMarks {
         addStep(reading: file, namesMistakes: false) { row, _, output in
-          if let event = try withdrawal.undo(row, in: file) { output.events.append((event, event.json)) }
+          guard let event = try withdrawal.undo(row, in: file), try !undone.add(event) else { return }
+          output.events.append((event, event.json))
         }
       }
       steps.append { output in
@@ -118,11 +121,15 @@ public final class HistoryImport {
         return !output.events.isEmpty
       }
     }
-    let conversion = try Conversion(files, ledger, now: options.now)
+    let conversion = try Conversion(files, ledger, undone, now: options.now)
     for (number, file) in files.enumerated() {
       addStep(reading: file, namesMistakes: true) { try conversion.convert($0, file: number, line: $1, into: &$2) }
     }
     steps.append { try conversion.convertWaiting(into: &$0) }
+    steps.append { output in
+      output.events = try undone.next().map { ($0, $0.json) }
+      return !output.events.isEmpty
+    }
     try ledger.note("imported")
     for rule in options.publicValues {
       for value in rule.values { try ledger.note(Withdrawal.fact(thatIsPublic: value, in: rule.column)) }

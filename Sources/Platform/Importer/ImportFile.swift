@@ -12,6 +12,7 @@ final class ImportFile {
   private(set) var namesPosts = false
   /// Whether one of them has no `parent_id`. Otherwise those on a post have the post there.
   private(set) var omitsParents = false
+  private var secondUserID: FileColumn?
 
   /// Nil if the file is empty.
   init?(_ source: ImportSource, _ options: ImportOptions, _ times: TimeReader) throws {
@@ -28,6 +29,7 @@ final class ImportFile {
     isJSON = reader.evidence.isJSON
     // An object that lacks a member has `NULL` there. That is known only once another object has had the member.
     if isJSON, !columns.ruled.isEmpty { (survey, reader) = try read(ledger) }
+    secondUserID = survey.secondUserID
     times.settleOrder()
     layout.nulls = reader.evidence.nulls.isEmpty ? reader.evidence.nullsInWords : reader.evidence.nulls
     let notes = survey.notes + reader.notes
@@ -42,6 +44,20 @@ final class ImportFile {
     }
     plan.questions.append(
       .init(file: source.name, text: "its quotes or backslashes can be read in several ways", answers: answers))
+  }
+
+  /// With the wrong one of two ids, another user would be hidden, and get the profile.
+  func questionAboutUserID(among files: [ImportFile]) -> ImportPlan.Question? {
+    guard let column = secondUserID else { return nil }
+    let others = files.filter { $0.columns.usualType != .profile }.flatMap(\.columns.all)
+    // Other rows show which id counts, if they use the same name.
+    if column.place(for: .profile) != nil, others.contains(where: { $0.key == column.key }) { return nil }
+    return ImportPlan.Question(
+      file: source.name, text: "its users have an id and another \(Mistake.quoted(column.name))",
+      answers: [
+        .init(option: "column", value: "\(column.name)=user_id", meaning: "other rows name users by \(column.name)"),
+        .init(option: "column", value: "\(column.name)=ignore", meaning: "they name them by id"),
+      ])
   }
 
   private func read(_ ledger: Ledger) throws -> (FileSurvey, RowReader) {

@@ -20,11 +20,11 @@ public struct ImportOptions: Sendable {
     var values: [String]
 
     func contains(_ text: String) -> Bool {
-      if values.contains(text.isEmpty ? "NULL" : text) { return true }
+      if values.contains(text) { return true }
+      if Vocabulary.isEmpty(text) { return values.contains("NULL") }
       // Exports spell truth in many ways.
       if Vocabulary.isFalse(text) { return values.contains(where: Vocabulary.isFalse) }
-      return !text.isEmpty && values.contains("*")
-        || Vocabulary.isTrue(text) && values.contains(where: Vocabulary.isTrue)
+      return values.contains("*") || Vocabulary.isTrue(text) && values.contains(where: Vocabulary.isTrue)
     }
   }
 

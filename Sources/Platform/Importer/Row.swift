@@ -42,8 +42,8 @@ struct Row {
     ranks[column.rawValue] = UInt8(clamping: place.rank)
   }
 
-  /// Whether the line has this column, but no value in it.
-  func isBlank(_ column: Column) -> Bool { self[column] == nil && present & 1 << column.rawValue != 0 }
+  /// Whether the line has this column, even without a value.
+  func has(_ column: Column) -> Bool { present & 1 << column.rawValue != 0 }
 
   /// Whether the field's value is that of the name with this rank.
   func hasValue(of place: (column: Column, rank: Int)) -> Bool { ranks[place.column.rawValue] == place.rank }

@@ -12,6 +12,9 @@ import Testing
   ("removed_by_email", "", "mod@example.org"), ("takedown_url", "", "https://example.org/1"), ("email_only", "f", "t"),
   ("password", "", "sesame"), ("available", "t", "f"), ("post_visibility", "1", "0"), ("sichtbar", "t", "f"),
   ("freigabe", "2022-01-01", ""), ("status_key", "live", "held"),
+  ("non_public", "f", "t"), ("not_deleted", "1", "0"), ("visible_until", "", "2022-01-01"), ("receiver_id", "", "812"),
+  ("last_review_status", "fine", "rejected"), ("status_num", "1", "3"), ("is_premium", "f", "t"),
+  ("visible_user_ids", "{}", "{5}"),
   ("meta", #""{""muffled"":false}""#, #""{""muffled"":true}""#),
 ])
 func aColumnThatMayHideRowsStopsTheImportUntilItIsExplained(_ column: String, _ shown: String, _ hidden: String) throws
@@ -25,6 +28,7 @@ func aColumnThatMayHideRowsStopsTheImportUntilItIsExplained(_ column: String, _ 
 @Test(arguments: [
   ("like_count", "0", "1"), ("language", "en", "de"), ("updated_at", "", "2022-01-01"), ("gesperrt", "f", "f"),
   ("spam_count", "0", "1"), ("image_url", "", "https://example.org/1"), ("media_key", "", "a8f3e"),
+  ("provider_display_name", "", ""), ("last_status_at", "", "2022-01-01"),
   ("community_id", "1", "2"), ("pinned", "f", "t"), ("remark", "a long private remark", ""), ("score", "3", "-1"),
 ])
 func aHarmlessColumnIsNamedAndStopsNothing(_ column: String, _ first: String, _ second: String) throws {
@@ -39,6 +43,20 @@ func aHarmlessColumnIsNamedAndStopsNothing(_ column: String, _ first: String, _ 
   #expect(bench.answers == ["post:xq=f", "post:xq=t", "xq=ignore"])
 }
 
+@Test func anUnknownCodeOfAllRowsIsOfferedAsPublic() throws {
+  let bench = Bench()
+  _ = try bench.run(posts("post_type_id", ["1", "1"]))
+  #expect(bench.answers == ["post:post_type_id=1", "post_type_id=ignore"])
+}
+
+@Test func aUsersAccountIDCountsOnlyIfOtherRowsUseIt() throws {
+  let (bench, users) = (Bench(), "id,account_id,banned\n7,900,t\n8,7,f")
+  #expect(try bench.run(files: ["users.csv": users, "posts.csv": posts("lang", ["en"])]).isEmpty)
+  #expect(bench.answers == ["account_id=user_id", "account_id=ignore"])
+  let statuses = "id,account_id,text,date\n1,7,shown,2021-04-01\n2,900,hidden,2021-04-01"
+  #expect(try bench.run(files: ["users.csv": users, "statuses.csv": statuses]).texts == ["shown"])
+}
+
 @Test func aUserWithTwoIDsStopsTheImport() throws {
   let bench = Bench()
   let files: KeyValuePairs = ["users.csv": "id,person_id,banned\n1,7,t", "posts.csv": posts("lang", ["en"])]
@@ -47,7 +65,7 @@ func aHarmlessColumnIsNamedAndStopsNothing(_ column: String, _ first: String, _ 
   #expect(try bench.run(files: files).isEmpty && bench.answers.isEmpty && bench.rejections.count == 2)
 }
 
-@Test(arguments: ["published_at", "published", "publish_at"])
+@Test(arguments: ["published_at", "published", "publish_at", "published_on", "visible_from"])
 func aScheduledPostStaysOut(_ column: String) throws {
   #expect(
     try Bench().run(posts(column, ["2021-04-02 10:00", "2025-06-15 14:00", "2025-06-15 18:00", "2099-01-01"])).texts
@@ -88,6 +106,7 @@ func aFileWhoseNameMayMeanHiddenNeedsAType(_ name: String) throws {
 
 @Test(arguments: [
   ("score", "1", "-1"), ("is_upvote", "t", "f"), ("emoji", "👍", "👎"), ("richtung", "1", "-1"),
+  ("down_vote", "f", "t"), ("name", "thumbsup", "thumbsdown"), ("post_model", "Post", "Comment"),
   ("reaction_id", "1", "6"), ("reaction_key", "heart", "angry"), ("vote_flag", "t", "f"),
   ("post_type", "Post", "Comment"),
 ])
@@ -134,8 +153,8 @@ func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
     #expect(try bench.run(posts("removed", ["f", "t"])).map(\.action) == [.post(text: "p1"), .delete(ids[1])])
   }
   #expect(try bench.run(posts("removed", ["f", "f"])).texts == ["p1"])
-  _ = try bench.run("user_id,post_id,deleted\n8,1,f\n8,1,t", as: "likes.csv")
-  #expect(bench.log.map(\.action) == [.unlike(ids[0]), .like(ids[0])])
+  _ = try bench.run("user_id,post_id,deleted\n8,1,f\n8,1,t\n9,1,t", as: "likes.csv")
+  #expect(bench.log.map(\.action) == [.like(ids[0]), .unlike(ids[0])] && bench.log.map(\.user) == [8, 9])
   #expect(try bench.run("id,user_id,deleted\n31,7,t", as: "profiles.csv").isEmpty)
   let banned = try bench.run("id,banned\n7,t\n9,t", as: "users.csv")
   #expect(banned.map(\.type) == [.suspend] && banned.first?.user == 7, "nothing of 9 was ever published")

@@ -14,6 +14,7 @@ import Testing
       try run(["users.csv": "id,name,bio,picture\n7,Ada,rain,", "profiles.csv": "id,handle,bio\n7,ada,"])
         == [.profile([.name: "Ada", .bio: "rain"]), .profile([.handle: "ada"])])
   }
+  #expect(try run(["profiles.csv": "id,handle,bio\n7,ada,"]) == [.profile([.handle: "ada"])])
   for _ in 0..<2 {
     #expect(try run(["users.csv": "id,name,bio,picture\n7,Ada,,"]) == [.profile([.name: "Ada", .bio: ""])])
   }
@@ -33,6 +34,7 @@ import Testing
   #expect(bench.plan.notes.contains { $0.contains("import.db") })
   _ = try bench.run(posts("removed", ["f", "t", "t", "t"]))
   #expect(bench.log.map(\.action) == [.delete(stored[1]), .delete(stored[2]), .post(text: "p1")])
+  #expect(try bench.run("id,banned\n7,f", as: "users.csv").isEmpty, "the name stays")
   #expect(try bench.run("id,banned\n7,t", as: "users.csv").map(\.type) == [.suspend])
 }
 
@@ -40,6 +42,6 @@ import Testing
   let bench = Bench()
   _ = try bench.run(posts("lang", ["en"]))
   bench.options.takeOnly(["Post"], of: "like:post_type")
-  let likes = "user_id,post_type,post_id,date\n8,Post,1,2021-05-01\n8,Comment,1,2021-06-01"
+  let likes = "user_id,post_type,post_id,deleted\n8,Post,1,f\n9,Comment,1,f\n6,Comment,1,t"
   #expect(try bench.run(likes, as: "likes.csv").map(\.type) == [.like])
 }

@@ -15,13 +15,14 @@ final class Conversion {
   private let ledger: Ledger
   private let waiting: WaitingRows
   private let profiles: ProfileParts
+  private let undone: UndoneBonds
   private let now: Int64
   private var round = Round.files
   /// Nil until it is needed.
   private var idsOverlap: Bool?
 
-  init(_ files: [ImportFile], _ ledger: Ledger, now: Int64) throws {
-    (self.files, self.ledger, self.now) = (files, ledger, now)
+  init(_ files: [ImportFile], _ ledger: Ledger, _ undone: UndoneBonds, now: Int64) throws {
+    (self.files, self.ledger, self.undone, self.now) = (files, ledger, undone, now)
     waiting = try WaitingRows(ledger.file)
     profiles = try ProfileParts(ledger)
   }
@@ -163,6 +164,7 @@ final class Conversion {
     let value = event.json
     do throws(EventError) { _ = try Event(json: value) } catch { throw Mistake(error.description) }
     if draft.type.publishes { try ledger.noteMember(draft.user) }
+    try undone.noteLiving(event)
     if let (id, kind) = draft.own { try remember(id, kind, as: event.postID) }
     if let alias = draft.alias, let about { try remember(alias, .post, as: about) }
     if draft.isUnnamed {

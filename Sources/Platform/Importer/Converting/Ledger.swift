@@ -52,7 +52,7 @@ final class Ledger {
       } catch { failure = error }
     }
     if let failure { throw failure }
-    if hasAny { try note("imported") }
+    for fact in hasAny ? ["imported", "inherited"] : [] { try note(fact) }
     return hasAny
   }
 

@@ -17,7 +17,7 @@ final class LedgerFile {
     "unnamed": "key TEXT PRIMARY KEY, id TEXT NOT NULL",
     "deleted": "id TEXT PRIMARY KEY",
     "member": "id TEXT PRIMARY KEY",
-    "described": "event TEXT PRIMARY KEY, parts INTEGER NOT NULL",
+    "described": "row TEXT PRIMARY KEY, parts INTEGER NOT NULL",
     "hidden_user": "id TEXT PRIMARY KEY, cause TEXT NOT NULL",
     "suspension": "id TEXT PRIMARY KEY, event TEXT NOT NULL",
     "fact": "text TEXT PRIMARY KEY",

@@ -2,8 +2,8 @@ import Social
 
 /// Decides what an empty field in a user's row means.
 ///
-/// It removes what an earlier import has stored from the same row, unless another file of this import has a value.
-/// Otherwise it changes nothing.
+/// It removes what an earlier import has stored from the same row with the same columns,
+/// unless another file of this import has a value. Otherwise it changes nothing.
 struct ProfileParts {
   /// The ledger has a bit for each of them, in this order.
   private static let removable: [(field: ProfileField, column: Column)] = [
@@ -12,41 +12,39 @@ struct ProfileParts {
 
   private let file: LedgerFile
   private let isRepeated: Bool
+  /// Whether imports have stored names that the ledger does not know.
+  private let lacksNames: Bool
 
   init(_ ledger: Ledger) throws {
     (file, isRepeated) = (ledger.file, try ledger.knows("imported"))
-    try file.run("CREATE TEMP TABLE newly_described(event TEXT PRIMARY KEY, parts INTEGER NOT NULL) WITHOUT ROWID")
+    lacksNames = try ledger.file.lacksUnnamedPosts || ledger.knows("inherited")
+    try file.run("CREATE TEMP TABLE newly_described(user TEXT PRIMARY KEY, parts INTEGER NOT NULL) WITHOUT ROWID")
   }
 
   /// The parts for the row's event. Nil if it needs none.
   func parts(_ given: [ProfileField: String], of event: Event, _ row: Row) throws -> [ProfileField: String]? {
-    let key = "\(event.user)\t\(event.id)"
+    let user = event.user.description
+    let filled = Self.bits { given[$0.field] != nil }
+    let key = "\(user)\t\(event.id)\t\(Self.bits { row.has($0.column) })\(row.has(.handle) ? "h" : "")"
     var parts = given
-    let bits = Self.removable.indices.reduce(Int64(0)) { given[Self.removable[$1].field] == nil ? $0 : $0 | 1 << $1 }
     if isRepeated {
-      try file.run(
-        "INSERT INTO newly_described VALUES (?1, ?2) ON CONFLICT DO UPDATE SET parts = parts | ?2", key, number: bits)
       let sql: StaticString =
-        "SELECT d.parts & ~n.parts FROM described d JOIN newly_described n USING (event) WHERE event = ?"
-      let earlier = try file.run(sql, key).flatMap { Int64($0) } ?? 0
-      for (bit, part) in Self.removable.enumerated() where earlier & 1 << bit != 0 && row.isBlank(part.column) {
-        parts[part.field] = ""
-      }
+        "INSERT INTO newly_described VALUES (?1, ?2) ON CONFLICT DO UPDATE SET parts = parts | ?2 RETURNING parts"
+      let living = try file.run(sql, user, number: filled).flatMap { Int64($0) } ?? 0
+      let earlier = try file.run("SELECT parts FROM described WHERE row = ?", key).flatMap { Int64($0) } ?? 0
+      for (bit, part) in Self.removable.enumerated() where earlier & ~living & 1 << bit != 0 { parts[part.field] = "" }
     }
-    if bits != 0 {
+    if filled != 0 {
       try file.run(
-        "INSERT INTO described VALUES (?1, ?2) ON CONFLICT DO UPDATE SET parts = parts | ?2", key, number: bits)
+        "INSERT INTO described VALUES (?1, ?2) ON CONFLICT DO UPDATE SET parts = parts | ?2", key, number: filled)
     }
     guard parts.isEmpty else { return parts }
     // An event needs a part. An empty name would replace the name that another file has given.
-    return try mayHaveName(event.user) ? nil : [.name: ""]
+    let named: StaticString = "SELECT 1 FROM described WHERE row > ?1 || char(9) AND row < ?1 || char(10) AND parts & 1"
+    return try lacksNames || file.has(named, user) ? nil : [.name: ""]
   }
 
-  private func mayHaveName(_ user: UserID) throws -> Bool {
-    let named: StaticString =
-      "SELECT 1 FROM described WHERE event > ?1 || char(9) AND event < ?1 || char(10) AND parts & 1"
-    // Release 0.3 did not note the parts.
-    return try file.has(named, user.description)
-      || file.lacksUnnamedPosts && file.has("SELECT 1 FROM member WHERE id = ?", user.description)
+  private static func bits(_ isSet: ((field: ProfileField, column: Column)) -> Bool) -> Int64 {
+    removable.enumerated().reduce(0) { isSet($1.element) ? $0 | 1 << $1.offset : $0 }
   }
 }

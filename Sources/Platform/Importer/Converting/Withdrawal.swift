@@ -3,8 +3,6 @@ import Primitives
 import Social
 
 /// Takes back what an earlier import has published, and the app has hidden since.
-///
-/// Its events come before all others. So of two rows for one follow, a deleted and a living one, the living one holds.
 final class Withdrawal {
   private let ledger: Ledger
   private let now: Int64
@@ -67,11 +65,11 @@ final class Withdrawal {
   private func isCertain(_ mark: Mark, _ type: EventType) throws -> Bool {
     guard mark.weight == .unlisted else { return mark.weight != .doubtful }
     if mark.isUsuallyPublic(in: type) { return false }
-    let value = mark.value.isEmpty ? "NULL" : mark.value
+    let value = Vocabulary.isEmpty(mark.value) ? "NULL" : mark.value
     if try ledger.knows(Self.fact(thatIsPublic: value, in: mark.column.key)) { return false }
     let values = mark.column.publicValues(for: type)?.values ?? []
-    return mark.column.hadPublicValue
-      || values.allSatisfy { $0 == "NULL" || Vocabulary.isFalse($0) || Vocabulary.isTrue($0) }
+    let isOfFlag = { (text: String) in text == "NULL" || Vocabulary.isFalse(text) || Vocabulary.isTrue(text) }
+    return mark.column.hadPublicValue || values.allSatisfy(isOfFlag) && (isOfFlag(value) || Mark.isTime(value))
   }
 
   private func opposite(of draft: Draft, _ mark: Mark) throws -> Event.Action? {

@@ -17,7 +17,7 @@ struct ColumnValues {
   private(set) var filled = 0
 
   mutating func add(_ value: String) {
-    guard !value.isEmpty, value != "{}", value != "[]" else { return }
+    guard !Vocabulary.isEmpty(value) else { return }
     filled += 1
     if value.utf8.first == UInt8(ascii: "-"), Double(value) != nil { hasNegative = true }
     if Vocabulary.isFalse(value) { falses += 1 }
@@ -41,26 +41,37 @@ struct ColumnValues {
       separator: ", ")
   }
 
+  /// The number of rows that `--public` with these values would keep, as far as it is known.
+  func count(of offer: [String], rows: Int) -> Int {
+    let rule = ImportOptions.PublicValues(column: "", values: offer)
+    let set =
+      offer.contains("*") ? filled - falses : setValues.filter(rule.contains).reduce(0) { $0 + (counts[$1] ?? 0) }
+    return set + (offer.contains("NULL") ? rows - filled : 0) + (rule.contains("false") ? falses : 0)
+  }
+
   /// If the column may hide rows, the lists of values that may mean public, the likeliest first. Empty if it is harmless.
-  func suspicions(_ column: FileColumn, _ type: EventType, rows: Int) -> [[String]] {
-    guard let likely = suspicion(column, type, rows: rows) else { return [] }
-    let words = Self.words(of: column)
-    let isExplained = Vocabulary.hiding.hasAny(of: words) || Vocabulary.showing.hasAny(of: words)
-    guard !isExplained, !words.contains("locked"), isFlag, filled - falses < rows, likely == unset(rows: rows) else {
-      return [likely]
+  func offers(_ column: FileColumn, _ type: EventType, rows: Int) -> [[String]] {
+    let name = ColumnName(column.name)
+    if type == .like, tellsReactionsApart(column, name) { return likes(name, rows: rows) }
+    switch name.sense(of: column, type) {
+    case .harmless: return []
+    case .hides: return filled > falses ? [unset(rows: rows)] : []
+    case .shows:
+      let shown = setValues.filter { Vocabulary.isShown($0) || Mark.isTime($0) }
+      if filled - falses >= rows, shown.count == setValues.count { return [] }
+      return [shown.isEmpty || shown.contains(where: Mark.isTime) ? ["*"] : shown]
+    case .unknown:
+      guard let guess = guess(column, name.words, type, rows: rows) else { return [] }
+      let isSure = setValues.contains { Self.isOrdinary($0) || Self.saysHidden($0, type) }
+      return isSure ? [guess] : withRival(guess, rows: rows)
     }
-    // Nothing tells whether this flag hides or shows, except that most rows are usually public.
-    let set = setValues.contains(where: Vocabulary.looksLikeTime) ? ["*"] : setValues
-    return 2 * (filled - falses) > rows ? [set, likely] : [likely, set]
   }
 
-  /// For a column that says in which table an id is: the value that means `type`. Nil if all rows mean one table.
+  /// For a column that says in which table an id is: the value that means `type`. Nil if nothing points to another table.
   func table(of type: EventType) -> String? {
-    counts.count > 1 ? values.first { Vocabulary.words(in: $0).last.flatMap(Draft.type) == type } ?? values[0] : nil
-  }
-
-  private static func words(of column: FileColumn) -> [String] {
-    Vocabulary.words(in: column.name.split(separator: ".").last ?? "")
+    func meaning(_ value: String) -> EventType? { Vocabulary.words(in: value).last.flatMap(Draft.type) }
+    guard counts.count > 1 || values.contains(where: { meaning($0) ?? type != type }) else { return nil }
+    return values.first { meaning($0) == type } ?? values.first { meaning($0) == nil } ?? type.rowName
   }
 
   private var isFlag: Bool {
@@ -71,37 +82,45 @@ struct ColumnValues {
     values.filter(Vocabulary.isFalse) + (filled < rows || falses == 0 ? ["NULL"] : [])
   }
 
-  private func suspicion(_ column: FileColumn, _ type: EventType, rows: Int) -> [String]? {
-    let words = Self.words(of: column)
-    let (set, isAlwaysSet) = (setValues, filled - falses >= rows)
-    let unset = unset(rows: rows)
+  /// Only the numbers speak for a guess, because most rows are usually public.
+  private func withRival(_ guess: [String], rows: Int) -> [[String]] {
+    let others = values.filter { !guess.contains($0) }
+    let isAny = hasMore || others.contains(where: Vocabulary.looksLikeTime)
+    let rival = guess == unset(rows: rows) && isAny ? ["*"] : Array(others.prefix(1))
+    let (kept, keptByRival) = (count(of: guess, rows: rows), count(of: rival, rows: rows))
+    if keptByRival > kept { return kept == 0 ? [rival] : [rival, guess] }
+    return isFlag && keptByRival > 0 ? [guess, rival] : [guess]
+  }
+
+  private func tellsReactionsApart(_ column: FileColumn, _ name: ColumnName) -> Bool {
+    if hasNegative || filled > 0 && Vocabulary.voting.hasAny(of: name.words.suffix(1)) { return true }
+    guard filled > 0, !hasMore else { return false }
     // Unlike the id of a row, that of a kind of reaction has few values.
-    let namesReaction =
-      !hasMore && column.key.wholeMatch(of: /(reaction|emoji|rating)(id|key|name|code)|voteflag/) != nil
-    if type == .like, filled > 0, hasNegative || Vocabulary.voting.hasAny(of: words.suffix(1)) || namesReaction {
-      let likes = values.filter { Vocabulary.isTrue($0) || Vocabulary.likes.has($0.lowercased()) }
-      return likes.count == counts.count && isAlwaysSet ? nil : likes.isEmpty ? ["1"] : likes
+    return column.key.wholeMatch(of: /(reaction|emoji|rating)(id|key|name|code|number|url)|voteflag/) != nil
+      || column.key == "voteid" && counts.count < filled
+      || counts.count > 1 && values.contains { Vocabulary.likes.has($0.lowercased()) }
+  }
+
+  private func likes(_ name: ColumnName, rows: Int) -> [[String]] {
+    if name.isNegated || Vocabulary.disliking.hasAny(of: name.words), isFlag {
+      return filled > falses ? [unset(rows: rows)] : []
     }
-    if Self.measures(words, type) || type != .like && words == ["downvotes"] { return nil }
-    // A locked account is private, but a locked post only takes no comments.
-    let isLock = words.contains("locked")
-    if isLock, type != .profile, !column.isInner { return nil }
-    let isAddressed = type == .post && (column.place?.column == .target || ["to", "cc", "bcc"].contains(words.first))
-    let isGuarded = type != .profile && Vocabulary.guarding.hasAny(of: words)
-    if isLock || isAddressed || isGuarded || Vocabulary.hiding.hasAny(of: words) {
-      return filled > falses ? unset : nil
-    }
+    let likes = values.filter { Vocabulary.isTrue($0) || Vocabulary.likes.has($0.lowercased()) }
+    if likes.count == counts.count, filled - falses >= rows { return [] }
+    let isSure = hasNegative || isFlag || likes.contains { Int($0) == nil }
+    let guess = likes.isEmpty ? ["1"] : likes
+    return isSure ? [guess] : withRival(guess, rows: rows)
+  }
+
+  /// For a name that says little: the values that most likely mean public. Nil if the column is harmless.
+  private func guess(_ column: FileColumn, _ words: [String], _ type: EventType, rows: Int) -> [String]? {
+    let (set, unset, isAlwaysSet) = (setValues, unset(rows: rows), filled - falses >= rows)
     // With `--type`, the column `type` may still tell likes from other reactions, or posts from messages.
     let isOneKind =
       isAlwaysSet && counts.count == 1 || set.allSatisfy { Self.isOrdinary($0) || Draft.type(named: $0) != nil }
     let isHarmless =
       Vocabulary.isHarmless(words) || column.key == "column1"
       || column.place?.column == .type && (type == .profile || isOneKind && falses == 0)
-    if Vocabulary.showing.hasAny(of: words), !isHarmless {
-      let shown = set.filter { Vocabulary.isShown($0) || Mark.isTime($0) }
-      if isAlwaysSet, shown.count == set.count { return nil }
-      return shown.isEmpty || shown.contains(where: Mark.isTime) ? ["*"] : shown
-    }
     guard filled > falses else { return nil }
     let areCodes = !hasMore && set.allSatisfy { $0.utf8.count <= 32 && $0.count(where: \.isWhitespace) < 2 }
     if areCodes, column.place?.column.isWords != true, set.contains(where: { Self.saysHidden($0, type) }) {
@@ -121,14 +140,6 @@ struct ColumnValues {
     let areDigits = set.allSatisfy { Int($0).map { (-9...9).contains($0) } ?? false }
     let repeats = counts.count < filled && (counts.count > 1 || filled < rows)
     return areDigits || repeats || set.contains(where: Self.isOrdinary) ? likelyPublic(type, or: unset) : nil
-  }
-
-  /// `spam_count`, `last_active` and a user's `private_key` hide nothing. `last_banned_at`, `takedown_url` and a post's
-  /// `email_only` may.
-  private static func measures(_ words: [String], _ type: EventType) -> Bool {
-    if Vocabulary.counting.hasAny(of: words) { return true }
-    if type == .profile, !words.contains("by"), Vocabulary.personal.hasAny(of: words) { return true }
-    return !Vocabulary.hiding.hasAny(of: words) && Vocabulary.describing.hasAny(of: words)
   }
 
   private static func saysHidden(_ value: String, _ type: EventType) -> Bool {

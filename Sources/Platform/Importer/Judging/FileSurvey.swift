@@ -21,8 +21,8 @@ struct FileSurvey {
   private var unknownKindOfUser: String?
   /// Whether a user's row has a column that can hide it, or is broken.
   private var mayHideUsers = false
-  /// The column `person_id`, if a user has one that is not the row's id.
-  private var secondUserID: FileColumn?
+  /// A column such as `account_id`, if a user has another value in it than the row's id.
+  private(set) var secondUserID: FileColumn?
   private var firstBroken: (line: Int, reason: String)?
 
   init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
@@ -43,12 +43,8 @@ struct FileSurvey {
     for field in fields {
       let column = field.column
       let isRuled = !column.rules.isEmpty && column.publicValues(for: type) != nil
-      let isUsed = isRuled || isUsed(field, in: row, type)
-      if !isUsed, type == .profile, column.key == "personid", column.place != nil, row[.user] == nil,
-        !["", row[.id]].contains(Row.trimmed(field.value))
-      {
-        secondUserID = column
-      }
+      let isUsed = isRuled || row.mark?.column === column || isUsed(field, in: row, type)
+      if type == .profile, isSecondID(field, in: row) { secondUserID = column }
       if isUsed { fates[column.index].isUsed = true }
       if !isUsed, !field.value.isEmpty { fates[column.index].isDropped = true }
       // One value of these says too little: an empty `published`, or a user's `status`.
@@ -68,6 +64,13 @@ struct FileSurvey {
       mayHideUsers = true
     }
     firstBroken = firstBroken ?? (line, mistake.reason)
+  }
+
+  private func isSecondID(_ field: Field, in row: Row) -> Bool {
+    guard let place = field.column.place, place.column == .user, place.rank > 0, !field.isNested, !field.column.isInner,
+      field.column.key.hasSuffix("id"), let id = row[.id], !["", id].contains(Row.trimmed(field.value))
+    else { return false }
+    return field.column.key == "personid" ? row[.user] == nil : row.hasValue(of: place)
   }
 
   private func isUsed(_ field: Field, in row: Row, _ type: EventType) -> Bool {
@@ -115,8 +118,8 @@ struct FileSurvey {
   func questions(among others: [FileName]) -> [ImportPlan.Question] {
     let aboutColumns = sortedTables.flatMap { type, table in columns.all.compactMap { question(about: $0, type, table) }
     }
-    let aboutUsers = [questionAboutKindOfUser, questionAboutUserID, questionAboutBrokenUser]
-    return ([questionAboutName(among: others)] + aboutUsers).compactMap(\.self) + aboutColumns
+    return [questionAboutName(among: others), questionAboutKindOfUser, questionAboutBrokenUser].compactMap(\.self)
+      + aboutColumns
   }
 
   private func questionAboutName(among others: [FileName]) -> ImportPlan.Question? {
@@ -156,18 +159,6 @@ struct FileSurvey {
     }
   }
 
-  /// With the wrong one, another user would be hidden, and get the profile.
-  private var questionAboutUserID: ImportPlan.Question? {
-    secondUserID.map {
-      ImportPlan.Question(
-        file: name, text: "its users have an id and another \(Mistake.quoted($0.name))",
-        answers: [
-          .init(option: "column", value: "\($0.name)=user_id", meaning: "other rows name users by \($0.name)"),
-          .init(option: "column", value: "\($0.name)=ignore", meaning: "they name them by id"),
-        ])
-    }
-  }
-
   private var questionAboutBrokenUser: ImportPlan.Question? {
     guard let (line, reason) = firstBroken, columns.usualType == .profile || mayHideUsers,
       columns.all.contains(where: \.canMark)
@@ -182,7 +173,7 @@ struct FileSurvey {
     guard let values = table.unused[column.index] else { return nil }
     // In a table with several types, each leaves the others' columns empty.
     if values.filled == 0, tables.count > 1, type != .post { return nil }
-    var offers = values.suspicions(column, type, rows: table.publicRows)
+    var offers = values.offers(column, type, rows: table.publicRows)
     var danger = type == .like ? "some rows are no likes" : "some \(type.rowName)s are hidden"
     if let (id, meant) = columns.reference(describedBy: column, type), let value = values.table(of: meant) {
       (offers, danger) = ([[value]], "\(Mistake.quoted(id.name)) is not always a \(meant.rowName)")
@@ -191,7 +182,8 @@ struct FileSurvey {
     let choices = offers.map {
       ImportPlan.Answer(
         option: "public", value: "\(type.rowName):\(column.name)=\($0.joined(separator: ","))",
-        meaning: "only rows with these values are to be imported")
+        meaning: values.count(of: $0, rows: table.publicRows) == 0
+          ? "none of these rows is to be imported" : "only rows with these values are to be imported")
     }
     return ImportPlan.Question(
       file: name,

@@ -18,7 +18,9 @@ struct Mark {
   /// Nil if the field does not hide its row.
   init?(_ field: Field, of type: EventType) {
     (column, value) = (field.column, Row.trimmed(field.value))
-    if type.publishes, let values = column.publicValues(for: type) {
+    if type == .post, column.schedules, Vocabulary.looksLikeTime(value), column.isInTheFuture(value) {
+      weight = .hidden
+    } else if type.publishes, let values = column.publicValues(for: type) {
       guard !values.contains(value) else { return nil }
       weight = .unlisted
     } else {

@@ -37,7 +37,7 @@ enum Vocabulary {
     """
   static let ordinaryKinds: List =
     "post comment reply text image photo video link article note regular default everyone user person"
-  static let likes: List = "like up upvote love heart favorite favourite star +1 👍 ❤ ❤️"
+  static let likes: List = "like up upvote thumbsup thumbs_up love heart favorite favourite star +1 👍 ❤ ❤️"
 
   /// Spreadsheets write these in their users' languages, and MySQL writes a bit as a byte.
   private static let trues: Set = [
@@ -52,6 +52,7 @@ enum Vocabulary {
 
   static func isTrue(_ text: String) -> Bool { trues.contains(text.lowercased()) }
   static func isShown(_ text: String) -> Bool { isTrue(text) || shownStates.has(text.lowercased()) }
+  static func isEmpty(_ text: String) -> Bool { text.isEmpty || text == "{}" || text == "[]" }
   static func isNone(_ text: String) -> Bool { nones.contains(text) }
 
   /// MySQL, Go and .NET have their first date for “never”.
@@ -86,8 +87,12 @@ enum Vocabulary {
     """
   static let voting: List =
     "content direction emoji like liked point positive rating reaction score star up upvote value vote weight"
-  /// What only some readers of a post have.
-  static let guarding: List = "passcode passphrase password"
+  /// These hide a post, but not a user.
+  static let guarding: List = "chat deleter passcode passphrase password premium receiver remover required room team"
+  static let negating: List = "never no non not"
+  static let disliking: List = "dislike down downvote negative"
+  static let stating: List = "moderation state status visibility"
+  static let timing: List = "after at date from gmt go on start time utc"
   /// These make a name harmless whatever else it has.
   static let counting: List = "count num number total"
   /// The same in a user's row.

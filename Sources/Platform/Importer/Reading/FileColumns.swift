@@ -11,6 +11,8 @@ final class FileColumn {
   let isInner: Bool
   let isIgnored: Bool
   let isTimeOfPublication: Bool
+  /// Whether it is an unknown column such as `visible_from`, in which a time in the future hides a post.
+  let schedules: Bool
   let rules: [ImportOptions.PublicValues]
   /// The types of the rows in which a column with `rules` was seen, and whether one of them had a public value.
   var ruledTypes: Set<EventType> = []
@@ -34,6 +36,7 @@ final class FileColumn {
     self.options = options
     isIgnored = options.names.isIgnored(name)
     isTimeOfPublication = place.map { $0.column.names[$0.rank] == "published_at" } ?? false
+    schedules = place == nil && !isInner && !isIgnored && ColumnName(name).schedules
     let isOther = place.map { ["creator_id", "person_id"].contains($0.column.names[$0.rank]) } ?? false
     placeForUsers = place?.column == .title ? ColumnNames.usual[name] : isOther ? nil : self.place
   }
@@ -109,9 +112,14 @@ final class FileColumns {
 
   /// For a column such as `likeable_type`: the column `likeable_id`, and what the import takes its values for.
   func reference(describedBy column: FileColumn, _ type: EventType) -> (FileColumn, EventType)? {
-    guard column.key.hasSuffix("type"), type != .profile, type != .post,
-      let id = all.first(where: { $0.key == column.key.dropLast(4) + "id" })
+    guard type != .profile, type != .post,
+      let end = ["type", "typeid", "model", "class", "kind", "table"].first(where: column.key.hasSuffix)
     else { return nil }
+    // Django has `content_type` beside `object_id`.
+    let stem = column.key.dropLast(end.count)
+    guard let id = all.first(where: { $0.key == stem + "id" || stem == "content" && $0.key == "objectid" }) else {
+      return nil
+    }
     return switch id.place?.column {
     case .post, .shared: (id, .post)
     case .comment where type != .comment, .parent: (id, .comment)
@@ -160,14 +168,16 @@ final class FileColumns {
     return row
   }
 
-  /// The weightiest of the row's marks.
+  /// The weightiest of the row's marks, unless the row is about another table.
   private func mark(in fields: [Field], of type: EventType) -> Mark? {
     var weightiest: Mark?
+    var ofAnotherTable: Mark?
     func judge(_ field: Field) {
       guard let mark = Mark(field, of: type) else { return field.column.noteShown(field) }
+      if mark.weight == .unlisted, reference(describedBy: mark.column, type) != nil { ofAnotherTable = mark }
       if weightiest.map({ $0.weight < mark.weight }) ?? true { weightiest = mark }
     }
-    for field in fields where field.column.canMark { judge(field) }
+    for field in fields where field.column.canMark || field.column.schedules { judge(field) }
     for column in ruled {
       if fields.contains(where: { $0.column === column }) {
         column.ruledTypes.insert(type)
@@ -175,7 +185,7 @@ final class FileColumns {
         judge(Field(column: column, value: ""))
       }
     }
-    return weightiest
+    return ofAnotherTable ?? weightiest
   }
 
   /// The APIs of social networks give the whole author with each post. Its id and its marks count for the row.
