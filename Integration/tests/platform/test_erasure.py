@@ -174,6 +174,35 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
 
 @pytest.mark.long
 @pytest.mark.embedded_only
+def test_after_a_switch_neither_region_calls_words_erased_that_the_former_source_has(start_cluster):
+    east, west = start_cluster("east", brokers=1, platform=True), start_cluster("west", brokers=1)
+    old, new = machine_of(east), Machine(west.directory, free_port(), west.bootstrap, "")
+    post = old.gateway.post({"type": "post", "user_id": 22, "text": "quincelane"})["post_id"]
+    old.verify()
+    mirror(west, "create", "east", "--from", east.bootstrap)
+    mirror(west, "switch", "east")
+    with contextlib.ExitStack() as stack:
+        stack.callback(new.down)
+        new.up()
+        east.down()
+        new.gateway.post({"type": "delete", "user_id": 22, "post_id": post})
+        until(lambda: new.command("verify").code == 0, 60, "there are results")
+        new.verify()
+        refusal = new.command("erase", "--now", "--timeout", 60)
+        assert refusal.code == 1 and f"--forget-mirror {east.bootstrap}" in refusal.error
+
+        new.ok("erase", "--forget-mirror", east.bootstrap)
+        erase(new)
+        journal = new.ok("consume", "erasures", "-e")
+        east.up()
+        until(lambda: old.command("consume", "erasures", "-e").text == journal, 60, "the journal is copied")
+        refusal = old.command("erase", "--now", "--timeout", 60)
+        assert refusal.code == 1 and "mirror status" in refusal.error
+        assert places(["quincelane"], east.directory / "platform")
+
+
+@pytest.mark.long
+@pytest.mark.embedded_only
 def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluster):
     source, standby = start_cluster("source", brokers=1, platform=True), start_cluster("standby", brokers=1)
     machine = machine_of(source)

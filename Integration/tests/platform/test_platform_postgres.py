@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import signal
 import subprocess
 
@@ -13,7 +14,7 @@ import pytest
 from support import commands, society
 from support.api import API
 from support.gateway import new_id
-from support.paths import PROGRAM
+from support.paths import PROGRAM, ROOT
 from support.ports import free_port
 from support.postgres import PASSWORD, Machine, Postgres, address
 from support.waiting import until
@@ -124,6 +125,18 @@ def test_an_import_from_another_directory_takes_back_what_is_now_hidden(site, tm
     for file in (files.directory / "platform").glob("import.db*"):
         file.unlink()
     assert "import.db" in load(files, [1, 2])
+
+
+def test_the_number_of_connections_that_the_manual_names_is_enough(site):
+    manual = (ROOT / "docs/guides/platform-on-three-machines.md").read_text()
+    site.primary.sql(f"ALTER ROLE social CONNECTION LIMIT {re.search('at least ([0-9]+) connections', manual)[1]}")
+    machine = site.start(1)
+    post(machine, "scarce")
+
+    def is_current():
+        return [one["behind_ms"] for one in machine.gateway.ask("GET", "/health/ready")[2]["results"]] == [0] * 5
+
+    until(lambda: finds(machine, "scarce") and is_current(), 120, "every consumer has a connection", every=0.5)
 
 
 def test_verify_needs_results(machines, cluster, tmp_path):

@@ -95,10 +95,12 @@ final class ClusterSite: ErasureSite, @unchecked Sendable {
     var settings = [
       "cleanup.policy": "delete", "retention.ms": "\(kept)", "retention.bytes": "-1",
       "segment.ms": Self.segment, "file.delete.delay.ms": "\(Self.deleteDelay)", "compression.type": "producer",
-      "max.message.bytes": "\(largest)", "min.insync.replicas": theirs["min.insync.replicas"] ?? "1",
+      "max.message.bytes": "\(largest)",
       // The events are deleted once it has them. So a power failure of all brokers must not take them away.
       "flush.messages": "1", "unclean.leader.election.enable": "false",
     ]
+    // A mirror copies the setting, and may have more replicas than this cluster.
+    if theirs["min.insync.replicas"] != "1" { settings["min.insync.replicas"] = theirs["min.insync.replicas"] }
     if case .history = log, theirs["remote.storage.enable"] == "true" {
       // Otherwise the old events would come back from the bucket to the disks.
       let local = theirs["local.retention.ms"].flatMap { Int64($0) } ?? -2

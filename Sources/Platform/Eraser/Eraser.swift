@@ -44,6 +44,7 @@ package struct Eraser: Sendable {
       report.blankedRecords = pass.blanked
     }
     let journal = try Journal(in: site)
+    if options.isStandby { try requireCopies(for: journal, in: site) }
     if let until = journal.erasedUntil, try options.isImmediate || !areResultsClean(for: journal) {
       // A continuous pass cleans only what it has cut. The results of a promoted standby may have missed earlier ones.
       let hasCleanedAll = report.outcome == .erased(until: until) && (wereClean || options.isImmediate)
@@ -56,6 +57,19 @@ package struct Eraser: Sendable {
       ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
     if case .erased = report.outcome { try site.waitForDeletedFiles() }
     return report
+  }
+
+  /// A standby's journal goes on following while its mirror has stopped for other topics.
+  private func requireCopies(for journal: Journal, in logs: any Logs) throws {
+    for (partition, horizon) in journal.erasedBelow.sorted(by: { $0.key < $1.key })
+    where partition.topic == .userActions {
+      guard try logs.offset(of: .events(partition), at: .end) > horizon else {
+        throw Refusal(
+          description: "this region stands by, and lacks records of \(LogName.events(partition)) that the last erasure "
+            + "has covered. See why: streamsocial mirror status -b \(options.servers)")
+      }
+      if try EventLog(partition, in: logs).awaitsHistory { throw ErasureError.historyMissing(partition) }
+    }
   }
 
   private func areResultsClean(for journal: Journal) throws -> Bool {

@@ -7,8 +7,8 @@ import Wire
 
 /// The clusters that copy the platform's topics.
 ///
-/// A mirror is an ordinary client of its source. So `mirror create` leaves a note there: a setting for all brokers that
-/// has the mirror's addresses in its name, because Apache Kafka does not tell the values of unknown settings.
+/// A mirror is an ordinary client of its source. So `mirror create` and `switch` leave a note there: a setting for all
+/// brokers that has the mirror's addresses in its name, because Apache Kafka does not tell the values of unknown settings.
 package final class KnownMirrors {
   package struct Unreachable: Error, CustomStringConvertible {
     package var servers: String

@@ -12,7 +12,10 @@ extension ErasurePass {
 
   /// Leaves out the editions whose horizons are `erased` already.
   func remove(upTo plan: Journal.Plan, after erased: [PartitionName: Int64]) throws {
-    let editions = try newestEditions().filter { $1.cut.horizon > erased[$0] ?? 0 }
+    // The journal of a promoted standby may be ahead of its logs, so the log's start counts, too.
+    let editions = try newestEditions().filter {
+      try $1.cut.horizon > erased[$0] ?? 0 || $1.cut.offset > site.offset(of: .events($0), at: .start)
+    }
     // Another eraser's edition may have a later cut, and yet an earlier horizon.
     for (partition, edition) in editions {
       guard let cut = plan.cuts[partition], edition.cut.offset < cut.offset || edition.cut == cut else {

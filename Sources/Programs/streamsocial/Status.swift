@@ -41,7 +41,9 @@ enum Status {
     if !isJSON, seesAll == false {
       Terminal.print("\nThis login may not see all topics. The verdict and the tolerated failures cover only those it sees.")
     }
-    let erase = SharedOptions.place(arguments).command("erase --now")
+    // `erase` needs the platform's directory, and finds the brokers there.
+    let folder = SharedOptions.connectDirectory
+    let erase = (arguments.has(folder) ? .directory(arguments[folder]) : SharedOptions.place(arguments)).command("erase --now")
     if !isJSON, let platform = look.model.platform {
       let isStandby = platform.gateways.contains { $0.isStandby == true }
       let line = platform.erasure?.text(at: look.model.at, isStandby: isStandby, command: erase)

@@ -70,21 +70,21 @@ enum MirrorCreation {
     var pair = try await session.pair(with: source)
     guard arguments[rejoins] else {
       let enrolment = try pair.run(Enrolment(definition))
-      await leaveNote(at: source.admin, session)
+      await leaveNote(of: session.admin, at: source.admin)
       return try await report(enrolment, session)
     }
     pair.workstation = LocalWorkstation(file: arguments[file])
     let rejoin = try MirrorRejoin(
       definition, pair, discards: arguments[discards], keepsDeleted: arguments[keepsDeleted],
       depth: arguments[quick] ? .newest : .everything)
-    if rejoin.isFollowing { await leaveNote(at: source.admin, session) }
+    if rejoin.isFollowing { await leaveNote(of: session.admin, at: source.admin) }
     session.show(rejoin.json, or: rejoin.lines)
     return rejoin.isFollowing ? .success : .unhealthy
   }
 
-  /// So that an erasure at the source waits for this cluster.
-  private static func leaveNote(at source: MirrorAdmin, _ session: MirrorSession) async {
-    guard let brokers = try? await session.admin.state(ofTopics: []).brokers else { return }
+  /// So that an erasure at the source waits for the mirror.
+  static func leaveNote(of mirror: MirrorAdmin, at source: MirrorAdmin, called name: String = "The source") async {
+    guard let brokers = try? await mirror.state(ofTopics: []).brokers else { return }
     let servers = brokers.sorted { $0.id < $1.id }.prefix(3).map { "\($0.address)" }.joined(separator: ",")
     do throws(BrokerError) {
       try await source.nodes.call { broker throws(BrokerError) in
@@ -92,7 +92,7 @@ enum MirrorCreation {
       }
     } catch {
       Terminal.printError(
-        "The source has no note of this mirror (\(error)). If you erase there, add: --mirror \(servers)")
+        "\(name) has no note of this mirror (\(error)). If you erase there, add: --mirror \(servers)")
     }
   }
 

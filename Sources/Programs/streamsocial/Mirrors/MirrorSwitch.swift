@@ -66,6 +66,9 @@ enum MirrorSwitch {
     }
     let late = outcome.writtenAfterSwitch
     let reversal = late.isEmpty ? reverse.map { follow($0, pair.reversed, session) } : nil
+    if reversal?.follows == true {
+      await MirrorCreation.leaveNote(of: source.admin, at: session.admin, called: "The new source")
+    }
     let notes = details(outcome) + (reversal?.lines ?? [])
     let pause: Double? = outcome.pauseMilliseconds.map { Double($0) / 1000 }
     session.show(
