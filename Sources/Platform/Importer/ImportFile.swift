@@ -49,7 +49,7 @@ final class ImportFile {
   /// With the wrong one of two ids, another user would be hidden, and get the profile.
   func questionAboutUserID(among files: [ImportFile]) -> ImportPlan.Question? {
     guard let column = secondUserID else { return nil }
-    let others = files.filter { $0.columns.usualType != .profile }.flatMap(\.columns.all)
+    let others = files.filter { $0.columns.usualType != .profile }.compactMap(\.columns.ofUser)
     // Other rows show which id counts, if they use the same name.
     if column.place(for: .profile) != nil, others.contains(where: { $0.key == column.key }) { return nil }
     return ImportPlan.Question(
@@ -96,6 +96,7 @@ final class ImportFile {
     }
     guard row.type == .profile, let user = try? Draft.actor(of: row) else { return }
     if let handle = row[.handle] { try ledger.add(handle: handle, of: user, isDeleted: row.mark?.weight == .deleted) }
+    try ProfileParts.note(row, of: user, in: ledger.file)
     if row.mark == nil { try ledger.show(user) { key in fields.contains { $0.column.key == key } } }
   }
 

@@ -15,6 +15,7 @@ import Testing
   ("non_public", "f", "t"), ("not_deleted", "1", "0"), ("visible_until", "", "2022-01-01"), ("receiver_id", "", "812"),
   ("last_review_status", "fine", "rejected"), ("status_num", "1", "3"), ("is_premium", "f", "t"),
   ("visible_user_ids", "{}", "{5}"),
+  ("hidden_from_non_members", "0", "1"),
   ("meta", #""{""muffled"":false}""#, #""{""muffled"":true}""#),
 ])
 func aColumnThatMayHideRowsStopsTheImportUntilItIsExplained(_ column: String, _ shown: String, _ hidden: String) throws
@@ -53,6 +54,7 @@ func aHarmlessColumnIsNamedAndStopsNothing(_ column: String, _ first: String, _ 
   let (bench, users) = (Bench(), "id,account_id,banned\n7,900,t\n8,7,f")
   #expect(try bench.run(files: ["users.csv": users, "posts.csv": posts("lang", ["en"])]).isEmpty)
   #expect(bench.answers == ["account_id=user_id", "account_id=ignore"])
+  #expect(try bench.run(files: ["users.csv": users, "posts.csv": posts("account_id", ["5"])]).isEmpty)
   let statuses = "id,account_id,text,date\n1,7,shown,2021-04-01\n2,900,hidden,2021-04-01"
   #expect(try bench.run(files: ["users.csv": users, "statuses.csv": statuses]).texts == ["shown"])
 }

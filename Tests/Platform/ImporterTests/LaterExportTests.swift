@@ -45,3 +45,25 @@ import Testing
   let likes = "user_id,post_type,post_id,deleted\n8,Post,1,f\n9,Comment,1,f\n6,Comment,1,t"
   #expect(try bench.run(likes, as: "likes.csv").map(\.type) == [.like])
 }
+
+@Test func aBioThatAnyFileStillHasStays() throws {
+  let bench = Bench()
+  _ = try bench.run(files: ["users.csv": "id,name,bio\n7,Ada,rain", "profiles.csv": "id,bio\n7,rain"])
+  _ = try bench.run(files: ["users.csv": "id,name,bio\n7,Ada,", "profiles.csv": "id,bio\n7,rain"])
+  #expect(bench.log.map(\.action) == [.profile([.name: "Ada"]), .profile([.bio: "rain"])])
+}
+
+@Test func aFutureTimeInAnUnknownColumnDeletesNothing() throws {
+  let bench = Bench()
+  _ = try bench.run(posts("lang", ["en"]))
+  #expect(try bench.run(posts("show_date", ["2099-01-01"])).isEmpty)
+  #expect(bench.rejections.first?.contains("--column show_date=ignore") == true)
+}
+
+@Test func aRowAboutAnotherTableStillHidesItsAuthor() throws {
+  let bench = Bench()
+  bench.options.takeOnly(["Post"], of: "comment:post_type")
+  let comment = #"{"id":1,"author":{"id":7,"is_private":true},"post_id":1,"post_type":"Photo","date":"2021-04-01"}"#
+  #expect(try bench.run(files: ["comments.jsonl": comment, "posts.csv": posts("lang", ["en"])]).isEmpty)
+  #expect(bench.plan.questions.isEmpty)
+}

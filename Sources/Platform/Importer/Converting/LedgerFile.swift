@@ -33,6 +33,7 @@ final class LedgerFile {
       CREATE TEMP TABLE hidden_post(app_id TEXT, kind INTEGER, PRIMARY KEY (app_id, kind)) WITHOUT ROWID;
       CREATE TEMP TABLE gone(id TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TEMP TABLE gone_post(id TEXT PRIMARY KEY) WITHOUT ROWID;
+      CREATE TEMP TABLE newly_described(user TEXT PRIMARY KEY, parts INTEGER NOT NULL) WITHOUT ROWID;
       CREATE TEMP TABLE newly_hidden(id TEXT PRIMARY KEY) WITHOUT ROWID
       """)
     let hasOriginal = isCopy && access(path, F_OK) == 0

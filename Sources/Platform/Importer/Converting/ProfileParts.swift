@@ -18,7 +18,13 @@ struct ProfileParts {
   init(_ ledger: Ledger) throws {
     (file, isRepeated) = (ledger.file, try ledger.knows("imported"))
     lacksNames = try ledger.file.lacksUnnamedPosts || ledger.knows("inherited")
-    try file.run("CREATE TEMP TABLE newly_described(user TEXT PRIMARY KEY, parts INTEGER NOT NULL) WITHOUT ROWID")
+  }
+
+  /// Call it for all users' rows before the first becomes an event.
+  static func note(_ row: Row, of user: UserID, in file: LedgerFile) throws {
+    try file.run(
+      "INSERT INTO newly_described VALUES (?1, ?2) ON CONFLICT DO UPDATE SET parts = parts | ?2", user.description,
+      number: bits { row[$0.column] != nil })
   }
 
   /// The parts for the row's event. Nil if it needs none.
@@ -28,9 +34,7 @@ struct ProfileParts {
     let key = "\(user)\t\(event.id)\t\(Self.bits { row.has($0.column) })\(row.has(.handle) ? "h" : "")"
     var parts = given
     if isRepeated {
-      let sql: StaticString =
-        "INSERT INTO newly_described VALUES (?1, ?2) ON CONFLICT DO UPDATE SET parts = parts | ?2 RETURNING parts"
-      let living = try file.run(sql, user, number: filled).flatMap { Int64($0) } ?? 0
+      let living = try file.run("SELECT parts FROM newly_described WHERE user = ?", user).flatMap { Int64($0) } ?? 0
       let earlier = try file.run("SELECT parts FROM described WHERE row = ?", key).flatMap { Int64($0) } ?? 0
       for (bit, part) in Self.removable.enumerated() where earlier & ~living & 1 << bit != 0 { parts[part.field] = "" }
     }

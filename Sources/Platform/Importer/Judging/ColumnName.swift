@@ -17,7 +17,10 @@ struct ColumnName {
   /// Of `author.locked`, only the last part counts.
   init(_ name: String) { words = Vocabulary.words(in: name.split(separator: ".").last ?? "") }
 
-  var isNegated: Bool { Vocabulary.negating.hasAny(of: words) }
+  /// Whether a word of the list follows one such as `not`.
+  func negates(_ list: Vocabulary.List) -> Bool {
+    zip(words, words.dropFirst()).contains { Vocabulary.negating.has($0) && list.has($1) }
+  }
 
   /// Whether a time in it is when a post appears, as in `visible_from`.
   var schedules: Bool {
@@ -30,12 +33,13 @@ struct ColumnName {
     if words.contains("locked") { return type == .profile || column.isInner ? .hides : .harmless }
     let isAddressed = type == .post && (column.place?.column == .target || ["to", "cc", "bcc"].contains(words.first))
     if isAddressed || type != .profile && Vocabulary.guarding.hasAny(of: words) { return .hides }
-    if Vocabulary.hiding.hasAny(of: words) { return isNegated ? .shows : .hides }
-    guard Vocabulary.showing.hasAny(of: words), !Vocabulary.isHarmless(words), words.last != "name" else {
+    if Vocabulary.hiding.hasAny(of: words) { return negates(Vocabulary.hiding) ? .shows : .hides }
+    guard Vocabulary.showing.hasAny(of: words), !Vocabulary.isHarmless(words), words.suffix(2) != ["display", "name"]
+    else {
       return .unknown
     }
     // `visible_until` and `visible_user_ids` set limits.
-    return isNegated || ["until", "ids"].contains(words.last) ? .hides : .shows
+    return negates(Vocabulary.showing) || ["until", "ids"].contains(words.last) ? .hides : .shows
   }
 
   /// `spam_count`, `last_active` and a user's `private_key` hide nothing. `last_banned_at`, `takedown_url`, `status_num`

@@ -102,7 +102,7 @@ struct ColumnValues {
   }
 
   private func likes(_ name: ColumnName, rows: Int) -> [[String]] {
-    if name.isNegated || Vocabulary.disliking.hasAny(of: name.words), isFlag {
+    if name.negates(Vocabulary.voting) || Vocabulary.disliking.hasAny(of: name.words), isFlag {
       return filled > falses ? [unset(rows: rows)] : []
     }
     let likes = values.filter { Vocabulary.isTrue($0) || Vocabulary.likes.has($0.lowercased()) }

@@ -19,7 +19,7 @@ struct Mark {
   init?(_ field: Field, of type: EventType) {
     (column, value) = (field.column, Row.trimmed(field.value))
     if type == .post, column.schedules, Vocabulary.looksLikeTime(value), column.isInTheFuture(value) {
-      weight = .hidden
+      weight = .doubtful
     } else if type.publishes, let values = column.publicValues(for: type) {
       guard !values.contains(value) else { return nil }
       weight = .unlisted
@@ -80,6 +80,10 @@ struct Mark {
       value.isEmpty || column.isTimeOfPublication && Vocabulary.isFalse(value) && weight == .hidden
       ? "empty" : Mistake.quoted(value)
     switch weight {
+    case .doubtful where column.schedules:
+      return Mistake(
+        "\(column.name): \(shown) is in the future, so it may not be published yet. If it is, use --column \(column.name)=ignore"
+      )
     case .doubtful:
       let values = (column.shownValues + [String(value.prefix(60))]).joined(separator: ",")
       return Mistake(

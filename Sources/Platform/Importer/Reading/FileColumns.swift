@@ -88,6 +88,11 @@ final class FileColumns {
     usualType = givenType ?? FileName(file).type
   }
 
+  /// The column that says best whose a row is.
+  var ofUser: FileColumn? {
+    all.filter { $0.place?.column == .user }.min { $0.place?.rank ?? 0 < $1.place?.rank ?? 0 }
+  }
+
   func named(_ name: String) -> FileColumn { byName[name] ?? add(name, options.names[name], isInner: false) }
 
   private func add(_ name: String, _ place: (column: Column, rank: Int)?, isInner: Bool) -> FileColumn {
@@ -168,13 +173,14 @@ final class FileColumns {
     return row
   }
 
-  /// The weightiest of the row's marks, unless the row is about another table.
+  /// The weightiest of the row's marks. Of a row about another table, only what it says about its author counts.
   private func mark(in fields: [Field], of type: EventType) -> Mark? {
     var weightiest: Mark?
-    var ofAnotherTable: Mark?
+    var (ofAnotherTable, ofPerson): (Mark?, Mark?)
     func judge(_ field: Field) {
       guard let mark = Mark(field, of: type) else { return field.column.noteShown(field) }
       if mark.weight == .unlisted, reference(describedBy: mark.column, type) != nil { ofAnotherTable = mark }
+      if mark.column.person != nil { ofPerson = mark }
       if weightiest.map({ $0.weight < mark.weight }) ?? true { weightiest = mark }
     }
     for field in fields where field.column.canMark || field.column.schedules { judge(field) }
@@ -185,7 +191,7 @@ final class FileColumns {
         judge(Field(column: column, value: ""))
       }
     }
-    return ofAnotherTable ?? weightiest
+    return ofAnotherTable == nil ? weightiest : ofPerson ?? ofAnotherTable
   }
 
   /// The APIs of social networks give the whole author with each post. Its id and its marks count for the row.
