@@ -97,6 +97,9 @@ def test_both_stores_give_the_same_answers(machines):
     def recommendations(machine):
         return [society.pages(machine.gateway, f"/v1/users/{user}/recommendations?") for user in range(1, 13)]
 
+    # A consumer trains at its start, and later only every few minutes.
+    for machine in machines:
+        machine.ok("kill", "recommendations")
     until(lambda: recommendations(one) == recommendations(files), 90, "both have trained on all events", every=0.5)
     assert "because" in json.dumps(recommendations(one))
 
