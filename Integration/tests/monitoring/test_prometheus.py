@@ -154,7 +154,14 @@ def filled(expression):
     return text
 
 
-def test_every_query_of_the_board_has_an_answer(prometheus, traffic, engine):
+@pytest.mark.usefixtures("whole")
+def test_every_query_of_the_board_has_an_answer(cluster, prometheus, traffic, engine):
+    def commit():
+        catch_up(cluster)
+        return prometheus.query('rate(kafka_network_requestmetrics_requests_total{request="OffsetCommit"}[4s]) > 0')
+
+    # Another test may have restarted the coordinator, and a request has no metrics before its first use.
+    until(commit, 30, "Prometheus sees a rate of commits", every=0.5)
     empty, strangers = [], []
     for title, expression in board_queries():
         if PLATFORM_METRICS.search(expression):
