@@ -54,8 +54,8 @@ public final class HistoryImport {
         if try !ledger.knows("imported"), try ledger.inherit(options.eachImportedPost) {
           plan.notes.append(
             "The platform has posts of earlier imports, which \(path) does not know. So this import takes back only posts "
-              + "with ids and their authors, and takes users whom only earlier files have hidden for public. To avoid "
-              + "that, put the import.db of the earlier imports there before you import")
+              + "with ids and their authors, and leaves out other users unless a file has their rows. If you have "
+              + "the import.db of the earlier imports, put it there, and run the command again")
         }
         let files = try survey(sources, options, times)
         if plan.questions.isEmpty { try prepareSteps(files, options) }

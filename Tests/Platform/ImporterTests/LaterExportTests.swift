@@ -38,6 +38,14 @@ import Testing
   #expect(try bench.run("id,banned\n7,t", as: "users.csv").map(\.type) == [.suspend])
 }
 
+@Test func withoutItsLedgerAnImportPublishesNoUserThatMayHaveBeenHidden() throws {
+  let stored = try Bench().run(files: ["users.csv": "id,banned\n8,t", "posts.csv": posts("lang", ["en"])]).map(\.postID)
+  let (bench, later) = (Bench(), "id,user_id,text,date\n2,7,known,2021-05-01\n3,8,unknown,2021-05-02")
+  bench.options.eachImportedPost = { stored.forEach($0) }
+  for _ in 0..<2 { #expect(try bench.run(later).texts == ["known"]) }
+  #expect(try bench.run(files: ["users.csv": "id,banned\n8,f", "posts.csv": later]).texts == ["known", "unknown"])
+}
+
 @Test func aLikeOfACommentTakesNoLikeOfAPostBack() throws {
   let bench = Bench()
   _ = try bench.run(posts("lang", ["en"]))

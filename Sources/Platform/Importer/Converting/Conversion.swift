@@ -17,6 +17,8 @@ final class Conversion {
   private let profiles: ProfileParts
   private let undone: UndoneBonds
   private let now: Int64
+  /// Whether the ledger that knew the hidden users of earlier imports is lost.
+  private let lacksHiddenUsers: Bool
   private var round = Round.files
   /// Nil until it is needed.
   private var idsOverlap: Bool?
@@ -24,6 +26,7 @@ final class Conversion {
   init(_ files: [ImportFile], _ ledger: Ledger, _ undone: UndoneBonds, now: Int64) throws {
     (self.files, self.ledger, self.undone, self.now) = (files, ledger, undone, now)
     waiting = try WaitingRows(ledger.file)
+    lacksHiddenUsers = try ledger.knows("inherited")
     profiles = try ProfileParts(ledger)
   }
 
@@ -92,6 +95,9 @@ final class Conversion {
     guard draft.type.publishes else { return draft }
     if try ledger.column(hiding: draft.user) != nil {
       throw Mistake("the user is marked as deleted or private, and left out", isHidden: true)
+    }
+    if lacksHiddenUsers, draft.type != .profile, try !ledger.isKnown(draft.user) {
+      throw Mistake("an earlier import may have hidden this user, and its import.db is missing. Add the file of users")
     }
     if draft.type == .follow, let target = draft.target.flatMap({ UserID($0) }),
       try ledger.column(hiding: target) != nil

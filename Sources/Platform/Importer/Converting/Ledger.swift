@@ -142,6 +142,12 @@ final class Ledger {
     try file.run("DELETE FROM hidden_user WHERE id = ? AND id NOT IN newly_hidden", user.description)
   }
 
+  /// Whether something of the user is published, or this import has the user's row.
+  func isKnown(_ user: UserID) throws -> Bool {
+    try file.has(
+      "SELECT 1 FROM member WHERE id = ?1 UNION ALL SELECT 1 FROM newly_described WHERE user = ?1", user.description)
+  }
+
   /// Nil if the user is not hidden.
   func column(hiding user: UserID) throws -> String? {
     hasHiddenUsers ? try file.run("SELECT cause FROM hidden_user WHERE id = ?", user.description) : nil
