@@ -195,6 +195,10 @@ def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
     assert not missing
 
 
+def brokers_called_down(prometheus):
+    return {labels["node"] for labels, _ in prometheus.query('ALERTS{alertname="BrokerDown",alertstate="firing"}')}
+
+
 @pytest.mark.usefixtures("whole")
 def test_alerts_fire_on_a_kill_and_clear(cluster, prometheus, traffic):
     """One of three brokers is gone. The alerts name the cause but page nobody, and the rules know that the next loss
@@ -204,8 +208,7 @@ def test_alerts_fire_on_a_kill_and_clear(cluster, prometheus, traffic):
     until(lambda: prometheus.value("kafka:failures_tolerated") == 0, 15, "no further failure is tolerated")
     until(lambda: warned <= prometheus.alerts(), 30, "the alerts about one lost broker fire")
     assert {name for name, severity in prometheus.alerts() if severity == "page"} == set()
-    down = prometheus.query('ALERTS{alertname="BrokerDown",alertstate="firing"}')
-    assert [labels["node"] for labels, _ in down] == ["2"]
+    until(lambda: brokers_called_down(prometheus) == {"2"}, 10, "the lost broker is named")
 
     cluster.start(2)
     until(lambda: prometheus.alerts() == set(), 60, "every alert has cleared")
@@ -219,8 +222,8 @@ def test_two_lost_brokers_page_somebody(cluster, prometheus, traffic):
     cluster.kill(3)
     until(lambda: prometheus.value("kafka:failures_tolerated") == -1, 15, "writes are known to be stopped")
     until(lambda: ("QuorumLost", "page") in prometheus.alerts(), 30, "the lost majority is reported")
-    down = prometheus.query('ALERTS{alertname="BrokerDown",alertstate="firing"}')
-    assert {labels["node"] for labels, _ in down} == {"2", "3"}
+    # If broker 1 was the controller, it counts the others as active until it resigns. BrokerDown waits for that.
+    until(lambda: brokers_called_down(prometheus) == {"2", "3"}, 30, "both lost brokers are named")
 
     cluster.start(2)
     cluster.start(3)
