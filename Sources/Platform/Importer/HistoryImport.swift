@@ -53,8 +53,8 @@ public final class HistoryImport {
       try ledger.file.transaction {
         if try !ledger.knows("imported"), try ledger.inherit(options.eachImportedPost) {
           plan.notes.append(
-            "The platform has posts of earlier imports, which \(path) does not know. So this import takes back only posts "
-              + "with ids and their authors, and leaves out other users unless a file has their rows. If you have "
+            "The platform has posts of earlier imports, which \(path) does not know. So this import may not take back "
+              + "all that is hidden now, and leaves out users without such posts unless a file has their rows. If you have "
               + "the import.db of the earlier imports, put it there, and run the command again")
         }
         let files = try survey(sources, options, times)

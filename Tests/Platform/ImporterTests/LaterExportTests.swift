@@ -46,6 +46,15 @@ import Testing
   #expect(try bench.run(files: ["users.csv": "id,banned\n8,f", "posts.csv": later]).texts == ["known", "unknown"])
 }
 
+@Test func withoutItsLedgerAnImportPublishesNoFollowerOfAnUnknownUser() throws {
+  let stored = try Bench().run(posts("lang", ["en"])).map(\.postID)
+  let (bench, follows) = (Bench(), "user_id,target_id\n7,8")
+  bench.options.eachImportedPost = { stored.forEach($0) }
+  #expect(try bench.run(files: ["follows.csv": follows, "likes.csv": "user_id,post_id\n7,1"]).isEmpty)
+  #expect(bench.rejections.count == 2 && bench.rejections.allSatisfy { $0.contains("import.db") })
+  #expect(try bench.run(files: ["users.csv": "id,banned\n8,f", "follows.csv": follows]).map(\.type) == [.follow])
+}
+
 @Test func aLikeOfACommentTakesNoLikeOfAPostBack() throws {
   let bench = Bench()
   _ = try bench.run(posts("lang", ["en"]))

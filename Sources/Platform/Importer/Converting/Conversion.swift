@@ -64,7 +64,11 @@ final class Conversion {
         }
         if about == nil {
           guard round != .rejection else {
-            throw Mistake("\(Self.nothing(for: reference)) was imported, now or earlier with this --data-dir")
+            let problem =
+              lacksHiddenUsers
+              ? "is known, and the import.db of earlier imports is missing. Add the file that has it"
+              : "was imported, now or earlier with this --data-dir"
+            throw Mistake("\(Self.nothing(for: reference)) \(problem)")
           }
           if round == .secondTry, let (id, kind) = try Draft.ownID(of: row) { try ledger.reject(id, kind) }
           return try waiting.add(row, file: number, line: line, awaiting: reference.id)
@@ -96,18 +100,24 @@ final class Conversion {
     if try ledger.column(hiding: draft.user) != nil {
       throw Mistake("the user is marked as deleted or private, and left out", isHidden: true)
     }
-    if lacksHiddenUsers, draft.type != .profile, try !ledger.isKnown(draft.user) {
-      throw Mistake("an earlier import may have hidden this user, and its import.db is missing. Add the file of users")
-    }
-    if draft.type == .follow, let target = draft.target.flatMap({ UserID($0) }),
-      try ledger.column(hiding: target) != nil
-    {
-      throw Mistake("the followed user is marked as deleted or private, and left out", isHidden: true)
+    if draft.type != .profile { try requireKnown(draft.user, "this user") }
+    if draft.type == .follow, let target = draft.target.flatMap({ UserID($0) }) {
+      if try ledger.column(hiding: target) != nil {
+        throw Mistake("the followed user is marked as deleted or private, and left out", isHidden: true)
+      }
+      try requireKnown(target, "the followed user")
     }
     if let (id, kind) = draft.own, try ledger.isHidden(id, kind) {
       throw Mistake("id: another row with \(Mistake.quoted(id)) is hidden", isHidden: true)
     }
     return draft
+  }
+
+  private func requireKnown(_ user: UserID, _ name: String) throws {
+    guard lacksHiddenUsers, try !ledger.isKnown(user) else { return }
+    throw Mistake(
+      "an earlier import may have hidden \(name), and its import.db is missing. "
+        + "Add the file of users, with the columns that hide them")
   }
 
   private func id(of draft: Draft, _ row: Row, in file: ImportFile) throws(Mistake) -> EventID {
