@@ -69,6 +69,8 @@ private struct Search {
   private var hasBegun = false
   /// The partition with that deletion.
   private var place: Int32?
+  /// That deletion, if the log still has it although the journal calls it erased.
+  private var leftover: (partition: Int32, offset: Int64)?
 
   init(
     servers: String, counts: PartitionCounts, results: SocialReader,
@@ -94,12 +96,17 @@ private struct Search {
       let present = try await WorkerThread.run { [lastCleaning] in Journal(try lastCleaning()).erasedBelow }
       if present != cleanedBelow { (cleanedBelow, hasBegun) = (present, false) }
     }
+    if let leftover, try await topic.offset(of: leftover.partition, at: .earliest) ?? 0 > leftover.offset {
+      hasBegun = false
+    }
     if !hasBegun {
       for number in 0..<counts[.userActions] {
-        let name = PartitionName(.userActions, number)
-        open[number] = min(journal.erasedBelow[name] ?? 0, cleanedBelow[name] ?? 0)
+        var first = erasedBelow(in: PartitionName(.userActions, number))
+        // Erasure leaves no deletion in the log itself. But the journal of a promoted standby may be ahead of its log.
+        if first > 0, let start = try await topic.offset(of: number, at: .earliest) { first = min(first, start) }
+        open[number] = first
       }
-      (oldest, hasBegun) = (nil, true)
+      (oldest, leftover, hasBegun) = (nil, nil, true)
     }
     var (answers, hasMore) = ([FetchedPartition](), false)
     let positions = open.map { FetchPosition(partition: $0.key, offset: $0.value, maxBytes: 256 << 10) }
@@ -148,7 +155,13 @@ private struct Search {
       found = returned ?? found
     }
     open[partition] = found == nil ? next : nil
-    if let found, found.timestamp < oldest ?? .max { (oldest, place) = (LogClock.possible(found.timestamp), partition) }
+    guard let found, found.timestamp < oldest ?? .max else { return }
+    (oldest, place) = (LogClock.possible(found.timestamp), partition)
+    leftover = found.offset < erasedBelow(in: name) ? (partition, found.offset) : nil
+  }
+
+  private func erasedBelow(in partition: PartitionName) -> Int64 {
+    min(journal.erasedBelow[partition] ?? 0, cleanedBelow[partition] ?? 0)
   }
 
   private func isDeletion(_ record: LogRecord, in partition: Int32) -> Bool {

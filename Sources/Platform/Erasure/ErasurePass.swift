@@ -153,7 +153,8 @@ package struct ErasurePass {
     for (partition, cut) in cuts where partition.topic == .userActions {
       site.report("looking for deletions in \(partition)")
       var log = try EventLog(forErasing: partition, in: site)
-      let erased = journal.erasedBelow[partition] ?? 0
+      // What the log itself has is not erased, even if the journal of a promoted standby says so.
+      let erased = min(journal.erasedBelow[partition] ?? 0, log.start)
       try deletions.beginPartition()
       try log.each(in: min(log.first, cut.horizon)..<cut.horizon) { record in
         guard try deletions.note(record, of: partition)?.needsErasure == true, record.offset >= erased else { return }
