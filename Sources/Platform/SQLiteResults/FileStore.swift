@@ -64,7 +64,8 @@ package final class FileStore: ResultStore {
   }
 
   package func skip(_ sink: Sink, _ partition: PartitionName) throws(DatabaseError) -> Int64? {
-    try PartitionFile.skip(sink, partition, in: directory)
+    if try SinkDirectory(directory, sink).generations(of: partition).isEmpty { return nil }
+    return try PartitionFile.skip(sink, partition, in: directory)
   }
 
   // MARK: - The model for recommendations

@@ -1,6 +1,7 @@
 import ClusterHost
 import CommandLineTool
 import Consumers
+import Database
 import Sinks
 import Social
 
@@ -80,7 +81,12 @@ enum ConsumerRepair {
           + "such as user-actions-1; got “\(name)”", path: arguments.path)
     }
     let place = try SharedOptions.results(arguments)
-    let offset = try place.skip(sink, partition)
+    let offset: Int64?
+    do throws(DatabaseError) { offset = try place.skip(sink, partition) } catch {
+      // The stores refuse with an error of their database, which has not failed.
+      guard error.message.hasPrefix("no record stops") else { throw error }
+      throw ClusterError(.notPossible, error.message)
+    }
     guard let offset else { throw ClusterError(.notPossible, "\(sink.rawValue) has no results for \(partition) in \(place)") }
     Terminal.print("\(sink.rawValue) will skip offset \(offset) of \(partition).")
     return .success
