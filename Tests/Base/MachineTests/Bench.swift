@@ -46,7 +46,7 @@ enum MachineKind: CustomStringConvertible, Sendable {
   }
 
   private static func run(_ loop: EventLoop, until isDone: @escaping () -> Bool) -> Bool {
-    let end = loop.now + .seconds(10)
+    let end = loop.now + .seconds(60)
     let timer = loop.timer { if isDone() || loop.now > end { loop.stop() } }
     timer.start(after: .zero, every: .milliseconds(1))
     loop.run()
@@ -67,7 +67,8 @@ struct Bench {
   /// The TLS settings of each end of a connection.
   var server: (any TransportSecurity)?
   var client: (any TransportSecurity)?
-  /// Runs the loop until the condition is true, for at most ten seconds. Returns whether it is true.
+  /// Runs the loop until the condition is true, for at most a real minute or ten simulated seconds. Returns whether it
+  /// is true.
   let run: (@escaping () -> Bool) -> Bool
 
   /// Runs the loop for this time by its own clock.

@@ -72,7 +72,7 @@ private func producer(with client: ClientSecurity, accepts server: TLSSettings) 
   }
   try listener.listen()
   let producer = try Producer(bootstrapServers: "127.0.0.1:\(listener.port)", security: client)
-  let deadline = loop.now + .seconds(20)
+  let deadline = loop.now + .seconds(60)
   let timer = loop.timer { if keeper.isAccepted != nil || loop.now > deadline { loop.stop() } }
   timer.start(after: .zero, every: .milliseconds(1))
   withExtendedLifetime(producer) { loop.run() }

@@ -38,8 +38,12 @@ import Testing
     }
     return (member, task)
   }
-  func wait(until counts: [Int]) async throws {
-    while reads.partitions.withLock({ $0.values.map(\.count) }) != counts {
+  /// Returns the partitions that it saw, because another assignment may follow at once.
+  @discardableResult
+  func wait(until counts: [Int]) async throws -> [Int32] {
+    while true {
+      let seen = reads.partitions.withLock { Array($0.values) }
+      if seen.map(\.count) == counts { return seen.flatMap { $0 }.sorted() }
       try await Task.sleep(for: .milliseconds(20))
     }
   }
@@ -47,8 +51,7 @@ import Testing
   let first = try join("first")
   try await wait(until: [4])
   let second = try join("second")
-  try await wait(until: [2, 2])
-  let all = reads.partitions.withLock { $0.values.flatMap { $0 }.sorted() }
+  let all = try await wait(until: [2, 2])
   #expect(all == [0, 1, 2, 3])
   for (member, task) in [first, second] {
     await member.finish()

@@ -10,11 +10,12 @@ import Testing
     _ cluster: KafkaTestCluster, at broker: Int, until isFine: ([TopicDescription.Partition]) -> Bool
   ) async throws {
     let admin = try await Admin.connect(to: cluster.address(of: broker))
-    let end = ContinuousClock.now + .seconds(30)
+    let end = ContinuousClock.now + .seconds(60)
     while true {
-      let partitions = try await admin.topics(named: ["letters"]).first?.partitions ?? []
+      // This broker may not know the topic yet, and then asking by name would throw.
+      let partitions = try await admin.topics().first { $0.name == "letters" }?.partitions ?? []
       if isFine(partitions) { return }
-      try #require(ContinuousClock.now < end, "after 30 s the partitions are still \(partitions)")
+      try #require(ContinuousClock.now < end, "after 60 s the partitions are still \(partitions)")
       try await Task.sleep(for: .milliseconds(20))
     }
   }

@@ -117,9 +117,11 @@ import Testing
   }
 
   @Test func anUndecidedCommitCanBeFinished() async throws {
+    // The short timeout also limits the producer's start, so the coordinators' topic is created before.
+    _ = try await admin.coordinator(ofTransactionalID: "writer")
     let producer = try await TransactionalProducer(
       bootstrapServers: cluster.bootstrapServers, id: "writer", timeout: .seconds(3),
-      settings: [ClientSetting("transaction.timeout.ms", "60000")])
+      settings: [ClientSetting("transaction.timeout.ms", "60000"), ClientSetting("message.timeout.ms", "60000")])
     let failure = await kind {
       try await producer.transaction {
         for text in ["one", "end"] { try await $0.send(letter(text)) }
@@ -179,9 +181,15 @@ import Testing
       await member.finish()
     }
     #expect(try await read("copies") == texts && troubles.isEmpty)
-    // Only a marker follows the last letter.
-    let group = try await Admin.connect(to: cluster.bootstrapServers).group("copiers")
-    #expect(group.positions.map(\.end) == [14] && group.positions.map(\.lag) == [0])
+    // The group gets a marker of its own, maybe later, and leaders move back to the restarted broker.
+    let end = ContinuousClock.now + .seconds(60)
+    while true {
+      let positions = try? await Admin.connect(to: cluster.bootstrapServers).group("copiers").positions
+      // Only a marker follows the last letter.
+      if let positions, positions.map(\.end) == [14], positions.map(\.lag) == [0] { break }
+      try #require(ContinuousClock.now < end, "after 60 s the group is still at \(positions ?? [])")
+      try await Task.sleep(for: .milliseconds(20))
+    }
   }
 
   @Test func offsetsOfPartitionsThatTheMemberDoesNotHaveAbortTheTransaction() async throws {

@@ -12,8 +12,9 @@ import Testing
   #expect(descriptor >= 0)
   defer { close(descriptor) }
   let rotation = LogRotation(path: path, limit: 1000, kept: 3, descriptors: [descriptor])
-  DispatchQueue.concurrentPerform(iterations: 4) { writer in
-    for number in 0..<25 {
+  // In rounds, because others still write to the full file while one thread replaces it, however long that takes.
+  for number in 0..<25 {
+    DispatchQueue.concurrentPerform(iterations: 4) { writer in
       let line = "writer \(writer) line \(String(repeating: "0", count: 20))\(number)\n"
       _ = line.withCString { write(descriptor, $0, line.utf8.count) }
       rotation.rotateIfFull()
@@ -27,7 +28,7 @@ import Testing
     #expect(text.utf8.count < 1000 + 4 * 50, "\(name)")
     lines += text.split(separator: "\n")
   }
-  #expect(Set(lines).count == lines.count && lines.allSatisfy { $0.hasPrefix("writer") })
+  #expect(lines.count == 100 && Set(lines).count == 100 && lines.allSatisfy { $0.hasPrefix("writer") })
 }
 
 /// The output is not rotated if it goes to another file, a terminal or a journal.

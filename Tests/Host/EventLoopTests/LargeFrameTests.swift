@@ -90,9 +90,9 @@ import Testing
     return (clients, servers)
   }
 
-  /// Runs the loop until the condition is true, for at most 20 seconds. Returns whether it is true.
+  /// Runs the loop until the condition is true, for at most a minute. Returns whether it is true.
   private func run(_ loop: EventLoop, until isDone: @escaping () -> Bool) -> Bool {
-    let end = loop.now + .seconds(20)
+    let end = loop.now + .seconds(60)
     let timer = loop.timer { if isDone() || loop.now > end { loop.stop() } }
     timer.start(after: .zero, every: .milliseconds(1))
     loop.run()

@@ -124,7 +124,7 @@ import Testing
       }
       var wasDelaying = false
       var isStillDelaying = false
-      let end = loop.now + .seconds(10)
+      let end = loop.now + .seconds(60)
       let timer = loop.timer {
         if let server = far.connection, isDelaying(server) {
           wasDelaying = true

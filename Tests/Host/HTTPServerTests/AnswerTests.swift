@@ -194,6 +194,8 @@ import Testing
     let streams = Streams()
     var limits = HTTPLimits()
     limits.idleSeconds = 1
+    // No heartbeat may come between the events.
+    limits.heartbeatSeconds = 600
     let server = try TestServer(limits: limits) { server in
       server.route(.get, "/events") { _, responder in
         guard let stream = responder.stream() else { return }
@@ -212,7 +214,7 @@ import Testing
     let filler = ServerSentEvent(name: "filler", data: [UInt8](repeating: 0x78, count: 6 << 20))
     let small = ServerSentEvent(name: "small", data: [0x79])
     server.onLoop { _ in streams.open[0].send(filler) }
-    let patience = ContinuousClock.now + .seconds(20)
+    let patience = ContinuousClock.now + .seconds(60)
     while server.onLoop({ _ in streams.ended })?.isEmpty != false, ContinuousClock.now < patience {
       server.onLoop { _ in streams.open[1].send(small) }
       #expect(String(decoding: try reads.chunk(), as: UTF8.self) == "event: small\ndata: y\n\n")

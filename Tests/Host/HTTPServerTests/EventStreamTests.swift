@@ -141,7 +141,8 @@ import Testing
     let (server, streams) = try serve(limits: limits, access: access)
     let clients = try ["short", "long"].map { try subscribe(server, headers: "Authorization: Bearer \($0)\r\n") }
     valid.withLock { $0 = ["long"] }
-    for _ in 0..<3 where try clients[0].chunk().isEmpty { break }
+    // Heartbeats from before the change may come first.
+    for _ in 0..<60 where try clients[0].chunk().isEmpty { break }
     #expect(server.onLoop { _ in streams.open.map(\.isClosed) == [true, false] && streams.ended == 1 } == true)
   }
 

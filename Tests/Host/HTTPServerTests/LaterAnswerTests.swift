@@ -21,7 +21,8 @@ import Testing
     }
   }
   for path in ["/loop", "/thread", "/loop"] {
-    let client = try RawClient(port: server.port, patience: 5)
+    // Less than the idle timeout, which would be the next event.
+    let client = try RawClient(port: server.port, patience: 20)
     client.send("GET \(path) HTTP/1.1\r\nHost: 127.0.0.1:\(server.port)\r\n\r\n")
     #expect(try client.answer().status == 200, "\(path)")
   }

@@ -9,6 +9,8 @@ import Testing
   private final class Source: @unchecked Sendable {
     var stream: PulledStream?
     var waiting: [UInt8] = []
+    /// What the next heartbeat sends. The others send nothing, so they may come at any time.
+    var atRest: [UInt8] = []
     var asked = 0
     var isEndless = false
     let ended = Locked(0)
@@ -33,7 +35,10 @@ import Testing
           source.waiting.removeFirst(count)
           return count
         }
-        stream.rested = { source.waiting = Array("id: 5\n\n".utf8) }
+        stream.rested = {
+          source.waiting = source.atRest
+          source.atRest = []
+        }
         stream.closed = { source.ended.withLock { $0 += 1 } }
       }
     }
@@ -53,6 +58,7 @@ import Testing
     let client = try subscribe(server)
     server.onLoop { _ in
       source.waiting = Array("data: 1\n\n".utf8)
+      source.atRest = Array("id: 5\n\n".utf8)
       source.stream?.wake()
     }
     #expect(String(decoding: try client.chunk(), as: UTF8.self) == "data: 1\n\n")

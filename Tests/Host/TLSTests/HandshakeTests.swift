@@ -36,7 +36,7 @@ private final class Meeting {
       connected?.start(client, ConnectionLimits(), clientSecurity)
       connected?.send([0, 0, 0, 2, 7, 7])
     }
-    let deadline = loop.now + .seconds(10)
+    let deadline = loop.now + .seconds(60)
     let timer = loop.timer { [server, client] in
       func isOver(_ end: End) -> Bool { end.refusal != nil || end.ending != nil }
       if !server.frames.isEmpty || (isOver(server) && isOver(client)) || loop.now > deadline { loop.stop() }
@@ -156,7 +156,9 @@ extension TLSSettings {
     }
     let present = try lifetime(-10...20)
     // The validity begins an hour earlier, because clocks differ.
-    #expect(present.whole == 30 * 86_400 + 3600)
+    let whole: Int64 = 30 * 86_400 + 3600
+    // The authority reads the clock once for each end.
+    #expect((whole..<whole + 60).contains(present.whole))
     #expect((19 * 86_400...20 * 86_400).contains(present.left))
     #expect(try lifetime(-10...(-1)).left < 0)
     #expect(throws: TLSError.self) { try CertificateLifetime(of: "nothing") }

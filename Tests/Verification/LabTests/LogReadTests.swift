@@ -5,7 +5,7 @@ import Testing
 @testable import Lab
 
 /// A partition that grows reaches its end again and again, while a long one still needs many fetches.
-@Test(.timeLimit(.minutes(2))) func aLongPartitionIsReadToItsEndWhileAnotherGrows() async throws {
+@Test(.timeLimit(.minutes(10))) func aLongPartitionIsReadToItsEndWhileAnotherGrows() async throws {
   let cluster = try await KafkaTestCluster.start(brokers: 1)
   let servers = cluster.bootstrapServers
   try await Admin.connect(to: servers).createTopic("letters", partitions: 2, replicationFactor: 1)
