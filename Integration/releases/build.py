@@ -2,47 +2,35 @@
 
 import contextlib
 import dataclasses
-import http.client
-import json
 import os
 import pathlib
 import subprocess
-import time
 from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
+from support.api import API, Answer
 from support.ports import Ports
+from support.waiting import until
 
 Value = TypeVar("Value")
 
 
-@dataclasses.dataclass(frozen=True)
-class Answer:
-    status: int
-    text: str
-
-    @property
-    def json(self) -> Any:
-        return json.loads(self.text)
-
-
 def ask(port: int, method: str, target: str, body: object = None) -> Answer:
     """Sends one request."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
-        connection.request(method, target, None if body is None else json.dumps(body))
-        response = connection.getresponse()
-        return Answer(response.status, response.read().decode())
+    answer: Answer = API(port).ask(method, target, body, limit=30)
+    return answer
 
 
 def wait_for(condition: Callable[[], Value | None], what: str, limit: float = 60) -> Value:
     """The first true value of `condition()`. A server that does not listen yet counts as false."""
-    deadline = time.monotonic() + limit
-    while time.monotonic() < deadline:
+
+    def look() -> Value | None:
         with contextlib.suppress(ConnectionError):
-            if value := condition():
-                return value
-        time.sleep(0.1)
-    raise AssertionError(f"not within {limit:g} s: {what}")
+            return condition()
+        return None
+
+    value: Value = until(look, limit, what, every=0.1)
+    return value
 
 
 @dataclasses.dataclass(frozen=True)

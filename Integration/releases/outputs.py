@@ -108,7 +108,7 @@ class Tour:
         if answer.status in (404, 405) and not target.endswith("/none"):
             return set()
         # The description of the API is a document, whose parts may move.
-        found = facts(answer.text) if not target.endswith("openapi.json") else ()
+        found = facts(answer.body.decode()) if not target.endswith("openapi.json") else ()
         return {f"{server} {name or line} {fact}" for fact in (answer.status, *found)}
 
     def change(self) -> set[str]:

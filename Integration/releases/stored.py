@@ -125,7 +125,7 @@ def fill_platform(build: Build) -> list[str]:
         *({"type": kind, "user_id": "alan", "post_id": "p1"} for kind in ("share", "unshare")),
     ]
     sent = ask(build.gateway_port, "POST", "/v1/events", events)
-    assert sent.status == 200, sent.text
+    assert sent.status == 200, sent.body
     return questions + QUESTIONS_ON_THE_PAST
 
 
@@ -156,7 +156,7 @@ def write_events(build: Build) -> str:
 
     def send(kind: str, user: int, **fields: object) -> Any:
         sent = ask(build.gateway_port, "POST", "/v1/events", {"type": kind, "user_id": user, **fields})
-        assert sent.status == 200, sent.text
+        assert sent.status == 200, sent.body
         return sent.json.get("post_id")
 
     for topic in ("content-interactions", "system-events"):
