@@ -10,6 +10,7 @@ from typing import Any, TypeVar
 
 from support.api import API, Answer
 from support.ports import Ports
+from support.processes import Family
 from support.waiting import until
 
 Value = TypeVar("Value")
@@ -41,6 +42,8 @@ class Build:
     directory: pathlib.Path
     port: int
     database: str = ""
+    # So that nothing outlives a run that is killed.
+    family: Family = dataclasses.field(default_factory=Family)
 
     @property
     def ports(self) -> Ports:
@@ -68,7 +71,7 @@ class Build:
         variables["STREAMSOCIAL_CLUSTER"] = str(self.directory)
         if self.database:
             variables["STREAMSOCIAL_DATABASE"] = self.database
-        return {"cwd": self.directory.parent, "env": variables}
+        return {"cwd": self.directory.parent, "env": variables | self.family.mark}
 
     def attempt(self, program: str, *words: object, given: bytes = b"") -> subprocess.CompletedProcess[bytes]:
         """Runs a program to its end, whatever its exit code."""

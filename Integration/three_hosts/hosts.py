@@ -12,10 +12,13 @@ import urllib.request
 
 from support.network import HOSTS, Network
 from support.paths import PROGRAM, RELEASE, ROOT
+from support.ports import free_port
 from support.postgres import PASSWORD, UNPRIVILEGED, Machine, unprivileged_folder
+from support.processes import Family
 from support.waiting import until
 
-PORT = 28580
+# Of the load balancer.
+PORT = free_port()
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 BROKER = """\
 node.id={host}
@@ -50,16 +53,14 @@ class Hosts:
         self.brokers = ",".join(f"{address}:9092" for address in self.addresses.values())
         self.database = f"postgresql://social:{PASSWORD}@{','.join(self.addresses.values())}/social"
         self.operator = Machine(self.folder / "operator", PORT, self.brokers, self.database)
-        self.processes: list[subprocess.Popen[bytes]] = []
+        self.family = Family()
 
     def launch(self, host: int | None, name: str, words: list[object], **variables: str) -> None:
         place = self.network.words(host) if host else []
         with open(self.folder / f"{name}-{host or 0}.log", "a") as log:
             command = [str(word) for word in [*place, *words]]
-            process = subprocess.Popen(
-                command, cwd=self.folder, env=os.environ | variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
-        self.processes.append(process)
+            marked = os.environ | variables | self.family.mark
+            subprocess.Popen(command, cwd=self.folder, env=marked, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def start_servers(self, host: int) -> None:
         voters = ",".join(f"{number}@{address}:9102" for number, address in self.addresses.items())
@@ -126,9 +127,7 @@ class Hosts:
     def stop(self) -> None:
         for host in HOSTS:
             self.kill(host)
-        for process in self.processes:
-            process.kill()
-            process.wait()
+        self.family.end()
 
     def role(self, host: int) -> str | None:
         """What Patroni says: `primary`, `standby`, or None."""
