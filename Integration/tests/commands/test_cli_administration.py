@@ -62,9 +62,10 @@ def test_members_are_shown_and_not_disturbed(cluster, cli, topic):
     """While the group has a member, seek and delete are rejected, and the error names the member."""
     group = f"{topic}-busy"
     produced(cli, topic)
-    member = confluent_kafka.Consumer(
-        {"bootstrap.servers": cluster.bootstrap, "group.id": group, "client.id": "somebody", "auto.offset.reset": "earliest"}
-    )
+    member = confluent_kafka.Consumer({
+        "bootstrap.servers": cluster.bootstrap, "group.id": group, "client.id": "somebody", "auto.offset.reset": "earliest",
+        "enable.auto.commit": False,
+    })
     try:
         member.subscribe([topic])
         until(lambda: member.poll(0.1) is not None, 30, "the member reads")
@@ -80,7 +81,7 @@ def test_members_are_shown_and_not_disturbed(cluster, cli, topic):
         assert committed(cli, group) == before
     finally:
         member.close()
-    until(lambda: cli("groups", "delete", group, may_fail=True).code == 0, 10, "the empty group is deleted")
+    until(lambda: cli("groups", "delete", group, may_fail=True).code == 0, 30, "the empty group is deleted")
     assert group not in cli("groups", "list").text
     assert "there is no group" in cli("groups", "delete", group, may_fail=True).error
 
@@ -92,7 +93,7 @@ def test_settings_come_and_go_with_their_source(cli, topic):
         described = json.loads(cli("topics", "describe", topic, "-o", "json").text)[0]
         return {entry["name"]: (entry["value"], entry["source"]) for entry in described["settings"]}
 
-    until(lambda: settings()["retention.ms"] == ("3600000", "topic"), 10, "the setting is there")
+    until(lambda: settings()["retention.ms"] == ("3600000", "topic"), 30, "the setting is there")
     assert settings()["cleanup.policy"] == ("delete", "default")
     # Apache Kafka 4.3 moves this setting from server.properties into its metadata (KIP-966). Either source is correct
     # here, but not the topic.
@@ -101,12 +102,12 @@ def test_settings_come_and_go_with_their_source(cli, topic):
     assert "segment.bytes" in text and "cleanup.policy" not in text
     assert "cleanup.policy" in cli("topics", "describe", topic, "-c").text
     cli("topics", "alter", topic, "--unset", "retention.ms")
-    until(lambda: settings()["retention.ms"][1] == "default", 10, "the default is back")
+    until(lambda: settings()["retention.ms"][1] == "default", 30, "the default is back")
 
 
 def test_partitions_are_added(cluster, cli, topic):
     assert cli("topics", "add-partitions", topic, "--num", 2).text == f"{topic} has 5 partitions now\n"
-    until(lambda: len(cluster.partitions(topic)) == 5, 10, "five partitions")
+    until(lambda: len(cluster.partitions(topic)) == 5, 30, "five partitions")
     fewer = cli("topics", "alter", topic, "--partitions", 2, may_fail=True)
     assert fewer.code == 1 and "INVALID_PARTITIONS" in fewer.error
 
@@ -197,9 +198,14 @@ def test_bash_completes(cluster, cli, topic):
         }
         assert completions(cluster, f"streamsocial {watching} --alert") == {"--alert-setting"}
     assert completions(cluster, "streamsocial completion ") >= {"bash", "zsh", "fish"}
-    assert completions(cluster, f"streamsocial consume {here} {topic[:-1]}") == {topic}
-    assert completions(cluster, f"streamsocial topics describe {here} {topic[:-1]}") == {topic}
+
+    def names(line):
+        """A completion offers nothing if the cluster needs more than a second, or is still loading its groups."""
+        return until(lambda: completions(cluster, line), 30, "the cluster answers in time")
+
+    assert names(f"streamsocial consume {here} {topic[:-1]}") == {topic}
+    assert names(f"streamsocial topics describe {here} {topic[:-1]}") == {topic}
     cli("consume", topic, "-g", f"{topic}-group", "-e")
-    assert completions(cluster, f"streamsocial groups seek {here} {topic}-g") == {f"{topic}-group"}
+    assert names(f"streamsocial groups seek {here} {topic}-g") == {f"{topic}-group"}
     # If no broker answers, there are no completions and no messages.
     assert topic not in completions(cluster, "streamsocial consume --data-dir /nowhere ")

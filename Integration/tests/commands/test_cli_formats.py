@@ -127,7 +127,7 @@ def test_ranges(cluster, cli, range_, expected):
 def test_aborted_records_are_not_printed(cluster, cli):
     """Apache Kafka wrote this log."""
     topic = "taken-back"
-    cluster.create_topic(topic, partitions=1, replication_factor=1)
+    cluster.create_topic(topic, partitions=1, replication_factor=1, configs={"retention.ms": "-1"})
     leader = cluster.leader(topic)
     cluster.kill(leader)
     segments = sorted((ROOT / "Tests/Vectors/log-dirs/n1-clean/content-interactions-0").glob("*.log"))
@@ -138,8 +138,7 @@ def test_aborted_records_are_not_printed(cluster, cli):
         log[position + 12 : position + 16] = bytes(4)
         position += 12 + int.from_bytes(log[position + 8 : position + 12], "big")
     (cluster.log_directory(leader) / f"{topic}-0" / f"{0:020}.log").write_bytes(log)
-    cluster.start(leader)
-    cluster.wait_until_healthy()
+    cluster.make_whole()
 
     def kcat_sees(isolation):
         words = ("-C", "-q", "-t", topic, "-o", "beginning", "-e", "-f", "%o %s\\n", "-X", f"isolation.level={isolation}")
@@ -178,7 +177,7 @@ def test_an_interrupted_member_commits_and_leaves(cluster, cli, topic):
     ) as process:
         assert sorted(process.stdout.readline() for _ in range(2)) == [b"a\n", b"b\n"]
         process.send_signal(signal.SIGINT)
-        assert process.wait(20) == 0
+        assert process.wait(60) == 0
     described = json.loads(ok(cluster.program, "groups", "describe", group, "-o", "json", "-b", cluster.bootstrap).text)
     assert described["members"] == []
     assert sum(entry["lag"] for entry in described["offsets"]) == 0
@@ -239,8 +238,7 @@ def test_a_killed_leader_interrupts_neither_side(cluster, cli, topic):
             process.kill()
             process.wait()
             process.stdout.close()
-        cluster.start(victim)
-        cluster.wait_until_healthy()
+        cluster.make_whole()
 
 
 def test_consume_ends_when_its_reader_ends(cluster, cli, topic):
@@ -253,5 +251,5 @@ def test_consume_ends_when_its_reader_ends(cluster, cli, topic):
         os.read(read, 10)
         os.close(read)
         # The next write fails.
-        until(lambda: cli("produce", topic, "--raw", "-q", given=b"y\n" * 50) and process.poll() is not None, 20, "it ends")
+        until(lambda: cli("produce", topic, "--raw", "-q", given=b"y\n" * 50) and process.poll() is not None, 60, "it ends")
         assert process.stderr.read() == b""

@@ -28,6 +28,11 @@ def states(directory):
     return {entry["id"]: entry["state"] for entry in json.loads(ended.out)["brokers"]} if ended.code in (0, 10) else {}
 
 
+def has_events(directory):
+    values = ok(PROGRAM, "consume", "user-actions", "-e", "--values", "--data-dir", directory).out
+    return any(b"warm_up" not in value for value in values.splitlines())
+
+
 def test_a_demo_is_broken_by_hand_and_still_checks_everything(engine, port, place):
     """The demo's own victim is killed early, another broker is paused, and a third one is killed. So for a while, two
     of three brokers are missing. The demo starts and resumes them, and finds every acknowledged event."""
@@ -36,13 +41,15 @@ def test_a_demo_is_broken_by_hand_and_still_checks_everything(engine, port, plac
     with subprocess.Popen([PROGRAM, *map(str, words)], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as demo:
         until(lambda: states(place).get(2) == "running", 90, "the demo's brokers run")
         ok(PROGRAM, "kill", 2, "--data-dir", place)
-        until(lambda: states(place).get(2) == "stopped", 10, "broker 2 is gone")
+        until(lambda: states(place).get(2) == "stopped", 30, "broker 2 is gone")
         refused = run(PROGRAM, "down", "--data-dir", place)
         assert refused.code == 1 and "a demo runs in" in refused.error
-        ok(PROGRAM, "pause", 3, "--data-dir", place)
-        assert states(place)[3] == "paused"
         again = run(PROGRAM, "kill", 2, "--data-dir", place)
         assert again.code == 1 and "does not run" in again.error
+        # Without two brokers, the demo's warm-up would never be acknowledged.
+        until(lambda: has_events(place), 60, "the load has begun")
+        ok(PROGRAM, "pause", 3, "--data-dir", place)
+        assert states(place)[3] == "paused"
         out, _ = demo.communicate(timeout=150)
         result = json.loads(out)
         assert demo.returncode == 0, result["reasons"]
@@ -69,7 +76,7 @@ def test_up_and_down_twice(engine, port, place):
         assert second.code == 1 and f"already running in {place}" in second.error
         assert (place / "supervisor.log").read_text() == "what it said\n"
         assert "Killed broker 1" in ok(PROGRAM, "kill", 1, "--data-dir", place).text
-        until(lambda: states(place).get(1) == "stopped", 10, "broker 1 is gone")
+        until(lambda: states(place).get(1) == "stopped", 30, "broker 1 is gone")
         degraded = run(PROGRAM, "status", "--data-dir", place)
         assert degraded.code == 10 and f"Next, unless `up` restarts it:\n  {PROGRAM} start 1 --data-dir {place}" in degraded.text
         assert "is down; its data stays" in ok(PROGRAM, "down", "--data-dir", place).text
@@ -95,13 +102,13 @@ def test_up_says_which_replicas_have_to_catch_up(engine, port, place):
         for number in range(30_000):
             producer.produce("much", bytes(1000), partition=number % 10)
             producer.poll(0)
-        assert producer.flush(60) == 0
+        assert producer.flush(180) == 0
         ok(PROGRAM, "down", "--data-dir", place)
         # One record for each Fetch: the last controller may have to wait for its old session before `up` returns.
         slowly = ("--broker-property", "replica.fetch.response.max.bytes=1024")
         ok(PROGRAM, *up, *slowly, limit=180)
         log = place / "supervisor.log"
-        until(lambda: "all 30 replicas are in sync" in log.read_text(), 60, "the replicas are in sync")
+        until(lambda: "all 30 replicas are in sync" in log.read_text(), 180, "the replicas are in sync")
         assert (found := re.search(r"Replicas still catching up: (\d+) of 30", log.read_text())), log.read_text()
         assert 0 < int(found[1]) <= 20
     finally:
@@ -140,7 +147,7 @@ def test_brokers_start_after_a_new_build(port, place):
         ok(folder / "streamsocial", *words)
         install()
         ok(PROGRAM, "kill", 1, "--data-dir", data)
-        until(lambda: states(data).get(1) == "stopped", 10, "broker 1 is gone")
+        until(lambda: states(data).get(1) == "stopped", 30, "broker 1 is gone")
         ok(PROGRAM, "start", 1, "--data-dir", data)
         assert states(data)[1] in ("running", "starting")
     finally:

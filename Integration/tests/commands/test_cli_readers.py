@@ -46,9 +46,15 @@ def test_an_advertised_address_that_does_not_answer_is_named(tmp_path):
     broker = subprocess.Popen(words, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         until(lambda: run(PROGRAM, "topics", "create", "posts", "-b", real).code == 0, 30, "the broker answers")
-        for command in ("produce", "consume"):
+
+        def failure(command):
+            """On a busy machine, the second can be over before the command has tried the wrong address."""
             ended = run(PROGRAM, command, "posts", "-b", real, "--timeout", 1, given="hello")
-            assert ended.code == 3 and f"advertised address {wrong}" in ended.error, ended.error
+            assert ended.code == 3, ended.error
+            return f"advertised address {wrong}" in ended.error and ended
+
+        for command in ("produce", "consume"):
+            ended = until(lambda command=command: failure(command), 30, f"{command} names the address")
             assert "advertised.listeners" in ended.error and "TLS" not in ended.error
     finally:
         broker.kill()

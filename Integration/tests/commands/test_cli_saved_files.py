@@ -8,6 +8,7 @@ import subprocess
 import pytest
 
 from support.commands import ok, run
+from support.waiting import until
 
 FORMS = {
     "UTF-8 with a mark": lambda text: text.encode("utf-8-sig"),
@@ -74,6 +75,7 @@ def on_terminal(cluster, *words):
 def test_control_characters_are_escaped(cluster, cli, topic):
     cli("produce", topic, "-k", HOSTILE, "-H", f"h={HOSTILE}", given=HOSTILE)
     cli("groups", "seek", HOSTILE, "--to", "start", "--topics", topic)
+    until(lambda: run(cluster.program, "groups", "list", "-b", cluster.bootstrap).code == 0, 30, "groups are loaded")
     for words in (
         ("consume", topic, "-e"),
         ("consume", topic, "-e", "-f", "%k %v %h %h{%v}\\n"),
@@ -92,4 +94,5 @@ def test_control_characters_are_escaped(cluster, cli, topic):
 def test_completion_offers_no_name_that_a_shell_would_expand(cli, topic):
     for group in ("plain", "$(echo expanded)"):
         cli("groups", "seek", group, "--to", "start", "--topics", topic)
-    assert cli("completion", "groups").text == "plain\n"
+    # A completion offers nothing if the cluster needs more than a second, or is still loading its groups.
+    assert until(lambda: cli("completion", "groups").text, 30, "the cluster answers in time") == "plain\n"

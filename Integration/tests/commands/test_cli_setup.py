@@ -50,13 +50,11 @@ class Machine:
 
 
 @pytest.fixture
-def machine(tmp_path):
-    # pytest's folders are private, but the unprivileged script must read this one.
-    top = pathlib.Path(tempfile.gettempdir()).resolve()
-    for folder in (tmp_path, *tmp_path.parents):
-        if top in folder.parents:
-            folder.chmod(0o755)
-    return Machine(tmp_path / "bin")
+def machine():
+    # The unprivileged script must read this folder, and each start of pytest makes the parent of `tmp_path` private.
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        yield Machine(pathlib.Path(folder) / "bin")
 
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("setpriv"), reason="skipped: needs root and setpriv")

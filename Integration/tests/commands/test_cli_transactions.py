@@ -37,6 +37,8 @@ def producer(cluster, name):
         {"bootstrap.servers": cluster.bootstrap, "transactional.id": name, "transaction.timeout.ms": 600_000}
     )
     made.init_transactions(60)
+    # A broker lists no id until it has loaded all its partitions of a new __transaction_state.
+    until(lambda: name in ok(PROGRAM, "transactions", "list", "-b", cluster.bootstrap).text, 30, f"{name} is listed")
     return made
 
 

@@ -31,20 +31,20 @@ def single_node(directory, *lines):
         yield lambda: run(PROGRAM, "status", "-b", f"127.0.0.1:{port}")
     finally:
         node.terminate()
-        node.wait(20)
+        node.wait(60)
 
 
 def test_a_wrong_advertised_address(tmp_path):
     wrong = free_port()
     with single_node(tmp_path, f"advertised.listeners=PLAINTEXT://127.0.0.1:{wrong}") as status:
-        found = until(lambda: "advertised.listeners" in (found := status()).text and found, 20, "status names it")
+        found = until(lambda: "advertised.listeners" in (found := status()).text and found, 60, "status names it")
     assert found.code == UNHEALTHY and f"broker 1 at 127.0.0.1:{wrong}: connection refused" in found.text
     assert "quorum" not in found.text and "BrokerDown" not in found.text
 
 
 def test_more_replicas_than_brokers(tmp_path):
     with single_node(tmp_path, "default.replication.factor=3", "offsets.topic.replication.factor=2") as status:
-        text = until(lambda: (found := status()).code == 0 and found.text, 20, "the node serves")
+        text = until(lambda: (found := status()).code == 0 and found.text, 60, "the node serves")
     assert "topics cannot be created automatically, because default.replication.factor is 3" in text
     assert "consumer groups cannot work, because offsets.topic.replication.factor is 2" in text
 

@@ -17,6 +17,7 @@ from support.commands import ok, run
 from support.groups import Group
 from support.paths import ROOT
 from support.transactions import ManualProducer, read_committed
+from support.waiting import until
 
 pytestmark = pytest.mark.long
 
@@ -36,6 +37,17 @@ def cli(cluster):
     return call
 
 
+def offsets(cluster, group, *place):
+    """A group's offsets. After a start, its coordinator and the leaders may need a while to answer."""
+
+    def with_ends():
+        ended = run(cluster.program, "groups", "describe", group, "-o", "json", *place)
+        found = json.loads(ended.text)["offsets"] if ended.code == 0 else []
+        return all(entry["end"] is not None for entry in found) and found
+
+    return until(with_ends, 60, f"the offsets of {group} are known")
+
+
 def test_the_first_topic_can_be_pasted(start_cluster):
     """Runs the page's commands line by line, except those that start and stop a cluster on the default ports, and
     `traffic`."""
@@ -51,6 +63,9 @@ def test_the_first_topic_can_be_pasted(start_cluster):
 
 def test_hints_can_be_pasted(cluster, cli, topic):
     """Suggested commands name the program as the user started it, and the cluster, unless the environment does."""
+    # The first question about a group creates the coordinators, which then load their partitions.
+    until(lambda: "there is no group" in cli("groups", "describe", "unheard-of", may_fail=True).error, 30, "an answer")
+    until(lambda: cli("groups", "list", may_fail=True).code == 0, 30, "all groups are loaded")
     for words in (("topics", "describe", "unheard-of"), ("groups", "delete", "unheard-of")):
         named = run(cluster.program, *words, "--data-dir", cluster.directory)
         hint = re.search(rf"{re.escape(str(cluster.program))} [\w ]*? --data-dir \S+(?=[;.]|$)", named.error, re.M)
@@ -169,7 +184,7 @@ def test_the_java_example_works(cluster, kafka_tools, tmp_path):
     run(cluster.program, "topics", "create", "posts", "-b", cluster.bootstrap, "--if-not-exists")
     (tmp_path / "Hello.java").write_text(here(cluster, program).replace('"readers"', '"java"'))
     words = ["java", "-cp", f"{kafka_tools.home}/libs/*", tmp_path / "Hello.java"]
-    ended = subprocess.run(words, capture_output=True, text=True, timeout=90)
+    ended = subprocess.run(words, capture_output=True, text=True, timeout=180)
     assert ended.returncode == 0 and ended.stdout.strip(), ended.stderr
 
 
@@ -210,8 +225,7 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
         with started_on_copy(cluster, BROKERS, cluster.bootstrap, kafka_tools.home, tmp_path), closing(mixed):
             read = ok(cluster.program, "consume", topic, "-e", "--values", *place).text.split()
             assert sorted(map(int, read)) == list(range(100))
-            described = json.loads(ok(cluster.program, "groups", "describe", f"{topic}-g", "-o", "json", *place).text)
-            assert sum(entry["committed"] for entry in described["offsets"]) == 100
+            assert sum(entry["committed"] for entry in offsets(cluster, f"{topic}-g", *place)) == 100
             assert going.end(True) == 0
             going.await_state("CompleteCommit")
             abandoned.await_state("CompleteAbort")
@@ -221,6 +235,7 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
             mixed.settle(shared, 1, 1, 1)
     finally:
         cluster.up()
+        cluster.elect_preferred_leaders()
 
 
 # Backups
@@ -246,7 +261,7 @@ def test_a_whole_cluster_is_backed_up_and_restored(cluster, cli, topic, tmp_path
     """The restored cluster has its topics, its records and its groups' offsets."""
     cli("produce", topic, "--raw", "-q", given="a\nb\nc\n")
     cli("consume", topic, "-g", f"{topic}-g", "-n", 2, "-e")
-    before = json.loads(cli("groups", "describe", f"{topic}-g", "-o", "json").text)["offsets"]
+    before = offsets(cluster, f"{topic}-g", "-b", cluster.bootstrap)
     commands = "\n".join(blocks("docs/guides/maintenance.md", "sh"))
     (pack,) = re.findall(r"^tar -czf .*$", commands, re.M)
     (unpack,) = re.findall(r"^tar -xzf .*$", commands, re.M)
@@ -260,8 +275,8 @@ def test_a_whole_cluster_is_backed_up_and_restored(cluster, cli, topic, tmp_path
         ok(cluster.program, *words, limit=120)
         place = ("--data-dir", moved)
         assert sorted(ok(cluster.program, "consume", topic, "-e", "--values", *place).text.split()) == ["a", "b", "c"]
-        after = ok(cluster.program, "groups", "describe", f"{topic}-g", "-o", "json", *place).text
-        assert json.loads(after)["offsets"] == before
+        assert offsets(cluster, f"{topic}-g", *place) == before
     finally:
         run(cluster.program, "down", "--data-dir", moved)
         cluster.up()
+        cluster.elect_preferred_leaders()

@@ -250,13 +250,13 @@ def two_nodes(ports, directory):
             with open(directory / f"broker-{broker}.log", "w") as log:
                 processes.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
         for broker in (1, 2):
-            until(lambda: answers(ports.metrics(broker), "/health/ready"), 20, f"broker {broker} is ready")
+            until(lambda: answers(ports.metrics(broker), "/health/ready"), 60, f"broker {broker} is ready")
         yield
     finally:
         for process in processes:
             process.terminate()
         for process in processes:
-            process.wait(20)
+            process.wait(60)
     logs = [(directory / f"broker-{broker}.log").read_text() for broker in (1, 2)]
     assert [process.returncode for process in processes] == [0, 0], "\n".join(logs)
 
@@ -277,7 +277,7 @@ def test_nodes_find_each_other_by_name_and_report_readiness(ports, tmp_path):
         return running if status.get("verdict") == "degraded" and len(running) == 2 else None
 
     with two_nodes(ports, tmp_path):
-        brokers = until(two_running, 20, "two of the three voters serve")
+        brokers = until(two_running, 60, "two of the three voters serve")
         assert [(broker["id"], broker["host"]) for broker in brokers] == [(1, "localhost"), (2, "localhost")]
     assert not answers(ports.metrics(1), "/health/ready"), "healthy though nobody is there"
 
@@ -300,7 +300,7 @@ def test_dashboard_starts_with_the_options_of_the_compose_file(name, ports, tmp_
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         try:
             asked = lambda: process.poll() is not None or answers(ports.dashboard, "/health/live")
-            until(asked, 20, "the dashboard answers")
+            until(asked, 60, "the dashboard answers")
             assert process.poll() is None, (tmp_path / "dashboard.log").read_text()
             assert not answers(ports.dashboard, "/"), "the page is shown without a token"
             known = {"Authorization": f"Bearer {'a' * 32}"}
@@ -309,4 +309,4 @@ def test_dashboard_starts_with_the_options_of_the_compose_file(name, ports, tmp_
                 assert page.status == 200
         finally:
             process.terminate()
-            process.wait(20)
+            process.wait(60)

@@ -37,10 +37,11 @@ def brokers(engine):
 
 @pytest.fixture
 def guarded(engine, start_cluster):
-    """A cluster with an authorizer. Only the tests' own address has rights."""
+    """A cluster with an authorizer. Only the tests' own address has rights. The tests remember who leads, so a
+    broker that stands still for a moment is not fenced."""
     return start_cluster(
         properties=[AUTHORIZER, "allow.everyone.if.no.acl.found=true", "offsets.topic.num.partitions=1",
-                    "quota.window.num=2", "transaction.state.log.num.partitions=1"],
+                    "quota.window.num=2", "transaction.state.log.num.partitions=1", "broker.session.timeout.ms=10000"],
         brokers=len(brokers(engine)),
     )
 
@@ -229,24 +230,26 @@ def test_who_creates_many_partitions_waits(guarded, prepared):
     wait."""
     entity = [{"entity_type": "client-id", "entity_name": "by-hand"}]
 
-    def limit(remove):
+    def limit(connection, remove):
         quota = {"entity": entity, "ops": [{"key": "controller_mutation_rate", "value": 1.0, "remove": remove}]}
         answer = ask(connection, "AlterClientQuotas", 1, {"entries": [quota], "validate_only": False})
         assert answer["entries"][0]["error_code"] == 0, answer
 
-    def create(version, partitions):
+    def create(connection, version):
         """The error, and whether the client must wait. Requests with `validate_only` count, too."""
-        topic = {"name": "many", "num_partitions": partitions, "replication_factor": 1, "configs": [], "assignments": []}
+        topic = {"name": "many", "num_partitions": 12, "replication_factor": 1, "configs": [], "assignments": []}
         answer = ask(connection, "CreateTopics", version, {
             "topics": [topic], "timeout_ms": 15000, "validate_only": True})
         return answer["topics"][0]["error_code"], answer["throttle_time_ms"] > 0
 
     with guarded.connect(1) as connection:
-        limit(remove=False)
-        until(lambda: create(7, 12) == (THROTTLING_QUOTA_EXCEEDED, True), 30, "the client is refused")
-        assert create(5, 2) == (0, True)
-        limit(remove=True)
-        until(lambda: create(7, 12) == (0, False), 30, "the quota is removed")
+        limit(connection, remove=False)
+        until(lambda: create(connection, 7) == (THROTTLING_QUOTA_EXCEEDED, True), 30, "the client is refused")
+        assert create(connection, 5) == (0, True)
+    # The first connection is not read until its wait is over.
+    with guarded.connect(1) as connection:
+        limit(connection, remove=True)
+        until(lambda: create(connection, 7) == (0, False), 30, "the quota is removed")
 
 
 def test_only_operators_can_describe_the_controllers(guarded, prepared):

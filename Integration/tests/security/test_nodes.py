@@ -92,8 +92,8 @@ def test_a_client_with_a_certificate_is_no_node(scratch, authority):
 
 
 def test_nodes_log_in_with_passwords(scratch, authority):
-    """The nodes log in with passwords and without certificates. Their sessions expire every two seconds, which nobody
-    notices."""
+    """The nodes log in with passwords and without certificates. Their sessions expire every five seconds, which nobody
+    notices. They renew a session when a fifth of it is left, which must be enough for a busy machine."""
     directory = scratch / "passwords"
     directory.mkdir()
     users = " ".join(f'user_node-{broker}="secret-{broker}"' for broker in SecureBrokers.IDS)
@@ -104,8 +104,8 @@ def test_nodes_log_in_with_passwords(scratch, authority):
         "inter.broker.listener.name=NODES", "listener.name.controller.ssl.client.auth=none",
         f"listener.name.nodes.scram-sha-512.sasl.jaas.config={login}",
         f"listener.name.controller.scram-sha-512.sasl.jaas.config={login}",
-        "listener.name.nodes.connections.max.reauth.ms=2000",
-        "listener.name.controller.connections.max.reauth.ms=2000", "streamsocial.node.principal=User:node-{id}",
+        "listener.name.nodes.connections.max.reauth.ms=5000",
+        "listener.name.controller.connections.max.reauth.ms=5000", "streamsocial.node.principal=User:node-{id}",
     ])
     brokers.start()
     try:

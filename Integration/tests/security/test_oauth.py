@@ -351,8 +351,15 @@ def test_nodes_log_in_to_each_other(provider, tmp_path):
     voters = first.file.read_text().splitlines()[2]
     second = Node(tmp_path / "2", f"{provider.url}/keys", *lines, "node.id=2", "process.roles=broker", voters)
     second.file.write_text(re.sub(r",CONTROLLER://\S+", "", second.file.read_text()))
+
+    def is_healthy():
+        ended = run(PROGRAM, "status", "-o", "json", "-b", first.open_servers)
+        assert "admin-secret" not in ended.text
+        return ended.code == 0 and len(json.loads(ended.text)["brokers"]) == 2
+
+    # A node answers clients before it is unfenced.
     with first.running(), second.running():
-        assert "admin-secret" not in ok(PROGRAM, "status", "-o", "json", "-b", first.open_servers).text
+        until(is_healthy, 60, "both nodes serve")
 
 
 @pytest.mark.long

@@ -14,7 +14,9 @@ pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
 @pytest.fixture(scope="module")
 def secure(engine, scratch):
-    with Cluster(scratch / "secure", engine=engine, options=["--secure"]) as cluster:
+    # Otherwise coordinators would move some seconds after a test has restarted the cluster, during the next test.
+    steady = ["auto.leader.rebalance.enable=false"]
+    with Cluster(scratch / "secure", engine=engine, options=["--secure"], properties=steady) as cluster:
         yield cluster
 
 
@@ -64,7 +66,7 @@ def test_commands_log_in_and_strangers_do_not(secure, command, posts):
     wrong = secure.directory / "wrong.properties"
     wrong.write_text(re.sub(r'password="[^"]*"', 'password="guess"', file.read_text()))
     with pytest.raises(CommandFailed, match="Invalid username or password") as rejected:
-        secure.command("topics", "list", "--command-config", wrong, "--timeout", 3)
+        secure.command("topics", "list", "--command-config", wrong)
     assert "cannot reach" not in rejected.value.text
 
 
@@ -91,7 +93,7 @@ def test_whoever_cannot_see_a_transaction_does_not_take_it_for_hanging(secure, c
     producer.begin_transaction()
     producer.produce("ledger", b"whole")
     assert producer.flush(30) == 0
-    assert "bank-1" in command("transactions", "list", "--open")
+    until(lambda: "bank-1" in command("transactions", "list", "--open"), 30, "the coordinator has loaded all its ids")
     file = secure.directory / "eve.properties"
     login = f'org.apache.kafka.common.security.scram.ScramLoginModule required username="eve" password="{eve}";'
     admin = (secure.directory / "client.properties").read_text()

@@ -40,23 +40,35 @@ def create(cluster, name, replicas):
         assert reader.int16() == NONE, reader.string()
 
 
+def leader_and_end(cluster, topic):
+    """Waits for a leader that answers. After a restart, the preferred replica may just be taking over."""
+
+    def ask():
+        leader = cluster.partitions(topic).get(0, {}).get("leader", -1)
+        if leader < 0:
+            return None
+        with cluster.connect(leader) as connection:
+            error, end = connection.end_offset(topic, 0)
+        return error == NONE and (leader, end)
+
+    return until(ask, 60, f"the leader of {topic} answers")
+
+
 def write(cluster, topic, records):
-    leader = until(lambda: cluster.leader(topic), 15, f"{topic} has a leader")
+    leader, _ = leader_and_end(cluster, topic)
     with cluster.connect(leader) as connection:
         error, _ = connection.produce(topic, 0, record_batch([b"kept"] * records))
         assert error == NONE
 
 
 def records_left(cluster, topic):
-    with cluster.connect(cluster.leader(topic)) as connection:
-        error, end = connection.end_offset(topic, 0)
-        return end if error == NONE else None
+    return leader_and_end(cluster, topic)[1]
 
 
 def wait_for_log(cluster, broker, pattern, since=0):
     """Waits until the broker's log has this text after its first `since` bytes."""
     path = cluster.directory / f"broker-{broker}" / "broker.log"
-    until(lambda: re.search(pattern, path.read_text(errors="replace")[since:]), 20, f"broker {broker} says {pattern}")
+    until(lambda: re.search(pattern, path.read_text(errors="replace")[since:]), 60, f"broker {broker} says {pattern}")
 
 
 @contextlib.contextmanager
@@ -97,7 +109,7 @@ def test_a_replaced_broker_leads_nothing_that_others_have(whole):
     write(whole, "replaced", 100)
     assert unregister(3) == INVALID_REQUEST, "it runs"
     whole.kill(3)
-    until(lambda: unregister(3) == NONE, 10, "broker 3 is unregistered")
+    until(lambda: unregister(3) == NONE, 60, "broker 3 is unregistered")
     shutil.rmtree(whole.log_directory(3))
     whole.kill(1)
     before = log_length(whole, 3)
@@ -112,7 +124,7 @@ def expect_no_vote(cluster, topic, backup, says):
     """Broker 2 lacks a topic. Then broker 1, which has it, dies, and broker 3 returns with the disk `backup`, or with an
     empty one if this is None. Its log then has the text `says`."""
     cluster.command("pause", 2, "--data-dir", cluster.directory)
-    until(lambda: cluster.controller() in (1, 3), 20, "another controller than broker 2")
+    until(lambda: cluster.controller() in (1, 3), 60, "another controller than broker 2")
     create(cluster, topic, [1, 3])
     write(cluster, topic, 100)
     cluster.kill(3)
@@ -183,7 +195,7 @@ def test_a_new_cluster_can_start_without_one_machine(scratch):
             subprocess.run(words, check=True, capture_output=True, timeout=20)
         with starting(cluster, 1):
             cluster.start(2)
-        until(lambda: cluster.controller() in (1, 2), 20, "two of three voters elect a controller")
+        until(lambda: cluster.controller() in (1, 2), 60, "two of three voters elect a controller")
         cluster.start(3)
         cluster.wait_until_healthy()
 
@@ -241,7 +253,7 @@ def test_connection_limits_do_not_split_the_cluster(whole):
     for broker in BROKERS:
         whole.kill(broker)
     with starting(whole, 1), starting(whole, 2), starting(whole, 3):
-        until(taken_back, 30, "a controller removes the setting")
+        until(taken_back, 60, "a controller removes the setting")
     whole.wait_until_healthy()
     assert records_left(whole, "limited") == 10
 

@@ -64,10 +64,15 @@ def test_clients_write_and_read_with_tls(brokers, authority):
 def test_strangers_are_named_in_the_log(brokers, authority, scratch):
     """Clients that do not use TLS, or do not trust the authority, are rejected. The log says which of the two it is."""
     address = ("127.0.0.1", int(brokers.servers().split(",")[0].split(":")[1]))
-    with socket.create_connection(address, timeout=10) as plain:
-        plain.sendall(b"\x00\x00\x00\x0a" + bytes(10))
-        assert plain.recv(1000)[:1] in (b"", b"\x15"), "an alert, or the end"
-    until(lambda: "does not speak TLS" in brokers.log(1), 10, "the log names the plain client")
+
+    def is_plain_named():
+        with socket.create_connection(address, timeout=10) as plain:
+            plain.sendall(b"\x00\x00\x00\x0a" + bytes(10))
+            assert plain.recv(1000)[:1] in (b"", b"\x15"), "an alert, or the end"
+        return "does not speak TLS" in brokers.log(1)
+
+    # The log has at most one such line a second, and a client of another test may just have left during a handshake.
+    until(is_plain_named, 30, "the log names the plain client")
 
     context = ssl.create_default_context(cafile=Authority(scratch, "foreign").file)
 
@@ -76,18 +81,22 @@ def test_strangers_are_named_in_the_log(brokers, authority, scratch):
             context.wrap_socket(raw, server_hostname="127.0.0.1")
         return "does not trust the authority" in brokers.log(1)
 
-    # The log has at most one such line a second.
-    until(is_named, 10, "the log names the client's truststore")
+    until(is_named, 30, "the log names the client's truststore")
 
 
 def test_controllers_ask_for_a_certificate(brokers, authority):
     """The controllers' port requires a certificate from the cluster's authority."""
     context = ssl.create_default_context(cafile=authority.file)
-    with socket.create_connection(("127.0.0.1", brokers.ports["CONTROLLER", 1]), timeout=10) as raw:
-        with pytest.raises((ssl.SSLError, ConnectionError)), context.wrap_socket(raw, server_hostname="127.0.0.1") as tls:
-            tls.sendall(b"\x00\x00\x00\x0a" + bytes(10))
-            assert tls.recv(1) != b"", "the connection ended without an alert"
-    until(lambda: "sent no certificate" in brokers.log(1), 10, "the log says so")
+
+    def is_named():
+        with socket.create_connection(("127.0.0.1", brokers.ports["CONTROLLER", 1]), timeout=10) as raw:
+            with pytest.raises((ssl.SSLError, ConnectionError)), context.wrap_socket(raw, server_hostname="127.0.0.1") as tls:
+                tls.sendall(b"\x00\x00\x00\x0a" + bytes(10))
+                assert tls.recv(1) != b"", "the connection ended without an alert"
+        return "sent no certificate" in brokers.log(1)
+
+    # The log has at most one such line a second.
+    until(is_named, 30, "the log says so")
 
 
 def test_a_controller_may_be_silent(brokers, authority):
@@ -213,7 +222,7 @@ def test_other_clients_log_in(with_logins, authority):
         ssl_cafile=str(authority.file), sasl_mechanism="SCRAM-SHA-256", sasl_plain_username="bob",
         sasl_plain_password="other",
     )
-    assert len(admin.describe_cluster()["brokers"]) == 3
+    until(lambda: len(admin.describe_cluster()["brokers"]) == 3, 30, "its broker knows the others, too")
     admin.close()
 
 
