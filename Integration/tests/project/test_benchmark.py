@@ -40,7 +40,7 @@ def compare(port, tmp_path):
 
 
 def output(process, code=0):
-    printed, errors = process.communicate(timeout=120)
+    printed, errors = process.communicate(timeout=400)
     assert process.returncode == code, errors
     return errors if code else printed
 

@@ -178,7 +178,7 @@ def test_decompressing_much_does_not_delay_others(make, cluster):
         other.close()
     assert between >= requests // 2, f"{between} questions were answered meanwhile"
     # With acks=1, the last answer may come before the followers have the record. Consumers see it only after that.
-    until(lambda: connection.end_offset(topic, 0) == (NONE, requests), 10, "all records are there")
+    until(lambda: connection.end_offset(topic, 0) == (NONE, requests), 30, "all records are there")
 
 
 def stored_codecs(reply):

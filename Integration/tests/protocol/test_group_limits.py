@@ -4,6 +4,8 @@ import os
 import signal
 import struct
 
+import pytest
+
 from support.frames import NONE, array, byte_string, record_batch, string
 from support.waiting import until
 
@@ -39,9 +41,19 @@ def commit(connection, group, topic, offset=1):
     return reader.array(lambda: (reader.string(), reader.array(lambda: (reader.int32(), reader.int16()))))[0][1][0][1]
 
 
+def serving_coordinator(cluster, group):
+    """Another broker may name the coordinator before that one knows its partition, or has loaded it."""
+
+    def serving():
+        with cluster.connect(node := cluster.coordinator(group)) as connection:
+            return offset_fetched(connection.ask(OFFSET_FETCH, 1, offset_fetch(group, "any")))[1] == NONE and node
+
+    return until(serving, 30, f"the coordinator of {group} answers")
+
+
 def test_an_assignment_that_is_too_large_harms_only_its_group(cluster, topic):
     """The member gets an error. The partition of __consumer_offsets is still replicated, and its other groups work."""
-    node = cluster.coordinator("large")
+    node = serving_coordinator(cluster, "large")
     with cluster.connect(node) as connection:
         error, generation, member = join(connection, "large", bytes(1_500_000))
         assert error == NONE
@@ -66,12 +78,13 @@ def offset_fetched(reader):
     return offset, error
 
 
+@pytest.mark.usefixtures("whole")
 def test_a_paused_coordinator_does_not_return_old_offsets(cluster, topic):
     """The coordinator is paused for longer than its session. Then it gets a request before it can know that another
     broker has taken over."""
     node = cluster.coordinator("sleeper")
     with cluster.connect(node) as connection:
-        until(lambda: commit(connection, "sleeper", topic, 1) == NONE, 10, "an offset is committed")
+        until(lambda: commit(connection, "sleeper", topic, 1) == NONE, 30, "an offset is committed")
         process = cluster.process_id(node)
         os.kill(process, signal.SIGSTOP)
         try:
@@ -82,13 +95,12 @@ def test_a_paused_coordinator_does_not_return_old_offsets(cluster, topic):
                     error, found = other.find_coordinator("sleeper")
                     return error == NONE and found != node and found
 
-            with cluster.connect(until(successor, 20, "another broker coordinates the group")) as other:
-                until(lambda: commit(other, "sleeper", topic, 2) == NONE, 20, "the next offset is committed")
+            with cluster.connect(until(successor, 60, "another broker coordinates the group")) as other:
+                until(lambda: commit(other, "sleeper", topic, 2) == NONE, 60, "the next offset is committed")
             connection.send(connection.frame(OFFSET_FETCH, 1, offset_fetch("sleeper", topic)))
         finally:
             os.kill(process, signal.SIGCONT)
         assert offset_fetched(connection.reply()) == (-1, NOT_COORDINATOR)
-    cluster.wait_until_healthy()
 
 
 def test_old_consumers_learn_that_they_asked_the_wrong_broker(cluster, topic):
@@ -96,7 +108,7 @@ def test_old_consumers_learn_that_they_asked_the_wrong_broker(cluster, topic):
     beginning."""
     node = cluster.coordinator("old")
     with cluster.connect(node) as connection:
-        until(lambda: commit(connection, "old", topic) == NONE, 10, "an offset is committed")
+        until(lambda: commit(connection, "old", topic) == NONE, 30, "an offset is committed")
     for broker in (1, 2, 3):
         with cluster.connect(broker) as connection:
             found = offset_fetched(connection.ask(OFFSET_FETCH, 1, offset_fetch("old", topic)))

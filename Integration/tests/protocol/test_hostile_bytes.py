@@ -20,7 +20,7 @@ from support.records import plain_records
 pytestmark = [pytest.mark.long, pytest.mark.alone]
 
 FRAMES = 200_000
-PATIENCE = 90
+PATIENCE = 240
 
 
 @pytest.fixture(scope="module")

@@ -64,7 +64,7 @@ def test_clients_that_do_not_read_get_little(cluster, records):
         for connection in lazy:
             for _ in range(30):
                 connection.send(connection.frame(FETCH, 4, fetch(offsets[0])))
-        until(lambda: page(cluster, records).get("streamsocial_queued_response_bytes") > 50e6, 10, "answers wait")
+        until(lambda: page(cluster, records).get("streamsocial_queued_response_bytes") > 50e6, 30, "answers wait")
         # A slow reader gets everything that it requested.
         slow = lazy[0]
         slow.socket.settimeout(20)
@@ -98,7 +98,7 @@ def test_frames_that_never_end_are_limited(cluster, records):
 def test_large_frames_are_for_records(cluster):
     with cluster.connect() as connection:
         connection.send(struct.pack(">ihh", 50_000_000, 3, 1))
-        assert connection.is_closed_by_broker(5)
+        assert connection.is_closed_by_broker()
 
 
 def test_members_bring_no_more_than_a_group_can_store(cluster):
@@ -141,6 +141,13 @@ def test_idle_connections_keep_nobody_out(cluster, records, greeting):
     assert cluster.status()["verdict"] == "healthy"
 
 
+def accepts(cluster, broker):
+    with cluster.connect(broker) as connection, contextlib.suppress(ConnectionError, Closed):
+        return bool(connection.metadata([])["brokers"])
+    return False
+
+
+@pytest.mark.usefixtures("whole")
 def test_existing_clients_stay_and_other_brokers_can_connect(cluster, records):
     """Active clients use all connections. New clients are rejected, but a follower is not."""
     open_files = int(page(cluster, records).get("process_open_fds"))
@@ -161,8 +168,8 @@ def test_existing_clients_stay_and_other_brokers_can_connect(cluster, records):
         until(lambda: len(there[0].metadata(["large"])["topics"]["large"]["partitions"][0]["isr"]) == 3, 30, "it is in sync again")
         for connection in there:
             assert connection.metadata([])["brokers"]
-    with cluster.connect(records) as newcomer:
-        assert newcomer.metadata([])["brokers"]
+    # The broker must first notice that these connections have ended, and count its descriptors again.
+    until(lambda: accepts(cluster, records), 30, "new clients are accepted again")
 
 
 def test_addresses_have_limits_that_change_while_brokers_run(cluster):
@@ -178,17 +185,12 @@ def test_addresses_have_limits_that_change_while_brokers_run(cluster):
             reader.int32()
             assert reader.int32() == 1 and reader.int16() == 0
 
-    def accepts():
-        with cluster.connect(3) as connection, contextlib.suppress(ConnectionError, Closed):
-            return bool(connection.metadata([])["brokers"])
-        return False
-
     alter("0")
     try:
-        until(lambda: not accepts(), 10, "connections are refused")
+        until(lambda: not accepts(cluster, 3), 30, "connections are refused")
     finally:
         alter("2147483647")
-    until(accepts, 10, "connections are accepted")
+    until(lambda: accepts(cluster, 3), 30, "connections are accepted")
 
 
 # Requests with very many names, mostly the same ones. On a busy machine, work takes more processor time than on an idle

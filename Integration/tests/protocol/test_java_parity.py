@@ -9,9 +9,12 @@ import subprocess
 
 import pytest
 
+from support.apache_kafka import PATIENT_KAFKA
 from support.paths import ROOT
 
 PROPERTIES = [
+    # A broker that is fenced for a moment answers with higher leader epochs than the other one.
+    *PATIENT_KAFKA,
     "auto.create.topics.enable=true",
     "group.consumer.heartbeat.interval.ms=100",
     "group.consumer.min.heartbeat.interval.ms=100",
@@ -79,7 +82,7 @@ def test_every_method_gets_apache_kafkas_answer_or_a_listed_one(start_cluster, k
     compiler = ["javac", *[f"-J{flag}" for flag in QUICK_JVM], "-proc:none", "-Xlint:-removal", *classes]
     subprocess.run([*compiler, "-d", tmp_path, *sources], check=True, timeout=120)
     clusters = [
-        start_cluster(name=engine, engine=engine, brokers=1, options=["--secure"], properties=PROPERTIES)
+        start_cluster(engine, engine, brokers=1, options=["--secure"], properties=PROPERTIES, kafka_metrics=False)
         for engine in ("embedded", "kafka")
     ]
     directories = [cluster.directory for cluster in clusters]

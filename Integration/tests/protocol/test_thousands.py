@@ -7,6 +7,7 @@ import pytest
 
 from support.frames import FETCH, PRODUCE, array, byte_string, record_batch, string
 from support.waiting import until
+from test_group_limits import serving_coordinator
 from test_hostile_clients import count, nobody_waits, page
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
@@ -30,7 +31,7 @@ def test_a_thousand_topics_in_one_request(cluster):
 
 def test_an_offset_deleted_again_and_again(cluster):
     cluster.create_topic("read", 1)
-    broker = cluster.coordinator("readers")
+    broker = serving_coordinator(cluster, "readers")
     with cluster.connect(broker) as connection:
         connection.socket.settimeout(60)
         offset = array([string("read") + array([struct.pack(">iqih", 0, 5, -1, 0)])])

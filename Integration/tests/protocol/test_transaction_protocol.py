@@ -26,6 +26,13 @@ TOPIC_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, INVALID_REGUL
 both_flows = pytest.mark.parametrize("raises_epoch", [False, True], ids=["older", "KIP-890"])
 
 
+@pytest.fixture(scope="module", autouse=True)
+def transaction_log(cluster):
+    """An InitProducerId that waits 2 s for new replicas is repeated, and so gets the next epoch. The creation of each
+    test's topic then waits until the brokers have opened these logs, too."""
+    coordinator(cluster, "any")
+
+
 def started(cluster, topic, raises_epoch=False, timeout=60_000):
     producer = ManualProducer(cluster, topic, topic, raises_epoch)
     assert producer.init(timeout) == NONE

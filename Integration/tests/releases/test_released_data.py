@@ -11,6 +11,7 @@ from confluent_kafka.admin import AdminClient
 from releases import stored
 from releases.build import Build, ask, wait_for
 from releases.stored import contains, wrong_answers
+from support.cluster import Cluster
 from support.paths import RELEASE, ROOT
 
 ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/data.tar.xz"))
@@ -67,6 +68,8 @@ def test_brokers_and_consumers_continue(recorded):
 def test_results_are_migrated_if_the_log_has_lost_its_beginning(recorded):
     build, expected = recorded
     with build.cluster("--dashboard-port", 0, platform=False):
+        # `up` does not wait for the replicas of the killed broker, and librdkafka does not repeat DeleteRecords.
+        Cluster(build.directory, port=build.port).make_whole()
         admin = AdminClient({"bootstrap.servers": f"127.0.0.1:{build.port}"})
         ends = [
             confluent_kafka.TopicPartition("user-actions", number, confluent_kafka.OFFSET_END) for number in range(3)

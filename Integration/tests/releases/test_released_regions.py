@@ -10,6 +10,7 @@ import pytest
 from releases import outputs, stored, two_regions
 from releases.stored import contains, wrong_answers
 from releases.two_regions import PROTOCOLS, Regions, begin, copied, ledger, read_as_member, running
+from support.cluster import Cluster
 from support.paths import RELEASE, ROOT
 from support.ports import free_port
 from support.postgres import Postgres, address
@@ -43,6 +44,8 @@ def test_quorum_transactions_groups_and_mirror_continue(recorded):
         # Its source does not run yet, so nothing can be copied again.
         assert copied(west) == expected["copied"]
         with running(east):
+            # The killed broker must not take its groups back just when their members begin to read.
+            Cluster(east.directory, port=east.port).make_whole()
             assert copied(east) == expected["copied"]
             found = two_regions.state(east)
             assert contains(found, expected["cluster"]), found
