@@ -19,11 +19,14 @@ TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css", ".js": "text/j
 
 
 class FakeDashboard:
-    """Serves one scene. It sends a model every second, or at each call of `step` if `paced` is false."""
+    """Serves one scene. It sends a model every second, or at each call of `step` if `paced` is false.
 
-    def __init__(self, scenario="healthy", port=0, paced=True, allow_actions=False):
+    The page calls its data stale or missing only with `goes_stale`, because a busy machine can cause the same silence.
+    """
+
+    def __init__(self, scenario="healthy", port=0, paced=True, allow_actions=False, goes_stale=False):
         self.cluster = Scene(scenario)
-        self.paced = paced
+        self.goes_stale = goes_stale
         self.allow_actions = allow_actions
         self.posts = []
         self.listeners = []
@@ -141,9 +144,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             case [name] if (WEB / (name or "index.html")).is_file():
                 file = WEB / (name or "index.html")
                 content = file.read_bytes()
-                if not self.fake.paced:
-                    # The test decides when a second has passed, so a slow test must not make the page stale.
+                if not self.fake.goes_stale:
                     content = content.replace(b"staleAfter = 3000", b"staleAfter = 3600000")
+                    content = content.replace(b"silentAfter = 10_000", b"silentAfter = 3600000")
                 self.answer(200, content, TYPES[file.suffix])
             case _:
                 self.answer(404, json.dumps({"error": {"code": "NOT_FOUND", "message": "no such thing"}}).encode())
@@ -172,9 +175,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         mine = queue.Queue()
         with self.fake.lock:
             cluster = self.fake.cluster
-            mine.put(("model", cluster.model()))
             mine.put(("partitions", cluster.partition_map()))
             mine.put(("alerts", cluster.alerts()))
+            mine.put(("model", cluster.model()))
             self.fake.listeners.append(mine)
         self.send_response(200)
         self.send_header("content-type", "text/event-stream")
@@ -199,6 +202,6 @@ if __name__ == "__main__":
     parser.add_argument("--port", type=int, default=34000)
     parser.add_argument("--allow-actions", action="store_true")
     words = parser.parse_args()
-    fake = FakeDashboard(words.scenario, words.port, allow_actions=words.allow_actions)
+    fake = FakeDashboard(words.scenario, words.port, allow_actions=words.allow_actions, goes_stale=True)
     print(fake.address)
     threading.Event().wait()

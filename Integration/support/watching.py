@@ -1,15 +1,39 @@
-"""Runs `streamsocial top`, and records its output with the times."""
+"""Runs `streamsocial top` and records its output with the times, and makes commits for a monitor to see."""
 
 import subprocess
 import threading
 import time
 
+from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
+
+from .cluster import Cluster
 from .waiting import until
 
 
 def alert_settings(*settings):
     """These settings as command line options."""
     return [word for setting in settings for word in ("--alert-setting", setting)]
+
+
+def commit(cluster: Cluster, group: str, topic: str, *offsets: int) -> None:
+    """Commits offsets for the first partitions. A new coordinator needs a moment until it serves."""
+    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": group})
+    places = [TopicPartition(topic, number, offset) for number, offset in enumerate(offsets)]
+
+    def committed() -> bool:
+        try:
+            consumer.commit(offsets=places, asynchronous=False)
+        except KafkaException as failure:
+            if failure.args[0].code() not in (KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_LOAD_IN_PROGRESS):
+                raise
+            return False
+        return True
+
+    try:
+        cluster.coordinator(group)
+        until(committed, 30, f"the coordinator of {group} serves")
+    finally:
+        consumer.close()
 
 
 class Watch:
@@ -66,6 +90,14 @@ class Watch:
         rounds = [self.alerts_of(line) for at, line in self.lines if at >= since]
         late = set(alerts).difference(*rounds[:3])
         assert not late, f"{late}: not within two rounds\n{self.story(since)}"
+
+    def says(self, verdict: str, alert: str) -> None:
+        """Waits for a line with both. The latest line may differ, as during an election or after a late answer."""
+
+        def has_both() -> bool:
+            return any(f" {verdict} " in line and alert in self.alerts_of(line) for _, line in self.lines)
+
+        until(has_both, 60, f"a line is {verdict} and has {alert}")
 
     def clears(self, limit=30):
         """Waits until no alert fires, apart from those about groups."""

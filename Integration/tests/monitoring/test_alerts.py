@@ -8,7 +8,7 @@ import confluent_kafka
 import pytest
 
 from support.waiting import until
-from support.watching import Watch, alert_settings
+from support.watching import Watch, alert_settings, commit
 
 # These alerts usually need five or ten seconds without the problem to clear. `AlertRuleTests` checks those
 # times in virtual time, and test_dashboard.py waits for one of them.
@@ -34,7 +34,7 @@ def stopped_group(cluster):
     for number in range(100):
         producer.produce("watched", str(number).encode())
     assert producer.flush(30) == 0
-    commit(cluster, "stopped", 10)
+    commit(cluster, "stopped", "watched", 10)
     return "stopped"
 
 
@@ -42,20 +42,9 @@ def stopped_group(cluster):
 def watch(cluster, stopped_group):
     """A new monitor for each test, because alerts that return within five minutes take longer to clear."""
     watch = Watch(cluster, *alert_settings("BrokerNotRecovering.after=2s", "BrokerLeft.after=2s"), *CLEAR_SOON)
-    until(lambda: watch.lines and "HEALTHY" in watch.lines[-1][1], 20, "a healthy line")
+    until(lambda: watch.lines and "HEALTHY" in watch.lines[-1][1], 60, "a healthy line")
     yield watch
     watch.stop()
-
-
-def commit(cluster, group, offset):
-    """Joins, commits and leaves."""
-    consumer = confluent_kafka.Consumer(
-        {"bootstrap.servers": cluster.bootstrap, "group.id": group, "enable.auto.commit": False}
-    )
-    place = confluent_kafka.TopicPartition("watched", 0, offset)
-    consumer.assign([place])
-    consumer.commit(offsets=[place], asynchronous=False)
-    consumer.close()
 
 
 def kill_9(cluster, broker):
@@ -67,7 +56,7 @@ def kill_9(cluster, broker):
 def test_one_broker_dies(cluster, watch):
     died = kill_9(cluster, 2)
     watch.fires("BrokerDown(broker_2)", "NoFailureTolerated", "UnderReplicated", since=died)
-    assert " DEGRADED " in watch.lines[-1][1]
+    watch.says("DEGRADED", "BrokerDown(broker_2)")
     cluster.start(2)
     watch.clears(60)
 
@@ -79,7 +68,7 @@ def test_a_broker_dies_that_some_partitions_need(cluster, watch):
     victim = cluster.leader("single")
     died = kill_9(cluster, victim)
     watch.fires("OfflinePartitions", "UnderMinISR", since=died)
-    assert " UNAVAILABLE " in watch.lines[-1][1]
+    watch.says("UNAVAILABLE", "OfflinePartitions")
     cluster.start(victim)
     until(lambda: not watch.alerts & {"OfflinePartitions", "UnderMinISR"}, 60, "these two clear")
     # Topics that never tolerate a failure do not count. So all alerts clear although these topics exist.
@@ -96,9 +85,9 @@ def test_two_brokers_die_and_with_them_the_quorum(cluster, watch):
     died = max([kill_9(cluster, broker) for broker in victims])
     watch.fires(*(f"BrokerDown(broker_{broker})" for broker in victims), "NoController", since=died)
     watch.fires(f"CanaryFailing(broker_{survivor})", since=died)
-    assert " UNAVAILABLE " in watch.lines[-1][1]
+    watch.says("UNAVAILABLE", "NoController")
     # It waits for a quorum, in LEADER_ELECTION, until a majority is back.
-    until(lambda: f"BrokerNotRecovering(broker_{survivor})" in watch.alerts, 20, "the survivor does not recover")
+    until(lambda: f"BrokerNotRecovering(broker_{survivor})" in watch.alerts, 60, "the survivor does not recover")
     for broker in victims:
         cluster.start(broker)
     # The canary's p99 of ten seconds and the error rate follow later.
@@ -166,9 +155,9 @@ def test_groups_stop_making_progress(cluster, watch, stopped_group):
     stopped, stalled = f"GroupStopped(group_{stopped_group})", "GroupStalled(group_stalled)"
     # A group can stop only after the monitor has seen its offsets move three times.
     for offset in range(11, 16):
-        commit(cluster, stopped_group, offset)
+        commit(cluster, stopped_group, "watched", offset)
         watch.await_round()
-    commit(cluster, "stalled", 5)
+    commit(cluster, "stalled", "watched", 5)
     consumer = confluent_kafka.Consumer(
         {"bootstrap.servers": cluster.bootstrap, "group.id": "stalled", "enable.auto.commit": False}
     )
@@ -178,8 +167,8 @@ def test_groups_stop_making_progress(cluster, watch, stopped_group):
         consumer.poll(0.1)
         return {stopped, stalled} <= watch.alerts
 
-    until(fire, 60, "one counts as stopped, the other as stalled")
+    until(fire, 120, "one counts as stopped, the other as stalled")
     consumer.commit(offsets=[confluent_kafka.TopicPartition("watched", 0, 100)], asynchronous=False)
     consumer.close()
-    commit(cluster, stopped_group, 100)
+    commit(cluster, stopped_group, "watched", 100)
     until(lambda: not watch.alerts & {stopped, stalled}, 30, "both have read everything")

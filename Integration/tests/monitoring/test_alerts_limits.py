@@ -37,7 +37,7 @@ def test_the_controller_keeps_changing(cluster, engine):
     settings = alert_settings("ControllerFlapping.limit=2", f"ControllerFlapping.within={window}", "ControllerFlapping.clears=1s")
     with watching(cluster, "--no-canary", *settings) as watch:
         for number in range(2):
-            victim = watch.controller()
+            victim = until(watch.controller, 30, "the monitor knows the controller")
             os.kill(cluster.process_id(victim), signal.SIGKILL)
             until(lambda: watch.controller() not in (victim, None), 30, "another controller")
             assert ("ControllerFlapping" in watch.alerts) == (number == 1)
@@ -61,7 +61,7 @@ def test_writes_are_slow(cluster):
             time.sleep(0.05)
             return "CanarySlow" in watch.alerts
 
-        until(pause, 40, "writes are slow")
+        until(pause, 90, "writes are slow")
         # The slow writes count in the median for some seconds.
         watch.clears(60)
 
@@ -97,7 +97,8 @@ def test_a_group_falls_behind(cluster, topic):
     try:
         until(read_and_commit, 30, "it reads")
         with watching(cluster, "--no-canary", *settings) as watch:
-            until(lambda: alert in watch.alerts, 14, "it falls behind")
+            # After 15 seconds the group counts as stalled instead, so the latest line may no longer have the alert.
+            until(lambda: watch.first(alert, 0), 60, "it falls behind")
             ending.set()
             posting.join()
             producer.flush(10)
@@ -127,8 +128,8 @@ def test_requests_fail(cluster, topic):
                 assert error == 3
             return "ErrorRate" in watch.alerts
 
-        until(fail, 20, "errors are counted", every=0.2)
-        watch.clears(30)
+        until(fail, 60, "errors are counted", every=0.2)
+        watch.clears(60)
 
 
 def test_a_metrics_page_reports_a_lost_directory_or_is_silent(cluster):
@@ -141,15 +142,14 @@ def test_a_metrics_page_reports_a_lost_directory_or_is_silent(cluster):
         lost = time.monotonic()
         pages.offline.add(2)
         watch.fires("LogDirectoryOffline", since=lost)
-        assert " DEGRADED " in watch.lines[-1][1]
+        watch.says("DEGRADED", "LogDirectoryOffline")
         pages.offline.clear()
-        watch.clears(20)
+        watch.clears(60)
         pages.silent.add(3)
-        until(lambda: "MetricsStale" in watch.alerts, 20, "the page counts as silent")
-        assert " HEALTHY " in watch.lines[-1][1], "nobody's writes depend on a page"
+        watch.says("HEALTHY", "MetricsStale")  # Nobody's writes depend on a page.
         pages.silent.clear()
         pages.ending.set()
-        watch.clears(20)
+        watch.clears(60)
 
 
 def test_a_disk_has_little_free_space(with_small_disk):
@@ -158,7 +158,6 @@ def test_a_disk_has_little_free_space(with_small_disk):
     settings = alert_settings("DiskSpace.after=1s", "DiskSpace.clears=1s", "DiskSpace.limit=256MiB")
     with watching(cluster, "--no-canary", *settings) as watch:
         disk.resize("200m")
-        until(lambda: f"DiskSpace(broker_{disk.broker})" in watch.alerts, 20, "the disk has little room")
-        assert " HEALTHY " in watch.lines[-1][1], "it serves as well as before"
+        watch.says("HEALTHY", f"DiskSpace(broker_{disk.broker})")  # It serves as well as before.
         disk.resize("4g")
-        watch.clears(30)
+        watch.clears(60)

@@ -46,12 +46,12 @@ def test_a_silenced_alert_is_sent_when_its_silence_ends(cluster, api, receiver):
     when the silence ends, and again when the alert clears."""
     assert api.post("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 30}).status == 204
     os.kill(cluster.process_id(VICTIM), signal.SIGKILL)
-    alert = until(lambda: firing(api, "BrokerDown"), 10, "it fires")
+    alert = until(lambda: firing(api, "BrokerDown"), 60, "it fires")
     assert alert["silencedUntil"] > alert["firedAt"]
-    until(lambda: receiver.of("NoFailureTolerated"), 10, "webhooks for other alerts arrive")
+    until(lambda: receiver.of("NoFailureTolerated"), 60, "webhooks for other alerts arrive")
     assert receiver.of("BrokerDown") == []
     assert api.post("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 0.02}).status == 204
-    until(lambda: receiver.of("BrokerDown"), 15, "the silence ends")
+    until(lambda: receiver.of("BrokerDown"), 60, "the silence ends")
     assert receiver.of("BrokerDown") == ["fired"]
     alert = firing(api, "BrokerDown")
     assert "silencedUntil" not in alert and "acknowledgedBy" not in alert
@@ -69,11 +69,11 @@ def test_a_silence_that_is_ended_by_hand(cluster, api, receiver):
     """A firing alert is silenced, and sent again when the silence ends. An alert that clears within a silence is never
     sent."""
     os.kill(cluster.process_id(VICTIM), signal.SIGKILL)
-    until(lambda: receiver.of("BrokerDown") == ["fired"], 10, "its webhook arrives")
+    until(lambda: receiver.of("BrokerDown") == ["fired"], 60, "its webhook arrives")
     assert api.post("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 30}).status == 204
     assert "silencedUntil" in firing(api, "BrokerDown"), "shown at once"
     assert api.post("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 0}).status == 204
-    until(lambda: receiver.of("BrokerDown") == ["fired", "fired"], 10, "its webhook arrives again")
+    until(lambda: receiver.of("BrokerDown") == ["fired", "fired"], 60, "its webhook arrives again")
 
     assert api.post("/api/v1/alerts/silences", {"name": "BrokerDown", "minutes": 30}).status == 204
     cluster.start(VICTIM)

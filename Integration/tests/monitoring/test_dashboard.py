@@ -98,7 +98,8 @@ def test_a_killed_broker_is_seen_everywhere_and_so_is_its_return(cluster, addres
             cluster.start(broker)
             verdict(page, "Healthy", limit=90)
             expect(tile(page, "brokers")).to_have_text("3/3")
-            expect(page.locator("#alerts-firing")).not_to_contain_text("BrokerDown", timeout=60_000)
+            # Each return of an alert doubles its time to clear, and other tests kill the same brokers.
+            expect(page.locator("#alerts-firing")).not_to_contain_text("BrokerDown", timeout=200_000)
             expect(page.locator("#remedy")).to_be_hidden()
             expect(page.locator("#brokers-rows tr").nth(broker - 1)).to_contain_text("RUNNING")
             expect(page.locator("#timeline-events [aria-label='broker back']").first).to_be_visible()
@@ -129,6 +130,7 @@ OUTAGES = {
 }
 
 
+@pytest.mark.usefixtures("whole")
 @pytest.mark.parametrize("outage", OUTAGES)
 def test_a_new_page_shows_an_outage_and_commands_that_repair_it(cluster, address, browser, outage):
     number, brokers, said, first = OUTAGES[outage]
@@ -188,7 +190,7 @@ def test_a_broker_is_killed_and_started_by_mouse(cluster, address, browser):
         page.get_by_role("button", name="Kill broker 3", exact=True).click()
         page.get_by_role("dialog").get_by_role("button", name="Kill broker 3", exact=True).click()
         verdict(page, "Degraded")
-        assert cluster.process_id(3) is None
+        until(lambda: cluster.process_id(3) is None, 30, "the supervisor knows that the process has ended")
         page.locator("#verdict").get_by_role("button", name="Start broker 3").click()
         page.get_by_role("dialog").get_by_role("button", name="Start broker 3", exact=True).click()
         verdict(page, "Healthy", limit=90)
@@ -214,6 +216,8 @@ def test_messages_are_found_and_produced(cluster, address, browser):
     with browser.page(address) as page:
         live(page)
         page.locator("#topics .disclosure", has_text="notes").click()
+        # If this first read came late, its rows would pass for those of the search.
+        expect(page.locator("#panel-messages")).to_contain_text("No message")
         page.click("#tab-produce")
         page.locator("#panel-produce").get_by_label("Key (empty: null)").fill("ada")
         page.fill("#produce-value", '{"hello": ["world"]}')

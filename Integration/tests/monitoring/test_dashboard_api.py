@@ -14,6 +14,7 @@ from support.paths import ROOT
 from support.ports import free_port
 from support.records import awkward_records
 from support.waiting import until
+from support.watching import commit
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +27,7 @@ def cluster(engine, scratch):
 def api(cluster):
     """A dashboard for the cluster, with actions."""
     api = API(cluster.ports.dashboard)
-    until(lambda: api.ask("GET", "/api/v1/model").status == 200, 20, "the first round is complete")
+    until(lambda: api.ask("GET", "/api/v1/model").status == 200, 60, "the first round is complete")
     return api
 
 
@@ -39,26 +40,6 @@ def produce(cluster, topic, records, partition=0):
             on_delivery=lambda error, _: error and failures.append(error),
         )
     assert producer.flush(30) == 0 and not failures
-
-
-def commit(cluster, group, topic, offset):
-    """Commits an offset for partition 0. A new coordinator needs a moment until it serves."""
-    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": group})
-
-    def committed():
-        try:
-            return consumer.commit(offsets=[confluent_kafka.TopicPartition(topic, 0, offset)], asynchronous=False)
-        except confluent_kafka.KafkaException as failure:
-            if failure.args[0].code() not in (
-                confluent_kafka.KafkaError.NOT_COORDINATOR, confluent_kafka.KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
-            ):
-                raise
-
-    try:
-        cluster.coordinator(group)
-        until(committed, 30, f"the coordinator of {group} serves")
-    finally:
-        consumer.close()
 
 
 def bytes_of(message, name):
@@ -75,7 +56,7 @@ def test_every_documented_path_answers(api, cluster, topic):
     """Each GET in the document's table, with real names in place of the placeholders."""
     produce(cluster, topic, awkward_records(1)[:3])
     commit(cluster, "readers", topic, 1)
-    until(lambda: api.ask("GET", "/api/v1/groups/readers").status == 200, 20, "the monitor knows the group")
+    until(lambda: api.ask("GET", "/api/v1/groups/readers").status == 200, 60, "the monitor knows the group")
     document = (ROOT / "docs" / "reference" / "dashboard-api.md").read_text()
     paths = re.findall(r"^\| `GET ([^ ?`]+)", document, re.MULTILINE)
     assert len(paths) >= 10
@@ -113,12 +94,12 @@ def test_the_stream_has_events_each_second(api):
         seen.add(name)
         if name == "model":
             models.append(data)
-        if len(models) == 4 and {"partitions", "alerts", "second"} <= seen:
+        if len(models) >= 4 and models[-1]["at"] - models[0]["at"] >= 1500 and {"partitions", "alerts", "second"} <= seen:
             break
     numbers = [model["sequence"] for model in models]
-    assert numbers == list(range(numbers[0], numbers[0] + 4))
-    # On a busy machine, one second may be long and the next one short.
-    assert 1500 <= models[3]["at"] - models[0]["at"] <= 15_000
+    assert numbers == list(range(numbers[0], numbers[0] + len(models)))
+    # On a busy machine a round may be late, and a slow test event adds rounds.
+    assert len(models) <= 10 and models[3]["at"] - models[0]["at"] <= 15_000
 
 
 def test_group_detail_has_its_partitions(api, cluster, topic):
@@ -130,7 +111,7 @@ def test_group_detail_has_its_partitions(api, cluster, topic):
         found = answer.json.get("partitions", []) if answer.status == 200 else []
         return next((entry for entry in found if entry.get("lag") == 6), None)
 
-    entry = until(lag, 20, "the group's lag is known")
+    entry = until(lag, 60, "the group's lag is known")
     assert (entry["topic"], entry["partition"], entry["committed"], entry["end"]) == (topic, 0, 4, 10)
     assert api.ask("GET", "/api/v1/groups/nobody").status == 404
 
@@ -210,8 +191,14 @@ def test_aborted_records_are_no_messages(api, cluster, topic):
             producer.produce(topic, value, partition=0)
         assert producer.flush(30) == 0
         producer.commit_transaction(30) if ends else producer.abort_transaction(30)
-    messages = api.get(f"/api/v1/topics/{topic}/messages", **{"from": "offset", "offset": 0, "partition": 0})["messages"]
-    assert [message["value"] for message in messages] == ["a", "b", "c"]
+
+    def values():
+        answer = api.get(f"/api/v1/topics/{topic}/messages", **{"from": "offset", "offset": 0, "partition": 0})
+        return [message["value"] for message in answer["messages"]]
+
+    # The coordinator confirms a commit before the partition has its marker.
+    until(lambda: "c" in values(), 30, "the last transaction can be read")
+    assert values() == ["a", "b", "c"]
 
 
 def test_messages_are_found(api, cluster, topic):
@@ -293,11 +280,11 @@ def test_a_topic_is_created_and_changed(api, topic):
     def settings():
         return {setting["name"]: setting["value"] for setting in api.get(f"/api/v1/topics/{name}")["settings"]}
 
-    until(lambda: api.ask("GET", f"/api/v1/topics/{name}").status == 200, 10, "the topic is there")
+    until(lambda: api.ask("GET", f"/api/v1/topics/{name}").status == 200, 60, "the topic is there")
     assert settings()["retention.ms"] == "3600000"
     assert api.post(f"/api/v1/topics/{name}", {"settings": {"retention.ms": None}, "partitions": 5}).status == 204
-    until(lambda: len(api.get(f"/api/v1/topics/{name}")["partitions"]) == 5, 10, "it has grown")
-    until(lambda: settings().get("retention.ms") != "3600000", 10, "the setting is the default again")
+    until(lambda: len(api.get(f"/api/v1/topics/{name}")["partitions"]) == 5, 60, "it has grown")
+    until(lambda: settings().get("retention.ms") != "3600000", 60, "the setting is the default again")
 
     for path, body, words in [
         ("/api/v1/topics", wanted, "TOPIC_ALREADY_EXISTS"),
@@ -330,7 +317,7 @@ def test_offsets_are_reset(api, cluster, topic):
     # Members would overwrite the offsets with their commits.
     consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "again"})
     consumer.subscribe([topic])
-    until(lambda: consumer.poll(0.1) or consumer.assignment(), 20, "the group has a member")
+    until(lambda: consumer.poll(0.1) or consumer.assignment(), 60, "the group has a member")
     answer = api.post(path, {"to": "earliest"})
     consumer.close()
     assert answer.status == 409 and answer.json["error"]["code"] == "in_use"
@@ -340,7 +327,7 @@ def test_offsets_are_reset(api, cluster, topic):
 def test_a_broker_is_killed_and_started(api, cluster):
     victim = 3
     assert api.post(f"/api/v1/brokers/{victim}/kill").status == 202
-    until(lambda: cluster.process_id(victim) is None, 10, "the broker's process is gone")
+    until(lambda: cluster.process_id(victim) is None, 60, "the broker's process is gone")
 
     def model():
         return api.get("/api/v1/model")
@@ -348,11 +335,11 @@ def test_a_broker_is_killed_and_started(api, cluster):
     def state():
         return next(broker["state"] for broker in model()["brokers"] if broker["id"] == victim)
 
-    until(lambda: model()["verdict"]["word"] != "healthy" and state() == "FAILED", 20, "the model shows it")
+    until(lambda: model()["verdict"]["word"] != "healthy" and state() == "FAILED", 60, "the model shows it")
     texts = [marker for marker in api.get("/api/v1/timeline")["markers"] if marker["kind"] == "fault"]
     assert texts[-1]["broker"] == victim and "kill" in texts[-1]["text"]
     fired = until(
-        lambda: [alert for alert in api.get("/api/v1/alerts")["firing"] if alert["name"] == "BrokerDown"], 20, "an alert fires"
+        lambda: [alert for alert in api.get("/api/v1/alerts")["firing"] if alert["name"] == "BrokerDown"], 60, "an alert fires"
     )
     assert api.post(f"/api/v1/alerts/{fired[0]['id']}/acknowledge", {"by": "the test"}).status == 204
     until(

@@ -10,9 +10,10 @@ import urllib.parse
 import pytest
 from playwright.sync_api import expect
 
-from support.browser import Browser, live, screenshot, tile, verdict
+from support.browser import Browser, screenshot, tile, verdict
 from support.fake_dashboard import FakeDashboard
 from support.paths import ROOT
+from support.ports import free_port
 from support.scenes import MARKUP
 
 WEB = ROOT / "Sources" / "Operations" / "Dashboard" / "Web"
@@ -24,6 +25,12 @@ def browser():
     browser = Browser()
     yield browser
     browser.close()
+
+
+def live(page):
+    """Waits for the first model, and for the timeline and the rights, which come by requests of their own."""
+    expect(page.locator("html[data-connection=live] #about")).to_contain_text("StreamSocial")
+    return page
 
 
 def dot_is_in(page, broker, state):
@@ -200,8 +207,8 @@ def test_a_fault_shows_everywhere_and_clears(browser):
 
 
 def test_silence_is_shown_as_stale_and_ends_by_itself(browser):
-    fake = FakeDashboard("healthy")
-    port = fake.server.server_port
+    port = free_port()
+    fake = FakeDashboard("healthy", port=port, goes_stale=True)
     with browser.page(fake.address, problems_allowed=True) as page:
         verdict(live(page), "Healthy")
         fake.stop()
@@ -259,7 +266,7 @@ def test_the_platform_shows_its_database_and_all_processes(browser):
 
 
 def test_without_any_answer_the_page_shows_no_cluster(browser):
-    with FakeDashboard("healthy") as fake, browser.page("about:blank", problems_allowed=True) as page:
+    with FakeDashboard("healthy", goes_stale=True) as fake, browser.page("about:blank", problems_allowed=True) as page:
         page.route("**/api/v1/events", lambda route: route.abort())
         page.goto(fake.address)
         verdict(page, "No data")
@@ -268,7 +275,7 @@ def test_without_any_answer_the_page_shows_no_cluster(browser):
 
 def test_the_page_shows_the_servers_error(browser):
     refusal = {"status": 401, "json": {"error": {"code": "token_required", "message": "give the token"}}}
-    with FakeDashboard("healthy") as fake, browser.page("about:blank", problems_allowed=True) as page:
+    with FakeDashboard("healthy", goes_stale=True) as fake, browser.page("about:blank", problems_allowed=True) as page:
         page.route("**/api/v1/**", lambda route: route.fulfill(**refusal))
         page.goto(fake.address)
         expect(page.locator("#verdict-sentence")).to_contain_text("the dashboard's server reports: give the token")
@@ -293,7 +300,7 @@ def test_hostile_names_and_values_stay_text(browser):
 def test_a_thousand_partitions_take_less_than_50_ms_an_update(browser):
     """Measures processor time of the page's thread, so that a busy machine does not look like a slow page."""
     with FakeDashboard("thousand", paced=False) as fake, browser.page(fake.address) as page:
-        expect(page.locator("#partitions-summary")).to_contain_text("1,000 partitions")
+        expect(live(page).locator("#partitions-summary")).to_contain_text("1,000 partitions")
         meter = page.context.new_cdp_session(page)
         meter.send("Performance.enable", {"timeDomain": "threadTicks"})
 
@@ -484,7 +491,10 @@ def test_a_dialog_keeps_and_returns_the_focus(browser):
         for _ in range(6):
             page.keyboard.press("Tab")
             assert page.evaluate("document.activeElement === document.body || dialog.contains(document.activeElement)")
+        # The event comes with the next frame, and would count as the answer of a dialog that is opened before it.
+        page.evaluate("() => dialog.addEventListener('close', () => { window.hasClosed = true; })")
         page.keyboard.press("Escape")
+        page.wait_for_function("() => window.hasClosed")
         expect(dialog).to_be_hidden()
         expect(kill).to_be_focused()
         page.keyboard.press("Enter")

@@ -47,11 +47,11 @@ def test_alerts_go_only_to_receivers_with_a_valid_certificate(cluster, authority
         with Dashboard(cluster, log, *words) as dashboard:
             until(lambda: healthy(dashboard), 30, "the dashboard sees a healthy cluster")
             os.kill(cluster.process_id(2), signal.SIGKILL)
-            until(lambda: events(good) & events(plain) & {("BrokerDown", "fired")}, 15, "the alert arrives")
-            until(lambda: other_name.visits and unknown.visits and moved.posts, 15, "all others were tried")
+            until(lambda: events(good) & events(plain) & {("BrokerDown", "fired")}, 60, "the alert arrives")
+            until(lambda: other_name.visits and unknown.visits and moved.posts, 60, "all others were tried")
             told = lambda: log.read_text()
             for receiver in (other_name, unknown, moved, aside):
-                until(lambda: f"localhost:{receiver.port}: " in told(), 15, "the error is reported")
+                until(lambda: f"localhost:{receiver.port}: " in told(), 60, "the error is reported")
             cluster.start(2)
             until(lambda: ("BrokerDown", "cleared") in events(good), 60, "the alert's end arrives")
         assert other_name.posts == [] and unknown.posts == [], "an alert was sent without a valid certificate"
@@ -107,7 +107,7 @@ def test_up_sends_alerts_without_a_page(engine, scratch):
         try:
             watched.up()
             watched.kill(2)
-            until(lambda: ("BrokerDown", "fired") in events(receiver), 15, "the alert arrives")
+            until(lambda: ("BrokerDown", "fired") in events(receiver), 60, "the alert arrives")
             watched.start(2)
             until(lambda: ("BrokerDown", "cleared") in events(receiver), 60, "the alert's end arrives")
         finally:

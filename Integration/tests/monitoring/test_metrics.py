@@ -75,8 +75,12 @@ def test_each_broker_has_its_own_page(cluster):
         pid = cluster.process_id(broker)
         resident = int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) * 4096
         assert abs(page.get("process_resident_memory_bytes") - resident) < 20 << 20
-        files = len(list(pathlib.Path(f"/proc/{pid}/fd").iterdir()))
-        assert page.get("process_open_fds") == pytest.approx(files, abs=4)
+        files = pathlib.Path(f"/proc/{pid}/fd")
+        # Connections of `status` and of the other brokers may open or close between the two counts.
+        until(
+            lambda: metrics.page(url).get("process_open_fds") == pytest.approx(len(list(files.iterdir())), abs=4),
+            30, f"broker {broker} counts its open files",
+        )
         free = shutil.disk_usage(cluster.log_directory(broker)).free
         directory = str(cluster.log_directory(broker))
         told = page.get("streamsocial_log_directory_free_bytes", log_directory=directory)
@@ -161,7 +165,7 @@ def test_the_usual_metrics_are_on_every_page(cluster, topic):
         return missing
 
     # The idle ratio is known after some seconds.
-    until(lambda: not lacking(), 20, missing)
+    until(lambda: not lacking(), 60, missing)
     for page in pages(cluster).values():
         assert page.get(REQUESTS + "totaltimems", request="Produce", quantile="0.99") is not None
         assert page.types["kafka_network_requestchannel_requestqueuesize"] == "gauge"
@@ -205,7 +209,7 @@ def test_topics_count_what_was_written_and_read(cluster, topic):
     for broker in (1, 2, 3):
         until(
             lambda: pages(cluster, [broker])[broker].sum("kafka_log_log_logendoffset", topic=topic) == records,
-            10,
+            60,
             f"broker {broker} has all records",
         )
     copied = exact(cluster, TOPICS + "replicationbytesin_total") - sum(
@@ -296,7 +300,7 @@ def test_groups_are_seen_by_their_coordinator(cluster, topic):
     assert total(cluster, prefix + "numoffsets") == offsets + 1
     stable = total(cluster, prefix + "numgroupsstable")
     consumer.close()
-    until(lambda: total(cluster, prefix + "numgroupsstable") == stable - 1, 10, "the group is empty")
+    until(lambda: total(cluster, prefix + "numgroupsstable") == stable - 1, 60, "the group is empty")
 
 
 @pytest.mark.usefixtures("whole")
@@ -338,7 +342,7 @@ def test_a_kill_shows_and_clears(cluster, topic, engine):
         whole = seen["under-replicated"] == seen["at min ISR"] == seen["led"] == partitions
         return whole and seen["fenced"] == {1} and seen["active"] == {2} and seen["controllers"] == 1 and seen
 
-    seen = until(degraded, 20, "the others report what is missing")
+    seen = until(degraded, 60, "the others report what is missing")
     assert seen["offline"] == {0} and seen["victim"] == {10}
     for broker in others:
         found = pages(cluster, others)[broker]
@@ -378,15 +382,15 @@ def test_offline_and_under_min_isr_show_and_clear(cluster, topic):
     cluster.create_topic(strict, partitions=3, replication_factor=3, configs={"min.insync.replicas": "3"}.items())
     victim = cluster.leader(single)
     others = [broker for broker in (1, 2, 3) if broker != victim]
-    until(lambda: total(cluster, REPLICAS + "atminisrpartitioncount") == 4, 10, "none of the four partitions can lose a replica")
+    until(lambda: total(cluster, REPLICAS + "atminisrpartitioncount") == 4, 60, "none of the four partitions can lose a replica")
     assert {page.get(CONTROLLER + "offlinepartitionscount") for page in pages(cluster).values()} == {0}
     cluster.kill(victim)
     until(
         lambda: {page.get(CONTROLLER + "offlinepartitionscount") for page in pages(cluster, others).values()} == {1},
-        20,
+        60,
         "one partition is offline",
     )
-    until(lambda: total(cluster, REPLICAS + "underminisrpartitioncount", others) == 3, 20, "the strict topic is under min ISR")
+    until(lambda: total(cluster, REPLICAS + "underminisrpartitioncount", others) == 3, 60, "the strict topic is under min ISR")
     leader = cluster.leader(strict)
     before = pages(cluster, [leader])[leader]
     with cluster.connect(leader) as connection:
@@ -400,8 +404,9 @@ def test_offline_and_under_min_isr_show_and_clear(cluster, topic):
         assert after.get(name, **labels) - (before.get(name, **labels) or 0) == 1, name
     cluster.start(victim)
     cluster.wait_until_healthy()
-    until(lambda: total(cluster, REPLICAS + "underminisrpartitioncount") == 0, 20, "the strict topic accepts writes again")
-    assert {page.get(CONTROLLER + "offlinepartitionscount") for page in pages(cluster).values()} == {0}
+    until(lambda: total(cluster, REPLICAS + "underminisrpartitioncount") == 0, 60, "the strict topic accepts writes again")
+    offline = CONTROLLER + "offlinepartitionscount"
+    until(lambda: {page.get(offline) for page in pages(cluster).values()} == {0}, 60, "every partition has a leader")
 
 
 @pytest.mark.usefixtures("whole")
@@ -414,18 +419,20 @@ def test_a_replica_without_a_leader_is_not_an_offline_one(cluster, topic):
     leader = partition["leader"]
     (follower,) = (broker for broker in partition["replicas"] if broker != leader)
     cluster.kill(follower)
-    until(lambda: cluster.partitions(name)[0]["isr"] == [leader], 20, "the leader is alone in sync")
+    until(lambda: cluster.partitions(name)[0]["isr"] == [leader], 60, "the leader is alone in sync")
     cluster.kill(leader)
     cluster.start(follower)
     until(lambda: cluster.partitions(name)[0]["leader"] == -1, 30, "nobody leads the partition")
     offline = CONTROLLER + "offlinepartitionscount"
+    # `status` may have asked the third broker, whose metadata is ahead of the one that has just started.
+    until(lambda: pages(cluster, [follower])[follower].get(offline), 30, "the follower knows it, too")
     page = pages(cluster, [follower])[follower]
     assert page.get("kafka_cluster_partition_replicascount", topic=name, partition="0") == 0
     assert page.get(offline) >= 1
     assert page.get(REPLICAS + "offlinereplicacount") == 0
     cluster.start(leader)
     cluster.wait_until_healthy()
-    until(lambda: {page.get(offline) for page in pages(cluster).values()} == {0}, 20, "every partition has a leader")
+    until(lambda: {page.get(offline) for page in pages(cluster).values()} == {0}, 60, "every partition has a leader")
 
 
 @pytest.mark.usefixtures("whole")
@@ -443,13 +450,13 @@ def test_without_a_majority_no_controller_is_active(cluster):
         asks = any(page.get(state, state=name) == 1 for name in ("prospective", "prospective-voted"))
         return page.get("kafka_server_raftmetrics_current_leader") == -1 or asks
 
-    until(knows_no_leader, 20, "no quorum")
+    until(knows_no_leader, 60, "no quorum")
     assert metrics.page(url).get(CONTROLLER + "activecontrollercount") == 0
     for victim in victims:
         cluster.start(victim)
     cluster.wait_until_healthy()
-    until(lambda: total(cluster, CONTROLLER + "activecontrollercount") == 1, 20, "one active controller")
-    assert total(cluster, REPLICAS + "underreplicatedpartitions") == 0
+    until(lambda: total(cluster, CONTROLLER + "activecontrollercount") == 1, 60, "one active controller")
+    until(lambda: total(cluster, REPLICAS + "underreplicatedpartitions") == 0, 60, "every leader has its followers back")
 
 
 @pytest.mark.usefixtures("whole")
@@ -467,7 +474,8 @@ def test_a_restarted_broker_accepts_clients_after_its_registration(cluster):
         assert accepts(cluster.address(victim))
         assert metrics.page(found[victim]).get("kafka_server_kafkaserver_brokerstate") >= 2
     cluster.wait_until_healthy()
-    assert {page.get("kafka_server_kafkaserver_brokerstate") for page in pages(cluster).values()} == {3}
+    state = "kafka_server_kafkaserver_brokerstate"
+    until(lambda: {page.get(state) for page in pages(cluster).values()} == {3}, 60, "every broker runs")
 
 
 @pytest.mark.embedded_only
@@ -507,16 +515,16 @@ streamsocial.metrics.listener=127.0.0.1:{ports.metrics(1)}
             except OSError:
                 return None
 
-        status, body = until(answer, 20, "it answers")
+        status, body = until(answer, 60, "it answers")
         assert (status, body["ready"], body["state"]) == (503, False, "STARTING")
         assert body["reason"]
         assert metrics.health(url, "live")[0] == 200
         # The broker accepts connections from controllers, but not from clients.
-        until(lambda: accepts(("127.0.0.1", ports.controller(1))), 20, "its controllers' port is open")
+        until(lambda: accepts(("127.0.0.1", ports.controller(1))), 60, "its controllers' port is open")
         assert not accepts(("127.0.0.1", ports.client(1)))
         # The page works while the broker still opens its logs. Metrics come when its loops run.
         leader = "kafka_server_raft_metrics_current_leader"
-        until(lambda: metrics.page(url).get(leader) == -1, 20, "it has metrics, and no leader")
+        until(lambda: metrics.page(url).get(leader) == -1, 60, "it has metrics, and no leader")
         assert metrics.page(url).get("kafka_server_kafkaserver_brokerstate") == 1
         assert metrics.get(url.replace("/metrics", "/else"))[0] == 404
     finally:

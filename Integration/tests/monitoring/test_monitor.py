@@ -56,9 +56,9 @@ def test_a_killed_broker_shows_within_two_rounds_and_clears_after_its_return(clu
     victim = cluster.leader(topic)
     os.kill(cluster.process_id(victim), signal.SIGKILL)
     begin = time.monotonic()
-    missed, line = watch.after(begin, lambda line: line["verdict"] != "healthy", 10)
+    missed, line = watch.after(begin, lambda line: state(line, victim) == "FAILED", 60)
     assert missed <= 2, line
-    assert state(line, victim) == "FAILED"
+    assert line["verdict"] != "healthy"
     assert "broker-down" in line["reasons"]
     assert line["failures_tolerated"] == 0
     assert f"broker {victim}" in line["sentence"]
@@ -82,7 +82,9 @@ def test_two_dead_brokers_are_unavailable_and_status_says_so_too(cluster, watch,
     try:
         for victim in victims:
             cluster.kill(victim)
-        _, line = watch.after(time.monotonic(), lambda line: line["verdict"] == "unavailable", 10)
+        # A round that began between the kills may find no controller, and still count the second victim as alive.
+        _, line = watch.after(time.monotonic(), lambda line: state(line, 2) == state(line, 3) == "FAILED", 60)
+        assert line["verdict"] == "unavailable"
         assert line["under_min_isr"] > 0
         assert line["failures_tolerated"] == 0
         status = cluster.status()

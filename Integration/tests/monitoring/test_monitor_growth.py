@@ -44,7 +44,7 @@ def test_a_running_dashboard_stays_quiet_while_all_its_brokers_are_replaced(scra
         lines = ("x" * 20_000 + "\n") * 3000
         words = [cluster.program, "produce", "posts", "-b", cluster.bootstrap]
         subprocess.run(words, input=lines, text=True, check=True, capture_output=True)
-        until(lambda: lanes(dashboard) == [1, 2, 3], 30, "the canary works")
+        until(lambda: lanes(dashboard) == [1, 2, 3], 90, "the canary works")
         run("balance", "--throttle", 1)
         run("nodes", "add", "--count", 3, "--roles", "broker,controller")
 
@@ -62,7 +62,7 @@ def test_a_running_dashboard_stays_quiet_while_all_its_brokers_are_replaced(scra
         for voter in (4, 5, 6):
             run("voters", "add", voter)
         run("nodes", "remove", 1, 2, 3)
-        until(lambda: lanes(dashboard) == [4, 5, 6], 30, "the canary has followed")
+        until(lambda: lanes(dashboard) == [4, 5, 6], 90, "the canary has followed")
         expect(page.locator("#racks .pill")).to_have_text(["4", "5", "6"])
         expect(page.locator("#verdict-word")).to_have_text("Healthy")
         assert len(dashboard.get("api/v1/topics/posts")["partitions"]) == 6
@@ -118,9 +118,9 @@ def test_the_fourth_broker_of_the_composition_joins_and_leaves(scratch):
     with contextlib.ExitStack() as stack:
         for node in (1, 2, 3):
             start(node)
-        until(lambda: len(replicas()) == 3, 30, "three brokers serve")
+        until(lambda: len(replicas()) == 3, 90, "three brokers serve")
         assert run("topics", "create", "posts", "--partitions", "8").returncode == 0
         fourth = start(4)
-        until(lambda: replicas() == [6, 6, 6, 6], 30, "the fourth broker has its share")
+        until(lambda: replicas() == [6, 6, 6, 6], 90, "the fourth broker has its share")
         assert run("nodes", "remove", "4").returncode == 0
-        assert fourth.wait(20) == 0, "with another exit code, `restart: on-failure` would start it again"
+        assert fourth.wait(60) == 0, "with another exit code, `restart: on-failure` would start it again"

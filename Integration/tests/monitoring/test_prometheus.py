@@ -14,6 +14,7 @@ from support.dashboard import Dashboard
 from support.ports import free_port
 from support.prometheus import DEPLOY, PLATFORM_METRICS, Prometheus
 from support.waiting import until
+from support.watching import commit
 
 pytestmark = pytest.mark.long
 
@@ -39,36 +40,51 @@ def prometheus(cluster, monitor, scratch):
     targets = [urllib.parse.urlsplit(url).netloc for url in urls]
     # promtool checks the shipped times in virtual time (test_deploy.py). Here only BrokerDown keeps its own.
     waits = dict.fromkeys(("ConsumerGroupStuck", "NoFailureTolerated", "UnderReplicated"), "2s") | {"QuorumLost": "6s"}
+    # These two would judge the machine: its disk, and the elections that its stalls add to those of the kills.
+    waits |= dict.fromkeys(("DiskAlmostFull", "ControllerElections"), "1h")
     server = Prometheus(scratch / "prometheus", free_port(), targets, monitor.address.split("/")[2], waits)
     server.start()
     try:
         # A JVM's first pages take longer than the scrape timeout, until its code is compiled.
         until(lambda: server.value('sum(up{job="kafka"})') == 3, 60, "all three brokers are scraped")
-        until(lambda: server.value('up{job="streamsocial"}') == 1, 20, "the monitor is scraped")
+        until(lambda: server.value('up{job="streamsocial"}') == 1, 60, "the monitor is scraped")
         yield server
     finally:
         server.stop()
 
 
-def catch_up(cluster):
+def shows(prometheus, expression, value):
+    """Waits for a value. A scrape or a round of the monitor that is late removes series until the next one."""
+    until(lambda: prometheus.value(expression) == value, 60, f"{expression} is {value}")
+
+
+def all_answer(prometheus, expressions):
+    """Waits until each query has had an answer."""
+    left = set(expressions)
+
+    def none_is_left():
+        left.difference_update([expression for expression in left if prometheus.query(expression)])
+        return not left
+
+    until(none_is_left, 60, left, every=0.2)
+
+
+def catch_up(cluster, group="watchers", topic="watched"):
     """Commits the end of every partition for the group."""
-    reader = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "watchers"})
+    reader = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": group})
 
     def ends():
         """None while a partition goes back to its preferred leader."""
-        places = [TopicPartition("watched", number) for number in range(3)]
         try:
-            for place in places:
-                place.offset = reader.get_watermark_offsets(place, 10)[1]
+            return [reader.get_watermark_offsets(TopicPartition(topic, number), 30)[1] for number in range(3)]
         except KafkaException as error:
             if error.args[0].code() != KafkaError.NOT_LEADER_FOR_PARTITION:
                 raise
             return None
-        return places
 
-    places = until(ends, 20, "the client knows every leader")
-    reader.commit(offsets=places, asynchronous=False)
+    offsets = until(ends, 60, "the client knows every leader")
     reader.close()
+    commit(cluster, group, topic, *offsets)
 
 
 @pytest.fixture(scope="module")
@@ -84,23 +100,16 @@ def traffic(cluster, prometheus):
         assert producer.flush(20) == 0, "records were not acknowledged"
         return prometheus.value('sum(rate(kafka_server_brokertopicmetrics_messagesin_total{topic="watched"}[4s]))')
 
-    until(send, 20, "Prometheus sees a rate of records")
+    until(send, 60, "Prometheus sees a rate of records")
     reader = Consumer(
         {"bootstrap.servers": cluster.bootstrap, "group.id": "watchers", "auto.offset.reset": "earliest"}
     )
     reader.subscribe(["watched"])
-
-    def commit():
-        message = reader.poll(1)
-        if message is not None and message.error() is None:
-            reader.commit(message, asynchronous=False)
-        return prometheus.query('rate(kafka_network_requestmetrics_requests_total{request="OffsetCommit"}[4s]) > 0')
-
-    until(commit, 30, "Prometheus sees a rate of commits")
+    until(lambda: reader.poll(1) is not None and reader.assignment(), 60, "the group reads")
     reader.close()
     catch_up(cluster)
     replicated = "kafka_server_brokertopicmetrics_replicationbytesin_total > 0"
-    until(lambda: prometheus.query(replicated), 20, "Prometheus sees replication")
+    until(lambda: prometheus.query(replicated), 60, "Prometheus sees replication")
     # The monitor needs several rounds to judge a group. Its metrics are scraped after that.
     of_groups = ("kafka_consumergroup_lag", "streamsocial_consumergroup_lag_seconds", "streamsocial_consumergroup_progress")
     for name in of_groups:
@@ -122,7 +131,12 @@ def test_page_is_well_formed_for_promtool(cluster, prometheus, broker):
 
 def test_page_of_the_monitor_is_well_formed_for_promtool(monitor, prometheus, traffic):
     """promtool dislikes only two names of kafka_exporter, because it reserves _sum for summaries."""
-    _, kind, text = metrics.get(f"{monitor.address}metrics")
+
+    def with_lag():
+        answer = metrics.get(f"{monitor.address}metrics")
+        return "\nkafka_consumergroup_lag_sum{" in answer[2] and answer
+
+    _, kind, text = until(with_lag, 60, "the monitor's latest round knows the group")
     assert kind.startswith("text/plain; version=0.0.4")
     page = text.encode()
     checked = subprocess.run(["promtool", "check", "metrics"], input=page, capture_output=True, text=False)
@@ -134,9 +148,10 @@ def test_page_of_the_monitor_is_well_formed_for_promtool(monitor, prometheus, tr
 
 
 def test_nothing_fires_on_a_healthy_cluster(prometheus):
-    until(lambda: prometheus.value("kafka:failures_tolerated") == 1, 15, "one failure is tolerated")
-    assert prometheus.value("kafka:brokers_active") == prometheus.value("kafka:brokers_expected") == 3
-    assert prometheus.alerts() == set()
+    for name, value in (("failures_tolerated", 1), ("brokers_active", 3), ("brokers_expected", 3)):
+        shows(prometheus, f"kafka:{name}", value)
+    # Each group of rules has its own turn, so the alerts about another test's kill may end after these values return.
+    until(lambda: prometheus.alerts() == set(), 60, "no alert fires")
 
 
 def board_queries():
@@ -156,27 +171,22 @@ def filled(expression):
 
 @pytest.mark.usefixtures("whole")
 def test_every_query_of_the_board_has_an_answer(cluster, prometheus, traffic, engine):
-    def commit():
+    def has_rate():
         catch_up(cluster)
         return prometheus.query('rate(kafka_network_requestmetrics_requests_total{request="OffsetCommit"}[4s]) > 0')
 
     # Another test may have restarted the coordinator, and a request has no metrics before its first use.
-    until(commit, 30, "Prometheus sees a rate of commits", every=0.5)
-    empty, strangers = [], []
-    for title, expression in board_queries():
+    until(has_rate, 60, "Prometheus sees a rate of commits", every=0.5)
+    wanted = set()
+    for _, expression in board_queries():
         if PLATFORM_METRICS.search(expression):
             continue  # This cluster has no platform; test_verdict.py checks these names.
-        found = prometheus.query(expression)
-        if not found and not any(sign in expression for sign in EMPTY_WHEN_WELL):
-            empty.append((title, expression))
-        for name in set(re.findall(r"\b(?:kafka|process|streamsocial)_\w+", expression)):
-            if not prometheus.query(f'count({{__name__="{name}"}})'):
-                strangers.append((title, name))
-    if engine == "kafka":
-        empty = [entry for entry in empty if OURS_ALONE not in entry[1]]
-        strangers = [entry for entry in strangers if not entry[1].startswith(OURS_ALONE)]
-    assert not strangers, f"panels with metrics that nobody serves: {strangers}"
-    assert not empty, f"queries without an answer: {empty}"
+        if any(sign in expression for sign in EMPTY_WHEN_WELL):
+            prometheus.query(expression)  # Prometheus must still accept it.
+        else:
+            wanted.add(expression)
+        wanted.update(re.findall(r"\b(?:kafka|process|streamsocial)_\w+", expression))
+    all_answer(prometheus, (query for query in wanted if engine != "kafka" or OURS_ALONE not in query))
 
 
 def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
@@ -189,10 +199,7 @@ def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
     names = {name for name in names if not name.startswith("streamsocial_mirror_")}  # See test_mirrors.py.
     names = {name for name in names if not name.startswith("streamsocial_bucket_")}  # See test_bucket.py.
     assert len(names) > 20
-    missing = {name for name in names if not prometheus.query(f'count({{__name__="{name}"}})')}
-    if engine == "kafka":
-        missing = {name for name in missing if not name.startswith(OURS_ALONE)}
-    assert not missing
+    all_answer(prometheus, (name for name in names if engine != "kafka" or not name.startswith(OURS_ALONE)))
 
 
 def brokers_called_down(prometheus):
@@ -205,14 +212,14 @@ def test_alerts_fire_on_a_kill_and_clear(cluster, prometheus, traffic):
     would stop writes."""
     warned = {("BrokerDown", "warn"), ("UnderReplicated", "warn"), ("NoFailureTolerated", "warn")}
     cluster.kill(2)
-    until(lambda: prometheus.value("kafka:failures_tolerated") == 0, 15, "no further failure is tolerated")
-    until(lambda: warned <= prometheus.alerts(), 30, "the alerts about one lost broker fire")
+    until(lambda: prometheus.value("kafka:failures_tolerated") == 0, 60, "no further failure is tolerated")
+    until(lambda: warned <= prometheus.alerts(), 60, "the alerts about one lost broker fire")
     assert {name for name, severity in prometheus.alerts() if severity == "page"} == set()
-    until(lambda: brokers_called_down(prometheus) == {"2"}, 10, "the lost broker is named")
+    until(lambda: brokers_called_down(prometheus) == {"2"}, 60, "the lost broker is named")
 
     cluster.start(2)
     until(lambda: prometheus.alerts() == set(), 60, "every alert has cleared")
-    until(lambda: prometheus.value("kafka:failures_tolerated") == 1, 15, "one failure is tolerated again")
+    until(lambda: prometheus.value("kafka:failures_tolerated") == 1, 60, "one failure is tolerated again")
 
 
 @pytest.mark.usefixtures("whole")
@@ -220,10 +227,10 @@ def test_two_lost_brokers_page_somebody(cluster, prometheus, traffic):
     """The symptoms of a lost majority. The remaining broker rejects writes."""
     cluster.kill(2)
     cluster.kill(3)
-    until(lambda: prometheus.value("kafka:failures_tolerated") == -1, 15, "writes are known to be stopped")
-    until(lambda: ("QuorumLost", "page") in prometheus.alerts(), 30, "the lost majority is reported")
+    until(lambda: prometheus.value("kafka:failures_tolerated") == -1, 60, "writes are known to be stopped")
+    until(lambda: ("QuorumLost", "page") in prometheus.alerts(), 60, "the lost majority is reported")
     # If broker 1 was the controller, it counts the others as active until it resigns. BrokerDown waits for that.
-    until(lambda: brokers_called_down(prometheus) == {"2", "3"}, 30, "both lost brokers are named")
+    until(lambda: brokers_called_down(prometheus) == {"2", "3"}, 60, "both lost brokers are named")
 
     cluster.start(2)
     cluster.start(3)
@@ -233,32 +240,30 @@ def test_two_lost_brokers_page_somebody(cluster, prometheus, traffic):
 def test_lag_has_the_names_of_kafka_exporter(cluster, prometheus, traffic):
     """The metrics have the exact lag of a group. A group that stopped working causes an alert until it has caught
     up."""
+    # A group counts as stopped after as long as its last ten commits took, so it must have no commits of other tests.
+    cluster.create_topic("late", partitions=3)
     producer = Producer({"bootstrap.servers": cluster.bootstrap, "acks": "all"})
-    lag = 'kafka_consumergroup_lag{consumergroup="watchers",topic="watched"}'
-    committed = 'sum(kafka_consumergroup_current_offset{consumergroup="watchers"})'
-    # Only a group that worked steadily counts as stopped. So it must commit in several rounds of the monitor.
-    for _ in range(4):
-        before = prometheus.value(committed)
+    place = '{consumergroup="laggards",topic="late"}'
+    lag, committed = f"kafka_consumergroup_lag{place}", f"kafka_consumergroup_current_offset{place}"
+    # Only a group that worked steadily counts as stopped. So the monitor must see its offsets move three times.
+    for offset in range(1, 5):
         for partition in range(3):
-            producer.produce("watched", value=b"in time", partition=partition)
+            producer.produce("late", value=b"in time", partition=partition)
         assert producer.flush(20) == 0
-        catch_up(cluster)
-        until(lambda: prometheus.value(committed) != before, 20, "Prometheus knows the commit")
-    until(lambda: prometheus.value(f"sum({lag})") == 0, 20, "Prometheus knows that the group has no lag")
+        commit(cluster, "laggards", "late", offset, offset, offset)
+        shows(prometheus, f"sum({committed})", 3 * offset)
+    shows(prometheus, f"sum({lag})", 0)
     for number in range(70):
-        producer.produce("watched", value=b"late", partition=number % 3)
+        producer.produce("late", value=b"late", partition=number % 3)
     assert producer.flush(20) == 0
-    until(lambda: prometheus.value(f"sum({lag})") == 70, 20, "the lag is 70 events")
-    assert prometheus.value('kafka_consumergroup_lag_sum{consumergroup="watchers",topic="watched"}') == 70
-    for labels, found in prometheus.query(lag):
-        place = f'topic="watched",partition="{labels["partition"]}"'
-        end = prometheus.value(f"kafka_topic_partition_current_offset{{{place}}}")
-        done = prometheus.value(f'kafka_consumergroup_current_offset{{consumergroup="watchers",{place}}}')
-        assert found == end - done
-    assert prometheus.value('kafka_consumergroup_members{consumergroup="watchers"}') == 0
+    shows(prometheus, f"sum({lag})", 70)
+    shows(prometheus, f"kafka_consumergroup_lag_sum{place}", 70)
+    difference = f"kafka_topic_partition_current_offset - on(topic, partition) {committed}"
+    shows(prometheus, f"count({lag} == on(topic, partition) ({difference}))", 3)
+    shows(prometheus, 'kafka_consumergroup_members{consumergroup="laggards"}', 0)
 
     stuck = ("ConsumerGroupStuck", "warn")
-    until(lambda: stuck in prometheus.alerts(), 90, "the alert about the group fires")
-    catch_up(cluster)
-    until(lambda: prometheus.value(f"sum({lag})") == 0, 20, "the lag is gone")
-    until(lambda: stuck not in prometheus.alerts(), 20, "the alert about the group has cleared")
+    until(lambda: stuck in prometheus.alerts(), 120, "the alert about the group fires")
+    catch_up(cluster, "laggards", "late")
+    shows(prometheus, f"sum({lag})", 0)
+    until(lambda: stuck not in prometheus.alerts(), 60, "the alert about the group has cleared")

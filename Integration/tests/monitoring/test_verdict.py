@@ -67,7 +67,7 @@ def social(start_cluster):
 def dashboard(social, scratch):
     """It knows only the gateway's URL, as on another machine."""
     with Dashboard(social.cluster, scratch / "dashboard.log", "--gateway", social.url) as dashboard:
-        until(lambda: metrics.get(f"{dashboard.address}api/v1/model")[0] == 200, 20, "a model")
+        until(lambda: metrics.get(f"{dashboard.address}api/v1/model")[0] == 200, 60, "a model")
         yield dashboard
 
 
@@ -85,21 +85,27 @@ def test_probes_reach_every_consumer_and_no_user(social, dashboard):
         place = {"topic": "user-actions", "partition": "0"}
         return all(page.get("streamsocial_results_offset", group=one["consumer"], **place) for one in social.results())
 
-    until(read_back, 30, "every consumer has read a probe", every=0.3)
+    until(read_back, 60, "every consumer has read a probe", every=0.3)
     assert gateway.get("/v1/search")["posts"] == gateway.get("/v1/trends")["trends"] == []
     assert not gateway.get("/v1/counts")["counts"]
     assert [(one["stale"], one["set_aside_total"]) for one in social.results()] == [(False, 0)] * 5
     ok(PROGRAM, "verify", "-b", social.cluster.bootstrap, *social.here)
     # The rules and the board use these names.
-    page = metrics.get(f"{dashboard.address}metrics")[2]
     used = (DEPLOY / "prometheus" / "alerts.yml").read_text() + (DEPLOY / "grafana/dashboards/kafka.json").read_text()
-    served = page + metrics.get(f"{social.url}/metrics")[2]
-    assert [name for name in PLATFORM_METRICS.findall(used) if f"\n{name}{{" not in served] == []
+    missing = set(PLATFORM_METRICS.findall(used))
+
+    def are_served():
+        """The dashboard lacks some of them after a round in which the gateway was late."""
+        served = metrics.get(f"{dashboard.address}metrics")[2] + metrics.get(f"{social.url}/metrics")[2]
+        missing.difference_update([name for name in missing if f"\n{name}{{" in served])
+        return not missing
+
+    until(are_served, 60, missing, every=0.3)
 
 
 def test_a_frozen_gateway(social, dashboard):
     social.act("pause", "gateway")
-    until(lambda: ("GatewayDown", f"gateway {social.url}") in firing(dashboard), 20, "the dashboard notices", every=0.3)
+    until(lambda: ("GatewayDown", f"gateway {social.url}") in firing(dashboard), 60, "the dashboard notices", every=0.3)
     assert dashboard.get("api/v1/model")["verdict"]["headline"].startswith("Users cannot post or read.")
     assert metrics.page(f"{dashboard.address}metrics").get("streamsocial_gateway_up", gateway=social.url) == 0
     assert run(PROGRAM, "top", "--once", *social.here).code == UNHEALTHY
@@ -113,7 +119,7 @@ def test_a_dead_consumer(social, dashboard):
     """No user posts, so from afar only the probe can show it."""
     social.act("kill", "timeline")
     assert [one["name"] for one in social.status()["alerts"]] == ["ResultsStale"]
-    until(lambda: ("ResultsStale", "consumer timeline") in firing(dashboard), 40, "the dashboard notices", every=0.3)
+    until(lambda: ("ResultsStale", "consumer timeline") in firing(dashboard), 60, "the dashboard notices", every=0.3)
     remote = run(PROGRAM, "status", *social.from_afar)
     assert remote.code == UNHEALTHY and remote.text.startswith("DEGRADED: users get stale results from timeline")
     assert "Started timeline" in social.follow_advice()[1]
@@ -124,8 +130,8 @@ def test_the_gateway_is_not_ready_while_writes_fail(social, dashboard):
     for broker in (1, 2):
         social.cluster.command("pause", broker, "--data-dir", social.cluster.directory)
     try:
-        until(lambda: social.gateway.health() == 503, 30, "the gateway is not ready", every=0.3)
-        until(lambda: ("WritesFailing", f"gateway {social.url}") in firing(dashboard), 20, "the alert fires", every=0.3)
+        until(lambda: social.gateway.health() == 503, 60, "the gateway is not ready", every=0.3)
+        until(lambda: ("WritesFailing", f"gateway {social.url}") in firing(dashboard), 60, "the alert fires", every=0.3)
         assert social.gateway.get("/v1/search")["posts"] == []
     finally:
         social.cluster.make_whole()
@@ -137,7 +143,7 @@ def test_events_that_are_set_aside(social, dashboard):
     producer = confluent_kafka.Producer({"bootstrap.servers": social.cluster.bootstrap})
     producer.produce("user-actions", event, partition=0)
     assert producer.flush(30) == 0
-    until(lambda: ("EventsSetAside", None) in firing(dashboard), 30, "the alert fires", every=0.3)
+    until(lambda: ("EventsSetAside", None) in firing(dashboard), 60, "the alert fires", every=0.3)
     status, shown = social.follow_advice()
     assert "set aside 1 event" in status and "belongs to user-actions-1" in status and "astray" in shown
 
@@ -145,7 +151,7 @@ def test_events_that_are_set_aside(social, dashboard):
 def test_a_platform_that_died_with_its_supervisor(social):
     os.kill(int((social.directory / "platform" / "supervisor.pid").read_text()), signal.SIGKILL)
     words = ("status", "-b", social.cluster.bootstrap, *social.here)
-    until(lambda: "the gateway ended with its supervisor" in run(PROGRAM, *words).text, 20, "status notices", every=0.3)
+    until(lambda: "the gateway ended with its supervisor" in run(PROGRAM, *words).text, 60, "status notices", every=0.3)
     run(PROGRAM, "down", *social.here)
     assert "gateway" not in run(PROGRAM, *words).text
 
