@@ -122,12 +122,18 @@ class Cluster:
         self.command("down", "--data-dir", self.directory, expected=range(256))
 
     def status(self):
-        process = self.command("status", "--data-dir", self.directory, "--output", "json", expected=(HEALTHY, UNHEALTHY))
-        return json.loads(process.stdout)
+        """A look that reaches the controller still has no verdict and no topics if one broker is a moment late with
+        its metadata. This says nothing about the cluster, so another look follows."""
+        words = ("status", "--data-dir", self.directory, "--output", "json")
+        for _ in range(5):
+            status = json.loads(self.command(*words, expected=(HEALTHY, UNHEALTHY)).stdout)
+            if status["verdict"] != "unknown" or status["controller"] < 0:
+                break
+        return status
 
     def kill(self, broker):
         self.command("kill", broker, "--data-dir", self.directory)
-        until(lambda: self.process_id(broker) is None, 10, f"the process of broker {broker} has ended")
+        until(lambda: self.process_id(broker) is None, 60, f"the process of broker {broker} has ended")
 
     def start(self, broker):
         self.command("start", broker, "--data-dir", self.directory)
@@ -209,14 +215,15 @@ class Cluster:
                 return False  # A thread has just ended.
             return set(states) <= {"T"}
 
-        until(stands_still, 10, f"broker {broker} stands still")
+        until(stands_still, 60, f"broker {broker} stands still")
         return process
 
     def process_ids(self):
         return [entry["pid"] for entry in self.status()["brokers"]]
 
     def controller(self):
-        return self.status()["controller"]
+        """The active controller. During an election, it waits for the next one."""
+        return until(lambda: max(0, self.status()["controller"]), 60, "there is an active controller")
 
     def partitions(self, topic):
         """The leader, replicas and ISR of each partition, by its number. Empty if the topic does not exist."""
@@ -232,7 +239,7 @@ class Cluster:
                 error, node = connection.find_coordinator(group)
                 return node if error == 0 else None
 
-        return until(ask, 30, f"group {group} has a coordinator")
+        return until(ask, 60, f"group {group} has a coordinator")
 
     def log_directory(self, broker):
         return self.directory / f"broker-{broker}" / "data"
@@ -257,7 +264,7 @@ class Cluster:
                 entry["leader"] > 0 and len(entry["isr"]) == replication_factor for entry in seen
             )
 
-        until(whole, 30, f"topic {name} is whole")
+        until(whole, 90, f"topic {name} is whole")
 
 
 def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:

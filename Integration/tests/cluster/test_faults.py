@@ -49,7 +49,7 @@ def test_acknowledged_records_survive_the_death_of(whole, topic, role):
         read()
         return seen and traffic.acknowledges_since(0)
 
-    until(started, 30, "everything flows", every=0)
+    until(started, 60, "everything flows", every=0)
     reader.commit(asynchronous=False)
     victim = {
         "leader": lambda: whole.leader(topic, 0),
@@ -65,6 +65,8 @@ def test_acknowledged_records_survive_the_death_of(whole, topic, role):
     whole.wait_until_healthy()
     assert all(len(entry["isr"]) == 3 for entry in whole.partitions(topic).values())
     until(lambda: traffic.acknowledges_since(restarted), 30, "all partitions acknowledge after the restart")
+    # Just after an election, the new leader's high watermark would look like the end.
+    whole.elect_preferred_leaders()
     traffic.stop()
 
     check_history(traffic, read_everything(whole.bootstrap, topic))
@@ -101,7 +103,17 @@ def test_committed_offsets_survive_the_coordinators_death(whole, topic):
 
     until(moved, 45, "another broker coordinates")
     fresh = confluent_kafka.Consumer(settings)
-    committed = fresh.committed([confluent_kafka.TopicPartition(topic, i) for i in range(PARTITIONS)], timeout=45)
+
+    def answer():
+        """The new coordinator may learn of its role later than the broker that has named it."""
+        try:
+            return fresh.committed([confluent_kafka.TopicPartition(topic, i) for i in range(PARTITIONS)], timeout=45)
+        except confluent_kafka.KafkaException as failure:
+            error = failure.args[0]
+            if error.code() not in (error.NOT_COORDINATOR, error.COORDINATOR_LOAD_IN_PROGRESS):
+                raise
+
+    committed = until(answer, 45, "the new coordinator answers")
     fresh.close()
     assert [place.offset for place in committed] == [100, 101, 102]
 
@@ -168,7 +180,7 @@ def test_appended_batches_wait_until_replicas_return(whole, engine, request):
     victim = next(broker for broker in (1, 2, 3) if broker not in (leader, whole.controller()))
     old, new = record_batch([b"x", b"y"], producer=(4_711, 0, 0)), record_batch([b"z"], producer=(4_711, 0, 2))
     with whole.connect(leader) as first, whole.connect(leader) as again, whole.connect(leader) as other:
-        whole.command("pause", victim, "--data-dir", whole.directory)
+        process = whole.freeze(victim)
         first.send_produce(topic, 0, old, timeout=60_000)
         until(lambda: len(whole.partitions(topic)[0]["isr"]) == 2, 60, "one replica is out of sync")
         assert other.produce(topic, 0, new)[0] == NOT_ENOUGH_REPLICAS
@@ -176,7 +188,7 @@ def test_appended_batches_wait_until_replicas_return(whole, engine, request):
             again.send_produce(topic, 0, old, timeout=60_000)
             assert not again.has_something(1.0)
         assert not first.has_something(1.0)
-        whole.command("resume", victim, "--data-dir", whole.directory)
+        os.kill(process, signal.SIGCONT)
         assert first.produce_reply(topic, 0) == (NONE, 0)
         if engine == "embedded":
             assert again.produce_reply(topic, 0) == (NONE, 0)

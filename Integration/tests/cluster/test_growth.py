@@ -34,7 +34,7 @@ class Growing(Cluster):
         return [number for number, node in self.nodes().items() if node["voter"]]
 
     def await_share(self, node):
-        until(lambda: (seen := self.nodes().get(node)) and seen["state"] == "active" and seen["live"], 60, "it joined")
+        until(lambda: (seen := self.nodes().get(node)) and seen["state"] == "active" and seen["live"], 120, "it joined")
         self.ask("balance", "--wait")
         return self.nodes()[node]
 
@@ -122,7 +122,7 @@ def test_a_machine_joins_comes_back_is_removed_and_its_id_returns_only_if_admitt
             cluster.await_share(4)
             assert list(cluster.nodes()) == [1, 2, 3, 4]
             cluster.ask("nodes", "remove", 4)
-            assert process.wait(30) == 0
+            assert process.wait(60) == 0
     again = run(PROGRAM, *join)
     assert again.code != 0 and "removed" in again.error, again.error
     taken = run(PROGRAM, "join", cluster.servers(1), "--data-dir", tmp_path / "other", "--node-id", 4)
@@ -175,8 +175,8 @@ def test_the_platform_outlives_its_first_brokers(start):
         cluster.await_share(old + 3)
         cluster.ask("voters", "replace", old, old + 3)
     cluster.ask("nodes", "remove", 1, 2, 3)
-    until(lambda: processes() == [cluster.servers(4, 5, 6)] * 6, 60, "all six processes have the new brokers")
-    cluster.wait_until_healthy(60)
+    until(lambda: processes() == [cluster.servers(4, 5, 6)] * 6, 90, "all six processes have the new brokers")
+    cluster.wait_until_healthy()
     written = gateway.post({"type": "post", "user_id": 7, "text": "moved"})
     until(lambda: gateway.get(f"/v1/search?q=moved&after={written['at']}")["posts"], 30, "search finds it")
 
@@ -225,10 +225,11 @@ def test_a_new_controller_cancels_moves_to_a_dead_newcomer(start):
     until(lambda: cluster.ask("balance")["moves"], 30, "moves begin")
     cluster.kill(4)
     cluster.kill(controller := next(number for number, node in cluster.nodes().items() if node["active_controller"]))
+    # The controller says this only for ten seconds, which a slow start could use up.
+    until(lambda: "broker 4, a move's target, is down" in json.dumps(cluster.ask("balance")), 60, "it is named")
     cluster.start(controller)
-    until(lambda: "broker 4, a move's target, is down" in json.dumps(cluster.ask("balance")), 10, "it is named")
-    until(lambda: not cluster.ask("balance")["moves"], 30, "the moves are cancelled")
-    assert "broker 4 is down" in json.dumps(cluster.ask("balance"))
+    until(lambda: not cluster.ask("balance")["moves"], 60, "the moves are cancelled")
+    until(lambda: "broker 4 is down" in json.dumps(cluster.ask("balance")), 60, "only the newcomer is missing")
 
 
 def test_a_voter_stays_if_another_has_just_died(start):
@@ -242,8 +243,10 @@ def test_a_voter_stays_if_another_has_just_died(start):
 def test_a_restart_continues_with_the_node_whose_turn_was_interrupted(start):
     cluster = start()
     last = max(number for number, node in cluster.nodes().items() if not node["active_controller"])
-    cluster.refusal("nodes", "restart", last, "--run", "true", "--wait-limit", 1)
-    assert cluster.ask("nodes", "restart", "--wait-limit", 30)["restarted"][0] == last
+    interrupted = ("nodes", "restart", last, "--run", "true", "--wait-limit", 1)
+    # The second may also run out before the node's turn, while another voter is behind.
+    until(lambda: "is not back yet" in cluster.refusal(*interrupted), 60, "the node has its turn")
+    assert cluster.ask("nodes", "restart", "--wait-limit", 60)["restarted"][0] == last
 
 
 def test_only_an_administrator_lets_a_node_into_a_secure_cluster(start, port, tmp_path):

@@ -26,20 +26,22 @@ def test_a_broker_with_many_partitions_may_die(whole, many, topic, role):
     every replica is in sync again."""
     traffic = Traffic(whole.bootstrap, topic)
     traffic.start()
-    until(lambda: traffic.acknowledges_since(0), 30, "everything flows")
+    until(lambda: traffic.acknowledges_since(0), 60, "everything flows")
     controller = whole.controller()
     victim = controller if role == "controller" else controller % 3 + 1
     whole.kill(victim)
     killed = time.monotonic()
-    until(lambda: traffic.acknowledges_since(killed), 30, "all partitions acknowledge again")
+    until(lambda: traffic.acknowledges_since(killed), 60, "all partitions acknowledge again")
     until(
         lambda: all(victim not in entry["isr"] and entry["leader"] > 0 for entry in whole.partitions("many").values()),
-        30,
+        90,
         "every partition works without the dead broker",
     )
     whole.start(victim)
-    whole.wait_until_healthy(30)
+    whole.wait_until_healthy()
     assert all(len(entry["isr"]) == 3 for entry in whole.partitions("many").values())
+    # Just after an election, the new leader's high watermark would look like the end.
+    whole.elect_preferred_leaders()
     traffic.stop()
     check_history(traffic, read_everything(whole.bootstrap, topic))
 

@@ -85,7 +85,7 @@ def test_kafkas_own_file_runs_a_single_node(port, scratch):
     with running([BROKER, "--config", file], scratch / "shipped.log") as process:
         until(lambda: is_healthy(server), 30, "the node serves")
         assert run("kcat", "-b", server, "-P", "-t", "posts", given="hello\n").returncode == 0
-        assert is_healthy(f"[::1]:{port}") or not has_ipv6()
+        until(lambda: is_healthy(f"[::1]:{port}") or not has_ipv6(), 30, "the node serves on IPv6")
         process.terminate()
         assert process.wait(30) == 0
     with running([BROKER, "--config", file], scratch / "shipped.log"):
@@ -118,11 +118,16 @@ def test_three_nodes_start_from_the_variables_of_kafkas_image(ports, scratch):
     with contextlib.ExitStack() as stack:
         for node in (1, 2, 3):
             stack.enter_context(running([BROKER, "--from-environment"], scratch / f"image-{node}.log", variables(node)))
-        until(lambda: is_healthy(server), 30, "the nodes form a cluster")
+        until(lambda: is_healthy(server), 60, "the nodes form a cluster")
+
+        def brokers():
+            return sorted(one["name"] for one in json.loads(run("kcat", "-b", server, "-L", "-J").stdout)["brokers"])
+
+        # A voter that has not registered as a broker yet looks like a controller of a healthy cluster.
+        until(lambda: len(brokers()) == 3, 60, "all brokers are there")
         assert run("kcat", "-b", server, "-P", "-t", "posts", given="hello\n").returncode == 0
         assert read_in_group(server, "readers") == "hello\n"
-        listing = json.loads(run("kcat", "-b", server, "-L", "-J").stdout)
-        assert sorted(one["name"] for one in listing["brokers"]) == sorted(f"localhost:{n}" for n in outside.values())
+        assert brokers() == sorted(f"localhost:{n}" for n in outside.values())
         log = scratch / "image-1.log"
         until(lambda: "Transitioning from RECOVERY to RUNNING" in log.read_text(), 30, "Testcontainers gets its line")
 
@@ -184,6 +189,6 @@ def test_nodes_try_every_address_and_no_dead_name_delays_them(private_network, s
             stack.enter_context(running(words, scratch / f"named-{node}.log", variables))
         command = [*private_network, PROGRAM]
         create = [*command, "topics", "create", "posts", "--replication-factor", 3, "-b", "alive:9003"]
-        until(lambda: run(*create).returncode == 0, 30, "three brokers have registered")
+        until(lambda: run(*create, "--if-not-exists").returncode == 0, 30, "three brokers have registered")
         assert run(*command, "produce", "posts", "-b", "alive:9003", given="hello\n").returncode == 0
         assert run(*command, "consume", "posts", "-e", "-f", "%v", "-b", "[::1]:9004").stdout.strip() == "hello"

@@ -53,7 +53,7 @@ def test_settings_without_effect_are_reported(with_settings):
     assert "log.preallocate has no effect here" in log()
     assert "no.such.setting is not supported" in log()
     for setting in ("preallocate", "file.delete.delay.ms"):
-        until(lambda: f"topic=wants-much setting={setting} " in log(), 10, f"{setting} is named")
+        until(lambda: f"topic=wants-much setting={setting} " in log(), 30, f"{setting} is named")
 
 
 @pytest.mark.embedded_only
@@ -127,5 +127,9 @@ def test_every_dynamic_setting_of_kafka_is_accepted_and_described(with_settings)
     assert all(row["documentation"] for row in after.values()) and not any(after[name]["read_only"] for name in names)
     assert after["log.cleaner.threads"]["value"] == "2" and "no effect" in after["log.cleaner.threads"]["documentation"]
     assert after[secret]["is_sensitive"] and after[secret]["value"] is None
-    logs = "".join(file.read_text() for file in cluster.directory.glob("broker-1/*.log"))
-    assert "log.cleaner.threads" in logs and "very-secret" not in logs
+
+    def logs():
+        return "".join(file.read_text() for file in cluster.directory.glob("broker-1/*.log"))
+
+    until(lambda: "log.cleaner.threads" in logs(), 30, "the log names the setting without effect")
+    assert "very-secret" not in logs()

@@ -89,7 +89,7 @@ def test_one_node_grows_until_its_disk_may_be_lost(nodes):
         nodes.ask("voters", "add", node)
     status = nodes.healthy()
     assert (status["failures_tolerated"], status["topics_without_spare"]) == (0, ["posts"])
-    assert " replicate " in run(PROGRAM, "status", "-b", nodes.server(1)).text
+    until(lambda: " replicate " in run(PROGRAM, "status", "-b", nodes.server(1)).text, 30, "status advises it")
 
     assert "Any one node may fail now." in nodes.ask("replicate")
     nodes.ask("topics", "create", "later")

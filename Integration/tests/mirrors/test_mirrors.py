@@ -79,6 +79,8 @@ def test_a_mirror_keeps_bytes_offsets_and_settings_while_nodes_die(start: Start)
         writer.await_more(100)
         cluster.start(leader)
     writer.end()
+    for cluster in (east, west):
+        cluster.make_whole()
     read = Member(east, "readers", "posts").read(100).close()
     at(east, "topics", "alter", "latest", "--partitions", 2, "--config", "retention.ms=123456789")
     write(east, "latest", [b"late"], 1)
@@ -114,6 +116,8 @@ def test_a_mirror_stops_instead_of_losing_records(start: Start, folder: pathlib.
     east.create_topic("replaced", 1)
     write(east, "replaced", numbered("other", 5))
     west.up()
+    # A new leader would have to find the troubles again.
+    west.elect_preferred_leaders()
 
     def troubles() -> dict[str, str]:
         return {row["topic"]: row["trouble"] for row in mirror_status(west, "east")["partitions"]}
@@ -137,16 +141,27 @@ def test_compacted_logs_are_copied_and_missed_tombstones_are_not_forgotten(start
     eager = ["cleanup.policy=compact", "segment.ms=100", "min.cleanable.dirty.ratio=0.01", "delete.retention.ms=1000"]
     at(east, "topics", "create", "latest", "--partitions", 1, *(word for one in eager for word in ("--config", one)))
 
+    def offsets(cluster: Cluster) -> list[int]:
+        """While the cleaner replaces segments, files vanish, and the first records seem to be gone."""
+
+        def read() -> list[int]:
+            with contextlib.suppress(FileNotFoundError):
+                if 0 in (found := batches(cluster, "latest", 0, cluster.leader("latest"))):
+                    return list(found)
+            return []
+
+        return until(read, 30, "no segment is being replaced")
+
     def compact(key: bytes) -> None:
         """Writes one key again and again, until the cleaner has left a gap where it began."""
         # The cleaner would keep the last batch of each idempotent producer.
         plain = {"enable.idempotence": False}
         assert write(east, "latest", [key], **plain) == []
-        first = max(batches(east, "latest", 0, east.leader("latest")))
+        first = max(offsets(east))
 
         def has_gap() -> bool:
             write(east, "latest", [key], **plain)
-            return first not in batches(east, "latest", 0, east.leader("latest"))
+            return first not in offsets(east)
 
         until(has_gap, 60, "the source is compacted")
 
@@ -155,7 +170,7 @@ def test_compacted_logs_are_copied_and_missed_tombstones_are_not_forgotten(start
     mirror(west, "create", "east", "--from", east.bootstrap)
     mirror(west, "status", "east", "--wait")
     assert read_committed(west.bootstrap, "latest", [0])[:4] == [*numbered("kept", 3), b"before"]
-    ends = [max(batches(cluster, "latest", 0, cluster.leader("latest"))) for cluster in (east, west)]
+    ends = [max(offsets(cluster)) for cluster in (east, west)]
     assert ends[0] == ends[1]
 
     def stored() -> bytes:
@@ -191,7 +206,7 @@ def test_the_guide_to_a_standby(start: Start, folder: pathlib.Path, request: pyt
     east.create_topic("posts")
     write(east, "posts", numbered("both", 5))
     teller = ManualProducer(east, "teller", "posts")
-    assert teller.init() == 0
+    assert teller.init(timeout=600_000) == 0
     teller.begin(1, b"committed too late")
     write(east, "posts", [b"behind it"], 1)
     first, second = ({"id": new_id(), "type": "post", "user_id": "ada", "text": text} for text in ("first", "second"))
@@ -261,6 +276,7 @@ def move_under_load(old: Cluster, new: Cluster, guide: Guide) -> None:
     guide.run("mirror create")
     guide.run("mirror status")
     member.read(50)
+    writer.await_more(20)
     switched = guide.run("mirror switch")
     print(switched)
     assert "nothing lost" in switched and "members at the source: readers" in switched

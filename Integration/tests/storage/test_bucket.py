@@ -22,7 +22,7 @@ from support.messages import ask
 from support.paths import BROKER, PROGRAM
 from support.postgres import Machine
 from support.records import START, Record
-from support.regions import Member, committed, mirror, numbered, write
+from support.regions import Member, committed, mirror, mirror_status, numbered, write
 from support.transactions import ManualProducer, read_committed
 from support.waiting import until
 
@@ -189,7 +189,7 @@ def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
         assert status["verdict"] == "degraded" and "403" in problems(status)
         cluster.create_topic("unclaimed", 1)
         until(lambda: cluster.status().get("bucket", {}).get("stored_bytes", 0) is None, 60, "the size is unknown")
-        page = figures(cluster, 1)
+        page = figures(cluster, cluster.leader("Backlog"))
         assert page.get("streamsocial_bucket_failed_requests_total") > 0
         assert "streamsocial_bucket_problems" in page.types
         assert all(cluster.log_size(broker, "Backlog") > 0 for broker in cluster.founders)
@@ -290,6 +290,7 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
     shutil.rmtree(cluster.log_directory(3))
     assert json.loads(cli(cluster, "restore", "--output", "json")) == found
     cluster.up()
+    cluster.elect_preferred_leaders()
     assert write(cluster, "old", [b"new"]) == []
     assert read_committed(cluster.bootstrap, "old", [0]) == [*numbered("old", 10), b"new"]
     assert read_committed(cluster.bootstrap, "latest") == numbered("key", 10)
@@ -355,6 +356,7 @@ def test_a_mirrors_login_stays_out_of_the_bucket_and_can_be_given_again(buckets,
     (secret,) = json.loads(cli(west, "restore", "-o", "json"))["missing_secrets"]
     assert secret["command"] in cli(west, "restore")
     west.up()
+    until(lambda: mirror_status(west, "east")["troubles"], 60, "the mirror has tried to reach its source")
     status = mirror(west, "status", "east", code=10)
     assert "the mirror has no login" in status and secret["command"] in status
     assert read_committed(west.bootstrap, "far", [0]) == [b"first"]

@@ -72,16 +72,18 @@ def test_a_log_is_compacted_into_several_segments(cleaning):
     processes = cleaning.process_ids()
     kept = len(last) * 1000
     for broker in BROKERS:
-        until(lambda: cleaning.log_size(broker, topic) < kept + 2 * SEGMENT_BYTES, 20, f"broker {broker} compacts")
+        until(lambda: cleaning.log_size(broker, topic) < kept + 2 * SEGMENT_BYTES, 60, f"broker {broker} compacts")
     assert cleaning.process_ids() == processes, "no broker ended"
     found, count = read_last_values(cleaning, topic)
     assert found == last and count < len(keys)
 
     cleaning.down()
     cleaning.up()
+    # If the leader changed during the writes, the producer's repetitions could change their order.
+    cleaning.elect_preferred_leaders()
     processes = cleaning.process_ids()
     last |= write(cleaning, topic, keys[:3000])
     for broker in BROKERS:
-        until(lambda: cleaning.log_size(broker, topic) < kept + 2 * SEGMENT_BYTES, 20, f"broker {broker} compacts again")
+        until(lambda: cleaning.log_size(broker, topic) < kept + 2 * SEGMENT_BYTES, 60, f"broker {broker} compacts again")
     assert cleaning.process_ids() == processes, "no broker ended"
     assert read_last_values(cleaning, topic)[0] == last

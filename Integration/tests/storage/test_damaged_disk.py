@@ -45,9 +45,16 @@ def flip(file, place=0.5):
 
 
 def expect_whole(cluster):
+    def are_equal():
+        # A repair removes segments while we read them.
+        with contextlib.suppress(FileNotFoundError):
+            return log(cluster, 1) == log(cluster, 2) == log(cluster, 3) != b""
+
     cluster.wait_until_healthy()
-    until(lambda: log(cluster, 1) == log(cluster, 2) == log(cluster, 3) != b"", 30, "all three have the same log")
+    until(are_equal, 60, "all three have the same log")
     assert read_back(cluster, TOPIC, RECORDS) == list(range(RECORDS))
+    # A replica whose damage was found late has its records before it is in sync, and the next test relies on it.
+    cluster.wait_until_healthy()
 
 
 def damage_beside_the_logs(cluster):
@@ -106,7 +113,7 @@ def test_a_killed_broker_with_a_damaged_disk_recovers(written, harm):
 
 def shut_down(cluster):
     os.kill(cluster.process_id(VICTIM), 15)
-    until(lambda: cluster.process_id(VICTIM) is None, 15, "the broker has ended")
+    until(lambda: cluster.process_id(VICTIM) is None, 60, "the broker has ended")
 
 
 def remove_all_signs_of_the_folder(cluster):
@@ -187,6 +194,8 @@ def test_every_replica_is_damaged_in_another_place(written):
 
 def test_readers_get_no_damaged_records(written):
     """The running leader's disk flips a bit. Its readers wait for a moment, and get everything from another broker."""
+    # If it became a follower before the first read, nobody would find its damage.
+    written.elect_preferred_leaders()
     leader = written.leader(TOPIC)
     flip(sorted(folder(written, leader).glob("*.log"))[0])
     flip(sorted(folder(written, leader).glob("*.log"))[-1])

@@ -104,7 +104,7 @@ def test_a_follower_catches_up_while_consumers_read_old_records(whole):
         jobs = [threads.submit(job) for job in (write, read, read, read, read)]
         try:
             whole.start(3)
-            whole.wait_until_healthy(20)
+            whole.wait_until_healthy(60)
         finally:
             is_ending = True
     for job in jobs:

@@ -21,7 +21,9 @@ def limited(scratch):
 
 def write_to_each(cluster, topic, partitions, value):
     failures = []
-    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "acks": "all", "linger.ms": 50})
+    # Leaders change some seconds after a restart, and a repeated write must not be stored twice.
+    settings = {"enable.idempotence": True, "linger.ms": 50}
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, **settings})
     for partition in range(partitions):
         producer.produce(
             topic, value, partition=partition, on_delivery=lambda error, _: error and failures.append(error)

@@ -118,7 +118,12 @@ def test_java_reads_large_batches_from_every_path(old, kafka_tools):
         until(is_compacted, 60, f"{topic} is compacted", every=0.2)
         # The cleaner has rewritten the large batch without its small record.
         segments = cluster.log_directory(cluster.leader(topic)) / f"{topic}-0"
-        first = json.loads(build.run("log", "dump", segments).splitlines()[0])
+
+        def dump(file=segments / f"{0:020}.log"):
+            """Readers get a cleaned segment before it has its name."""
+            return build.attempt("streamsocial", "log", "dump", file).stdout
+
+        first = json.loads(until(dump, 30, "the first segment has its name").splitlines()[0])
         assert (first["count"], first["last_offset"], first["codec"]) == (1, 1, paths[topic][1])
 
     create("big-linked")

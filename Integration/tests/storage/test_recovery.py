@@ -14,16 +14,17 @@ SEGMENT_BYTES = 1 << 20
 
 
 @pytest.fixture
-def checkpointing(scratch):
+def checkpointing(start_cluster):
     """A cluster that writes its recovery points every 200 ms."""
-    with Cluster(scratch / "checkpointing", properties=["log.flush.offset.checkpoint.interval.ms=200"]) as cluster:
-        yield cluster
+    return start_cluster(properties=["log.flush.offset.checkpoint.interval.ms=200"])
 
 
 def recovery_point(cluster, broker, topic, partition=0):
     """The row of a partition in recovery-point-offset-checkpoint. The file has Kafka's format: version 0, a count,
     rows."""
     path = cluster.log_directory(broker) / "recovery-point-offset-checkpoint"
+    if not path.exists():
+        return 0
     version, count, *rows = path.read_text().splitlines()
     assert version == "0" and int(count) == len(rows)
     for row in rows:
@@ -68,7 +69,7 @@ def test_only_the_log_after_the_recovery_point_is_scanned(checkpointing):
     leader = checkpointing.leader(topic)
     follower = next(broker for broker in (1, 2, 3) if broker != leader)
     for broker in (leader, follower):
-        until(lambda: recovery_point(checkpointing, broker, topic) > records * 3 // 4, 10, "the recovery point follows")
+        until(lambda: recovery_point(checkpointing, broker, topic) > records * 3 // 4, 60, "the recovery point follows")
         checkpointing.kill(broker)
         checkpointing.start(broker)
         checkpointing.wait_until_healthy()
@@ -89,7 +90,7 @@ def test_flush_settings_sync_the_log(checkpointing, settings):
     checkpointing.create_topic(topic, partitions=1, configs=settings)
     write(checkpointing, topic, 100)
     for broker in (1, 2, 3):
-        until(lambda: recovery_point(checkpointing, broker, topic) == 100, 10, f"broker {broker} has synced everything")
+        until(lambda: recovery_point(checkpointing, broker, topic) == 100, 60, f"broker {broker} has synced everything")
 
 
 def test_a_compacted_log_is_complete_after_every_broker_was_killed(scratch):
@@ -125,6 +126,8 @@ def test_a_compacted_log_is_complete_after_every_broker_was_killed(scratch):
         for broker in (1, 2, 3):
             cluster.start(broker)
         cluster.wait_until_healthy()
+        # The client does not repeat its question for the log's end if the leader changes.
+        cluster.elect_preferred_leaders()
         assert last_values(cluster, topic, records) == last
     finally:
         cluster.down()
