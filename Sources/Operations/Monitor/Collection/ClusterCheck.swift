@@ -22,8 +22,8 @@ public enum ClusterCheck {
     public var mirrorCommands: [NextCommand]
   }
 
-  /// Nil if the bootstrap servers are not a list of addresses. Takes slightly longer than `options.patience` at most,
-  /// and up to three times as long if the cluster is split or brokers are down.
+  /// Nil if the bootstrap servers are not a list of addresses. A round takes `options.patience` at most, and as long
+  /// again if its last question is answered late. There are up to three if the cluster is split or brokers are down.
   public static func look(_ options: MonitorOptions) async -> Look? {
     guard let bootstrap = ServerAddress.list(options.bootstrapServers) else { return nil }
     let collector = ClusterCollector(options, bootstrap: bootstrap)

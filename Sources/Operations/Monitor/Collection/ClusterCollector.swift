@@ -96,11 +96,13 @@ actor ClusterCollector {
       wantsAnother = true
       await take(await metadata(state, by: forwarder, deadline: deadline, at: observation.at), &observation)
     }
+    // A single look has no next round, so it also waits for a broker that is far away or busy.
+    let share = Duration.milliseconds(confirms ? options.patience : Self.secondShare)
     if let better {
       wantsAnother = true
-      await replaceMetadata(&observation, by: better)
+      await replaceMetadata(&observation, by: better, within: share)
     } else if confirms, let told = observation.metadata, let teller = source.flatMap({ probes[$0] }) {
-      await replaceMetadata(&observation, by: teller)
+      await replaceMetadata(&observation, by: teller, within: share)
       wantsAnother = wantsAnother || observation.metadata != told
     }
     (observation.mirrors, observation.bucket) = await MirrorWatch.look(observation, probes: probes, by: deadline)
@@ -132,10 +134,12 @@ actor ClusterCollector {
   }
 
   /// Replaces the metadata from the beginning of the round by that of `better`.
-  private func replaceMetadata(_ observation: inout ClusterObservation, by better: BrokerProbe) async {
+  private func replaceMetadata(
+    _ observation: inout ClusterObservation, by better: BrokerProbe, within share: Duration
+  ) async {
     lastAnswering = better
     observation.metadata = nil
-    let deadline = ContinuousClock.now + .milliseconds(Self.secondShare)
+    let deadline = ContinuousClock.now + share
     switch await Self.askMetadata(better, by: deadline) {
     case .success(let state):
       await take(await metadata(state, by: better, deadline: deadline, at: observation.at), &observation)
