@@ -44,7 +44,7 @@ def started_on_copy(
                 processes.append(
                     subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
                 )
-        until(serves, 120, "Apache Kafka serves all of it", every=1)
+        until(serves, 300, "Apache Kafka serves all of it", every=1)
         yield
     finally:
         # In a controlled shutdown, the last broker can wait for minutes for a quorum that has already ended.

@@ -122,14 +122,8 @@ class Cluster:
         self.command("down", "--data-dir", self.directory, expected=range(256))
 
     def status(self):
-        """A look that reaches the controller still has no verdict and no topics if one broker is a moment late with
-        its metadata. This says nothing about the cluster, so another look follows."""
-        words = ("status", "--data-dir", self.directory, "--output", "json")
-        for _ in range(5):
-            status = json.loads(self.command(*words, expected=(HEALTHY, UNHEALTHY)).stdout)
-            if status["verdict"] != "unknown" or status["controller"] < 0:
-                break
-        return status
+        process = self.command("status", "--data-dir", self.directory, "--output", "json", expected=(HEALTHY, UNHEALTHY))
+        return json.loads(process.stdout)
 
     def kill(self, broker):
         self.command("kill", broker, "--data-dir", self.directory)
@@ -253,16 +247,27 @@ class Cluster:
             return float("inf")
 
     def create_topic(self, name, partitions=3, replication_factor=3, configs=()):
-        """Creates a topic, and waits until every partition has a leader and all replicas in sync."""
+        """Creates a topic, and waits until every partition has a leader and all replicas in sync. All founders that
+        run know this, because a hand-made request is not repeated."""
         with self.connect_to_any() as connection:
             error, message = connection.create_topic(name, partitions, replication_factor, configs)
         assert error == 0, f"creating {name}: error {error}, {message}"
 
-        def whole():
-            seen = self.partitions(name).values()
+        def is_whole_in(seen):
             return len(seen) == partitions and all(
                 entry["leader"] > 0 and len(entry["isr"]) == replication_factor for entry in seen
             )
+
+        def is_known_to(broker):
+            with self.connect(broker) as connection:
+                return is_whole_in(connection.metadata([name])["topics"][name]["partitions"])
+
+        def whole():
+            status = self.status()
+            running = {broker["id"] for broker in status["brokers"] if broker["state"] == "running"}
+            return any(
+                topic["name"] == name and is_whole_in(topic["partitions"]) for topic in status["topics"]
+            ) and all(map(is_known_to, running.intersection(self.founders)))
 
         until(whole, 90, f"topic {name} is whole")
 

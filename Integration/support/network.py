@@ -1,6 +1,7 @@
 """Three hosts on one machine, with a network between them that can be cut: Linux network namespaces on a bridge. This
 requires root."""
 
+import fcntl
 import os
 import shutil
 import subprocess
@@ -30,9 +31,13 @@ class Network:
     def __enter__(self):
         if os.geteuid() != 0 or not shutil.which("ip"):
             pytest.skip("skipped: network namespaces require root, and `ip` of iproute2")
+        # A machine has room for one such network, so a second run waits for its turn.
+        self.turn = open(f"/run/{self.BRIDGE}.lock", "w")
+        fcntl.flock(self.turn, fcntl.LOCK_EX)
         self._remove()
         problem = self._try("link", "add", self.BRIDGE, "type", "bridge")
         if problem:
+            self.turn.close()
             pytest.skip(f"skipped: no network can be made here: {problem}")
         try:
             self._do("addr", "add", f"{self.prefix}.254/24", "dev", self.BRIDGE)
@@ -40,12 +45,13 @@ class Network:
             for host in HOSTS:
                 self._add(host)
         except BaseException:
-            self._remove()
+            self.__exit__()
             raise
         return self
 
     def __exit__(self, *_):
         self._remove()
+        self.turn.close()
 
     def words(self, host):
         """The words before a command that make it run on that host."""

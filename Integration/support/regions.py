@@ -127,6 +127,8 @@ class Member:
 
     def __init__(self, cluster: Cluster, group: str, topic: str) -> None:
         settings = {"group.id": group, "auto.offset.reset": "earliest", "enable.auto.commit": False, "log_level": 0}
+        # If its first broker does not know the topic yet, librdkafka would ask again only after five minutes.
+        settings["topic.metadata.refresh.interval.ms"] = 2000
         self.consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, **settings})
         self.consumer.subscribe([topic])
         self.values: list[bytes] = []
