@@ -120,7 +120,9 @@ def test_keys_are_rotated_without_a_restart(gateway, keys, scratch):
     until(lambda: status(gateway, new) == 200, 30, "the new key is read")
     assert status(gateway, token(keys["ec-in-set"])) == 401
     (scratch / "jwks.json").write_text(usual)
-    until(lambda: status(gateway, new) == 401, 30, "the other tests' keys are back")
+    old = token(keys["ec-in-set"])
+    until(lambda: status(gateway, old) == 200, 30, "the other tests' keys are back")
+    assert status(gateway, new) == 401
 
 
 def test_wrong_options_are_explained(gateway, keys, scratch):

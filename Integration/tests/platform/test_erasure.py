@@ -130,6 +130,7 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
     position = streamed(machine)[1]
     questions += plant(machine)
     assert "firsttext" in streamed(machine, position)[0]
+    machine.verify()
     before = answers(machine, questions)
     assert set(places(DELETED, cluster.directory)) == set(DELETED)
     until(lambda: pending(cluster).get("oldest_deletion"), 60, "status shows a deletion")
@@ -178,6 +179,7 @@ def test_after_a_switch_neither_region_calls_words_erased_that_the_former_source
     east, west = start_cluster("east", brokers=1, platform=True), start_cluster("west", brokers=1)
     old, new = machine_of(east), Machine(west.directory, free_port(), west.bootstrap, "")
     post = old.gateway.post({"type": "post", "user_id": 22, "text": "quincelane"})["post_id"]
+    until(lambda: old.command("verify").code == 0, 60, "there are results")
     old.verify()
     mirror(west, "create", "east", "--from", east.bootstrap)
     mirror(west, "switch", "east")
@@ -255,6 +257,7 @@ def test_an_invalid_record_that_has_left_the_log_leaves_the_results(start_cluste
     producer = confluent_kafka.Producer({"bootstrap.servers": machine.brokers})
     producer.produce("content-interactions", '{"text": "expiredrubbish', partition=0)
     assert producer.flush(60) == 0
+    until(lambda: machine.command("verify").code == 0, 60, "there are results")
     machine.verify()
     admin = AdminClient({"bootstrap.servers": machine.brokers})
     everything = confluent_kafka.TopicPartition("content-interactions", 0, confluent_kafka.OFFSET_END)

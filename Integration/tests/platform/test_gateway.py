@@ -13,6 +13,7 @@ import pytest
 from support import metrics
 from support.gateway import GatewayClient, new_id
 from support.paths import PLATFORM
+from support.patient_client import PatientClient
 from support.ports import free_port
 from support.waiting import until
 from test_platform import Consumer, read_log
@@ -20,7 +21,7 @@ from test_platform import Consumer, read_log
 PROGRAM = PLATFORM
 
 
-class Gateway(GatewayClient):
+class Gateway(PatientClient):
     """Runs `streamsocial-platform gateway`, and sends requests to it."""
 
     def __init__(self, servers, directory, *options):
@@ -38,7 +39,7 @@ class Gateway(GatewayClient):
 
     def end(self):
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(20)
+        return self.process.wait(60)
 
     def kill(self):
         self.process.kill()
@@ -50,6 +51,7 @@ def gateway(cluster, scratch):
     """A gateway with its consumers."""
     gateway = Gateway(cluster.bootstrap, scratch, "--create-topics")
     consumers = [Consumer(group, cluster, scratch) for group in ("timeline", "search-index", "notifications", "analytics")]
+    gateway.wait_for_consumers("users/1", "search", "users/1/notifications", "counts")
     yield gateway
     assert gateway.end() == 0, gateway.log.read_text()
     for consumer in consumers:
@@ -78,7 +80,7 @@ def test_a_post_is_found_at_once(gateway):
     assert gateway.get(f"/v1/search?q=lisbon&after={gone['at']}")["posts"] == []
     assert gateway.get(f"/v1/posts/{answer['post_id']}?after={gone['at']}", status=404)["error"]["behind_ms"] is not None
     # A client that waited without success must not take this for a complete answer.
-    assert gateway.get("/v1/search?after=user-actions-0@999999999")["behind_ms"] is None
+    assert GatewayClient(gateway.port).get("/v1/search?after=user-actions-0@999999999")["behind_ms"] is None
 
 
 def test_batches_get_an_answer_for_each_event(cluster, gateway):
@@ -254,7 +256,12 @@ def test_streams_that_do_not_read_delay_nobody(cluster, gateway, scratch):
 
 
 def test_requests_that_wait_in_vain_delay_nobody(gateway):
+    # Only an event that the gateway has read from the log has places of its own.
+    stream = Stream(gateway, "/v1/stream?user=7")
     at = gateway.post(post(7, "seen"))["at"]
+    while stream.next()[1]["at"] != at:
+        pass
+    stream.close()
     gateway.get(f"/v1/search?after={at}")
     waiting = []
     for _ in range(600):
@@ -263,8 +270,9 @@ def test_requests_that_wait_in_vain_delay_nobody(gateway):
         waiting[-1].sendall(request.encode())
     gateway.get("/v1/search")
     gateway.get(f"/v1/search?after={at}")
-    # There was not enough room for all of them.
-    assert any(b" 429 " in connection.recv(100) for connection in waiting)
+    # There was not enough room for all of them. Any that still waited would take room from the next test.
+    answers = [connection.recv(100) for connection in waiting]
+    assert any(b" 429 " in answer for answer in answers)
     for connection in waiting:
         connection.close()
 
@@ -359,8 +367,10 @@ def test_metrics_show_the_consumers_progress(gateway):
     for _ in range(6):
         gateway.post({"type": "like"}, status=400)
     url = f"http://127.0.0.1:{gateway.port}/metrics"
+    # After another test's outage, the gateway is ready with its next probe.
+    until(lambda: metrics.page(url).get("streamsocial_gateway_ready") == 1, 60, "the gateway is ready")
     page = metrics.page(url)
-    assert page.get("streamsocial_gateway_ready") == 1 and page.get("streamsocial_gateway_events_total") > 1000
+    assert page.get("streamsocial_gateway_events_total") > 1000
     place = {"group": "timeline", "topic": "user-actions", "partition": "1"}
     until(lambda: (metrics.page(url).get("streamsocial_results_offset", **place) or 0) >= 1200, 30, "the offset shows")
     assert page.get("streamsocial_gateway_refused_total", code="invalid") > 5

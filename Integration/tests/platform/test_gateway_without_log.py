@@ -23,6 +23,7 @@ def timeline(cluster, scratch):
 @pytest.fixture(scope="module")
 def gateways(cluster, scratch, timeline):
     both = [Gateway(cluster.bootstrap, scratch, "--create-topics", *words) for words in ([], ["--streams", "off"])]
+    both[0].wait_for_consumers("users/1")
     yield both
     for gateway in both:
         assert gateway.end() == 0, gateway.log.read_text()

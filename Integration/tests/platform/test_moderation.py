@@ -40,8 +40,7 @@ def gateway(cluster, scratch):
     login = ["--jwt-secret", scratch / "secret", *RULES, "--jwt-moderator", "roles=staff", "--tokens", "optional"]
     gateway = Gateway(cluster.bootstrap, scratch, "--create-topics", *login)
     consumers = [Consumer(group, cluster, scratch) for group in ("timeline", "notifications")]
-    for sink in ("timeline", "notifications"):
-        until(lambda sink=sink: gateway.get(f"/v1/users/1/{sink}")["behind_ms"] == 0, 120, "the consumers have begun")
+    gateway.wait_for_consumers("users/1", "users/1/notifications")
     yield gateway
     assert gateway.end() == 0, gateway.log.read_text()
     for consumer in consumers:

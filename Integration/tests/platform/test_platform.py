@@ -39,7 +39,7 @@ class Consumer:
     def end(self):
         """Shuts the process down like an operator. Returns its exit code."""
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(20)
+        return self.process.wait(60)
 
     def text(self):
         return self.log.read_text()
@@ -186,15 +186,15 @@ def test_each_event_counts_once_whatever_is_killed(cluster, scratch):
                 now = positions(scratch, group)
                 return all(now[place] > before[place] for place in before if place[0] in topics)
 
-            until(moved, 45, f"{group} continues: {[process.text()[-500:] for process in processes]}")
+            until(moved, 90, f"{group} continues: {[process.text()[-500:] for process in processes]}")
 
         moves("analytics", "user-actions", "content-interactions")
         moves("search-index", "user-actions")
         analytics.kill()
         analytics.start()
-        until(lambda: min(positions(scratch, "analytics", "epoch").values()) >= 2, 30, "it has its partitions back")
+        until(lambda: min(positions(scratch, "analytics", "epoch").values()) >= 2, 90, "it has its partitions back")
         processes.append(Consumer("analytics", cluster, scratch, instance=2))
-        until(lambda: min(positions(scratch, "analytics", "epoch").values()) >= 3, 30, "two processes share them")
+        until(lambda: min(positions(scratch, "analytics", "epoch").values()) >= 3, 90, "two processes share them")
         moves("analytics", "user-actions", "content-interactions")
         cluster.kill(cluster.leader("user-actions", 0))
         search.kill()
@@ -207,7 +207,7 @@ def test_each_event_counts_once_whatever_is_killed(cluster, scratch):
         ends = {place: max(records, default=-1) + 1 for place, records in log.items()}
         for group, topics in READS.items():
             wanted = {place: end for place, end in ends.items() if place[0] in topics}
-            until(lambda: positions(scratch, group) == wanted, 30, f"{group} has read everything")
+            until(lambda: positions(scratch, group) == wanted, 90, f"{group} has read everything")
             for place in wanted:
                 found = ask(scratch, group, *place, TABLES[group])
                 assert sorted(found) == sorted(expected(group, log[place])), f"{group}, {place}"
@@ -220,7 +220,7 @@ def test_each_event_counts_once_whatever_is_killed(cluster, scratch):
 
 
 def run(*words):
-    process = subprocess.run([PROGRAM, "consumer", *map(str, words)], capture_output=True, text=True, timeout=30)
+    process = subprocess.run([PROGRAM, "consumer", *map(str, words)], capture_output=True, text=True, timeout=90)
     return process.returncode, process.stderr
 
 

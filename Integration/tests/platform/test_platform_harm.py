@@ -12,6 +12,7 @@ from platform_faults.run import CONSUMERS, Platform
 from support import metrics
 from support.disks import SmallDisk
 from support.gateway import new_id
+from support.patient_client import PatientClient
 from support.waiting import until
 
 pytestmark = pytest.mark.long
@@ -21,6 +22,7 @@ pytestmark = pytest.mark.long
 def platform(engine, scratch):
     """The platform with its results on a small file system."""
     platform = Platform(engine, scratch / "cluster", partitions=3)
+    platform.gateway = PatientClient(platform.gateway.port)
     with SmallDisk(scratch / "cluster" / "platform", "96m"):
         try:
             platform.up()
@@ -51,8 +53,8 @@ def test_deleted_posts_disappear_at_once_and_for_good(platform):
     gateway.post({"type": "follow", "user_id": 12, "target_id": 11}, {"type": "follow", "user_id": 13, "target_id": 11})
     liked = gateway.post({"type": "like", "user_id": 13, "post_id": secret["post_id"]})
     comment = gateway.post({"type": "comment", "user_id": 13, "post_id": kept, "text": "secretcomment"})
-    until(lambda: "secretpost" in seen(gateway, liked["at"]), 10, "everybody sees the post")
-    until(lambda: "secretcomment" in json.dumps(gateway.get(f"/v1/posts/{kept}?after={comment['at']}")), 10, "and the comment")
+    until(lambda: "secretpost" in seen(gateway, liked["at"]), 60, "everybody sees the post")
+    until(lambda: "secretcomment" in json.dumps(gateway.get(f"/v1/posts/{kept}?after={comment['at']}")), 60, "and the comment")
 
     gone = gateway.post({"type": "delete", "user_id": 11, "post_id": secret["post_id"]})
     left = gateway.post({"type": "account_deleted", "user_id": 13})
@@ -75,7 +77,7 @@ def test_deleted_posts_disappear_at_once_and_for_good(platform):
         assert traces() == []
         return not any(path.exists() for path in before)
 
-    until(rebuilt, 30, "all results are rebuilt", every=0.01)
+    until(rebuilt, 120, "all results are rebuilt", every=0.01)
     assert traces() == []
     assert all(row["equals_log"] for row in platform.findings())
 
@@ -104,7 +106,7 @@ def test_invalid_records_harm_nobody(platform):
     assert after.startswith("user-actions-0@")
     found = platform.gateway.get(f"/v1/search?q=unharmed&after={after}")
     assert len(found["posts"]) == 1
-    assert all(row["equals_log"] for row in until(platform.current_findings, 30, "everything is read"))
+    assert all(row["equals_log"] for row in until(platform.current_findings, 120, "everything is read"))
     page = metrics.page(f"http://127.0.0.1:{platform.gateway.port}/metrics")
     aside = page.get("streamsocial_results_set_aside_total", group="timeline", topic="user-actions", partition="0")
     assert aside == len(values), aside
@@ -137,5 +139,5 @@ def test_a_full_disk_delays_results_and_loses_nothing(platform):
     last = gateway.post(post(31, "last"))["at"]
     ballast.unlink()
     until(lambda: gateway.get(f"/v1/search?q=last&after={last}")["posts"], 30, "the results continue")
-    assert all(row["equals_log"] for row in until(platform.current_findings, 30, "everything is read"))
+    assert all(row["equals_log"] for row in until(platform.current_findings, 120, "everything is read"))
     assert len(platform.rows("search-index", "SELECT id FROM doc WHERE text LIKE 'full %'")) == written

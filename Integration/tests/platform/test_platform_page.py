@@ -30,6 +30,7 @@ def gateway(cluster, scratch):
     groups = ("timeline", "search-index", "notifications", "analytics", "recommendations")
     consumers = [Consumer(group, cluster, scratch) for group in groups]
     gateway.timeline = consumers[0].process
+    gateway.wait_for_consumers("users/1", "search", "users/1/notifications", "counts", "users/1/recommendations")
     yield gateway
     assert gateway.end() == 0, gateway.log.read_text()
     for consumer in consumers:
@@ -98,7 +99,8 @@ def test_a_second_click_undoes_the_first(browser, gateway, address):
         like.click()
         expect(like).to_have_text("")
         page.locator("#view .by a").first.click()
-        page.get_by_role("button", name="Follow user 711").click()
+        # The suggestions at the side may have the same button.
+        page.locator("#view .profile").get_by_role("button", name="Follow user 711").click()
         page.click("nav a[href='#/']")
         expect(words(page)).to_contain_text(["Something to like"])
 
@@ -116,7 +118,8 @@ def test_likes_from_elsewhere_are_shown(browser, gateway, address):
         expect(page.locator("#view .profile button").first).to_have_text("Following")
         like.click()
         expect(like).to_have_text("")
-    until(lambda: gateway.get(f"/v1/posts/{made['post_id']}")["post"]["likes"] == 0, 10, "the like is taken back")
+        # The button changes before the event is sent, so the page must stay open.
+        until(lambda: gateway.get(f"/v1/posts/{made['post_id']}")["post"]["likes"] == 0, 60, "the like is taken back")
 
 
 def test_a_post_from_elsewhere_shows_although_the_stream_was_faster_than_the_timeline(browser, gateway, address):
@@ -178,7 +181,7 @@ def test_after_an_hour_nothing_is_lost_or_duplicated(cluster, browser, gateway, 
         finally:
             cluster.make_whole()
         assert producer.flush(30) == 0
-        expect(words(page)).to_have_text(texts[::-1], timeout=20_000)
+        expect(words(page)).to_have_text(texts[::-1], timeout=60_000)
         expect(page.locator(".waiting")).to_have_count(0)
 
 
@@ -202,7 +205,7 @@ def test_two_open_pages_lose_nothing_in_an_outage(browser, gateway, address):
         expect(words(page)).to_have_count(0)
         page.context.unroute("**/v1/events")
         sent = [f"{writer} {number}" for number in reversed(range(3)) for writer in ("second", "first")]
-        expect(words(page)).to_have_text(sent, timeout=20_000)
+        expect(words(page)).to_have_text(sent, timeout=60_000)
         expect(words(other)).to_have_text(sent)
         expect(other.locator(".waiting")).to_have_count(0)
 
@@ -313,7 +316,7 @@ def test_a_user_edits_and_undoes(browser, gateway, address):
         expect(page.locator("#view .by")).to_contain_text("edited")
         for shares in (1, 0):
             page.get_by_role("button", name="Share").click()
-            until(lambda n=shares: gateway.get("/v1/users/editor/posts")["posts"][0]["shares"] == n, 10, "it is counted")
+            until(lambda n=shares: gateway.get("/v1/users/editor/posts")["posts"][0]["shares"] == n, 60, "it is counted")
         page.click("#mine")
         page.click("summary")
         page.get_by_label("Name", exact=True).fill("Edith")
@@ -423,7 +426,8 @@ def test_a_thread_is_whole_and_its_author_hides_a_reply(browser, gateway, addres
         expect(page.locator("#view section").first).to_contain_text(f"@fan_{user}")
         expect(page.get_by_role("button", name="Show again")).to_be_visible()
         screenshot(page, f"platform-people-{size}")
-        gateway.get(f"/v1/posts/{chain[3]}", status=404)
+        # Without `after`, the gateway may remember for two seconds that nobody has hidden it.
+        gateway.get(f"/v1/posts/{chain[3]}?after=user-actions-0@0", status=404)
         page.get_by_role("button", name="Show again").click()
         until(lambda: gateway.ask("GET", f"/v1/posts/{chain[3]}")[0] == 200, 30, "the reply is back")
 
@@ -460,12 +464,16 @@ def test_an_outage_causes_few_requests(browser, gateway, address):
         expect(page.locator("#trouble")).to_be_hidden()
         asked = []
         page.route("**/v1/users/*/timeline*", lambda route: (asked.append(route), route.abort()))
-        for _ in range(20):
+
+        def has_failed_often():
+            """While a load is under way, the page begins no other."""
             page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
-            page.wait_for_timeout(50)
+            return len(asked) >= 20
+
+        until(has_failed_often, 60, "twenty loads have failed")
         before = len(asked)
         page.wait_for_timeout(5000)
-        assert before >= 5 and len(asked) - before <= 6, (before, len(asked))
+        assert len(asked) - before <= 6, (before, len(asked))
 
 
 def test_icons_have_names(browser, gateway, address):

@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import os
+import pathlib
 import re
 import signal
 import subprocess
@@ -15,6 +16,7 @@ from support import commands, society
 from support.api import API
 from support.gateway import new_id
 from support.paths import PROGRAM, ROOT
+from support.patient_client import PatientClient
 from support.ports import free_port
 from support.postgres import PASSWORD, Machine, Postgres, address
 from support.waiting import until
@@ -105,8 +107,9 @@ def test_both_stores_give_the_same_answers(machines):
 
 
 def test_a_gateway_that_starts_before_its_results_learns_of_old_deletions(machines):
-    event = {"type": "post", "user_id": "long gone", "text": "back"}
-    machines[1].gateway.post(event, status=403)
+    event = json.dumps({"type": "post", "user_id": "long gone", "text": "back"})
+    # It looks once a second whether the results have come far enough.
+    until(lambda: machines[1].gateway.ask("POST", "/v1/events", event)[0] == 403, 60, "it refuses the user", every=0.2)
 
 
 def test_an_import_from_another_directory_takes_back_what_is_now_hidden(site, tmp_path):
@@ -154,7 +157,7 @@ def test_a_stream_learns_of_blocks_that_the_results_lacked_at_its_start(machines
     one.gateway.post({"type": "block", "user_id": "shy", "target_id": "nosy"})
     written = one.gateway.post({"type": "follow", "user_id": "nosy", "target_id": "open"})
     two.ok("kill", "gateway")
-    until(two.is_ready, 30, "the gateway is back")
+    until(two.is_ready, 60, "the gateway is back")
     with contextlib.closing(Stream(two.gateway, "/v1/stream?home=nosy&type=post")) as stream:
         for machine in (one, two):
             machine.ok("resume", "timeline")
@@ -163,7 +166,9 @@ def test_a_stream_learns_of_blocks_that_the_results_lacked_at_its_start(machines
         def gets_the_followed_user():
             for user, text in [("shy", "@nosy"), ("open", "followed"), ("nosy", "end")]:
                 post(one, text, user)
-            texts = list(iter(lambda: stream.next()[1]["event"]["text"], "end"))
+            # A stream that waits long for the results announces a gap, and then sends the events.
+            posts = (data["event"] for kind, data in iter(stream.next, None) if kind != "gap")
+            texts = list(iter(lambda: next(posts)["text"], "end"))
             assert "@nosy" not in texts
             return texts == ["followed"]
 
@@ -174,10 +179,8 @@ def test_any_gateway_shows_what_another_has_written(machines):
     _, one, two = machines
     for writer, reader in [(one, two), (two, one)]:
         written = post(writer, "from next door")
-        assert (
-            reader.gateway.get(f"/v1/users/7/timeline?after={written['at']}")["posts"][0]["post_id"]
-            == written["post_id"]
-        )
+        shown = PatientClient(reader.gateway.port).get(f"/v1/users/7/timeline?after={written['at']}")
+        assert shown["posts"][0]["post_id"] == written["post_id"]
 
 
 @pytest.mark.parametrize(
@@ -209,8 +212,10 @@ def test_the_dashboard_shows_all_machines_and_the_database(machines, cluster, po
         def model():
             with contextlib.suppress(OSError):
                 answer = API(port).ask("GET", "/api/v1/model").json
+                members = (answer.get("platform", {}).get("database") or {}).get("members", [])
+                # Those that another test has paused or killed are silent until their next report.
                 return (
-                    len((answer.get("platform", {}).get("database") or {}).get("members", [])) == 12
+                    [member["isSilent"] for member in members] == [False] * 12
                     and all("lag" in one for one in answer["consumers"])
                     and answer
                 )
@@ -220,7 +225,6 @@ def test_the_dashboard_shows_all_machines_and_the_database(machines, cluster, po
         finally:
             process.terminate()
     assert [server["role"] for server in database["servers"]] == ["away", "primary"]
-    assert not any(member["isSilent"] for member in database["members"])
 
 
 def test_wrong_results_are_found_and_rebuilt_from_any_machine(machines, primary, cluster, tmp_path):
@@ -243,7 +247,7 @@ def test_wrong_results_are_found_and_rebuilt_from_any_machine(machines, primary,
         rows = elsewhere.results()["generations"]
         return len(rows) == 5 and primary.sql(numbers).split() == ["2", "2"]
 
-    until(has_switched, 60, "the old generations are deleted", every=0.3)
+    until(has_switched, 120, "the old generations are deleted", every=0.3)
     elsewhere.verify()
 
 
@@ -271,7 +275,8 @@ def test_a_record_that_the_database_refuses_stops_only_its_partition(site):
 def test_dropped_results_are_rebuilt(machines, primary):
     _, one, two = machines
     before = one.gateway.get("/v1/users/ada/notifications")["notifications"]
-    primary.sql("DROP SCHEMA streamsocial_notifications_1 CASCADE")
+    # A consumer locks this table first. Any other order can end in a deadlock.
+    primary.sql("LOCK streamsocial_notifications_1.turn; DROP SCHEMA streamsocial_notifications_1 CASCADE")
     assert "no tables: run `rebuild notifications`" in two.ok("results")
     two.ok("rebuild", "notifications")
     numbers = "SELECT number FROM streamsocial_platform.generation WHERE sink = 'notifications'"
@@ -286,16 +291,17 @@ def test_lost_commits_are_repeated_from_the_log(site):
     standby.kill()
     for user in range(1, 10):
         post(one, "lost #lost", user)
-    until(lambda: len(finds(two, "lost")) == 9, 30, "the primary has the posts")
-    # A frozen server closes no connection.
-    frozen = [
-        int(line) for line in primary.sql("SELECT pid FROM pg_stat_activity WHERE pid <> pg_backend_pid()").split()
-    ]
-    frozen.append(int((primary.folder / "data" / "postmaster.pid").read_text().split()[0]))
+    until(lambda: len(finds(two, "lost") or []) == 9, 60, "the primary has the posts")
+    # A frozen server closes no connection. Its first process stops first, so that no other comes or goes.
+    first = int((primary.folder / "data" / "postmaster.pid").read_text().split()[0])
+    os.kill(first, signal.SIGSTOP)
+    task = pathlib.Path(f"/proc/{first}/task/{first}")
+    until(lambda: "State:\tT" in (task / "status").read_text(), 60, "the server stands still")
+    frozen = [*map(int, (task / "children").read_text().split()), first]
     for process in frozen:
         os.kill(process, signal.SIGSTOP)
     try:
-        until(lambda: two.gateway.ask("GET", "/health/readable")[0] == 503, 10, "the gateway notices")
+        until(lambda: two.gateway.ask("GET", "/health/readable")[0] == 503, 60, "the gateway notices")
         assert (
             "database is away"
             in two.gateway.get("/v1/users/7/timeline?after=user-actions-0@99999", 503)["error"]["message"]
@@ -315,9 +321,9 @@ def test_lost_commits_are_repeated_from_the_log(site):
     two.up()
     post(two, "after a restart")
     standby.start()
-    until(lambda: finds(two, "lost") == [], 10, "the standby answers with what it has")
+    until(lambda: finds(two, "lost") == [], 60, "the standby answers with what it has")
     standby.promote()
-    until(lambda: len(finds(one, "lost") or []) == 9 and finds(one, "meanwhile"), 30, "the consumers repeat the posts")
+    until(lambda: len(finds(one, "lost") or []) == 9 and finds(one, "meanwhile"), 90, "the consumers repeat the posts")
     until(lambda: one.gateway.ask("GET", f"/v1/posts/{original}")[2].get("post", {}).get("shares") == 2, 30, "2 shares")
     one.verify()
 

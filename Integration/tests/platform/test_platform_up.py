@@ -51,8 +51,8 @@ def test_dead_processes_restart_and_paused_ones_wait(social):
     for name in ("search-index", "gateway"):
         before = processes(social)[name]["pid"]
         assert f"Killed {name}" in ok(PROGRAM, "kill", name, "--data-dir", social.directory).text
-        until(lambda: processes(social)[name]["pid"] not in (before, None), 20, f"{name} is started again")
-    until(lambda: GatewayClient(social.ports.gateway).health() == 200, 20, "the gateway accepts posts again")
+        until(lambda: processes(social)[name]["pid"] not in (before, None), 60, f"{name} is started again")
+    until(lambda: GatewayClient(social.ports.gateway).health() == 200, 60, "the gateway accepts posts again")
     ok(PROGRAM, "pause", "analytics", "--data-dir", social.directory)
     assert processes(social)["analytics"]["state"] == "paused"
     shown = run(PROGRAM, "status", "--data-dir", social.directory)

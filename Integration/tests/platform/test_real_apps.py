@@ -11,8 +11,9 @@ import urllib.parse
 import pytest
 
 from releases.build import Build
-from support.gateway import GatewayClient, new_id
+from support.gateway import new_id
 from support.paths import RELEASE
+from support.patient_client import PatientClient
 from support.ports import Ports
 from support.waiting import until
 from test_gateway import Stream
@@ -20,7 +21,7 @@ from test_gateway import Stream
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
 
-class App(GatewayClient):
+class App(PatientClient):
     """Each read includes everything that was sent before."""
 
     def __init__(self, build):
@@ -37,6 +38,15 @@ class App(GatewayClient):
         answer = self.post({"type": kind, "user_id": user, **fields})
         self.note([answer])
         return answer.get("post_id")
+
+    def catch_up(self):
+        """Returns when streams have the whole log, which the gateway reads partition by partition. Later reads
+        include all of it, whoever has written it."""
+        with contextlib.closing(Stream(self, "/v1/stream?type=post")) as stream:
+            self.note(self.post(*({"type": "post", "user_id": user, "text": "so far"} for user in (90, 91, 92))))
+            missing = {self.places[f"user-actions-{number}"] for number in range(3)}
+            while missing:
+                missing.discard(stream.next()[1].get("at"))
 
     def read(self, *path, status=200, **parameters):
         target = "/v1/" + "/".join(urllib.parse.quote(str(part), safe="") for part in path)
@@ -60,12 +70,16 @@ def app(scratch):
     build = Build(RELEASE, scratch / "cluster", ports.first)
     with ports, build.cluster("--dashboard-port", 0):
         app = App(build)
-        for user in (1, 2, 3):
-            app.send("unmute", user, target_id=9)
-        for target in ("search", "users/1/notifications", "users/1/recommendations", "counts"):
-            until(lambda target=target: app.get(f"/v1/{target}")["behind_ms"] == 0, 60, "the consumers have begun")
+        app.wait_for_consumers("search", "users/1/notifications", "users/1/recommendations", "counts")
         yield app
         app.verify()
+
+
+@pytest.fixture(scope="module")
+def known_imports(app, scratch):
+    """For tests that send imported posts themselves. A first import that finds such posts leaves out unknown users."""
+    (scratch / "first.csv").write_text("id,user_id,text,created_at\nfirst-1,founder,first,2021-03-05\n")
+    assert app.command("import", scratch / "first.csv", "--type", "post").returncode == 0
 
 
 @pytest.mark.parametrize(
@@ -158,6 +172,7 @@ def test_a_share_of_a_share_counts_for_the_post(app):
 def test_a_block_holds_in_streams_and_answers(app, viewer, other):
     app.send("follow", viewer, target_id=other)
     app.send("block", 41, target_id=42)
+    app.catch_up()
     streams = [Stream(app, f"/v1/stream?{name}={viewer}&type=post") for name in ("home", "as")]
     hidden = app.send("post", other, text=f"hidden from @{viewer}")
     app.send("post", other + 3, text=f"for @{viewer}")
@@ -300,6 +315,7 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
         return all(one["behind_ms"] == 0 for one in app.ask("GET", "/health/ready")[2]["results"])
 
     until(is_current, 300, "all consumers have the import, because the command waits only for search", every=0.2)
+    app.catch_up()
     assert app.read("users", "old1")["user"]["posts"] == count // 50
     app.send("comment", "fan1", post_id=17, text="still true")
     post = app.read("posts", 17)["post"]
@@ -322,7 +338,7 @@ def test_a_private_users_posts_stay_out_in_any_order_of_files(app, tmp_path):
     assert app.texts("users", "shy", "posts") == []
 
 
-def test_events_about_a_deleted_posts_imported_id_can_be_retried(app):
+def test_events_about_a_deleted_posts_imported_id_can_be_retried(app, known_imports):
     app.read("posts", app.send("post", 55, text="regretted", imported=True, app_id="old-55"))
     deletion = {"id": new_id(), "type": "delete", "user_id": 55, "post_id": "old-55"}
     like = {**deletion, "id": new_id(), "type": "like"}
@@ -332,7 +348,7 @@ def test_events_about_a_deleted_posts_imported_id_can_be_retried(app):
     assert app.post({**deletion, "id": new_id(), "post_id": "mistyped"}, status=400)["error"]["field"] == "post_id"
 
 
-def test_an_author_can_edit_a_comment_whose_imported_id_is_also_a_posts(app):
+def test_an_author_can_edit_a_comment_whose_imported_id_is_also_a_posts(app, known_imports):
     post = app.send("post", 56, text="question", imported=True, app_id="twice")
     app.read("posts", app.send("comment", 57, post_id=post, text="anser", imported=True, app_id="twice"))
     app.send("edit", 57, post_id="twice", text="answer")
