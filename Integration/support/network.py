@@ -1,22 +1,40 @@
 """Three hosts on one machine, with a network between them that can be cut: Linux network namespaces on a bridge. This
 requires root."""
 
+import contextlib
+import ctypes
 import fcntl
 import os
 import shutil
 import subprocess
+from collections.abc import Iterator
 
 import pytest
 
 HOSTS = (1, 2, 3)
 NOBODY = "02:00:00:00:00:ff"
+CLONE_NEWNET = 0x4000_0000
+
+
+@contextlib.contextmanager
+def _away_from_the_machines_network() -> Iterator[None]:
+    """Gives this thread, and all that it starts, a network namespace of their own. Whenever the machine gains or loses
+    an address, Chromium aborts its requests, also those of a test that runs beside this one."""
+    libc = ctypes.CDLL(None, use_errno=True)
+    with open("/proc/thread-self/ns/net") as former:
+        if libc.unshare(CLONE_NEWNET) != 0:
+            pytest.skip(f"skipped: no network can be made here: {os.strerror(ctypes.get_errno())}")
+        try:
+            yield
+        finally:
+            assert libc.setns(former.fileno(), CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
 
 
 class Network:
     """The network exists within the context. If it cannot be created, the test is skipped.
 
-    The tests' own process is outside of it, and always reaches every host. A cut works like a dead cable: packets
-    disappear, and no side is told (they go to an Ethernet address that nobody has).
+    The thread that enters it always reaches every host, and meanwhile nothing else. A cut works like a dead cable:
+    packets disappear, and no side is told (they go to an Ethernet address that nobody has).
     """
 
     BRIDGE = "streamsocial0"
@@ -31,27 +49,24 @@ class Network:
     def __enter__(self):
         if os.geteuid() != 0 or not shutil.which("ip"):
             pytest.skip("skipped: network namespaces require root, and `ip` of iproute2")
-        # A machine has room for one such network, so a second run waits for its turn.
-        self.turn = open(f"/run/{self.BRIDGE}.lock", "w")
-        fcntl.flock(self.turn, fcntl.LOCK_EX)
-        self._remove()
-        problem = self._try("link", "add", self.BRIDGE, "type", "bridge")
-        if problem:
-            self.turn.close()
-            pytest.skip(f"skipped: no network can be made here: {problem}")
-        try:
+        with contextlib.ExitStack() as stack:
+            # The hosts' names are the same in every run, so a second run waits for its turn.
+            fcntl.flock(stack.enter_context(open(f"/run/{self.BRIDGE}.lock", "w")), fcntl.LOCK_EX)
+            stack.enter_context(_away_from_the_machines_network())
+            self._remove()
+            stack.callback(self._remove)
+            if problem := self._try("link", "add", self.BRIDGE, "type", "bridge"):
+                pytest.skip(f"skipped: no network can be made here: {problem}")
             self._do("addr", "add", f"{self.prefix}.254/24", "dev", self.BRIDGE)
-            self._do("link", "set", self.BRIDGE, "up")
+            for link in ("lo", self.BRIDGE):
+                self._do("link", "set", link, "up")
             for host in HOSTS:
                 self._add(host)
-        except BaseException:
-            self.__exit__()
-            raise
+            self._stack = stack.pop_all()
         return self
 
     def __exit__(self, *_):
-        self._remove()
-        self.turn.close()
+        self._stack.close()
 
     def words(self, host):
         """The words before a command that make it run on that host."""
