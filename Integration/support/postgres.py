@@ -117,7 +117,10 @@ class Machine:
         """Waits until the results have the whole log, and equal it."""
 
         def is_whole() -> bool:
-            rows = json.loads(self.ok("verify", "-b", self.brokers, "-o", "json"))
-            return all(row["equals_log"] and row["behind"] == 0 for row in rows)
+            ended = self.command("verify", "-b", self.brokers, "-o", "json")
+            if "there are no results" in ended.error:
+                return False
+            assert ended.code == 0, ended.error + ended.text
+            return all(row["equals_log"] and row["behind"] == 0 for row in json.loads(ended.text))
 
         until(is_whole, 120, "the results have the whole log", every=0.5)
