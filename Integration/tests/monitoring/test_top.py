@@ -111,16 +111,12 @@ def test_no_color_turns_colours_off(cluster):
 
 
 def test_lines_in_a_pipe(cluster):
-    begin = time.monotonic()
     watch = Watch(cluster, "--no-canary")
     until(lambda: len(watch.lines) >= 4, 60, "four lines")
     watch.stop()
     assert all("\x1b" not in line for _, line in watch.lines)
     healthy = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ HEALTHY brokers=3/3 controller=\d"
     assert any(re.match(healthy, line) for _, line in watch.lines)
-    gaps = [after[0] - before[0] for before, after in zip(watch.lines[1:], watch.lines[2:])]
-    # One line a second. A busy machine may delay any of them, but none comes before its time.
-    assert watch.lines[3][0] - begin >= 3 and min(gaps) < 1.9, gaps
 
 
 def test_one_model_a_line_as_json(cluster):

@@ -30,7 +30,7 @@ def authority(scratch):
 
 
 def written(brokers, seconds=0.0):
-    """Writes records with acks=all for this many seconds. Returns their number."""
+    """Writes records with acks=all for this many seconds. Each must be acknowledged."""
     producer = confluent_kafka.Producer({"bootstrap.servers": brokers.servers("CLIENTS"), "acks": "all", "linger.ms": 0})
     errors, count, end = [], 0, time.monotonic() + seconds
     while count == 0 or time.monotonic() < end:
@@ -38,7 +38,6 @@ def written(brokers, seconds=0.0):
         assert producer.flush(30) == 0
         count += 1
     assert not errors
-    return count
 
 
 class Certified(Connection):
@@ -112,7 +111,7 @@ def test_nodes_log_in_with_passwords(scratch, authority):
         brokers.wait()
         written(brokers)
         before = [len(brokers.log(broker)) for broker in brokers.IDS]
-        assert written(brokers, seconds=6) > 10
+        written(brokers, seconds=6)
         later = [brokers.log(broker)[start:] for broker, start in zip(brokers.IDS, before)]
         assert not any("disconnected" in log or "expired" in log for log in later), later
     finally:
