@@ -146,7 +146,14 @@ package struct Uploader: Sendable {
   private func successor(of manifest: Manifest, _ log: Log) -> Manifest {
     var next = manifest
     (next.writer, next.revision) = (epoch, manifest.revision.adding(clamping: 1))
-    if !flaw("deleted records stay in the bucket") || next.pieces.isEmpty { next.advanceStart(to: log.start) }
+    guard !flaw("deleted records stay in the bucket") || next.pieces.isEmpty else { return next }
+    if log.start > next.end {
+      // Records were deleted before their upload. A later leader that still has them must not take their epochs for
+      // another history.
+      next.epochs = log.epochs
+      next.epochs.truncate(to: log.start + 1)
+    }
+    next.advanceStart(to: log.start)
     return next
   }
 

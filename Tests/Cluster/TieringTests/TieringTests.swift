@@ -45,6 +45,23 @@ private func claim(_ manifest: Manifest?, epoch: Int32 = 2, _ change: (inout Upl
   #expect(next.setAside == [piece(10, 20)])
 }
 
+/// Epoch 2 begins at offset 22, and its leader deletes everything below 25 before it uploads more.
+@Test func recordsThatWereDeletedBeforeTheirUploadAreNoOtherHistory() {
+  func successor(of manifest: Manifest, start: Int64, epochs: [(Int32, Int64)]) -> Manifest? {
+    let result = claim(manifest, epoch: 3) { log in
+      for (epoch, offset) in epochs { log.epochs.assign(LeaderEpoch(epoch), startOffset: Offset(offset)) }
+      (log.start, log.localStart) = (Offset(start), Offset(start))
+    }
+    if case .publish(let next) = result { return next } else { return nil }
+  }
+  let emptied = successor(of: stored(), start: 25, epochs: [(2, 22)]) ?? stored()
+  #expect(emptied.pieces.isEmpty && emptied.end == Offset(25))
+  // The next leader has not heard of the deletion yet.
+  #expect(successor(of: emptied, start: 10, epochs: [(2, 22)])?.end == Offset(25))
+  // After an unclean election, it has other records there.
+  #expect(successor(of: emptied, start: 10, epochs: [(3, 21)])?.end == Offset(10))
+}
+
 @Test func everyChangedByteOfAManifestIsNoticed() throws {
   let bytes = stored().encoded
   #expect(try Manifest(bytes, of: id) == stored())
