@@ -77,10 +77,13 @@ enum PlatformCommand {
   /// A database that has answered before may be away, so that a machine takes writes after a restart during an outage.
   private static func check(_ database: PostgresStore, for directory: String) async throws {
     let mark = directory + "/database"
-    do throws(DatabaseError) {
-      _ = try await WorkerThread.run { () throws(DatabaseError) in try database.generations() }
-    } catch {
-      guard error.isAway, !error.isRefused, LocalFiles.read(mark) == database.description else { throw error }
+    // The error is caught on that thread. Swift 6.3's optimizer crashes if it is caught around the `await`.
+    let failure = await WorkerThread.run { () -> DatabaseError? in
+      do throws(DatabaseError) { _ = try database.generations() } catch { return error }
+      return nil
+    }
+    if let failure {
+      guard failure.isAway, !failure.isRefused, LocalFiles.read(mark) == database.description else { throw failure }
     }
     SinkDirectory.create(directory)
     try LocalFiles.write(database.description, to: mark)
