@@ -310,24 +310,31 @@ let benchmarks: [Target] = [
 
 let modules = base + formats + cluster + client + platform + operations + verification + host + programs + benchmarks
 
-/// The first start waits for a release build, and the optimizer takes most of that time. So modules that do little at
-/// run time get less of it.
-func optimization(of module: String) -> [String] {
-  switch module {
-  case "Wire", "ClusterHost": ["-Onone"]
-  // With `-Onone`, watching many partitions and `produce` would cost two or three times as much.
-  case "Monitor", "Dashboard", "streamsocial": halfOptimized
-  default: []
-  }
-}
+/// These modules touch every byte, and seldom change. Debug builds optimize them, too, so that tests run in seconds.
+let alwaysOptimized: Set = ["Primitives", "JSON", "WireFormat", "Records", "SimulatedMachine", "Checker"]
 
-/// Packages and images are built once and run for long, so `scripts/build --shipped` optimizes every module fully.
+/// The first start waits for a release build, and the optimizer takes three quarters of a module's time. So only the
+/// modules that work for each record or request get it. A module joins this list when a profile shows it.
+let optimized = alwaysOptimized.union([
+  "Machine", "BrokerMetrics", "Settings",
+  "Broker", "Partitions", "CommitLog", "Replication", "Consensus",
+  "KafkaClient",
+  "Social", "Language", "Visibility", "Sinks", "Feeds", "Gateway", "Importer",
+  "CheckerInput", "Lab",
+  "EventLoop", "PosixFiles", "HTTPServer", "TLS", "Signatures", "Database", "Postgres", "ICU",
+])
+
+/// Packages and images are built once and run for long, so `scripts/build --shipped` optimizes every module.
 let optimizesAll = Context.environment["OPTIMIZE_ALL"] != nil
 
 for module in modules where !isFetched {
   // Backtraces need only functions and lines. Without `-Xfrontend`, SwiftPM's own `-g` would win.
-  let flags = (optimizesAll ? [] : optimization(of: module.name)) + ["-Xfrontend", "-gline-tables-only"]
+  var flags = ["-Xfrontend", "-gline-tables-only"]
+  if !optimizesAll, !optimized.contains(module.name) { flags.append("-Onone") }
   module.swiftSettings?.append(.unsafeFlags(flags, .when(configuration: .release)))
+  if alwaysOptimized.contains(module.name) {
+    module.swiftSettings?.append(.unsafeFlags(["-O"], .when(configuration: .debug)))
+  }
 }
 
 // The commit for `--version`, from `scripts/commit`. Only the step that links a program gets it: see `release.c`.
