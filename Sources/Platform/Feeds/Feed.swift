@@ -1,4 +1,5 @@
 import Database
+import Primitives
 import Sinks
 import Social
 import Visibility
@@ -10,6 +11,7 @@ struct Feed {
   /// The viewer's first follows, if they were asked for.
   let follows: [Reaction]
   let cleared: ClearedChecks.Access?
+  let audiences = KnownAudiences()
 
   /// The posts without counts; for a share it is the shared post. Nil for those that are missing or hidden.
   func visible(_ ids: [PostID]) throws(DatabaseError) -> [VisiblePost?] {
@@ -23,7 +25,8 @@ struct Feed {
       if let share = post.share { shares.append(share) }
       if post.about != nil { comments.append(post) }
     }
-    let around = try relations(for: shares, comments: comments)
+    var around = try relations(for: shares, comments: comments)
+    let viewer = try informedViewer(of: posts, completing: &around)
     return posts.map { post in post.flatMap { viewer.show($0, given: around) } }
   }
 
@@ -31,11 +34,25 @@ struct Feed {
   func relations(for shares: [Reaction], comments: [PostFacts] = []) throws(DatabaseError) -> Relations {
     func check(_ comment: PostFacts) -> ClearedChecks.Check { .comment(comment.post, comment.edited ?? comment.stamp) }
     let shares = cleared?.open(shares) { .reaction($0) } ?? shares
-    let comments = cleared?.open(comments, check) ?? comments
-    let around = try view.relations(
-      for: shares + comments.compactMap(\.reaction), deletionsOf: comments.compactMap(\.about), comments: comments)
+    var open = cleared?.open(comments, check) ?? comments
+    // A cleared comment still needs the first post of its thread, because no lock is ever taken as cleared.
+    let parents = Array(Set(comments.compactMap(\.about)).subtracting(open.compactMap(\.about)))
+    var remembered = view.rememberedFirstPosts(of: parents)
+    if remembered.contains(nil) {
+      open = comments
+      remembered = []
+    }
+    var around = try view.relations(
+      for: shares + open.compactMap(\.reaction), deletionsOf: open.compactMap(\.about), comments: open)
+    for case (let parent, let top?) in zip(parents, remembered) {
+      around.threads.shortcuts[parent] = top
+      around.threads.tops.insert(top)
+    }
     for share in shares { cleared?.note(.reaction(share), isClear: around.counts(share)) }
-    for comment in comments { cleared?.note(check(comment), isClear: around.admits(comment)) }
+    for comment in open {
+      let isUnrestricted = comment.about.flatMap(around.threads.firstPost).map(around.restricts) == false
+      cleared?.note(check(comment), isClear: isUnrestricted && around.admits(comment))
+    }
     return around
   }
 
@@ -70,7 +87,8 @@ struct Feed {
     let open = cleared?.open(reacted, check) ?? reacted
     if open.isEmpty { return }
     let inThreads = open.filter { posts[$0].about != nil && posts[$0].comments > 0 }.map { ids[$0] }
-    let found = try barredReactions(to: open.map { ids[$0] }, inThreads: inThreads)
+    let guarded = open.filter { posts[$0].isPrivate || posts[$0].repliers != .everybody || posts[$0].isPlaceholder }
+    let found = try barredReactions(to: open.map { ids[$0] }, inThreads: inThreads + guarded.map { ids[$0] })
     for place in open {
       let barred = found[ids[place]] ?? Barred()
       posts[place].likes = max(0, posts[place].likes - Int64(barred.likes))
@@ -80,7 +98,7 @@ struct Feed {
     }
   }
 
-  /// The stored reactions to a post that are across a block, or that a keeper has hidden.
+  /// The stored reactions to a post that are across a block, or that a keeper has hidden or not invited.
   struct Barred: Equatable {
     var likes = 0
     var comments: [PostID] = []
@@ -88,14 +106,14 @@ struct Feed {
   }
 
   /// A reaction and the block in its way are in different partitions, so the stored counts include it. `inThreads` are
-  /// those of the posts that may be comments with replies.
+  /// those of the posts that may be comments with replies, or may begin a restricted thread.
   func barredReactions(to posts: [PostID], inThreads: [PostID]) throws(DatabaseError) -> [PostID: Barred] {
     if posts.isEmpty { return [:] }
     let threads = try view.threads(above: inThreads)
-    let keepers = Set(posts.map(\.author) + inThreads.map { threads.top(of: $0).author })
-    var around = try view.blocks(around: Array(keepers), withHides: true)
-    if around.bonds.isEmpty { return [:] }
-    around.threads = threads
+    var around = try view.defences(below: posts, answered: inThreads, in: threads)
+    var restricted = Set(inThreads.filter { around.restricts(threads.top(of: $0)) })
+    if flaw("counts include uninvited replies") { restricted = [] }
+    if around.bonds.isEmpty, restricted.isEmpty { return [:] }
     let suspects = around.estranged.merging(around.hiddenAuthors) { $0.union($1) }
     var people: [UserID: Set<UserID>] = [:]
     for post in posts {
@@ -103,7 +121,8 @@ struct Feed {
         people[post.author, default: []].formUnion(some)
       }
     }
-    let found = try view.reactions(to: posts, by: people)
+    let found = try view.reactions(to: posts, by: people, restricted: restricted)
+    try view.addTies(around: found.posts, to: &around)
     var barred: [PostID: Barred] = [:]
     for like in found.likes where !around.counts(like) {
       if let post = like.post { barred[post, default: Barred()].likes += 1 }

@@ -97,9 +97,9 @@ extension FeedReader {
   }
 
   /// The profiles that moderators need, also those of suspended users.
-  public func peopleForModerators(_ users: Set<UserID>) throws(DatabaseError) -> [Person] {
+  public func peopleForModerators(_ users: Set<UserID>) throws(DatabaseError) -> [VisiblePerson] {
     try results.view { view throws(DatabaseError) in
-      try view.people(users.sorted(), withBio: true).filter { !$0.parts.isEmpty }
+      try view.people(users.sorted(), withBio: true).filter { !$0.parts.isEmpty }.map(\.forModerators)
     }
   }
 
@@ -108,12 +108,11 @@ extension FeedReader {
     try results.view { view throws(DatabaseError) in try !view.absences(among: [user]).isEmpty }
   }
 
-  /// Trends without the posts and comments that nobody may see.
+  /// Trends without the posts and comments that a stranger may not see.
   public func trends(minutes: Int, now: Int64, limit: Int) throws(DatabaseError) -> [Trend] {
     try results.trends(minutes: minutes, now: now, limit: limit) { ids throws(DatabaseError) in
       try read(as: nil) { feed throws(DatabaseError) in
-        let posts = Array(try feed.view.stored(ids).values)
-        return Set(zip(posts, try feed.show(posts)).filter { $1 == nil }.map { $0.0.post })
+        Set(ids).subtracting(try feed.visible(ids).compactMap { $0?.post })
       }
     }
   }

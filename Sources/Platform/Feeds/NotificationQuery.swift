@@ -78,9 +78,13 @@ private struct Inbox {
     let deleted = try rows.deleted(among: missing)
     let absences = try view.absences(among: missing.map(\.author))
     let mentions = notices.filter { $0.kind == .mention }
-    let shown = try feed.show(mentions.map { $0.post.flatMap { posts[$0] } })
-    let mentioning = try naming(zip(mentions, shown).compactMap { notice, post in post.map { ($0, notice.newest) } }, keys: keys)
+    var shown: [PostID: VisiblePost] = [:]
+    for case let post? in try feed.show(Array(posts.values)) { shown[post.post] = post }
+    let quoted = mentions.compactMap { notice in notice.post.flatMap { shown[$0] }.map { ($0, notice.newest) } }
+    let mentioning = try naming(quoted, keys: keys)
     return notices.map { notice -> Notice? in
+      var notice = notice
+      if notice.kind == .follow, viewer.isLocked { notice.kind = .followRequest }
       guard let id = notice.post else { return notice }
       if notice.kind == .mention {
         // The time in an id may be ahead of the event's stamp.
@@ -88,13 +92,16 @@ private struct Inbox {
         let mention = Reaction(id.author, to: .user(user), at: min(notice.newest.milliseconds, written ?? .max))
         guard id.author != user, viewer.heeds(mention) else { return nil }
       }
-      if let post = posts[id] {
+      if posts[id] != nil {
+        if shown[id] == nil, flaw("a hidden or private post notifies") { return notice }
+        guard let post = shown[id], !post.isThreadMuted else { return nil }
         // The author of a post already hears of each comment.
-        if notice.kind == .mention ? post.about?.author == user || !mentioning.contains(id) : post.isSanctioned { return nil }
-        var notice = notice
-        notice.text = posts[notice.comment ?? id]?.text
+        if notice.kind == .mention, post.about?.author == user || !mentioning.contains(id) { return nil }
+        notice.quoted = shown[notice.comment ?? id]
         return notice
       }
+      // Nobody knows yet who may read another user's post.
+      if notice.kind == .mention { return nil }
       // It was deleted, it never existed, or the timeline's consumer is late.
       if deleted.contains(id) || absences[id.author] != nil { return nil }
       guard let own = own[id.author], let timeline = timeline[id.author] else { return notice }

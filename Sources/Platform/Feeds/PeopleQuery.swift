@@ -1,12 +1,13 @@
 import Database
 import Language
+import Primitives
 import Sinks
 import Social
 import Visibility
 
 /// All that a user's own page shows.
 public struct Profile: Sendable, Equatable {
-  public var person: Person
+  public var person: VisiblePerson
   public var posts: Int64
   public var followers: Int64
   public var following: Int64
@@ -14,6 +15,9 @@ public struct Profile: Sendable, Equatable {
   public var bonds: Set<Bond.Kind>?
   /// Only the user gets the profile then.
   public var isSuspended = false
+  public var isLocked = false
+  /// Whether the viewer's follow waits for the user's answer.
+  public var isRequested = false
 }
 
 extension FeedReader {
@@ -25,7 +29,7 @@ extension FeedReader {
 
   /// The people of an answer: these users without their biographies, and those whom these mentions mean.
   public func people(_ users: Set<UserID>, mentions: Set<Mention>, as user: UserID? = nil) throws(DatabaseError)
-    -> (people: [Person], mentioned: [Mention: UserID])
+    -> (people: [VisiblePerson], mentioned: [Mention: UserID])
   {
     try results.view { view throws(DatabaseError) in
       var viewer = lastViewer ?? Viewer()
@@ -40,7 +44,9 @@ extension FeedReader {
   /// Followed users who are not hidden, suspended or deleted, at most as many as a timeline considers.
   public func followed(by user: UserID) throws(DatabaseError) -> [UserID] {
     try read(as: user, follows: Feed.maximumFollowed) { feed throws(DatabaseError) in
-      try feed.present(feed.followed(by: user))
+      let all = try feed.present(feed.followed(by: user))
+      let closed = try feed.closed(among: all)
+      return all.filter { !closed.contains($0) }
     }
   }
 
@@ -54,7 +60,17 @@ extension FeedReader {
     throws(DatabaseError) -> Page<UserID, EventID>
   {
     try read(as: viewer) { feed throws(DatabaseError) in
-      try feed.present([user]).isEmpty ? Page() : feed.fans(of: .user(user), limit: limit, before: before)
+      if try feed.present([user]).isEmpty { return Page() }
+      if try feed.view.locked(among: [user]).isEmpty {
+        return try feed.fans(of: .user(user), limit: limit, before: before)
+      }
+      var mayRead = try feed.informedViewer(visiting: [user]).readsPrivate(user)
+      if flaw("strangers get a private account's followers") { mayRead = true }
+      guard mayRead || pardoned == user else { return Page() }
+      return try feed.askers(of: user, limit: limit, before: before) { fan, ties in
+        ties.isAcceptedFollower(fan.reaction.user, of: user)
+          && feed.viewer.lists(fan.reaction.user, isSuspended: fan.isSuspended, acceptedBy: user)
+      }
     }
   }
 
@@ -111,10 +127,8 @@ extension Feed {
   }
 
   /// Without the people whom the viewer may not see, and without handles that belong to others.
-  fileprivate func people(_ users: [UserID], withBio: Bool) throws(DatabaseError) -> [Person] {
-    // Only a whole profile has the biography, and its caller has asked about the suspension.
-    let shown = users.filter { viewer.access(toProfileOf: $0) == .whole }
-    let stored = try view.people(shown, withBio: withBio, withSuspended: withBio)
+  fileprivate func people(_ users: [UserID], withBio: Bool) throws(DatabaseError) -> [VisiblePerson] {
+    let stored = try view.people(users, withBio: withBio)
     let handles: [String] = stored.map { $0.parts[.handle] ?? "" }
     func check(_ place: Int) -> ClearedChecks.Check { .handle(stored[place].user, handles[place]) }
     let named = stored.indices.filter { !handles[$0].isEmpty }
@@ -126,7 +140,7 @@ extension Feed {
       if owner != stored[place].user { people[place].parts[.handle] = nil }
       cleared?.note(check(place), isClear: owner == stored[place].user)
     }
-    return people
+    return people.compactMap { viewer.show($0) }
   }
 
   /// Those whose stored follow of a user is not in force, unless they are suspended.
@@ -153,25 +167,39 @@ extension Feed {
 
   fileprivate func profile(of user: UserID) throws(DatabaseError) -> Profile? {
     let absence = try view.absences(among: [user])[user]
-    guard absence != .deleted, viewer.access(toProfileOf: user, isSuspended: absence != nil) != .nothing else {
+    let access = viewer.access(toProfileOf: user, isSuspended: absence != nil)
+    guard absence != .deleted, access != .nothing, let person = try people([user], withBio: true).first else {
       return nil
     }
-    var profile = Profile(person: Person(user: user), posts: 0, followers: 0, following: 0, isSuspended: absence != nil)
-    if let own = viewer.user {
-      var bonds = Set([Bond.Kind.mute, .block].filter { viewer.relations.holds(own, $0, user) })
-      if let follow = try view.follows(of: user, by: [own]).first, viewer.relations.counts(follow) {
-        bonds.insert(.follow)
-      }
-      profile.bonds = bonds
-    }
-    guard let person = try people([user], withBio: true).first else { return profile }
+    var profile = Profile(person: person, posts: 0, followers: 0, following: 0, isSuspended: absence != nil)
+    let follows = try view.bonds(of: [user], .follow)
+    let locked = try view.locked(among: follows.map(\.recipient) + [user])
+    try addViewersBonds(to: &profile, isLocked: locked.contains(user))
+    guard access == .whole else { return profile }
     let blocks = try view.blocks(around: [user])
     let counts = try view.counts(of: user)
-    let followed = try view.bonds(of: [user], .follow).filter { blocks.isInForce(follow: $0) }
-    profile.person = person
+    let followed = try granted(follows.filter { blocks.isInForce(follow: $0) }, locked: locked)
+    profile.isLocked = locked.contains(user)
     profile.posts = counts.posts
-    profile.followers = try counts.followers - Int64(barredFollowers(of: user, blocks).count)
     profile.following = try Int64(followed.count - view.absences(among: followed.map(\.recipient)).count)
+    if profile.isLocked {
+      profile.followers = try acceptedCount(of: user)
+    } else {
+      profile.followers = try counts.followers - Int64(barredFollowers(of: user, blocks).count)
+    }
     return profile
+  }
+
+  private func addViewersBonds(to profile: inout Profile, isLocked: Bool) throws(DatabaseError) {
+    guard let own = viewer.user else { return }
+    let user = profile.person.user
+    profile.bonds = Set([Bond.Kind.mute, .block].filter { viewer.relations.holds(own, $0, user) })
+    guard let follow = try view.follows(of: user, by: [own]).first, viewer.relations.counts(follow) else { return }
+    if isLocked {
+      let ties = try view.ties(for: [follow])
+      profile.isRequested = ties.isRequest(follow)
+      guard ties.isAcceptedFollower(own, of: user) else { return }
+    }
+    profile.bonds?.insert(.follow)
   }
 }

@@ -1,4 +1,5 @@
 import Database
+import Primitives
 import Sinks
 import Social
 import Visibility
@@ -28,12 +29,15 @@ extension FeedReader {
       let all = feed.follows.filter { feed.viewer.heeds($0) }.map(\.recipient)
       // Deleted and suspended users must not appear as a reason, either.
       let fit = try Set(feed.present(authors))
-      return (fit, try feed.present(Array(all.prefix(200))), hidden.union(all + [user]))
+      let friends = try feed.present(Array(all.prefix(200)))
+      var closed = try feed.closed(among: friends)
+      if flaw("recommendations tell whom a private account follows") { closed = [] }
+      return (fit, friends.filter { !closed.contains($0) }, hidden.union(all + [user]))
     }
     let tastes = authors.enumerated().filter { fit.contains($1) }.map { ($1, ItemModel.weight(after: $0)) }
-    var found = tastes.count >= 3 ? try living(modelled(tastes, excluded), limit) : []
+    var found = tastes.count >= 3 ? try offered(modelled(tastes, excluded), limit) : []
     if found.count < limit {
-      found += try living(ofFriends(followed, excluded.union(found.map(\.user))), limit - found.count)
+      found += try offered(ofFriends(followed, excluded.union(found.map(\.user))), limit - found.count)
     }
     return found
   }
@@ -73,13 +77,17 @@ extension FeedReader {
     return order.map { Recommendation(user: $0.key, reason: .followedBy($0.value.by)) }
   }
 
-  /// The first of these who are not suspended or deleted.
-  private func living(_ all: [Recommendation], _ limit: Int) throws(DatabaseError) -> [Recommendation] {
+  /// The first of these whom a list may have, without private accounts.
+  private func offered(_ all: [Recommendation], _ limit: Int) throws(DatabaseError) -> [Recommendation] {
     var (found, rest) = ([Recommendation](), all[...])
     while found.count < limit, !rest.isEmpty {
       let next = rest.prefix(limit)
-      let lost = try results.view { view throws(DatabaseError) in try view.absences(among: next.map(\.user)) }
-      found += next.filter { lost[$0.user] == nil }
+      let fit = try results.view { view throws(DatabaseError) -> Set<UserID> in
+        let feed = Feed(view: view, viewer: lastViewer ?? Viewer(), follows: [], cleared: cleared)
+        let users = next.map(\.user)
+        return try Set(feed.present(users)).subtracting(view.locked(among: users))
+      }
+      found += next.filter { fit.contains($0.user) }
       rest = rest.dropFirst(limit)
     }
     return Array(found.prefix(limit))

@@ -1,5 +1,6 @@
 import Database
 import Language
+import Primitives
 import Sinks
 import Social
 import Visibility
@@ -30,21 +31,27 @@ extension Feed {
       try matches.hits(before: last?.position ?? before, count: count)
     }
     let page = try SearchPage.filled(to: limit, from: list, position: \.position) { hits throws(DatabaseError) in
-      try show(zip(hits, facts(of: hits)).map { letters.areIn($0.post.text) ? $1 : nil })
+      try show(zip(hits, facts(of: hits, matches)).map { letters.areIn($0.post.text) ? $1 : nil })
     }
     return try counted(page)
   }
 
   /// If the timeline has passed a post and does not have it, the post was deleted. If it has not reached the post yet,
-  /// the index has the text.
-  private func facts(of hits: [SearchHit]) throws(DatabaseError) -> [PostFacts?] {
+  /// the index has the text, but only for accounts that were never private: the timeline may lack a removal, too.
+  private func facts(of hits: [SearchHit], _ matches: SearchView) throws(DatabaseError) -> [PostFacts?] {
     let (posts, progress) = try view.storedWithProgress(hits.map(\.post.post))
     let absences = try view.absences(among: Array(progress.keys))
+    var everLocked = try matches.everLocked(among: hits.map(\.post.post).filter { posts[$0] == nil }.map(\.author))
+    // An index of release 0.4 has skipped the locks.
+    everLocked.formUnion(try view.locked(among: Array(progress.keys)))
+    if flaw("a search is ahead of a lock") { everLocked = [] }
     return hits.map { hit -> PostFacts? in
       if let post = posts[hit.post.post] { return post }
-      if absences[hit.post.post.author] != nil { return nil }
+      if absences[hit.post.post.author] != nil || everLocked.contains(hit.post.post.author) { return nil }
       let reached = progress[hit.post.post.author]?.next ?? 0
-      return hit.position.offset < reached ? nil : hit.post
+      var post = hit.post
+      post.isAuthorLocked = false
+      return hit.position.offset < reached ? nil : post
     }
   }
 }

@@ -23,7 +23,7 @@ extension FeedReader {
   {
     try read(as: viewer) { feed throws(DatabaseError) in
       guard let post = try feed.head(reference) else { return nil }
-      let comments = try feed.comments(on: post.post, limit: limit, before: before)
+      let comments = try feed.comments(on: post, limit: limit, before: before)
       let all = try feed.counted([post] + comments.items)
       return (all[0], Page(items: Array(all.dropFirst()), next: comments.next))
     }
@@ -35,7 +35,7 @@ extension FeedReader {
   {
     try read(as: viewer) { feed throws(DatabaseError) in
       guard let post = try feed.head(reference) else { return nil }
-      let comments = try feed.comments(on: post.post, limit: limit, before: before)
+      let comments = try feed.comments(on: post, limit: limit, before: before)
       let (above, below) = (try feed.posts(above: post), try feed.replies(below: comments.items))
       let all = try feed.counted(above + [post] + below.posts)
       let replies = Page(items: Array(all.dropFirst(above.count + 1)), next: comments.next)
@@ -54,7 +54,8 @@ extension FeedReader {
         let posts = try feed.view.stored(ids)
         var around = Relations()
         around.threads = try feed.view.threads(above: ids)
-        return ids.map { id in posts[id].flatMap { feed.viewer.show(hidden: $0, given: around) } }
+        let viewer = try feed.informedViewer(of: ids.map { posts[$0] }, completing: &around)
+        return ids.map { id in posts[id].flatMap { viewer.show(hidden: $0, given: around) } }
       }
       return try feed.counted(page)
     }
@@ -69,6 +70,8 @@ extension FeedReader {
 extension Feed {
   /// The most replies to one comment in a whole thread, and the most that one page looks at below its comments.
   private static let mostReplies = (ofOne: 50, ofAll: 1000)
+  /// The most levels of replies below a comment of a page, and the most comments above its post.
+  private static let mostLevels = (below: 32, above: 200)
 
   func post(_ reference: PostReference) throws(DatabaseError) -> VisiblePost? {
     guard let id = try view.find([reference])[reference] else { return nil }
@@ -78,43 +81,52 @@ extension Feed {
   fileprivate func head(_ reference: PostReference) throws(DatabaseError) -> VisiblePost? {
     guard let id = try view.find([reference])[reference] else { return nil }
     if let post = try visible([id])[0] { return post }
-    guard let parent = try view.threads(above: [id]).parents[id] else { return nil }
-    return try shownOrHeld([(id, parent)])[0]
+    let threads = try view.threads(above: [id])
+    guard let parent = threads.parents[id] else { return nil }
+    return try shownOrHeld([(id, parent)], isOwnThread: threads.top(of: id).author == viewer.user)[0]
   }
 
   /// Without counts.
-  fileprivate func comments(on post: PostID, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
+  fileprivate func comments(on post: VisiblePost, limit: Int, before: EventID?) throws(DatabaseError) -> TimelinePage {
     let list = Merge<PostID>(count: limit + 5) { _, last, count throws(DatabaseError) in
-      try view.comments(on: [post], before: last?.id ?? before ?? .afterAll, count: count)[0]
+      try view.comments(on: [post.post], before: last?.id ?? before ?? .afterAll, count: count)[0]
     }
     return try .filled(to: limit, from: list, position: \.id) { ids throws(DatabaseError) in
-      try shownOrHeld(ids.map { ($0, post) })
+      try shownOrHeld(ids.map { ($0, post.post) }, isOwnThread: post.isInOwnThread)
     }
   }
 
   /// For each comment itself, a placeholder if it leads to a reply that is shown, or nil.
-  private func shownOrHeld(_ comments: [(id: PostID, parent: PostID)], depth: Int = 0) throws(DatabaseError)
+  private func shownOrHeld(_ comments: [(id: PostID, parent: PostID)], isOwnThread: Bool, depth: Int = 0)
+    throws(DatabaseError)
     -> [VisiblePost?]
   {
     var shown = try visible(comments.map(\.id))
-    guard depth < Threads.deepest, !flaw("a deleted comment cuts off its replies") else { return shown }
+    if flaw("a deleted comment cuts off its replies") { return shown }
+    guard depth < Self.mostLevels.below else { return shown }
     let holes = comments.indices.filter { shown[$0] == nil }.compactMap { place in
-      viewer.placeholder(for: comments[place].id, about: comments[place].parent).map { (place: place, post: $0) }
+      viewer.placeholder(for: comments[place].id, about: comments[place].parent, isOwnThread: isOwnThread).map {
+        (place: place, post: $0)
+      }
     }
     if holes.isEmpty { return shown }
     let lists = try view.comments(on: holes.map(\.post.post), count: Page<PostID, Int>.maximumCount)
     let replies = zip(holes, lists).flatMap { hole, list in list.map { (id: $0, parent: hole.post.post) } }
     let leading = Set(
-      try shownOrHeld(Array(replies.prefix(5 * Self.mostReplies.ofAll)), depth: depth + 1).map { $0?.about })
+      try shownOrHeld(Array(replies.prefix(5 * Self.mostReplies.ofAll)), isOwnThread: isOwnThread, depth: depth + 1).map
+      { $0?.about })
     for hole in holes where leading.contains(hole.post.post) { shown[hole.place] = hole.post }
     return shown
   }
 
   fileprivate func posts(above post: VisiblePost) throws(DatabaseError) -> [VisiblePost] {
     guard let parent = post.about else { return [] }
-    let parents = try view.threads(above: [parent]).parents
-    let ids = Array(sequence(first: parent) { parents[$0] }.prefix(Threads.deepest + 1).reversed())
-    return zip(ids, try visible(ids)).compactMap { $1 ?? viewer.placeholder(for: $0, about: parents[$0]) }
+    let threads = try view.threads(above: [parent], levels: Self.mostLevels.above)
+    var ids = Array(sequence(first: parent) { threads.parents[$0] }.prefix(Self.mostLevels.above).reversed())
+    if let top = threads.firstPost(of: parent), top != ids.first { ids.insert(top, at: 0) }
+    return zip(ids, try visible(ids)).compactMap { id, shown in
+      shown ?? viewer.placeholder(for: id, about: threads.parents[id], isOwnThread: post.isInOwnThread)
+    }
   }
 
   /// The comments, each followed by all below it.
@@ -126,16 +138,17 @@ extension Feed {
     var (level, room) = (comments.map(\.post), Self.mostReplies.ofAll)
     // Programs that write to the log themselves can make a circle of comments.
     var met = Set(level + comments.compactMap(\.about))
-    for depth in 0...Threads.deepest where !level.isEmpty {
+    for depth in 0...Self.mostLevels.below where !level.isEmpty {
       var replies: [(id: PostID, parent: PostID)] = []
       for (parent, list) in zip(level, try view.comments(on: level, count: Self.mostReplies.ofOne + 1)) {
-        let taken = list.sorted().suffix(depth == Threads.deepest ? 0 : min(room, Self.mostReplies.ofOne))
+        let taken = list.sorted().suffix(depth == Self.mostLevels.below ? 0 : min(room, Self.mostReplies.ofOne))
         if taken.count < list.count { cut.insert(parent) }
         room -= taken.count
         replies += taken.filter { met.insert($0).inserted }.map { ($0, parent) }
       }
       level = []
-      for case (let reply, let post?) in zip(replies, try shownOrHeld(replies)) {
+      for case (let reply, let post?) in zip(replies, try shownOrHeld(replies, isOwnThread: comments[0].isInOwnThread))
+      {
         children[reply.parent, default: []].append(post)
         level.append(post.post)
       }

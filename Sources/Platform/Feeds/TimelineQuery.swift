@@ -45,10 +45,11 @@ extension Feed {
     var seen: Set<PostID> = []
     let page = try TimelinePage.filled(to: limit, from: list, position: \.id) { entries throws(DatabaseError) in
       let posts = try visible(entries).map { post in post.flatMap { seen.insert($0.post).inserted ? $0 : nil } }
-      // A suspended user may have thousands of posts, which need not all be tried.
+      // A suspended or private account may have thousands of posts, which need not all be tried.
       if posts.count(where: { $0 == nil }) > max(20, posts.count / 2) {
-        let absences = try view.absences(among: Array(Set(entries.map(\.author))))
-        people.removeAll { absences[$0] != nil }
+        let authors = Array(Set(entries.map(\.author)))
+        let hidden = try closed(among: authors).union(view.absences(among: authors).keys)
+        people.removeAll(where: hidden.contains)
       }
       guard let before else { return posts }
       let earlier = try shown(posts.compactMap(\.self), by: Set(people), from: before)
@@ -64,6 +65,7 @@ extension Feed {
     let written = posts.filter { $0.post.id >= start && $0.about == nil && people.contains($0.post.author) }
     let shares = try view.shares(of: posts.map(\.post), by: people, from: start)
     let around = try relations(for: shares)
-    return Set(written.map(\.post)).union(shares.filter { around.counts($0) }.compactMap(\.post))
+    let hidden = try closed(among: shares.map(\.user))
+    return Set(written.map(\.post)).union(shares.filter { around.counts($0) && !hidden.contains($0.user) }.compactMap(\.post))
   }
 }

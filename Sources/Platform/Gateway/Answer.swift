@@ -60,6 +60,10 @@ extension Question {
       let page = try reader.followers(of: user, as: viewer, limit: limit, before: before)
       try out.users("followers", page.items)
       out.json.member("next", page.next?.description)
+    case .requests(let user, let before):
+      let page = try reader.requests(to: user, limit: limit, before: before)
+      try out.users("requests", page.items)
+      out.json.member("next", page.next?.description)
     case .following(let user): try out.users("following", reader.followed(by: user))
     case .mutes(let user): try out.users("mutes", reader.targets(of: user, .mute))
     case .blocks(let user): try out.users("blocks", reader.targets(of: user, .block))

@@ -67,8 +67,10 @@ struct AnswerWriter {
   /// Writes the profiles of these posts. Returns the entities of each.
   private mutating func introduce(_ posts: [VisiblePost]) throws(DatabaseError) -> [[Part]] {
     let entities = posts.map { Entity.all(in: $0.text) }
-    let users = posts.flatMap {
-      $0.isPlaceholder ? [] : [$0.post.author, $0.sharedBy, $0.about?.author].compactMap(\.self)
+    let placeholders = Set(posts.lazy.filter(\.isPlaceholder).map(\.post))
+    let users = posts.flatMap { post -> [UserID] in
+      let answered = post.about.flatMap { placeholders.contains($0) ? nil : $0.author }
+      return post.isPlaceholder ? [] : [post.post.author, post.sharedBy, answered].compactMap(\.self)
     }
     let mentions = try reader.mentions(in: posts, entities)
     try profiles(of: users, mentions: mentions.joined().compactMap(\.self))
@@ -101,6 +103,9 @@ struct AnswerWriter {
       json.name("attachments")
       json.splice(attachments.utf8)
     }
+    if post.isPrivate { json.member("private", true) }
+    if post.repliers != .everybody { json.member("repliers", post.repliers.rawValue) }
+    if post.isThreadMuted { json.member("thread_muted", true) }
     if let marks = post.marks {
       json.member("liked", marks.isLiked)
       json.member("shared", marks.isShared)
@@ -135,7 +140,7 @@ struct AnswerWriter {
     }
   }
 
-  static func write(_ person: Person, _ parts: [ProfileField], to json: inout JSONWriter) {
+  static func write(_ person: VisiblePerson, _ parts: [ProfileField], to json: inout JSONWriter) {
     json.member("user_id", person.user)
     for part in parts {
       json.name(escaping: part.rawValue)
@@ -151,6 +156,8 @@ struct AnswerWriter {
     json.member("followers", profile.followers)
     json.member("following", profile.following)
     if profile.isSuspended { json.member("suspended", true) }
+    if profile.isLocked { json.member("locked", true) }
+    if profile.isRequested { json.member("requested", true) }
     if let bonds = profile.bonds {
       json.member("followed", bonds.contains(.follow))
       json.member("muted", bonds.contains(.mute))

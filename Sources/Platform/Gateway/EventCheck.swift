@@ -31,7 +31,7 @@ struct EventCheck {
     guard event.ruling == nil || caller.mayModerate else { return .failure(.notAModerator) }
     if let refusal = limits.refusal(of: event) { return .failure(refusal) }
     if let field = PrivacyMark.field(in: bytes, of: event.type) {
-      return .failure(.invalid(field, "says that this is not public, but everybody can read all posts and profiles"))
+      return .failure(.invalid(field, "says that this is not public, but it would be published at once. For a private account, send “lock”"))
     }
     if event.isImported, caller != .anyone {
       return .failure(Refusal(403, "forbidden", "only a server's token may import events", field: "imported"))
@@ -49,6 +49,7 @@ struct EventCheck {
       value = Event.value(Array(bytes), with: made)
       if let count = value?.count, count > Event.maximumBytes { return .failure(Self.tooLarge(count)) }
     }
+    if event.type == .lock { value = event.json }
     return .success(Accepted(event: event, route: event.route(counts), value: value))
   }
 

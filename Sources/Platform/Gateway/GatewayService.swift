@@ -89,6 +89,8 @@ final class GatewayService: @unchecked Sendable {
       }
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
       streams?.reviews.mayBeSanctioned = facts.mayBeSanctioned
+      streams?.reviews.mayRestrict = facts.mayRestrict
+      streams?.reviews.mayHaveRestrictions = facts.mayHaveRestrictions
     case .asked(.ends(let ends, let askedAt)):
       for (partition, end) in ends where answers.freshness.learn(end: end, of: partition, askedAt: askedAt) {
         facts.asked?.truncated(partition, at: end)

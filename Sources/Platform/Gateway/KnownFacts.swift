@@ -61,9 +61,7 @@ final class KnownFacts: @unchecked Sendable {
       let own = SocialReader(reader.place)
       return try? Stored(
         progress: progress, gone: own.allGone(), shares: own.reduceShares(into: ShareFilter()) { $0.insert($1) },
-        barriers: own.reduceSanctioned(into: own.reduceBarriers(into: WriteGuard.Barriers()) { $0.add($1, $2) }) {
-          $0.add(sanctioned: $1)
-        })
+        barriers: Self.barriers(in: own))
     } then: { [self] stored in
       isLoading = false
       guard let stored else { return }
@@ -72,6 +70,12 @@ final class KnownFacts: @unchecked Sendable {
       shares.formUnion(stored.shares)
       writeGuard.add(stored: stored.barriers)
     }
+  }
+
+  private static func barriers(in results: SocialReader) throws -> WriteGuard.Barriers {
+    var barriers = try results.reduceBarriers(into: WriteGuard.Barriers()) { $0.add($1, $2) }
+    barriers = try results.reduceSanctioned(into: barriers) { $0.add(sanctioned: $1) }
+    return try results.reduceRestricting(into: barriers) { $0.add(restricting: $1) }
   }
 
   private static func reach(_ progress: [PartitionName: SocialReader.Progress], _ offsets: [PartitionName: Int64])
@@ -100,6 +104,12 @@ final class KnownFacts: @unchecked Sendable {
 
   /// False only if no post of the user was ever taken down, and the user was never suspended.
   func mayBeSanctioned(_ user: UserID) -> Bool { !hasLoadedAll || writeGuard.mayBeSanctioned(user) }
+
+  /// False only if the user has no lock and no limit on replies.
+  func mayRestrict(_ user: UserID) -> Bool { !hasLoadedAll || writeGuard.mayRestrict(user) }
+
+  /// False only if nobody has one.
+  func mayHaveRestrictions() -> Bool { !hasLoadedAll || writeGuard.hasRestrictions }
 
   /// Refuses the events that the rules are known to forbid. Any others of this kind count for nobody.
   func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {

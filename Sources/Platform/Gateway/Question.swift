@@ -14,6 +14,7 @@ enum Question: Hashable, Sendable {
   case following(UserID)
   case mutes(UserID)
   case blocks(UserID)
+  case requests(UserID, before: EventID?)
   case notifications(UserID, before: EventID?)
   case recommendations(UserID)
   case thread(PostReference, before: EventID?, viewer: UserID?)
@@ -32,7 +33,7 @@ enum Question: Hashable, Sendable {
   var sink: Sink {
     switch self {
     case .search: .searchIndex
-    case .timeline, .post, .profile, .posts, .followers, .following, .mutes, .blocks: .timeline
+    case .timeline, .post, .profile, .posts, .followers, .following, .mutes, .blocks, .requests: .timeline
     case .thread, .likes, .people, .handle, .hidden, .queue, .decisions: .timeline
     case .notifications: .notifications
     case .recommendations: .recommendations
@@ -74,7 +75,7 @@ extension Question {
   var owner: UserID? {
     switch self {
     case .timeline(let user, _), .following(let user), .mutes(let user), .blocks(let user),
-      .notifications(let user, _), .recommendations(let user), .hidden(let user, _):
+      .notifications(let user, _), .recommendations(let user), .hidden(let user, _), .requests(let user, _):
       user
     case .search(_, _, let viewer), .post(_, _, let viewer), .profile(_, let viewer), .posts(_, _, let viewer),
       .followers(_, _, let viewer), .thread(_, _, let viewer), .likes(_, _, let viewer), .views(_, let viewer),

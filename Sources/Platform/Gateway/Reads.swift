@@ -57,6 +57,9 @@ struct Read: Sendable {
     Read(path: "/v1/users/{user}/blocks", parameters: ["after"]) { request throws(Refusal) in
       .blocks(try request.user())
     },
+    Read(path: "/v1/users/{user}/requests", parameters: ["limit", "before", "after"]) { request throws(Refusal) in
+      .requests(try request.user(), before: try request.before { EventID($0) })
+    },
     Read(path: "/v1/users/{user}/following", parameters: ["after"]) { request throws(Refusal) in
       .following(try request.user())
     },

@@ -41,6 +41,10 @@ struct Refusal: Error, Equatable {
   init(_ objection: WriteFacts.Objection) {
     switch objection {
     case .blocked: self.init(403, "blocked", "there is a block between this user and the post's author", field: "post_id")
+    case .privateThread: self.init(403, "private", "only accepted followers can react in a private account's thread", field: "post_id")
+    case .privateShare: self.init(403, "private", "nothing in a private account's thread can be shared", field: "post_id")
+    case .repliesLimited: self.init(403, "replies_limited", "the thread's author has limited who may reply", field: "post_id")
+    case .notFirstPost: self.init(400, "invalid", "must be the first post of its thread, which /thread has at the start of “above”", field: "post_id")
     case .postDeleted: self.init(403, "post_deleted", "this post was deleted", field: "post_id")
     case .handleTaken: self.init(409, "handle_taken", "another user has this handle; choose another one", field: "handle")
     case .suspended: self.init(403, "suspended", "this account is suspended", field: "user_id")

@@ -11,20 +11,30 @@ struct WriteGuard: Sendable {
       case blocked(UserID)
       case between(UserID, UserID)
       case sanctioned(UserID)
+      /// The user has a lock or a limit on replies.
+      case restricting(UserID)
     }
 
     fileprivate var keys = BloomFilter<Key>(bitCount: 1 << 24)
+    fileprivate var hasRestrictions = false
 
     /// A user has deleted a post or the own account, or has blocked another user.
     mutating func add(_ user: UserID, _ target: Bond.Target) {
       guard case .user(let other) = target, other != user else { return keys.insert(.deleted(target)) }
       keys.insert(.blocked(other))
+      keys.insert(.blocked(user))
       keys.insert(.between(min(user, other), max(user, other)))
     }
 
     mutating func add(sanctioned user: UserID) { keys.insert(.sanctioned(user)) }
 
+    mutating func add(restricting user: UserID) {
+      keys.insert(.restricting(user))
+      hasRestrictions = true
+    }
+
     fileprivate mutating func add(_ event: Event) {
+      if event.type == .lock || event.type == .limitReplies { add(restricting: event.user) }
       if event.sanction != nil { add(sanctioned: event.user) }
       if let target = event.removal { add(event.user, target) }
       if case .block(let other) = event.action { add(event.user, .user(other)) }
@@ -35,7 +45,10 @@ struct WriteGuard: Sendable {
       if event.type == .edit || event.type == .hide || event.type == .comment && keys.mayContain(.blocked(event.user)) {
         return true
       }
+      if event.type == .limitReplies || event.type == .muteThread { return true }
       guard let post = Reaction(event, at: 0)?.post else { return false }
+      // Any post may be a reply in a restricted thread.
+      if hasRestrictions { return true }
       return keys.mayContain(.sanctioned(post.author)) || keys.mayContain(.deleted(.post(post)))
         || keys.mayContain(.deleted(.user(post.author)))
         || keys.mayContain(.between(min(event.user, post.author), max(event.user, post.author)))
@@ -48,7 +61,14 @@ struct WriteGuard: Sendable {
   private var recent = WriteFacts()
   private var before = WriteFacts()
 
-  mutating func add(stored: Barriers) { barriers.keys.formUnion(stored.keys) }
+  mutating func add(stored: Barriers) {
+    barriers.keys.formUnion(stored.keys)
+    if stored.hasRestrictions { barriers.hasRestrictions = true }
+  }
+
+  var hasRestrictions: Bool { barriers.hasRestrictions }
+
+  func mayRestrict(_ user: UserID) -> Bool { barriers.keys.mayContain(.restricting(user)) }
 
   func mayBeSanctioned(_ user: UserID) -> Bool { barriers.keys.mayContain(.sanctioned(user)) }
 

@@ -35,7 +35,7 @@ public final class PostgresSnapshot: Sendable {
   public init?(_ sink: Sink, in store: PostgresStore) throws(DatabaseError) {
     let ready = try store.generations(of: sink).filter(\.isReady)
     guard let generation = ready.last else { return nil }
-    try store.addBarriers(to: generation)
+    try store.addTables(to: generation)
     isInherited = try store.pool.with { server throws(DatabaseError) in
       try server.run("SELECT 1 WHERE to_regclass($1::text) IS NOT NULL", "\(generation.schema).inherited".parameter)
         .count == 1

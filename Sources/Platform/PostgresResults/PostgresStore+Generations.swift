@@ -81,7 +81,8 @@ extension PostgresStore {
   {
     try server.run(
       """
-      SELECT sink, number, version, spelling, ready IS NOT NULL, id, partitions[1], partitions[2], partitions[3]
+      SELECT sink, number, \(Seal.plainVersion), spelling, \(Seal.readyTime) IS NOT NULL, id,
+        partitions[1], partitions[2], partitions[3]
       FROM \(catalog).generation, \(catalog).platform ORDER BY number
       """
     ).all { row in
@@ -164,40 +165,6 @@ extension PostgresStore {
       INSERT INTO \(catalog).generation VALUES ('\(sink.rawValue)', \(number), \(sink.version), \(sink.spelling))
       """)
     for unfinished in all where !unfinished.isReady { try drop(unfinished, server) }
-  }
-
-  /// Adds the tables that a timeline of an earlier release lacks.
-  func addBarriers(to generation: PostgresGeneration) throws(DatabaseError) {
-    func isNeeded(_ server: PostgresConnection) throws(DatabaseError) -> Bool {
-      let names = ["bond", "barrier"].map { "\(generation.schema).\($0)".parameter }
-      let sql = "SELECT 1 WHERE to_regclass($1::text) IS NOT NULL AND to_regclass($2::text) IS NULL"
-      return try server.run(sql, names[0], names[1]).count == 1
-    }
-    guard generation.sink == .timeline else { return }
-    let isMissing = try pool.with { server throws(DatabaseError) in try isNeeded(server) }
-    guard isMissing else { return }
-    try change { server throws(DatabaseError) in
-      guard try isNeeded(server) else { return }
-      // The index of all likes may take long.
-      let patience = server.patienceMilliseconds
-      server.patienceMilliseconds = .max
-      defer { server.patienceMilliseconds = patience }
-      try server.execute(
-        """
-        SET LOCAL search_path = \(generation.schema); SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '8s';
-        SET LOCAL idle_in_transaction_session_timeout = '10min'
-        """)
-      try server.define(PostgresSQL.dialect(TimelineTables.upgrade(\.postgresSchema)))
-      let words = ParameterArrays([.bytea, .text])
-      try server.scan(PostgresSQL.dialect(TimelineTables.namesQuery)) { row in
-        for word in PersonTables.words(of: row.text(1)) {
-          words.bind(1, row.user(0))
-          words.bind(2, word)
-        }
-      }
-      let insert = "INSERT INTO word SELECT * FROM unnest($1::bytea[], $2::text[]) ON CONFLICT DO NOTHING"
-      _ = try server.run([PostgresQuery(insert, words.arrays.map(\.bytes))])
-    }
   }
 
   /// Logical replication refuses to change a table without a key or a replica identity. Earlier releases made two.

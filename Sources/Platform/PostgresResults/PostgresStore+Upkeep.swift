@@ -99,7 +99,7 @@ extension PostgresStore {
         let unused = try server.run(
           """
           SELECT FROM \(catalog).generation WHERE \(old.condition)
-            AND EXISTS (SELECT FROM \(catalog).generation WHERE \(newest.condition) AND ready < now() - interval '3s')
+            AND EXISTS (SELECT FROM \(catalog).generation WHERE \(newest.condition) AND \(Seal.readyTime) < now() - interval '3s')
             AND NOT EXISTS (SELECT FROM \(catalog).member
               WHERE version = \(old.version) AND version < \(newest.version) AND seen > now() - interval '30s')
           """)
@@ -118,7 +118,7 @@ extension PostgresStore {
         let switched = try server.run(
           "UPDATE \(catalog).generation SET ready = coalesce(ready, now()) WHERE \(new.condition) AND \(isClose) RETURNING 1"
         )
-        if switched.count > 0 { return }
+        if switched.count > 0 { return try hideReadiness(server) }
       }
       guard let old else { return }
       let reached = try server.run("SELECT partition, next FROM \(old.schema).cursor WHERE NOT stopped")

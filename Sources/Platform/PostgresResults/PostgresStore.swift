@@ -43,7 +43,7 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
     var all = known.withLock { $0.flatMap { $0.epoch == epoch && $0.until > .now ? $0.generations : nil } }
     if all == nil {
       let found = try generations()
-      for generation in found where generation.isReady { try addBarriers(to: generation) }
+      for generation in found where generation.isReady { try addTables(to: generation) }
       // An old generation is kept for longer than this.
       let isWhole = Set(found.filter(\.isReady).map(\.sink)).count == Sink.allCases.count
       known.withLock { $0 = (found, epoch, .now + .milliseconds(isWhole ? 500 : 0)) }

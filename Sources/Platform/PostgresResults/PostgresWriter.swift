@@ -69,7 +69,7 @@ public final class PostgresWriter: ResultWriter {
 
   private func connection() throws(DatabaseError) -> PostgresConnection {
     if let open, !open.isLost { return open }
-    try store.addBarriers(to: generation)
+    try store.addTables(to: generation)
     let connection = try store.pool.connect(primary: true, name: sessionName)
     try connection.execute("SET search_path = \(generation.schema); SET statement_timeout = 0")
     (open, written, plannedUntil) = (connection, 0, 0)
@@ -232,6 +232,7 @@ public final class PostgresWriter: ResultWriter {
       }
     }
     let results = try batch.statements(for: &parts, connection)
+    if batch.hasLock { try store.seal() }
     let cursors = ParameterArrays(Array(repeating: .bigint, count: 8))
     var after: [Claim] = []
     for part in parts {

@@ -59,9 +59,10 @@ final class Rounds {
   /// Chooses the round for the statements of this event.
   func begin(_ event: Event) {
     if flaw("changes of one row share a statement") { return }
+    let post = event.type == .limitReplies ? event.about : Precedence.post(of: event)
     let first =
       event.type == .profile || event.type == .accountDeleted
-      ? Subject.profile(event.user) : Precedence.post(of: event).map(Subject.post)
+      ? Subject.profile(event.user) : post.map(Subject.post)
     let second = Bond.of(event).map { Subject.bond($0.bond) } ?? event.ruling.map { Subject.rulings($0.target) }
     current = max(first.flatMap { lastRounds[$0] } ?? -1, second.flatMap { lastRounds[$0] } ?? -1) + 1
     // It reads all rows of its user.

@@ -59,7 +59,7 @@ struct Generation {
     let number = numbers.first ?? 1
     let connection = try open(folder.file(partition, generation: number), partitions: counts[partition.topic])
     try Migration.run(on: connection, sink, partition, folder)
-    try Migration.addBarriers(connection)
+    try Migration.addTables(connection)
     let cursor = try connection.transaction { () throws(DatabaseError) in
       try take(connection, sink, counts[partition.topic], log)
     }

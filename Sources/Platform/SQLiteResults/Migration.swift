@@ -19,7 +19,20 @@ struct Migration {
   }
 
   /// Adds the tables that a timeline of an earlier release lacks. `connection` may be one for reading.
-  static func addBarriers(_ connection: Connection) throws(DatabaseError) {
+  static func addTables(_ connection: Connection) throws(DatabaseError) {
+    try addBarriers(connection)
+    for step in TimelineUpgrade.all {
+      let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', '\(step.marker)')"
+      guard try connection.integer(count) == 1 else { continue }
+      let writer = try Connection(path: connection.path, .write)
+      try writer.transaction { () throws(DatabaseError) in
+        if try writer.integer(count) == 1 { try writer.execute(step.script(\.sqliteSchema)) }
+      }
+    }
+  }
+
+  /// Adds the tables that release 0.3 did not have.
+  private static func addBarriers(_ connection: Connection) throws(DatabaseError) {
     let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', 'barrier')"
     guard try connection.integer(count) == 1 else { return }
     let writer = try Connection(path: connection.path, .write)

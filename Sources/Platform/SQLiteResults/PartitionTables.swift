@@ -62,7 +62,9 @@ final class PartitionTables: CommonTables {
   func apply(_ record: LogRecord) throws(DatabaseError) {
     clock.see(LogClock.possible(record.timestamp))
     if clock.milliseconds / 60_000 > lastMinute { try expire() }
-    try apply(check.check(record), of: record, to: check.sink, tables)
+    let finding = check.check(record)
+    if finding.isLock { try FileSeal.apply(to: connection, of: check.sink) }
+    try apply(finding, of: record, to: check.sink, tables)
   }
 
   /// Must be called before the transaction is committed.
@@ -146,7 +148,7 @@ extension Sink {
 
   func tables(_ connection: Connection) throws(DatabaseError) -> any SinkTables {
     try tables { sql throws(DatabaseError) in
-      try connection.prepare(sql.sqlite)
+      try connection.prepare(FileSeal.expanding(sql.sqlite))
     } search: { () throws(DatabaseError) in
       try SearchFile(connection)
     }

@@ -26,7 +26,7 @@ final class ResultFile {
       // The consumer may be dead, or wait for its cluster.
       try Migration.run(on: Connection(path: connection.path, .write), folder.sink, partition, folder)
     }
-    try Migration.addBarriers(connection)
+    try Migration.addTables(connection)
     partitions = Int32(clamping: cursor.partitions)
     try connection.execute("PRAGMA cache_size = -\(Self.cacheKilobytes(partitions))")
   }
@@ -42,7 +42,7 @@ final class ResultFile {
 
   func statement(_ sql: String) throws(DatabaseError) -> Statement {
     if let statement = statements[sql] { return statement }
-    let statement = try connection.prepare(sql)
+    let statement = try connection.prepare(FileSeal.expanding(sql))
     statements[sql] = statement
     return statement
   }

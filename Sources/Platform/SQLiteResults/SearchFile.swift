@@ -135,8 +135,8 @@ extension FileRows {
     let (before, bits) = (before ?? .first, SearchFile.placeBits)
     let (source, place) =
       match.isEmpty
-      ? ("doc WHERE", "place")
-      : ("search CROSS JOIN doc ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
+      ? ("doc_row WHERE", "place")
+      : ("search CROSS JOIN doc_row ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
     var hits: [SearchHit] = []
     for file in files {
       // Within a millisecond, places have the order of the offsets.

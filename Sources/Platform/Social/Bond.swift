@@ -10,6 +10,12 @@ public struct Bond: Hashable, Sendable {
     case attachments
     /// The user has hidden a reply.
     case hide
+    /// The account is private. Its target is the user.
+    case lock
+    /// The user has accepted a follower.
+    case acceptance
+    /// The user has muted the thread of a post.
+    case threadMute
   }
 
   public enum Target: Hashable, Sendable {
@@ -29,7 +35,8 @@ public struct Bond: Hashable, Sendable {
 
   /// The bond that an event begins or ends. Nil for other events.
   public static func of(_ event: Event) -> (bond: Bond, begins: Bool)? {
-    guard let (kind, begins) = event.type.traits.bond, let other = event.other else { return nil }
+    guard let (kind, begins) = event.type.traits.bond else { return nil }
+    guard let other = kind == .lock && event.user != .nobody ? event.user : event.other else { return nil }
     return (Bond(event.user, kind, event.about.map(Target.post) ?? Target.user(other)), begins)
   }
 }

@@ -16,14 +16,16 @@ extension Event {
     }
     let members = try EventMembers(bytes)
     if let id, members.isMissing(.id) { self.id = id } else { self.id = try members.eventID() }
-    guard let type = try members.type() else {
+    guard var type = try members.type() else {
       let name = try members.string(.type)
       guard EventMembers.isTypeName(name) else {
         throw .invalid(field: "type", problem: "must be 1 to 64 letters, digits, dots or underscores")
       }
       throw .unknownType(name)
     }
-    user = type.topic == .systemEvents ? .nobody : try members.user(.userID)
+    let isLockRecord = type == .suspend && LockRecord.matches(members)
+    if isLockRecord { type = .lock }
+    user = type.topic == .systemEvents ? .nobody : try members.user(isLockRecord ? .targetID : .userID)
     if [.post, .comment, .share, .edit, .profile].contains(type) { try members.requirePublic() }
     if type == .post || type == .comment || type == .edit { attachments = members.json(.attachments) }
     action = try members.action(type, user: user)

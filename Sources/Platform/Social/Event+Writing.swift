@@ -2,7 +2,10 @@ import JSON
 
 extension Event {
   /// The event as a record's value.
-  public var json: [UInt8] {
+  public var json: [UInt8] { type == .lock ? LockRecord.value(of: self) : clientJSON }
+
+  /// The event as clients send and get it.
+  public var clientJSON: [UInt8] {
     var body = JSONWriter(reserving: 320)
     body.open("{")
     body.member(.id, id.description)
@@ -21,6 +24,7 @@ extension Event {
     case .rule(let ruling): body.member(.reason, ruling.reason)
     case .markRead(let until?): body.member(.until, until)
     case .view(_, let milliseconds): body.member(.millis, milliseconds)
+    case .limitReplies(_, let repliers): body.member(.repliers, repliers.rawValue)
     case .react(_, let reaction): body.member(.reaction, reaction)
     case .system(_, let host, let detail):
       body.member(.host, host)

@@ -1,3 +1,5 @@
+import Primitives
+
 /// An event whose fields have all been checked. `Event(json:)` creates one from a record's value.
 public struct Event: Sendable, Equatable {
   public var id: EventID
@@ -29,6 +31,17 @@ public struct Event: Sendable, Equatable {
     case unmute(UserID)
     case block(UserID)
     case unblock(UserID)
+    /// Makes the account private: only accepted followers get its posts and their threads.
+    case lock
+    case unlock
+    case acceptFollower(UserID)
+    /// Ends an acceptance, or declines a request.
+    case removeFollower(UserID)
+    /// Says who may reply in the thread of the user's own post from now on.
+    case limitReplies(PostID, Repliers)
+    /// Silences the notifications from the thread that begins with this post.
+    case muteThread(PostID)
+    case unmuteThread(PostID)
     /// An empty text removes a part.
     case profile([ProfileField: String])
     case deleteAccount
@@ -66,11 +79,14 @@ public struct Event: Sendable, Equatable {
     switch action {
     case .comment(let post, _), .share(let post), .like(let post), .unlike(let post), .delete(let post),
       .edit(let post, _), .unshare(let post), .view(let post, _), .click(let post), .save(let post),
-      .react(let post, _), .hide(let post), .unhide(let post):
+      .react(let post, _), .hide(let post), .unhide(let post), .limitReplies(let post, _), .muteThread(let post),
+      .unmuteThread(let post):
       post
     case .report(let target, _): target.post
     case .rule(let ruling): ruling.target.post
-    default: nil
+    case .post, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock, .acceptFollower, .removeFollower,
+      .profile, .deleteAccount, .markRead, .system:
+      nil
     }
   }
 
@@ -78,11 +94,13 @@ public struct Event: Sendable, Equatable {
   public var other: UserID? {
     switch action {
     case .follow(let user), .unfollow(let user), .mute(let user), .unmute(let user), .block(let user),
-      .unblock(let user):
+      .unblock(let user), .acceptFollower(let user), .removeFollower(let user):
       user
     case .report(let target, _): target.user
     case .rule(let ruling): ruling.target.user
-    default: about?.author
+    case .post, .comment, .share, .unshare, .like, .unlike, .edit, .delete, .lock, .unlock, .limitReplies, .muteThread,
+      .unmuteThread, .profile, .deleteAccount, .hide, .unhide, .markRead, .view, .click, .save, .react, .system:
+      about?.author
     }
   }
 
@@ -91,7 +109,10 @@ public struct Event: Sendable, Equatable {
     switch action {
     case .post(let text), .comment(_, let text): (postID, text)
     case .edit(let post, let text): (post, text)
-    default: nil
+    case .share, .unshare, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock,
+      .unlock, .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread, .profile, .deleteAccount,
+      .report, .hide, .unhide, .markRead, .rule, .view, .click, .save, .react, .system:
+      nil
     }
   }
 
@@ -106,7 +127,13 @@ public struct Event: Sendable, Equatable {
 
   /// Decides which of two actions of a user is the newer; if it is equal, the order of the log decides. It is the
   /// event's own time, unless the client's clock was ahead. `arrival` is the record's timestamp.
-  public func stamp(arrival: Int64) -> Int64 { min(id.milliseconds, arrival) }
+  ///
+  /// An event that takes access away counts from its arrival, so it holds whatever time its id has.
+  public func stamp(arrival: Int64) -> Int64 {
+    var takesAccess = type == .lock || type == .removeFollower
+    if flaw("an old id undoes a lock or a removal") { takesAccess = false }
+    return takesAccess && !isImported ? arrival : min(id.milliseconds, arrival)
+  }
 
   public var type: EventType {
     switch action {
@@ -124,6 +151,13 @@ public struct Event: Sendable, Equatable {
     case .unshare: .unshare
     case .block: .block
     case .unblock: .unblock
+    case .lock: .lock
+    case .unlock: .unlock
+    case .acceptFollower: .acceptFollower
+    case .removeFollower: .removeFollower
+    case .limitReplies: .limitReplies
+    case .muteThread: .muteThread
+    case .unmuteThread: .unmuteThread
     case .profile: .profile
     case .deleteAccount: .accountDeleted
     case .report: .report

@@ -129,7 +129,7 @@ struct EventMembers {
     if isMissing(.visibility) || isLiteral(.visibility, "null") || name(.visibility)?.lowercased() == "public" {
       return
     }
-    throw .invalid(field: "visibility", problem: "must be “public”, because everybody can read all posts")
+    throw .invalid(field: "visibility", problem: "must be “public”. To keep posts from strangers, send “lock”")
   }
 
   /// The target, which must be another user.
@@ -162,6 +162,13 @@ struct EventMembers {
     }
     if parts.isEmpty { throw .invalid(field: "name", problem: "is missing, and so are handle, picture and bio") }
     return parts
+  }
+
+  private func repliers() throws(EventError) -> Repliers {
+    guard let repliers = Repliers(rawValue: try string(.repliers)) else {
+      throw .invalid(field: "repliers", problem: "must be everybody, followers, followed or nobody")
+    }
+    return repliers
   }
 
   private func milliseconds() throws(EventError) -> Int64 {
@@ -214,6 +221,13 @@ struct EventMembers {
     case .unmute: .unmute(try target(user))
     case .block: .block(try target(user))
     case .unblock: .unblock(try target(user))
+    case .lock: .lock
+    case .unlock: .unlock
+    case .acceptFollower: .acceptFollower(try target(user))
+    case .removeFollower: .removeFollower(try target(user))
+    case .limitReplies: .limitReplies(try ownPost(user, "limit the replies to"), try repliers())
+    case .muteThread: .muteThread(try post())
+    case .unmuteThread: .unmuteThread(try post())
     case .profile: .profile(try profile())
     case .accountDeleted: .deleteAccount
     case .report: .report(try postOrTarget(user), reason: try reason())

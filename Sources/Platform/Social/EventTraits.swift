@@ -35,6 +35,7 @@ public struct EventTraits: Sendable {
 
   /// Which fields of an event users may get besides `id` and `type`.
   enum Shape: Sendable {
+    case limit
     case user, target, post, share, text, reply, profile, view, reaction, system, mark, postRuling, userRuling,
       confidential
 
@@ -43,6 +44,7 @@ public struct EventTraits: Sendable {
       case .user: [.userID]
       case .target: [.userID, .targetID]
       case .post: [.userID, .postID]
+      case .limit: [.userID, .postID, .repliers]
       case .share: [.userID, .postID, .visibility]
       case .text: [.userID, .text, .attachments, .visibility]
       case .reply: [.userID, .postID, .text, .attachments, .visibility]
@@ -95,6 +97,13 @@ extension EventType {
     case .unmute: EventTraits(.target, .secret, .timeline, bond: (.mute, false))
     case .block: EventTraits(.target, .secret, .timeline, bond: (.block, true))
     case .unblock: EventTraits(.target, .secret, .timeline, bond: (.block, false))
+    case .lock: EventTraits(.user, .followers, [.timeline, .search], bond: (.lock, true))
+    case .unlock: EventTraits(.user, .followers, .timeline, bond: (.lock, false))
+    case .acceptFollower: EventTraits(.target, .recipient, .timeline, bond: (.acceptance, true))
+    case .removeFollower: EventTraits(.target, .secret, .timeline, bond: (.acceptance, false))
+    case .limitReplies: EventTraits(.limit, .servers, .timeline)
+    case .muteThread: EventTraits(.post, .servers, .timeline, bond: (.threadMute, true))
+    case .unmuteThread: EventTraits(.post, .servers, .timeline, bond: (.threadMute, false))
     case .profile: EventTraits(.profile, .followers, .timeline)
     case .accountDeleted: EventTraits(.user, .followers, [.timeline, .inbox, .search, .trends, .tastes])
     case .report, .dismiss: EventTraits(.confidential, .moderators, .timeline)

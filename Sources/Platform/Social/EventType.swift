@@ -10,6 +10,12 @@ public enum EventType: String, CaseIterable, Sendable {
   case markRead = "mark_read"
   case takeDown = "take_down"
   case restore, suspend, unsuspend, dismiss
+  case lock, unlock
+  case acceptFollower = "accept_follower"
+  case removeFollower = "remove_follower"
+  case limitReplies = "limit_replies"
+  case muteThread = "mute_thread"
+  case unmuteThread = "unmute_thread"
   case view, click, save, react
   case sessionStarted = "session_started"
   case notificationSent = "notification_sent"
@@ -25,6 +31,7 @@ public enum EventField: String, CaseIterable, Sendable {
   case userID = "user_id"
   case postID = "post_id"
   case targetID = "target_id"
+  case repliers, means
   case text, millis, reaction, host, detail
   case name, handle, picture, bio, attachments, visibility, imported
   case appID = "app_id"

@@ -4,11 +4,13 @@ public enum PrivacyMark {
   private static let audiences: Set<String> = ["visibility", "audience", "privacy", "visibleto"]
   private static let hiding: Set<String> = [
     "private", "protected", "draft", "hidden", "unlisted", "secret", "direct", "followersonly", "friendsonly",
-    "deleted", "deletedat", "discardedat", "removed", "postpassword",
+    "deleted", "deletedat", "discardedat", "removed", "postpassword", "locked", "manuallyapprovesfollowers",
+    "scheduled",
   ]
   private static let showing: Set<String> = ["public", "published", "visible"]
   private static let states: Set<String> = ["status", "state", "poststatus"]
-  private static let unpublished = hiding.union(["scheduled", "pending", "future", "trash", "spam"])
+  private static let unpublished = hiding.union(["pending", "future", "trash", "spam"])
+  private static let schedules: Set<String> = ["scheduledat", "scheduledfor", "scheduledpublishtime", "publishat"]
   private static let denials: Set<String> = ["false", "f", "no", "n", "off", "0"]
 
   /// The name of the first such field in a valid event. Nil if there is none.
@@ -32,6 +34,6 @@ public enum PrivacyMark {
     if value.isEmpty || value == "null" { return false }
     if audiences.contains(name) { return !["public", "everyone", "everybody", "all"].contains(value) }
     if states.contains(name) { return unpublished.contains(value) }
-    return denials.contains(value) ? showing.contains(name) : hiding.contains(name)
+    return denials.contains(value) ? showing.contains(name) : hiding.contains(name) || schedules.contains(name)
   }
 }

@@ -20,6 +20,11 @@ public struct PostFacts: Sendable, Equatable {
   public var isTakenDown = false
   /// Whether its author is suspended, or the user whose share brought it here.
   public var isSuspended = false
+  /// Whether its author's account was private when it was read. Nil if it is not from the timeline's results.
+  public var isAuthorLocked: Bool?
+  /// The same for the user whose share brought it here.
+  public var isSharerLocked: Bool?
+  public var repliers = Repliers.everybody
 
   public init(_ post: PostID, text: String, about: PostID?, stamp: Int64) {
     self.post = post
@@ -55,6 +60,13 @@ public struct VisiblePost: Sendable, Equatable {
   public let appID: String?
   /// It stands for a post that is not shown, and only leads to the replies below it.
   public internal(set) var isPlaceholder = false
+  public let repliers: Repliers
+  /// Whether a private account has begun its thread.
+  public internal(set) var isPrivate = false
+  /// Whether the viewer has muted its thread.
+  public internal(set) var isThreadMuted = false
+  /// Whether the viewer has begun its thread.
+  public internal(set) var isInOwnThread = false
   public var likes: Int64 = 0
   public var comments: Int64 = 0
   /// The number of people who shared it.
@@ -70,6 +82,7 @@ public struct VisiblePost: Sendable, Equatable {
     edited = facts.edited
     attachments = facts.attachments
     appID = facts.appID
+    repliers = facts.repliers
   }
 }
 

@@ -18,7 +18,10 @@ public struct Reaction: Hashable, Sendable {
     switch event.action {
     case .like(let post), .comment(let post, _), .share(let post): self.init(event.user, to: .post(post), at: stamp)
     case .follow(let user): self.init(event.user, to: .user(user), at: stamp)
-    default: return nil
+    case .post, .unshare, .unlike, .edit, .delete, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock,
+      .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread, .profile, .deleteAccount, .report,
+      .hide, .unhide, .markRead, .rule, .view, .click, .save, .react, .system:
+      return nil
     }
   }
 
@@ -27,6 +30,24 @@ public struct Reaction: Hashable, Sendable {
 
   /// The two blocks that could stand in its way.
   public var blocks: [Bond] { [Bond(recipient, .block, .user(user)), Bond(user, .block, .user(recipient))] }
+}
+
+/// Who may reply in a thread, and since when.
+public struct ReplyLimit: Sendable, Equatable {
+  public var repliers: Repliers
+  public var stamp: Int64
+
+  public init(_ repliers: Repliers, stamp: Int64) {
+    self.repliers = repliers
+    self.stamp = stamp
+  }
+}
+
+extension Bond {
+  /// The bonds that decide whether a guest may read an owner's threads, and reply in them.
+  public static func ties(of owner: UserID, with guest: UserID) -> [Bond] {
+    [Bond(owner, .acceptance, .user(guest)), Bond(guest, .follow, .user(owner)), Bond(owner, .follow, .user(guest))]
+  }
 }
 
 /// What is known about some users: their bonds, their sanctions, and when they deleted what. Tables and a stream's
@@ -56,6 +77,15 @@ public struct Relations: Sendable, Equatable {
   public private(set) var sanctions: [Bond.Target: State] = [:]
   public var threads = Threads()
 
+  /// The locks of the accounts that were looked up. Any other account counts as private.
+  public var locks: [UserID: State] = [:]
+  /// Whether it is certain that no lock matters, so that none was looked up.
+  public var hasNoLocks = false
+  /// The limits on replies, by the first posts of their threads.
+  public var limits: [PostID: ReplyLimit] = [:]
+  /// When each follow last ended. It may have begun again since.
+  private(set) var unfollows: [Bond: Int64] = [:]
+
   public init() {}
 
   /// A late change does nothing.
@@ -64,7 +94,22 @@ public struct Relations: Sendable, Equatable {
   }
 
   /// A late change does nothing.
+  public mutating func learn(lockOf user: UserID, _ state: State) {
+    if state.stamp >= locks[user]?.stamp ?? .min { locks[user] = state }
+  }
+
+  /// A late change does nothing.
+  public mutating func learn(limitOf post: PostID, _ limit: ReplyLimit) {
+    if limit.stamp >= limits[post]?.stamp ?? .min { limits[post] = limit }
+  }
+
+  private mutating func noteEnd(of bond: Bond, at stamp: Int64) {
+    if bond.kind == .follow { unfollows[bond] = max(stamp, unfollows[bond] ?? .min) }
+  }
+
+  /// A late change does nothing.
   public mutating func learn(_ bond: Bond, _ state: State) {
+    if !state.holds { noteEnd(of: bond, at: state.stamp) }
     if let old = bonds[bond] {
       guard state.stamp >= old.stamp, state != old else { return }
       if bond.kind == .block, old.holds {
@@ -81,6 +126,7 @@ public struct Relations: Sendable, Equatable {
 
   /// For stored ends. A stored bond that holds is newer than all of them.
   public mutating func addEnd(of bond: Bond, at stamp: Int64) {
+    noteEnd(of: bond, at: stamp)
     if let known = bonds[bond], known.holds || known.stamp > stamp { return }
     bonds[bond] = State(stamp: stamp, holds: false)
   }
@@ -106,7 +152,7 @@ public struct Relations: Sendable, Equatable {
   /// For each user, those with whom there is or was a block or a mute, in either direction.
   public var estranged: [UserID: Set<UserID>] {
     var all: [UserID: Set<UserID>] = [:]
-    for bond in bonds.keys where bond.kind != .follow {
+    for bond in bonds.keys where bond.kind == .block || bond.kind == .mute {
       guard case .user(let target) = bond.target else { continue }
       all[bond.user, default: []].insert(target)
       all[target, default: []].insert(bond.user)

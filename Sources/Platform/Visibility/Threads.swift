@@ -2,12 +2,11 @@ import Social
 
 /// What some comments stand below. Deleted comments keep their places.
 public struct Threads: Sendable, Equatable {
-  /// The most comments between a reply and the post at the top.
-  public static let deepest = 32
-
   /// For comments, the posts or comments that they are about.
   public var parents: [PostID: PostID] = [:]
-  /// Posts that are known to be about nothing.
+  /// For some comments, the first posts of their threads. The comments in between need not be known.
+  public var shortcuts: [PostID: PostID] = [:]
+  /// Posts that are known to begin a thread, also deleted ones.
   public var tops: Set<PostID> = []
 
   public init() {}
@@ -15,10 +14,18 @@ public struct Threads: Sendable, Equatable {
   /// The highest known post above this one, or else itself.
   public func top(of post: PostID) -> PostID {
     var top = post
-    for _ in 0..<Self.deepest {
+    // Clients choose their ids, so comments can form a circle.
+    for _ in 0...parents.count {
+      if let first = shortcuts[top] { return first }
       guard let parent = parents[top] else { break }
       top = parent
     }
     return top
+  }
+
+  /// The post that begins the thread of this one. Nil if a post on the way up is missing.
+  public func firstPost(of post: PostID) -> PostID? {
+    let top = top(of: post)
+    return tops.contains(top) ? top : nil
   }
 }

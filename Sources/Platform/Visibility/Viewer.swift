@@ -1,13 +1,16 @@
+import Primitives
 import Social
 
 /// The user for whom an answer or a stream is made.
 public struct Viewer: Sendable, Equatable {
   /// Nil for a reader who is nobody in particular.
   public let user: UserID?
-  /// The user's mutes, and the blocks around the user. A stream also has the user's follows.
+  /// The user's mutes and lock, and the blocks around the user. A stream also has the user's follows and acceptances.
   public private(set) var relations: Relations
   /// The only users of whom the relations can hide anything.
   public private(set) var estranged: Set<UserID> = []
+  /// For a page, the private accounts that were found to let the user read.
+  var hosts: Set<UserID> = []
 
   public init(_ user: UserID? = nil, _ relations: Relations = Relations()) {
     self.user = user
@@ -15,16 +18,26 @@ public struct Viewer: Sendable, Equatable {
     if let user { estranged = relations.estranged[user] ?? [] }
   }
 
-  /// Notes the user's follows, mutes and blocks, and others' blocks of the user. `arrival` is the record's timestamp.
+  /// Notes the user's own bonds, and others' blocks and acceptances of the user. `arrival` is the record's timestamp.
   public mutating func learn(_ event: Event, arrival: Int64) {
     guard let user else { return }
-    if event.type == .accountDeleted, relations.holds(event.user, .block, user) {
-      relations.learn(Bond(event.user, .block, .user(user)), Relations.State(stamp: arrival, holds: false))
+    if event.type == .accountDeleted {
+      for kind in [Bond.Kind.block, .acceptance] where relations.holds(event.user, kind, user) {
+        relations.learn(Bond(event.user, kind, .user(user)), Relations.State(stamp: arrival, holds: false))
+      }
     }
-    guard let (bond, begins) = Bond.of(event), case .user(let target) = bond.target,
-      bond.user == user || target == user && bond.kind == .block
-    else { return }
+    guard let (bond, begins) = Bond.of(event), Self.concerns(bond, user) else { return }
     relations.learn(bond, Relations.State(stamp: event.stamp(arrival: arrival), holds: begins))
-    if bond.kind != .follow { estranged.insert(target == user ? bond.user : target) }
+    if bond.kind == .block || bond.kind == .mute { estranged.insert(bond.user == user ? bond.target.user : bond.user) }
+  }
+
+  private static func concerns(_ bond: Bond, _ user: UserID) -> Bool {
+    if bond.kind == .acceptance, flaw("an open stream misses the removal of its viewer") { return false }
+    return switch bond.kind {
+    case .follow, .mute, .threadMute: bond.user == user
+    case .block: bond.user == user || bond.target.user == user
+    case .acceptance: bond.target.user == user
+    case .like, .share, .attachments, .hide, .lock: false
+    }
   }
 }

@@ -16,6 +16,7 @@ public struct WriteFacts: Sendable {
 
   public var count: Int {
     relations.bonds.count + relations.deletions.count + relations.sanctions.count + renames.count
+      + relations.locks.count + relations.limits.count
   }
 
   /// The handle that an event asks for.
@@ -26,9 +27,11 @@ public struct WriteFacts: Sendable {
   /// Whether `learn` has a use for the event.
   public static func learns(from event: Event) -> Bool {
     event.type.traits.bond?.kind == .block || event.removal != nil || event.sanction != nil || handle(in: event) != nil
+      || event.changesAudience && !(event.isImported && event.type == .follow)
   }
 
   public mutating func learn(_ event: Event, arrival: Int64) {
+    if event.changesAudience { relations.learnAudience(from: event, at: event.stamp(arrival: arrival)) }
     if let (bond, begins) = Bond.of(event), bond.kind == .block {
       learn(bond, Relations.State(stamp: event.stamp(arrival: arrival), holds: begins))
     }
@@ -49,6 +52,7 @@ public struct WriteFacts: Sendable {
     for target in Self.sanctionable(in: event) {
       if let state = recent.relations.sanctions[target] { relations.learn(sanctionOf: target, state) }
     }
+    adoptAudience(recent.relations, for: event)
     for post in posts(above: event) {
       for bond in Reaction(event.user, to: .post(post), at: 0).blocks {
         if let state = recent.relations.bonds[bond] { learn(bond, state) }

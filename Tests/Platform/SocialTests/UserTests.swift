@@ -69,7 +69,10 @@ func someTextsAreNoUsers(_ name: String) { #expect(UserID(name) == nil) }
 @Test func trafficNeverActsAsThePagesUser() throws {
   let traffic = Traffic(seed: 1, run: 1, startMilliseconds: 1_750_000_000_000, rate: 1000)
   let events = (0..<60_000).map { traffic.event($0).event }
-  let byHand: [EventType] = [.report, .hide, .unhide, .markRead, .takeDown, .restore, .suspend, .unsuspend, .dismiss]
+  let byHand: [EventType] = [
+    .report, .hide, .unhide, .markRead, .takeDown, .restore, .suspend, .unsuspend, .dismiss, .lock, .unlock,
+    .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread,
+  ]
   #expect(!events.contains { $0.user == 7 || $0.other == 7 })
   #expect(Set(events.map(\.type)) == Set(EventType.allCases).subtracting(byHand))
   for number: Int64 in 1...64 {

@@ -95,6 +95,8 @@ package final class Listener {
     guard let event = entry.event else { return send(event: entry.lines) }
     var facts = EventFacts()
     facts.isComplete = true
+    // An event that a lock can concern needs a review.
+    facts.relations.hasNoLocks = true
     if let reviews, filter.needsReview(entry, reviews) {
       guard let known = reviews[entry] else {
         doubted = entry
@@ -102,6 +104,7 @@ package final class Listener {
         return false
       }
       facts = known
+      facts.relations.hasNoLocks = !reviews.mayHaveRestrictions()
     }
     if filter.subscriber.viewer.user != nil { changes?.update(&facts, for: event) }
     switch filter.subscriber.verdict(on: event, at: entry.stamp, isMentioned: filter.isMentioned(in: entry), given: facts) {

@@ -14,6 +14,7 @@ final class RecentChanges {
   private var fates: [Bond.Target: Fate] = [:]
   private var blocks: [Bond: ArraySlice<Relations.State>] = [:]
   private var sanctions: [Bond.Target: ArraySlice<Relations.State>] = [:]
+  private var audiences = RecentAudiences()
 
   private static func changed(by event: Event) -> Bond.Target? {
     event.type == .edit || event.type == .profile ? Revision.subject(of: event) : event.removal
@@ -21,6 +22,7 @@ final class RecentChanges {
 
   func add(_ entry: StreamEntry) {
     guard let event = entry.event else { return }
+    audiences.add(event, at: entry.stamp)
     if let (bond, begins) = Bond.of(event), bond.kind == .block || bond.kind == .hide {
       blocks[bond, default: []].append(Relations.State(stamp: entry.stamp, holds: begins))
     }
@@ -38,6 +40,7 @@ final class RecentChanges {
   /// Entries must leave in the order in which they came.
   func remove(_ entry: StreamEntry) {
     guard let event = entry.event else { return }
+    audiences.remove(event)
     if let bond = Bond.of(event)?.bond, let rest = blocks[bond]?.dropFirst() {
       blocks[bond] = rest.isEmpty ? nil : rest
     }
@@ -62,6 +65,11 @@ final class RecentChanges {
     if let subject = Revision.subject(of: event), let fate = fates[subject] {
       facts.revision.merge(later: fate.revision)
     }
+    if !facts.relations.hasNoLocks, let top = event.postInThread.map(facts.relations.threads.top) {
+      audiences.update(&facts, for: event, below: top)
+      // A limit ends with its account.
+      if fates[.user(top.author)]?.deletedAt != nil { facts.relations.limits[top] = nil }
+    }
     addModeration(to: &facts, for: event)
     for case let reaction? in [Reaction(event, at: 0), facts.subject?.reaction] {
       for bond in reaction.blocks {
@@ -84,10 +92,11 @@ final class RecentChanges {
     let edits = [comment.edited, facts.revision.edited, fates[.post(comment.post)]?.revision.edited]
     facts.subject?.edited = edits.compactMap { $0 }.max()
     for keeper in facts.relations.keepers(below: parent) {
-      for bond in [Bond(keeper, .block, .user(comment.post.author)), Bond(keeper, .hide, .post(comment.post))] {
+      let between = Reaction(comment.post.author, to: .user(keeper), at: 0).blocks
+      for bond in between + [Bond(keeper, .hide, .post(comment.post))] {
         for state in blocks[bond] ?? [] { facts.relations.learn(bond, state) }
         // A block ends with its account.
-        guard bond.kind == .block, let time = fates[.user(keeper)]?.deletedAt,
+        guard bond.kind == .block, let time = fates[.user(bond.user)]?.deletedAt,
           facts.relations.bonds[bond]?.holds == true
         else { continue }
         facts.relations.learn(bond, Relations.State(stamp: time, holds: false))

@@ -20,6 +20,10 @@ package final class Reviews {
 
   /// False only for a user of whom the results have no sanction. Most users' posts then need no review.
   package var mayBeSanctioned: (UserID) -> Bool = { _ in true }
+  /// False only for a user who has no lock and no limit on replies.
+  package var mayRestrict: (UserID) -> Bool = { _ in true }
+  /// False only if nobody has one. Streams then need not know every thread's first post.
+  package var mayHaveRestrictions: () -> Bool = { true }
 
   package init(_ counts: PartitionCounts) { self.counts = counts }
 
@@ -47,12 +51,29 @@ package final class Reviews {
     if entry.isLate, reached < entry.next { return false }
     // An edit may be between the results and the ring.
     if entry.isReplayed, reached < ring.needed[entry.partition] { return false }
+    if mayHaveRestrictions(), let post = event.postInThread {
+      let threads = review.facts.relations.threads
+      let top = threads.top(of: post)
+      guard threads.tops.contains(top) else { return isLastTry && hasPassed(top, review, entry, ring) }
+      guard [top.author, event.user].allSatisfy({ knowsLock(of: $0, review, ring) }) else { return false }
+    }
     guard let post = missingPost(review.facts, event, ring), review.facts.relations.deletion(of: post) == nil else {
       return true
     }
     if event.type == .edit, post == event.about { return reached >= entry.next }
     // The post is in another partition, which the gateway may read later.
-    guard isLastTry, let other = review.progress[post.author] else { return false }
+    return isLastTry && hasPassed(post, review, entry, ring)
+  }
+
+  /// False if a lock may have left the ring before it has reached the results.
+  private func knowsLock(of user: UserID, _ review: Review, _ ring: EventRing) -> Bool {
+    let needed = ring.needed[Int(user.partition(of: counts[.userActions]))]
+    return !mayRestrict(user) || review.progress[user]?.next ?? 0 >= needed
+  }
+
+  /// Whether the results would have a post by now, if it existed.
+  private func hasPassed(_ post: PostID, _ review: Review, _ entry: StreamEntry, _ ring: EventRing) -> Bool {
+    guard let other = review.progress[post.author] else { return false }
     let end = ring.next[Int(post.author.partition(of: counts[.userActions]))] ?? .max
     return other.next >= end || other.time > entry.arrival
   }
@@ -65,7 +86,10 @@ package final class Reviews {
       return nil
     }
     let targets: [Bond.Target] = [.user(subject.post.author), .post(subject.post)]
-    let isBarred = { (bond: Bond) in targets.contains(bond.target) }
+    let isBarred = { (bond: Bond) in
+      if bond.kind == .block, bond.user == subject.post.author { return true }
+      return (bond.kind == .block || bond.kind == .hide) && targets.contains(bond.target)
+    }
     return facts.relations.bonds.keys.contains(where: isBarred) || ring.changes.hasBond(where: isBarred) ? top : nil
   }
 }

@@ -53,11 +53,12 @@ package struct StreamEntry: Sendable {
   private static func mayChangeOthers(_ value: [UInt8]) -> Bool {
     value.withUnsafeBytes { bytes in
       bytes.indices.dropLast(3).contains { start in
-        // The four bytes `dele`, `hare`, `edit`, `prof`, `lock`, `\u00`, `hide`, `e_do`, `"res` and `susp`.
+        // The four bytes `dele`, `hare`, `edit`, `prof`, `lock`, `\u00`, `hide`, `e_do`, `"res`, `susp`, `ollo`
+        // and `t_re`.
         let word = UInt32(bigEndian: bytes.loadUnaligned(fromByteOffset: start, as: UInt32.self))
         return word == 0x6465_6c65 || word == 0x6861_7265 || word == 0x6564_6974 || word == 0x7072_6f66
           || word == 0x6c6f_636b || word == 0x5c75_3030 || word == 0x6869_6465 || word == 0x655f_646f
-          || word == 0x2272_6573 || word == 0x7375_7370
+          || word == 0x2272_6573 || word == 0x7375_7370 || word == 0x6f6c_6c6f || word == 0x745f_7265
       }
     }
   }
@@ -85,7 +86,7 @@ package struct StreamEntry: Sendable {
     JSONWriter.write(next - 1, to: &lines)
     lines.append(contentsOf: "\",\"event\":".utf8)
     valueStart = lines.count
-    Self.finish(&lines, with: value)
+    Self.finish(&lines, with: event.type == .lock ? event.clientJSON : value)
   }
 
   /// The lines with only the catalogue's fields, and with their newest values.

@@ -52,6 +52,9 @@ package struct StreamFilter: Equatable {
     guard subscriber.viewer.user != nil, !entry.isLate else { return entry.isLate }
     if event.hasStoredSubject || Reaction(event, at: 0)?.post != nil { return true }
     if event.isPublishing, reviews?.mayBeSanctioned(event.user) == true { return true }
+    if let reviews, reviews.mayHaveRestrictions(), subscriber.needsAccess(to: event) {
+      if event.type != .post || reviews.mayRestrict(event.user) { return true }
+    }
     return entry.isReplayed && !subscriber.isServer && Revision.subject(of: event) != nil
   }
 

@@ -4,7 +4,11 @@ import Visibility
 
 /// One notification: "7, 12 and 40 others liked your post".
 public struct Notice: Sendable, Equatable {
-  public enum Kind: String, Sendable { case like, comment, share, follow, mention }
+  public enum Kind: String, Sendable {
+    case like, comment, share, follow, mention
+    /// A follow of a private account.
+    case followRequest = "follow_request"
+  }
 
   public var kind: Kind
   /// The post that it is about, or that has the mention. Nil for `follow`.
@@ -15,8 +19,9 @@ public struct Notice: Sendable, Equatable {
   public var names: [UserID]
   /// The newest event. Its time is the time of the notification.
   public var newest: EventID
-  /// The text of the post, or for `comment` of the newest comment. Nil if the timeline's results do not have it yet.
-  public var text: String?
+  /// The post, or for `comment` the newest comment. Nil if the timeline's results do not have it yet.
+  public var quoted: VisiblePost?
+  public var text: String? { quoted?.text }
   /// Whether it is newer than the user's read mark.
   public var isUnread = true
 

@@ -39,6 +39,7 @@ public final class SocialReader: Sendable {
   }
 
   package let store: any ResultStore
+  let threadMemory = ThreadMemory()
 
   package init(store: any ResultStore) { self.store = store }
 

@@ -73,7 +73,8 @@ package struct ResultTable: Sendable {
   }
 
   /// The target of a bond.
-  static let bondTarget = Content.target(userKinds: Set([Bond.Kind.follow, .mute, .block].map(\.rawValue)))
+  static let bondTarget = Content.target(
+    userKinds: Set([Bond.Kind.follow, .mute, .block, .lock, .acceptance].map(\.rawValue)))
 
   /// The tables that all sinks have. `ended` and `amend` are for `Precedence`.
   static let common: [ResultTable] = [

@@ -64,6 +64,12 @@ package struct SearchView {
   package func hits(before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
     try rows.hits(search, before: before, count: count)
   }
+
+  /// Those who have ever locked their accounts, as far as the index has read. Deleted accounts count, too.
+  package func everLocked(among users: [UserID]) throws(DatabaseError) -> Set<UserID> {
+    let sql = "SELECT 1 FROM ended WHERE user = ?1 AND kind = \(bond: .lock) UNION ALL SELECT 1 FROM gone WHERE user = ?1"
+    return Set(try rows.own(sql, each: users, { [$0] }, read: { user, _ in user }))
+  }
 }
 
 extension SocialReader {

@@ -41,7 +41,7 @@ extension SocialReader {
   /// Calls `take` with every post and comment that has an id of the app.
   package func eachImportedPost(_ take: (PostID) -> Void) throws(DatabaseError) {
     try view { view throws(DatabaseError) in
-      try view.rows.scan("SELECT user, id FROM post WHERE app_id IS NOT NULL") { $0.entry(0).map(take) }
+      try view.rows.scan("SELECT user, id FROM post_row WHERE app_id IS NOT NULL") { $0.entry(0).map(take) }
     }
   }
 
@@ -85,7 +85,7 @@ extension SocialReader {
 extension TimelineView {
   fileprivate func facts(forWriting events: [Event]) throws(DatabaseError) -> WriteFacts {
     var facts = WriteFacts()
-    let threads = try threads(above: events.filter { $0.writing != nil || $0.type == .hide }.compactMap(\.about))
+    let threads = try threads(above: events.filter { $0.topic == .userActions }.compactMap(\.about))
     facts.relations.threads = threads
     let reactions = events.flatMap { event in
       facts.posts(above: event).map { Reaction(event.user, to: .post($0), at: 0) }
@@ -93,6 +93,7 @@ extension TimelineView {
     facts.relations = try relations(
       for: reactions, deletionsOf: reactions.compactMap(\.post), sanctionsOf: events.flatMap(WriteFacts.sanctionable))
     facts.relations.threads = threads
+    try addAudiences(forWriting: events, to: &facts.relations)
     let retries = try rows.own(
       """
       SELECT 1 FROM post WHERE user = ?1 AND id = ?2

@@ -1,6 +1,7 @@
 import Database
 import Language
 import Social
+import Visibility
 
 /// A name after `@`. Whom it means depends on its time, because handles change their owners.
 public struct Mention: Hashable, Sendable {

@@ -26,8 +26,13 @@ extension TimelineView {
     let all = events.map { $0.event }
     var progress = try rows.progress(around: Set(all.map(\.user) + all.compactMap(\.other)))
     var posts = try originals(all.filter(\.hasStoredSubject).compactMap(\.about))
-    // The ring may have newer sanctions, so these are loaded with their stamps.
-    for place in posts.indices { (posts.values[place].isTakenDown, posts.values[place].isSuspended) = (false, false) }
+    // The ring may have newer sanctions and locks, so these are loaded with their stamps.
+    for place in posts.indices {
+      posts.values[place].isTakenDown = false
+      posts.values[place].isSuspended = false
+      posts.values[place].isAuthorLocked = nil
+      posts.values[place].isSharerLocked = nil
+    }
     let newest = try revisions(of: Set(all.compactMap { Revision.subject(of: $0) }))
     var reviews: [Review] = []
     var reactions: [Reaction] = []
@@ -53,16 +58,19 @@ extension TimelineView {
     let subjects = reviews.compactMap(\.facts.subject)
     let sanctionable = (named + subjects.map(\.post)).flatMap { [Bond.Target.post($0), .user($0.author)] }
     let comments = subjects.filter { $0.about != nil }
+    let places = all.filter { $0.type != .post }.compactMap(\.postInThread) + comments.compactMap(\.about)
+    var threads = try threads(above: places)
+    let tops = places.map(threads.top)
+    progress.merge(try rows.progress(around: Set(tops.map(\.author)).subtracting(progress.keys))) { first, _ in first }
+    threads.tops.formUnion(all.filter { $0.type == .post && threads.parents[$0.postID] == nil }.map(\.postID))
     let found = RelationRows()
     found.relations = try relations(
       for: reactions, deletionsOf: named + all.filter(\.hasStoredSubject).compactMap(\.about), comments: comments,
-      sanctionsOf: sanctionable + all.map { .user($0.user) })
-    // If the top of a thread is missing, streams must know why, and whether it could matter.
-    let threads = found.relations.threads
-    let open = comments.compactMap { comment in comment.about.map { (comment.post.author, threads.top(of: $0)) } }
-      .filter { !threads.tops.contains($0.1) }
-    try rows.run([found.deletions(of: open.map(\.1)), found.blocks(of: open.map(\.0)), found.unhides(of: comments)])
-    progress.merge(try rows.progress(around: Set(open.map(\.1.author)))) { first, _ in first }
+      sanctionsOf: sanctionable + all.map { .user($0.user) }, in: threads)
+    // If the top of a thread is missing, streams must know whether it could matter.
+    let adrift = comments.filter { $0.about.flatMap(threads.firstPost) == nil }.map(\.post.author)
+    let audiences = [found.locks(of: tops.map(\.author) + all.map(\.user)), found.ties(around: comments)]
+    try rows.run(found.around(adrift, kinds: [.block]) + audiences + [found.unhides(of: comments)])
     return reviews.map { review in
       var facts = review.facts
       facts.relations = found.relations

@@ -32,7 +32,7 @@ extension TimelineTables {
       ResultTable(
         "tally", ["target": .target(userKinds: [TallyKind.followers.rawValue]), "kind": .kind, "n": .number],
         key: "target, kind", owner: .everybody, fillFactor: 70),
-    ] + added
+    ] + added + TimelineUpgrade.all.flatMap(\.tables)
 
   /// The tables that release 0.3 did not have. Its results get them empty, except for `word`. It can go on using them.
   private static let added = [barriers] + TraceTables.all + ModerationTables.all + PersonTables.all
@@ -56,7 +56,7 @@ extension TimelineTables {
     "barrier",
     [
       "user": .user, "kind": .kind,
-      "target": .target(userKinds: [BarrierKind.account.rawValue, BarrierKind.block.rawValue]), "since": .number,
+      "target": .target(userKinds: Set([BarrierKind.account, .block, .lock].map(\.rawValue))), "since": .number,
       "until": .number,
     ],
     key: "user, kind, target, since, until", owner: .userForGood)
@@ -72,7 +72,7 @@ extension TimelineTables {
     CREATE INDEX profile_handle ON profile(key, since) WHERE key NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
     CREATE INDEX erased_app ON erased(app_id);
-    \(addedIndexes)
+    \(addedIndexes) \(TimelineUpgrade.all.map(\.indexes).joined())
     CREATE TRIGGER post_insert AFTER INSERT ON post WHEN new.kind = \(post: .comment) OR new.kind = \(post: .share) AND NOT EXISTS (
       SELECT 1 FROM post INDEXED BY post_share WHERE kind = \(post: .share) AND about = new.about AND user = new.user AND id <> new.id)
     BEGIN
@@ -103,7 +103,7 @@ extension TimelineTables {
     CREATE INDEX profile_handle ON profile(key, since) WHERE key IS NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
     CREATE INDEX erased_app ON erased USING hash (app_id);
-    \(addedIndexes)
+    \(addedIndexes) \(TimelineUpgrade.all.map(\.indexes).joined())
     """
 
   /// A user no longer counts as one who shared if all the user's shares of that post were removed.
@@ -154,13 +154,14 @@ extension WriteSQL {
       """)
 
   static let keepAppID = WriteSQL(
-    sqlite: "INSERT INTO erased SELECT user, id, kind, app_id FROM post WHERE user = ? AND id = ? AND app_id NOT NULL",
+    sqlite:
+      "INSERT INTO erased SELECT user, id, kind, app_id FROM post_row WHERE user = ? AND id = ? AND app_id NOT NULL",
     columns: "user bytea, id uuid",
     postgres:
       "INSERT INTO erased SELECT user, id, kind, app_id FROM given JOIN post USING (user, id) WHERE app_id IS NOT NULL")
 
   static let keepAllAppIDs = WriteSQL(
-    sqlite: "INSERT INTO erased SELECT user, id, kind, app_id FROM post WHERE user = ? AND app_id NOT NULL",
+    sqlite: "INSERT INTO erased SELECT user, id, kind, app_id FROM post_row WHERE user = ? AND app_id NOT NULL",
     columns: "user bytea",
     postgres:
       "INSERT INTO erased SELECT user, id, kind, app_id FROM given JOIN post USING (user) WHERE app_id IS NOT NULL")

@@ -17,10 +17,11 @@ package struct TimelineTables: SinkTables {
     case shares
   }
 
-  /// What kept reactions from counting: the deletion of a post or an account, a block, or a hide.
+  /// What kept reactions from counting: the deletion of a post or an account, a block, or a hide. A deleted
+  /// account's lock stays here, too.
   enum BarrierKind: Int64 {
     case post = 1
-    case account, block, hide
+    case account, block, hide, lock
   }
 
   private let insertPost: any RowWrite
@@ -38,6 +39,7 @@ package struct TimelineTables: SinkTables {
   private let keepHandle: any RowWrite
   private let keepLateHandle: any RowWrite
   private let describe: any RowWrite
+  private let audiences: AudienceTables
   private let traces: TraceTables
   private let people: PersonTables
   private let moderation: ModerationTables
@@ -55,6 +57,7 @@ package struct TimelineTables: SinkTables {
     keepAllAppIDs = try prepare(.keepAllAppIDs)
     keepAllBlocks = try prepare(.keepAllBlocks)
     keepAllHides = try prepare(.keepAllHides)
+    audiences = try AudienceTables(prepare)
     keepDeletion = try prepare(.keepDeletion)
     keepHandle = try prepare(.keepHandle)
     keepLateHandle = try prepare(.keepLateHandle)
@@ -66,6 +69,7 @@ package struct TimelineTables: SinkTables {
   package func apply(_ change: Change) throws(DatabaseError) {
     try traces.apply(change)
     try applyToOwnTables(change)
+    try audiences.apply(change)
     try people.apply(change)
     try moderation.apply(change)
   }

@@ -3,23 +3,16 @@ import Language
 import Social
 import Visibility
 
-/// A user with the parts of the profile that are not empty.
-public struct Person: Sendable, Equatable {
-  public var user: UserID
-  public var parts: [ProfileField: String] = [:]
-
-  package init(user: UserID) { self.user = user }
-}
-
 extension TimelineView {
-  /// `withSuspended`: whether suspended users have their parts, too.
-  package func people(_ users: [UserID], withBio: Bool, withSuspended: Bool = true) throws(DatabaseError) -> [Person] {
+  package func people(_ users: [UserID], withBio: Bool) throws(DatabaseError) -> [Person] {
     var people = users.map { Person(user: $0) }
-    let sql =
-      "SELECT part, value FROM profile WHERE user = ?1 AND value <> ''" + (withBio ? "" : " AND part > 'bio'")
-      + (withSuspended ? "" : " AND NOT \(ModerationTables.isSuspended("?1"))")
+    let sql = """
+      SELECT part, value, CASE WHEN \(ModerationTables.isSuspended("?1")) THEN 1 ELSE 0 END
+      FROM profile WHERE user = ?1 AND value <> '' \(withBio ? "" : "AND part > 'bio'")
+      """
     try rows.lookUp(sql, users.map { [$0] }, isOwn: true) { place, row in
       if let part = ProfileField(rawValue: row.text(0)) { people[place].parts[part] = row.text(1) }
+      people[place].isSuspended = row.integer(2) == 1
     }
     return people
   }

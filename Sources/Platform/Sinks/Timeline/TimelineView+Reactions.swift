@@ -77,11 +77,13 @@ extension TimelineView {
   }
 
   /// The likes, comments and shares that these posts have from some people, who are listed for each author. Those that
-  /// sanctions hide are left out.
-  package func reactions(to posts: [PostID], by people: [UserID: Set<UserID>]) throws(DatabaseError) -> (
-    likes: [Reaction], posts: [PostFacts]
-  ) {
-    let concerned = posts.filter { people[$0.author] != nil }
+  /// sanctions hide are left out. For the `restricted` posts, it has everybody's comments and shares.
+  package func reactions(to posts: [PostID], by people: [UserID: Set<UserID>], restricted: Set<PostID>)
+    throws(DatabaseError) -> (
+      likes: [Reaction], posts: [PostFacts]
+    )
+  {
+    let concerned = posts.filter { people[$0.author] != nil || restricted.contains($0) }
     if concerned.isEmpty { return ([], []) }
     // The posts of an author stand together among the likes of a user.
     var ranges: [[any QueryValue]] = []
@@ -107,7 +109,8 @@ extension TimelineView {
       UNION ALL SELECT user, id FROM post INDEXED BY post_share WHERE about = ?1 AND kind = \(post: .share)
       """, concerned.map { [$0] }, isOwn: false
     ) { place, row in
-      if people[concerned[place].author]?.contains(row.user(0)) == true, let id = row.entry(0) { ids.append(id) }
+      let isListed = people[concerned[place].author]?.contains(row.user(0)) == true
+      if isListed || restricted.contains(concerned[place]), let id = row.entry(0) { ids.append(id) }
     }
     try rows.run([liking, writing])
     let written = try stored(ids)

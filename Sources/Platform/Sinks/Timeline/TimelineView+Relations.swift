@@ -26,10 +26,14 @@ final class RelationRows {
   private static let ofHider =
     "SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .hide)" + lastingHides
 
+  private static func target(of kind: Bond.Kind, _ row: any ResultRow, column: Int32) -> Bond.Target {
+    let post = kind == .hide || kind == .threadMute ? row.postID(column) : nil
+    return post.map(Bond.Target.post) ?? .user(row.user(column))
+  }
+
   private func add(_ row: any ResultRow) {
     guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
-    let hidden = kind == .hide ? row.postID(2) : nil
-    let bond = Bond(row.user(0), kind, hidden.map(Bond.Target.post) ?? .user(row.user(2)))
+    let bond = Bond(row.user(0), kind, Self.target(of: kind, row, column: 2))
     if row.integer(4) < 0 {
       relations.bonds[bond] = Relations.State(stamp: row.integer(3), holds: true)
     } else {
@@ -52,9 +56,6 @@ final class RelationRows {
   func blocks(_ bonds: Set<Bond>) -> LookUp {
     LookUp(Self.ofPair, bonds.map { [$0.user, $0.target] }, isOwn: true) { self.add($1) }
   }
-
-  /// All blocks of these users by others.
-  func blocks(of users: [UserID]) -> LookUp { LookUp(Self.ofTarget, users.map { [$0] }, isOwn: false) { self.add($1) } }
 
   /// The replies that these users have hidden.
   func hides(by users: Set<UserID>) -> LookUp {
@@ -96,11 +97,11 @@ final class RelationRows {
   }
 
   func ends(of user: UserID) -> LookUp {
-    let kinds = "\(bond: .follow), \(bond: .mute), \(bond: .block)"
+    let kinds = "\(bond: .follow), \(bond: .mute), \(bond: .block), \(bond: .threadMute)"
     return LookUp("SELECT kind, target, stamp FROM ended WHERE user = ?1 AND kind IN (\(kinds))", [[user]], isOwn: true)
     { _, row in
       guard let kind = Bond.Kind(rawValue: row.integer(0)) else { return }
-      self.relations.addEnd(of: Bond(user, kind, .user(row.user(1))), at: row.integer(2))
+      self.relations.addEnd(of: Bond(user, kind, Self.target(of: kind, row, column: 1)), at: row.integer(2))
     }
   }
 }
@@ -117,46 +118,63 @@ extension TimelineView {
     let followed = LookUp(Self.bondsQuery, limit > 0 ? [key] : [], isOwn: true) {
       follows.append(Reaction(user, to: .user($1.user(0)), at: $1.integer(1)))
     }
-    try rows.run(found.around([user], kinds: [.mute, .block]) + [followed])
+    try rows.run(found.around([user], kinds: [.mute, .block, .lock, .threadMute]) + [followed])
     return (Viewer(user, found.relations), follows)
   }
 
   /// With all follows and ended bonds, so that later events can keep it up to date.
   package func listeningViewer(_ user: UserID) throws(DatabaseError) -> Viewer {
     let found = RelationRows()
-    try rows.run(found.around([user], kinds: [.follow, .mute, .block]) + [found.ends(of: user)])
+    let own = found.around([user], kinds: [.follow, .mute, .block, .threadMute])
+    try rows.run(own + [found.ends(of: user), found.acceptances(of: user)])
     return Viewer(user, found.relations)
   }
 
-  /// All present and former blocks by these users and of them, and perhaps the replies that they have hidden.
-  package func blocks(around users: [UserID], withHides: Bool = false) throws(DatabaseError) -> Relations {
-    if users.isEmpty { return Relations() }
+  /// All present and former blocks by these users and of them.
+  package func blocks(around users: [UserID]) throws(DatabaseError) -> Relations {
     let found = RelationRows()
-    try rows.run(found.around(users, kinds: withHides ? [.block, .hide] : [.block]))
+    try rows.run(found.around(users, kinds: [.block]))
+    return found.relations
+  }
+
+  /// What the keepers below these posts have blocked and hidden, and the restrictions of the threads of `answered`.
+  package func defences(below posts: [PostID], answered: [PostID], in threads: Threads) throws(DatabaseError)
+    -> Relations
+  {
+    let found = RelationRows()
+    found.relations.threads = threads
+    let tops = answered.map(threads.top)
+    let keepers = Set((posts + tops).map(\.author))
+    try rows.run(found.around(Array(keepers), kinds: [.block, .hide]) + found.restrictions(of: tops))
     return found.relations
   }
 
   /// The blocks between the people of these reactions, the deletions of these posts, and the sanctions of these targets.
-  /// For `comments`, also their threads, and what the keepers of these have blocked and hidden.
+  /// For `comments`, also their threads, and what the keepers of these have blocked, hidden and restricted.
   package func relations(
     for reactions: [Reaction], deletionsOf posts: [PostID], comments: [PostFacts] = [],
-    sanctionsOf targets: [Bond.Target] = []
+    sanctionsOf targets: [Bond.Target] = [], in known: Threads? = nil
   ) throws(DatabaseError) -> Relations {
     if reactions.isEmpty, posts.isEmpty, comments.isEmpty, targets.isEmpty { return Relations() }
     let found = RelationRows()
-    found.relations.threads = try threads(above: comments.compactMap(\.about))
+    let parents = comments.compactMap(\.about)
+    found.relations.threads = if let known { known } else { try threads(above: parents) }
     var blocks = Set(reactions.filter { $0.user != $0.recipient }.flatMap(\.blocks))
     var keepers: Set<UserID> = []
     for comment in comments {
       for keeper in comment.about.map(found.relations.keepers) ?? [] {
         keepers.insert(keeper)
-        if keeper != comment.post.author { blocks.insert(Bond(keeper, .block, .user(comment.post.author))) }
+        if keeper != comment.post.author {
+          blocks.formUnion(Reaction(comment.post.author, to: .user(keeper), at: 0).blocks)
+        }
       }
     }
-    try rows.run([
+    let lookUps = [
       found.blocks(blocks), found.deletions(of: Array(Set(posts))), found.hides(by: keepers),
       found.sanctions(of: targets),
-    ])
+    ]
+    try rows.run(lookUps + found.restrictions(of: parents.map(found.relations.threads.top)))
+    try addTies(around: comments, to: &found.relations)
     return found.relations
   }
 

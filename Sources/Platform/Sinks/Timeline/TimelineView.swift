@@ -14,6 +14,7 @@ public enum PostReference: Hashable, Sendable {
 /// Typed look-ups in the timeline's tables. They return facts, and hide nothing.
 package struct TimelineView {
   let rows: any SinkRows
+  let threadMemory: ThreadMemory
   /// A user whose suspension and takedowns it leaves out.
   package var pardoned: UserID?
 
@@ -26,8 +27,10 @@ package struct TimelineView {
       CASE WHEN EXISTS (SELECT 1 FROM sanction s WHERE s.user = ?1)
         THEN CASE WHEN \(ModerationTables.isTakenDown("?1", "?2")) THEN 1 ELSE 0 END
           + CASE WHEN \(ModerationTables.isSuspended("?1")) THEN 2 ELSE 0 END
-        ELSE 0 END
-    FROM post WHERE user = ?1 AND id = ?2
+        ELSE 0 END,
+      (SELECT 1 FROM bond b INDEXED BY bond_lock WHERE b.user = ?1 AND b.kind = \(bond: .lock)),
+      (SELECT repliers FROM reply_limit l WHERE l.user = ?1 AND l.id = ?2)
+    FROM post_row WHERE user = ?1 AND id = ?2
     """
 
   /// Posts, comments and shares. Those that were deleted or have not arrived yet are missing.
@@ -42,6 +45,8 @@ package struct TimelineView {
       post.isShare = row.integer(0) == TimelineTables.PostKind.share.rawValue
       let sanctions = post.post.author == pardoned ? 0 : row.integer(7)
       (post.isTakenDown, post.isSuspended) = (sanctions & 1 != 0, sanctions & 2 != 0)
+      post.isAuthorLocked = !row.isNull(8)
+      if let name = row.optionalText(9) { post.repliers = Repliers(rawValue: name) ?? .nobody }
       found[post.post] = post
     }
     return found
@@ -73,6 +78,7 @@ package struct TimelineView {
         var next = share.about.flatMap { known[$0] }
         let stamp = share.share?.stamp ?? share.stamp
         if let post = next?.post { next?.share = Reaction(id.author, to: .post(post), at: stamp) }
+        next?.isSharerLocked = share.isSharerLocked ?? share.isAuthorLocked
         if share.isSuspended { next?.isSuspended = true }
         if share.isTakenDown { next?.isTakenDown = true }
         found[id] = next
@@ -103,7 +109,7 @@ package struct TimelineView {
 
   private static let commentsQuery = """
     SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment)
-    UNION ALL SELECT user, id FROM stub WHERE about = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3
+    UNION ALL SELECT user, id FROM stub_row WHERE about = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3
     """
 
   /// At least the newest `count` comments on each post, also deleted ones.
@@ -114,24 +120,6 @@ package struct TimelineView {
       if let comment = row.entry(0) { lists[place].append(comment) }
     }
     return lists
-  }
-
-  /// All that these posts stand below.
-  package func threads(above posts: [PostID]) throws(DatabaseError) -> Threads {
-    var (threads, met) = (Threads(), Set<PostID>())
-    var open = posts.filter { met.insert($0).inserted }
-    for _ in 0...Threads.deepest where !open.isEmpty {
-      var next: [PostID] = []
-      try rows.lookUp(
-        "SELECT about FROM post WHERE user = ?1 AND id = ?2 UNION ALL SELECT about FROM stub WHERE user = ?1 AND id = ?2",
-        open.map { [$0.author, $0.id] }, isOwn: true
-      ) { place, row in
-        threads.parents[open[place]] = row.postID(0)
-        if let parent = row.postID(0) { next.append(parent) } else { threads.tops.insert(open[place]) }
-      }
-      open = next.filter { met.insert($0).inserted }
-    }
-    return threads
   }
 
   /// What references stand for. An app's id means the imported post with this id, even a deleted one, or else the comment.
@@ -145,7 +133,7 @@ package struct TimelineView {
       }
     }
     let imported = try rows.all(
-      "SELECT kind, user, id FROM post WHERE app_id = ?1 UNION ALL SELECT kind, user, id FROM erased WHERE app_id = ?1",
+      "SELECT kind, user, id FROM post_row WHERE app_id = ?1 UNION ALL SELECT kind, user, id FROM erased WHERE app_id = ?1",
       each: texts, { [RawText(text: $0.text)] },
       read: { key, row in
         row.entry(1).map { (key: key, rank: ($0.author == key.author ? 0 : 1, row.integer(0), $0)) }
@@ -160,7 +148,9 @@ extension SocialReader {
   package func view<Result: Sendable>(_ body: (TimelineView) throws(DatabaseError) -> Result) throws(DatabaseError)
     -> Result
   {
-    try store.read(.timeline) { rows throws(DatabaseError) in try body(TimelineView(rows: rows)) }
+    try store.read(.timeline) { rows throws(DatabaseError) in
+      try body(TimelineView(rows: rows, threadMemory: threadMemory))
+    }
   }
 
   /// The posts that these references stand for; for a share it is the shared post. Unknown ids of the app are missing.

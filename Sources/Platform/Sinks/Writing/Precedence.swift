@@ -54,6 +54,10 @@ package struct Precedence {
       if begins, end > change.stamp, !flaw("a late event undoes a newer one") { return false }
       if !begins, end < change.stamp { try tables.setEnd(of: bond, change.stamp) }
     }
+    // The search index has no bonds. It only notes who has ever locked the account.
+    if sink == .searchIndex, let lock = Bond.of(change.event)?.bond, lock.kind == .lock {
+      try tables.setEnd(of: lock, 0)
+    }
     guard let post = Self.post(of: change.event) else { return true }
     switch change.event.action {
     case .delete: try tables.setAmendment(of: post, .deletion)

@@ -11,6 +11,9 @@ package struct RecordCheck {
     case unknown(String)
     /// An event that cannot change the sink's tables.
     case unused
+
+    /// Whether it makes an account private.
+    package var isLock: Bool { if case .event(let change) = self { change.event.type == .lock } else { false } }
   }
 
   /// What a record is for all sinks.

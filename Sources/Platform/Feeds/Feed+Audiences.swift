@@ -1,0 +1,91 @@
+import Database
+import Sinks
+import Social
+import Visibility
+
+/// Whether the authors whom one answer has met are private. A thread's first post thus spares its replies a look-up.
+final class KnownAudiences {
+  fileprivate var isLocked: [UserID: Bool] = [:]
+}
+
+/// Loads the facts about private accounts.
+extension Feed {
+  /// The viewer with the access that decides about these posts. `around` has their threads, and gets the owners' locks.
+  func informedViewer(of posts: [PostFacts?], completing around: inout Relations) throws(DatabaseError) -> Viewer {
+    var owners: Set<UserID> = []
+    var locked: Set<UserID> = []
+    for case let post? in posts {
+      if let sharer = post.share?.user, post.isSharerLocked != false { locked.insert(sharer) }
+      if let parent = post.about {
+        owners.insert(around.threads.top(of: parent).author)
+      } else if post.isAuthorLocked != false {
+        locked.insert(post.post.author)
+      }
+    }
+    if let first = posts.first ?? nil { audiences.isLocked[first.post.author] = first.isAuthorLocked }
+    let unknown = owners.filter { around.locks[$0] == nil && audiences.isLocked[$0] == nil }
+    for (owner, lock) in try view.locks(of: Array(unknown)) { audiences.isLocked[owner] = lock.holds }
+    for owner in owners where around.locks[owner] == nil {
+      // Without a time, the lock hides the thread from strangers, but makes no reply uninvited.
+      around.locks[owner] = Relations.State(stamp: .max, holds: audiences.isLocked[owner] ?? true)
+    }
+    for owner in locked where around.isPublic(owner) { around.locks[owner] = nil }
+    return try informedViewer(visiting: locked.union(owners.filter { !around.isPublic($0) }))
+  }
+
+  /// The viewer with the access to these private accounts.
+  func informedViewer(visiting owners: Set<UserID>) throws(DatabaseError) -> Viewer {
+    guard let user = viewer.user, !owners.isEmpty else { return viewer }
+    var visitor = viewer
+    visitor.learnAccess(to: owners, given: try view.ties(for: owners.map { Reaction(user, to: .user($0), at: 0) }))
+    return visitor
+  }
+
+  /// The private accounts among these that the viewer may not read.
+  func closed(among users: [UserID]) throws(DatabaseError) -> Set<UserID> {
+    let locked = try view.locked(among: users)
+    let visitor = try informedViewer(visiting: locked)
+    return locked.filter { !visitor.readsPrivate($0) }
+  }
+
+  /// These follows without those that one of the `locked` accounts has not accepted.
+  func granted(_ follows: [Reaction], locked: Set<UserID>) throws(DatabaseError) -> [Reaction] {
+    if locked.isEmpty { return follows }
+    let ties = try view.ties(for: follows.filter { locked.contains($0.recipient) })
+    return follows.filter { !locked.contains($0.recipient) || ties.isAcceptedFollower($0.user, of: $0.recipient) }
+  }
+
+  /// The number of a private account's accepted followers who are not suspended.
+  func acceptedCount(of owner: UserID) throws(DatabaseError) -> Int64 {
+    let (guests, ties) = try view.guests(of: owner)
+    let accepted = guests.filter { ties.isAcceptedFollower($0, of: owner) }
+    return Int64(try accepted.count - view.absences(among: accepted).count)
+  }
+
+  /// A page of those who have asked to follow a private account, and pass a test.
+  func askers(of owner: UserID, limit: Int, before: EventID?, where isListed: (Fan, Relations) -> Bool)
+    throws(DatabaseError) -> Page<UserID, EventID>
+  {
+    let list = Merge<Fan>(count: limit + 5) { _, last, count throws(DatabaseError) in
+      try view.fans(of: .user(owner), before: last?.id ?? before ?? .afterAll, count: count)
+    }
+    return try .filled(to: limit, from: list, position: \.id) { fans throws(DatabaseError) in
+      let ties = try view.ties(for: fans.map(\.reaction))
+      return fans.map { isListed($0, ties) ? $0.reaction.user : nil }
+    }
+  }
+}
+
+extension FeedReader {
+  /// Those who wait for a private account's answer, the newest first.
+  public func requests(to user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError) -> Page<
+    UserID, EventID
+  > {
+    try read(as: user) { feed throws(DatabaseError) in
+      guard feed.viewer.isLocked else { return Page() }
+      return try feed.askers(of: user, limit: limit, before: before) { fan, ties in
+        ties.isRequest(fan.reaction) && feed.viewer.lists(fan.reaction.user, isSuspended: fan.isSuspended)
+      }
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import Primitives
+import Social
+import Visibility
+
+/// The locks, acceptances, follows and limits on replies among the entries of a ring.
+struct RecentAudiences {
+  private var bonds: [Bond: ArraySlice<Relations.State>] = [:]
+  private var limits: [PostID: ArraySlice<ReplyLimit>] = [:]
+
+  mutating func add(_ event: Event, at stamp: Int64) {
+    guard event.changesAudience else { return }
+    if let (bond, begins) = Bond.of(event) {
+      bonds[bond, default: []].append(Relations.State(stamp: stamp, holds: begins))
+    } else if case .limitReplies(let post, let repliers) = event.action {
+      limits[post, default: []].append(ReplyLimit(repliers, stamp: stamp))
+    }
+  }
+
+  /// Events must leave in the order in which they came.
+  mutating func remove(_ event: Event) {
+    guard event.changesAudience else { return }
+    if let bond = Bond.of(event)?.bond, let rest = bonds[bond]?.dropFirst() { bonds[bond] = rest.isEmpty ? nil : rest }
+    if let post = event.about, let rest = limits[post]?.dropFirst() { limits[post] = rest.isEmpty ? nil : rest }
+  }
+
+  /// Adds them to what the results know about an event in the thread of `top`.
+  func update(_ facts: inout EventFacts, for event: Event, below top: PostID) {
+    if flaw("streams know only the stored locks") { return }
+    for user in [top.author, event.user] {
+      for state in bonds[Bond(user, .lock, .user(user))] ?? [] { facts.relations.learn(lockOf: user, state) }
+    }
+    for limit in limits[top] ?? [] { facts.relations.learn(limitOf: top, limit) }
+    guard let guest = facts.subject?.post.author else { return }
+    for bond in Bond.ties(of: top.author, with: guest) {
+      for state in bonds[bond] ?? [] { facts.relations.learn(bond, state) }
+    }
+  }
+}

@@ -1,0 +1,58 @@
+import Database
+import Postgres
+import Sinks
+import Social
+
+/// What lets results pass from one release to the next.
+extension PostgresStore {
+  /// Adds the tables that a timeline of an earlier release lacks.
+  func addTables(to generation: PostgresGeneration) throws(DatabaseError) {
+    guard generation.sink == .timeline else { return }
+    try upgrade(generation, unlessItHas: "barrier", Self.addBarriers)
+    for step in TimelineUpgrade.all {
+      try upgrade(generation, unlessItHas: step.marker) { server throws(DatabaseError) in
+        try server.define(PostgresSQL.dialect(step.script(\.postgresSchema)))
+      }
+    }
+  }
+
+  func upgrade(
+    _ generation: PostgresGeneration, unlessItHas table: String,
+    _ body: (PostgresConnection) throws(DatabaseError) -> Void
+  ) throws(DatabaseError) {
+    func isNeeded(_ server: PostgresConnection) throws(DatabaseError) -> Bool {
+      let names = ["bond", table].map { "\(generation.schema).\($0)".parameter }
+      let sql = "SELECT 1 WHERE to_regclass($1::text) IS NOT NULL AND to_regclass($2::text) IS NULL"
+      return try server.run(sql, names[0], names[1]).count == 1
+    }
+    let isMissing = try pool.with { server throws(DatabaseError) in try isNeeded(server) }
+    guard isMissing else { return }
+    try change { server throws(DatabaseError) in
+      guard try isNeeded(server) else { return }
+      // An index of a large table may take long.
+      let patience = server.patienceMilliseconds
+      server.patienceMilliseconds = .max
+      defer { server.patienceMilliseconds = patience }
+      try server.execute(
+        """
+        SET LOCAL search_path = \(generation.schema); SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '8s';
+        SET LOCAL idle_in_transaction_session_timeout = '10min'
+        """)
+      try body(server)
+    }
+  }
+
+  /// Adds the tables that release 0.3 did not have.
+  private static func addBarriers(_ server: PostgresConnection) throws(DatabaseError) {
+    try server.define(PostgresSQL.dialect(TimelineTables.upgrade(\.postgresSchema)))
+    let words = ParameterArrays([.bytea, .text])
+    try server.scan(PostgresSQL.dialect(TimelineTables.namesQuery)) { row in
+      for word in PersonTables.words(of: row.text(1)) {
+        words.bind(1, row.user(0))
+        words.bind(2, word)
+      }
+    }
+    let insert = "INSERT INTO word SELECT * FROM unnest($1::bytea[], $2::text[]) ON CONFLICT DO NOTHING"
+    _ = try server.run([PostgresQuery(insert, words.arrays.map(\.bytes))])
+  }
+}

@@ -1,0 +1,15 @@
+/// Tables and indexes that the timeline's results of release 0.4 lack. Both stores add them when they open such results.
+/// The tables begin empty, and release 0.4 can go on using the others.
+package struct TimelineUpgrade: Sendable {
+  package static let all = [
+    TimelineUpgrade(tables: [AudienceTables.limits], indexes: AudienceTables.indexes)
+  ]
+
+  let tables: [ResultTable]
+  let indexes: String
+
+  /// The table whose absence shows that the step is needed.
+  package var marker: String { tables[0].name }
+
+  package func script(_ schema: (ResultTable) -> String) -> String { tables.map(schema).joined() + indexes }
+}
