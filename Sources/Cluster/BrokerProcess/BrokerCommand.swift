@@ -44,6 +44,7 @@ extension BrokerProcess {
       case "--metadata-is-complete": isDeclaration = true
       case "--restore", "--download": bucketCommand.kind = .init(rawValue: argument)
       case "--allow-loss" where bucketCommand.kind != nil: bucketCommand.allowsLoss = true
+      case "--undo" where bucketCommand.kind == .download: bucketCommand.undoes = true
       case "--copy" where bucketCommand.kind != nil: bucketCommand.makesCopy = true
       case _ where bucketCommand.kind != nil && BucketCommand.options.contains(argument):
         guard let value = rest.popFirst() else { leave(2, "\(argument) needs a value\n") }

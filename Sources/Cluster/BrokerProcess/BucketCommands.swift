@@ -24,8 +24,13 @@ struct BucketCommand {
   var values: [String: String] = [:]
   var allowsLoss = false
   var makesCopy = false
+  var undoes = false
 
   func run(_ configuration: BrokerConfiguration) throws {
+    if undoes {
+      try Node.undoDownload(configuration, PosixFileSystem())
+      return print("The old records of tiered topics leave the disk of node \(configuration.nodeID) again.")
+    }
     guard configuration.sources.flag(.remoteLogStorageSystemEnable) else {
       throw ConfigurationError(
         "the node has no bucket. Set remote.log.storage.system.enable and streamsocial.remote.url")

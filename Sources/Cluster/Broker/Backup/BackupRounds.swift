@@ -15,6 +15,7 @@ final class BackupRounds {
   private let partitions: HostedPartitions
   private let controller: ControllerCalls
   private let catalog: CatalogKeeper
+  private let settings = SettingsKeeper()
   /// Nil until the report of the last process was read.
   private var report: BackupReport?
   private var setback: Setback?
@@ -36,7 +37,7 @@ final class BackupRounds {
     let resignation = data.cluster.file.span(.controllerQuorumFetchTimeoutMs) * 2
     data.deadlines.add(began + resignation) { [weak self] in
       self?.awaitMetadata { isCurrent in
-        if isCurrent { self?.backUp(moment, end) } else { self?.start() }
+        if isCurrent { self?.storeSettingsAndBackUp(moment, end) } else { self?.start() }
       }
     }
   }
@@ -67,6 +68,12 @@ final class BackupRounds {
     guard !isDone(), limit > .zero else { return done(isDone()) }
     let pause = TimeSpan.milliseconds(50)
     data.deadlines.add(data.now + pause) { [weak self] in self?.wait(limit - pause, until: isDone, then: done) }
+  }
+
+  private func storeSettingsAndBackUp(_ moment: Int64, _ done: @escaping (ObjectFailure?) -> Void) {
+    settings.store(data.cluster, in: tiers.bucket) { [self] failure in
+      if let failure { done(failure) } else { backUp(moment, done) }
+    }
   }
 
   private func backUp(_ moment: Int64, _ done: @escaping (ObjectFailure?) -> Void) {

@@ -1,5 +1,6 @@
 import CommitLog
 import Machine
+import Metadata
 import Primitives
 import Records
 import Tiering
@@ -61,6 +62,16 @@ struct BucketTool {
     return all
   }
 
+  /// The settings in the files of the image's brokers. Missing and damaged ones are left out.
+  func files(of image: MetadataImage) throws(ObjectFailure) -> [BrokerID: StoredSettings] {
+    var files: [BrokerID: StoredSettings] = [:]
+    for broker in image.sortedBrokers {
+      guard let key = StoredSettings.key(of: broker, in: layout), let object = try get(key) else { continue }
+      files[broker.id] = StoredSettings(object.bytes)
+    }
+    return files
+  }
+
   /// Appends the batches from the log's end up to `end`, after checking their objects.
   ///
   /// - Parameter visit: gets each piece's batches and index.
@@ -114,6 +125,7 @@ extension Node {
     let bucket = BucketTool(store: store, layout: BucketLayout(cluster: cluster), bench: bench)
     var total = (partitions: 0, bytes: 0)
     for folder in try directory.partitions() where folder.state == .live {
+      try DownloadMark(in: directory.folder(of: folder.partition), bench.files).add()
       guard let download = try LogDownload(folder.partition, in: directory) else { continue }
       let (name, missing) = (folder.partition, download.missing)
       let stored = try folder.topicID.flatMap { try bucket.manifest(of: TopicIDPartition($0, name.partition)) }
@@ -136,5 +148,13 @@ extension Node {
     }
     try directory.removeBucketGuard()
     return total
+  }
+
+  /// Lets downloaded records leave the disk again. The node may run.
+  package static func undoDownload(_ configuration: BrokerConfiguration, _ files: any FileSystem) throws {
+    let directory = LogDirectory(path: configuration.logDirectory, fileSystem: files)
+    for folder in try directory.partitions() where folder.state == .live {
+      try DownloadMark(in: directory.folder(of: folder.partition), files).remove()
+    }
   }
 }

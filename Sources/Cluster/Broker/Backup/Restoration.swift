@@ -100,7 +100,8 @@ package struct Restoration {
       // It has stored no catalog of its own yet, and maybe no report.
       try awaitSilence(of: id, inFull: true)
       let planner = RestorePlanner(
-        source: target, target: target, isInPlace: true, brokers: try newBrokers(), allowsLoss: allowsLoss)
+        source: target, target: target, isInPlace: true, brokers: try newBrokers(), allowsLoss: allowsLoss,
+        newFile: configuration.values)
       return (try planner.plan((earlier.cluster, id, earlier.copiedFrom), replacing: stored?.tag), id)
     }
     let old = try sourceCluster()
@@ -113,7 +114,7 @@ package struct Restoration {
     if isInPlace { try awaitSilence(of: id) }
     let planner = RestorePlanner(
       source: tool(source ?? store, old), target: target, isInPlace: isInPlace, brokers: try newBrokers(),
-      allowsLoss: allowsLoss)
+      allowsLoss: allowsLoss, newFile: configuration.values)
     return (try planner.plan((old, id, isInPlace ? nil : address), replacing: stored?.tag), id)
   }
 

@@ -25,6 +25,7 @@ package struct RestoreFindings: Sendable {
   var restoredAt: Int64
   package var partitions: [Partition] = []
   package var missingSecrets: [MissingSecret] = []
+  package var keptSettings: [KeptSetting] = []
 
   /// Everything is there that was acknowledged before this moment, apart from the `exceptions`.
   package var completeAt: Int64? { catalogAt.map { partitions.compactMap(\.completeAt).reduce($0, min) } }
@@ -48,8 +49,14 @@ package struct RestoreFindings: Sendable {
 
   package func text(_ form: CommandForm) -> String {
     let heading = "The backup has no secret settings. When the cluster runs, give it these again:"
-    return ([text] + (missingSecrets.isEmpty ? [] : [heading]) + missingSecrets.map { "  " + $0.line(form) })
-      .joined(separator: "\n")
+    var lines = [text]
+    for kept in keptSettings {
+      let reason = kept.reason == .oldDefault ? "the old brokers' default" : "because the backup lacks the old default"
+      lines.append("The topic \(kept.topic) gets \(kept.name)=\(kept.value), \(reason).")
+    }
+    if !missingSecrets.isEmpty { lines.append(heading) }
+    lines += missingSecrets.map { "  " + $0.line(form) }
+    return lines.joined(separator: "\n")
   }
 
   var text: String {
@@ -76,11 +83,14 @@ package struct RestoreFindings: Sendable {
         "lost": partition.lost.map(pair).json,
       ]
     }
+    let kept = keptSettings.map { kept -> JSON in
+      ["topic": kept.topic.json, "name": kept.name.json, "value": kept.value.json, "reason": kept.reason.rawValue.json]
+    }
     return [
       "cluster": cluster.json, "complete_at_ms": completeAt.json, "exceptions": exceptions.json,
       "catalog_at_ms": catalogAt.json, "restored_at_ms": restoredAt.json, "partitions": rows.json,
       "new_cluster": newCluster.json, "copied_from": copiedFrom.json,
-      "missing_secrets": missingSecrets.map { $0.json(form) }.json,
+      "missing_secrets": missingSecrets.map { $0.json(form) }.json, "kept_settings": kept.json,
     ]
   }
 }
@@ -98,6 +108,11 @@ extension RestoreFindings {
       copiedFrom: json["copied_from"]?.string, catalogAt: time(json["catalog_at_ms"]),
       restoredAt: time(json["restored_at_ms"]) ?? 0)
     missingSecrets = (json["missing_secrets"]?.array ?? []).map { MissingSecret($0) }
+    keptSettings = (json["kept_settings"]?.array ?? []).map { row in
+      func text(_ name: String) -> String { row[name]?.string ?? "" }
+      let reason = KeptSetting.Reason(rawValue: text("reason")) ?? .oldDefault
+      return KeptSetting(topic: text("topic"), name: text("name"), value: text("value"), reason: reason)
+    }
     partitions = (json["partitions"]?.array ?? []).map { row in
       Partition(
         name: TopicPartition(row["topic"]?.string ?? "", PartitionID(Int32(clamping: row["partition"]?.integer ?? 0))),

@@ -16,6 +16,7 @@ struct RestorePlanner {
   let isInPlace: Bool
   let brokers: [BrokerID]
   let allowsLoss: Bool
+  let newFile: [String: String]
 
   /// The old cluster may have gone on after its last backup. The new one's epochs, producer ids and offsets of
   /// metadata begin far beyond. So clients believe it, and leaders of the old one can no longer write to the bucket.
@@ -57,6 +58,12 @@ struct RestorePlanner {
             completeAt: mayUpload ? report.reached[id]?.at : nil, lost: lost))
       }
     }
+    // The catalog of an earlier restore has these settings already.
+    let defaults = OldDefaults(image: image, files: try source.files(of: image), newFile: newFile)
+    for topic in topics where catalog.restoration.isEmpty {
+      let own = manifests.values.filter { $0.id.topic == topic.id }
+      findings.keptSettings += defaults.settings(toKeepFor: topic, own, now: findings.restoredAt)
+    }
     guard allowsLoss || findings.partitions.allSatisfy(\.lost.isEmpty) else {
       throw ConfigurationError(
         findings.text + "\nNothing was restored. Put these objects back, or add --allow-loss to go on without them")
@@ -64,7 +71,8 @@ struct RestorePlanner {
     for (id, manifest) in manifests.sorted(by: { $0.key < $1.key }) {
       _ = try target.perform(.put(target.layout.manifest(of: id), manifest.encoded))
     }
-    let snapshot = try MetadataSnapshot.encode(records(of: image, manifests, findings), now: findings.restoredAt)
+    let kept = findings.keptSettings.map { MetadataImage.config(.topic($0.topic), $0.name, $0.value) }
+    let snapshot = try MetadataSnapshot.encode(records(of: image, manifests, findings) + kept, now: findings.restoredAt)
     var plan = Catalog(end: catalog.end + Self.idMargin, topics: topics.map(\.id), snapshot: snapshot)
     plan.restoration = Array(findings.json(CommandForm()).text().utf8)
     _ = try target.perform(.put(target.layout.catalog, plan.encoded, .replaces(tag)))

@@ -25,6 +25,7 @@ final class PartitionTier {
   /// Uploads go on while segments cannot be removed, so this has a pause of its own.
   private var retentionSetback: Setback?
   private var isRetentionDue = false
+  private var download = DownloadHold.unchecked
 
   var data: DataLoop { partition.data }
   var log: PartitionLog { partition.log }
@@ -89,7 +90,8 @@ final class PartitionTier {
   /// Moves the log's start within the records that only the bucket has. The leader's next manifest drops them.
   private func applyRetention(at now: Instant) {
     nextRetention = now + data.cluster.file.span(.logRetentionCheckIntervalMs)
-    isRetentionDue = log.config.isTiered
+    download.update(partition, tiers.files)
+    isRetentionDue = log.config.isTiered && download != .holding
     guard log.hasOffloadedRecords else { return }
     if !log.config.isTiered, log.config.deletesWhenNotTiered { return partition.advanceStart(to: log.localStartOffset) }
     guard partition.isLeader else { return }

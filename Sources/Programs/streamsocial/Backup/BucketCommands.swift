@@ -13,6 +13,7 @@ enum BucketCommands {
     "broker-ids", "1,2,3", help: "The new cluster's brokers; by default those in controller.quorum.voters")
   private static let allowLoss = Option.flag("allow-loss", help: "Go on without objects that are missing or damaged")
   private static let copy = Option.flag("copy", help: "Leave the old objects behind, and give the nodes a copy of them")
+  private static let undo = Option.flag("undo", help: "Let the downloaded records leave the disk again; nodes may run")
 
   static let restore: Command = Command(
     "restore", summary: "Fill an empty cluster from the backup in a bucket",
@@ -73,13 +74,15 @@ enum BucketCommands {
   static let download: Command = Command(
     "download", summary: "Bring a stopped node's old records back from the bucket",
     discussion: "Afterwards the node starts without the bucket, and so does Apache Kafka. The bucket is not changed.",
-    options: [config.spec, SharedOptions.dataDirectory.spec, SharedOptions.output.spec],
+    options: [config.spec, undo.spec, SharedOptions.dataDirectory.spec, SharedOptions.output.spec],
     examples: [
       Example("streamsocial log download --config /etc/streamsocial/server.properties", "on each machine"),
       Example("streamsocial log download", "all nodes of the cluster in ./.streamsocial"),
     ]
   ) { arguments in
-    try run(configurations(arguments), arguments) { _ in ["--download", "--output", arguments[SharedOptions.output]] }
+    try run(configurations(arguments), arguments) { _ in
+      ["--download", "--output", arguments[SharedOptions.output]] + (arguments[undo] ? ["--undo"] : [])
+    }
   }
 
   private static func configurations(_ arguments: Arguments) throws -> [String] {

@@ -1,0 +1,60 @@
+import Machine
+import Metadata
+import Partitions
+import Primitives
+import Records
+import Settings
+import Tiering
+
+/// Stores the settings of this broker's file in the bucket, once after each start. The file is lost with the machine,
+/// but it decides how long topics keep their records.
+final class SettingsKeeper {
+  private var isStored = false
+
+  func store(_ cluster: ClusterView, in bucket: Bucket, _ done: @escaping (ObjectFailure?) -> Void) {
+    guard !isStored, let broker = cluster.image.broker(cluster.nodeID), broker.incarnation == cluster.incarnation,
+      let key = StoredSettings.key(of: broker, in: bucket.layout)
+    else { return done(nil) }
+    bucket.send(.put(key, StoredSettings(file: cluster.fileValues).encoded)) { [self] result in
+      if case .failure(let failure) = result { return done(failure) }
+      isStored = true
+      done(nil)
+    }
+  }
+}
+
+/// The object with the settings of one broker's file: a line with a checksum, and then lines of `server.properties`.
+package struct StoredSettings: Equatable, Sendable {
+  package let values: [String: String]
+
+  /// The names of the brokers' settings that are defaults for topics.
+  package static let topicDefaults = Set(TopicSettings.table.all.flatMap(\.inherits).map(\.name))
+
+  /// Takes the defaults for topics, the first voters, and all numbers and switches. Other texts may be secret.
+  package init(file: [String: String]) {
+    values = file.filter { name, text in
+      if Self.topicDefaults.contains(name) || name == Setting.controllerQuorumVoters.name { return true }
+      let value = BrokerSettings.table[name]?.usable(text)
+      return value?.number != nil || value?.flag != nil
+    }
+  }
+
+  /// Nil if the object is damaged.
+  package init?(_ bytes: [UInt8]) {
+    let text = String(decoding: bytes.drop { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
+    values = Dictionary(PropertiesFile(text).entries.map { ($0.key, $0.value) }) { first, _ in first }
+    guard encoded == bytes else { return nil }
+  }
+
+  /// The key has the id of the broker's directory, so a node that starts on an empty disk replaces nothing.
+  package static func key(of broker: BrokerRegistration, in layout: BucketLayout) -> String? {
+    broker.logDirs.first.map { "\(layout.root)settings/\($0)" }
+  }
+
+  package var encoded: [UInt8] {
+    let lines = values.map { PropertiesFile.line($0.key, $0.value) + "\n" }
+    let body = Array(lines.sorted().joined().utf8)
+    let checksum = body.withUnsafeBytes { CRC32C.checksum($0) }
+    return Array("# \(checksum)\n".utf8) + body
+  }
+}
