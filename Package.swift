@@ -120,8 +120,15 @@ let cluster: [Target] = part(
     library(
       "Coordination", ["Primitives", "Machine", "Records", "CommitLog", "Partitions"], settings: testable),
     library(
+      "MirrorLinks",
+      [
+        "Primitives", "Machine", "Wire", "Records", "Settings", "Security", "WebTokens", "Metadata", "CommitLog",
+        "Controller", "Groups", "Peers", "Partitions", "Mirroring",
+      ]),
+    library(
       "Broker",
       [
+        "MirrorLinks",
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions",
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
@@ -135,13 +142,15 @@ let cluster: [Target] = part(
       ], settings: testable),
   ])
 
-/// The libraries for other Swift programs.
+/// The libraries for other Swift programs, and the questions that our own commands ask a cluster.
 let client: [Target] = part(
   "Sources/Client",
   [
     library(
       "KafkaClient",
       ["Primitives", "Wire", "Records", "TLS", "Security", "Settings", "WebTokens", "IdentityProviders", "CRDKafka"]),
+    library("ClusterQueries", ["Primitives", "Wire", "Records", "Settings", "Security"]),
+    library("ClusterConnection", ["ClusterQueries", "KafkaClient", "Wire", "Settings", "Libc"]),
     library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
   ])
 
@@ -161,12 +170,13 @@ let platform: [Target] = part(
     library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library("Erasure", ["Sinks", "SQLiteResults", "Database", "Social", "Language", "JSON", "Primitives"]),
     library("BrokerLogs", ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "Records", "JSON", "Primitives"]),
+    library("ClusterErasure", ["Erasure", "ClusterQueries", "Sinks", "Social", "Settings", "Wire", "Primitives"]),
     library(
       "Eraser",
       [
         "Erasure", "BrokerLogs", "Consumers", "Importer", "Results", "SQLiteResults", "PostgresResults", "Sinks",
-        "Social",
-        "KafkaClient", "Records", "Settings", "Wire", "CommandLineTool", "Primitives",
+        "Social", "ClusterErasure", "ClusterQueries", "ClusterConnection",
+        "KafkaClient", "Records", "Wire", "CommandLineTool", "Primitives",
       ]),
     library(
       "Consumers",
@@ -213,7 +223,9 @@ let operations: [Target] = part(
         "Wire", "Security",
       ],
       settings: testable),
-    library("Takeover", ["Primitives", "Wire", "Records", "Settings", "Security", "Mirroring"], settings: testable),
+    library(
+      "Takeover", ["Primitives", "Wire", "Records", "Settings", "Security", "Mirroring", "ClusterQueries"],
+      settings: testable),
     library("CommandLineTool", ["Primitives"], settings: testable),
   ])
 
@@ -226,7 +238,7 @@ let verification: [Target] = part(
     library(
       "Lab",
       [
-        "Erasure", "BrokerLogs",
+        "Erasure", "BrokerLogs", "ClusterConnection",
         "PostgresResults",
         "SQLiteResults",
         "Results",
@@ -237,6 +249,7 @@ let verification: [Target] = part(
     library(
       "Simulator",
       [
+        "ClusterQueries",
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
         "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy", "Tiering",
       ]),
@@ -280,7 +293,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial",
       dependencies: [
-        "WebClient", "CRelease", "Eraser", "Erasure",
+        "WebClient", "CRelease", "Eraser", "Erasure", "ClusterErasure", "ClusterQueries", "ClusterConnection",
         "PostgresResults",
         "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
@@ -317,7 +330,7 @@ let alwaysOptimized: Set = ["Primitives", "JSON", "WireFormat", "Records", "Simu
 /// modules that work for each record or request get it. A module joins this list when a profile shows it.
 let optimized = alwaysOptimized.union([
   "Machine", "BrokerMetrics", "Settings",
-  "Broker", "Partitions", "CommitLog", "Replication", "Consensus",
+  "Broker", "MirrorLinks", "Partitions", "CommitLog", "Replication", "Consensus",
   "KafkaClient",
   "Social", "Language", "Visibility", "Sinks", "Feeds", "Gateway", "Importer",
   "CheckerInput", "Lab",
@@ -457,7 +470,7 @@ let testParts: [[Target]] = [
           "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives",
           "Wire", "JSON",
         ]),
-      tests("TakeoverTests", ["Takeover", "Primitives", "Records"]),
+      tests("TakeoverTests", ["Takeover", "ClusterQueries", "Primitives", "Records"]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
       tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS", "Wire"]),
     ]),

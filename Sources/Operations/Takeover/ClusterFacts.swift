@@ -1,3 +1,4 @@
+import ClusterQueries
 import Mirroring
 import Primitives
 import Security
@@ -19,30 +20,6 @@ package struct ClusterFacts {
     case hiddenTopics
   }
 
-  enum Rights: Equatable {
-    case entries(Set<AccessControlEntry>)
-    case noAuthorizer
-    case invisible
-
-    var all: Set<AccessControlEntry>? { if case .entries(let entries) = self { entries } else { nil } }
-  }
-
-  package struct Group {
-    var id: String
-    var coordinator: String
-    var hasMembers: Bool
-    /// Nil if the login may not read them.
-    var offsets: [TopicPartition: Int64]?
-    /// Whether an open transaction has offsets of this group.
-    var isUnstable = false
-  }
-
-  /// One that has not ended, as its coordinator knows it.
-  package struct Transaction {
-    var coordinator: String
-    var state: DescribeTransactionsResponse.TransactionState
-  }
-
   /// A producer with an open transaction in a copy.
   struct OpenProducer: Hashable {
     var place: TopicPartition
@@ -51,10 +28,7 @@ package struct ClusterFacts {
     var firstOffset: Int64?
   }
 
-  var id = ""
-  /// The addresses of the living brokers.
-  var brokers: [Int32: String] = [:]
-  var topics: [String: MetadataResponse.MetadataResponseTopic] = [:]
+  var metadata = ClusterMetadata()
   /// Nil for Apache Kafka, and if a broker is older than mirrors.
   var statuses: [MirrorStatus]?
   var definitions: [MirrorDefinition] = []
@@ -73,15 +47,16 @@ package struct ClusterFacts {
   var ends: [TopicPartition: Int64] = [:]
   /// Where the copied records of a promoted partition end. Partitions without a leader are missing.
   var copiedEnds: [TopicPartition: Int64] = [:]
-  var rights = Rights.invisible
+  var rights = ClusterRights.invisible
   /// Names and patterns of topics that the login could not see if they existed.
   var hiddenTopics: [String] = []
   /// Sorted. Nil if the login may not list them.
-  var groups: [Group]?
-  var transactions: [Transaction] = []
+  var groups: [GroupFacts]?
+  var transactions: [TransactionFacts] = []
   var producers: [OpenProducer] = []
 
-  var addresses: [String] { brokers.sorted { $0.key < $1.key }.map(\.value) }
+  var id: String { metadata.id }
+  var topics: [String: ClusterMetadata.Topic] { metadata.topics }
 
   func status(of mirror: String) -> MirrorStatus? { statuses?.first { $0.name == mirror } }
 
@@ -101,17 +76,7 @@ package struct ClusterFacts {
     topics { marks[$0]?.role == role && marks[$0]?.mirror == mirror }
   }
 
-  func partitions(of names: [String]) -> [TopicPartition] {
-    names.flatMap { name in
-      (topics[name]?.partitions ?? []).map { TopicPartition(name, PartitionID($0.partitionIndex)) }
-    }
-  }
-
-  func leader(of place: TopicPartition) -> (address: String, epoch: Int32)? {
-    let index = Int(place.partition.rawValue)
-    guard let rows = topics[place.topic]?.partitions, rows.indices.contains(index) else { return nil }
-    return brokers[rows[index].leaderId].map { ($0, rows[index].leaderEpoch) }
-  }
+  func partitions(of names: [String]) -> [TopicPartition] { metadata.partitions(of: names) }
 }
 
 extension Sequence<AccessControlEntry> {

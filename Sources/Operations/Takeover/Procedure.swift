@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Security
 import Settings
@@ -61,8 +62,8 @@ package enum ClusterChange {
   case revoke([AccessControlEntry])
   case deleteTopics([TopicID])
   /// Also fences the transaction's producer.
-  case abort(ClusterFacts.Transaction)
-  case commit(ClusterFacts.Group)
+  case abort(TransactionFacts)
+  case commit(GroupFacts)
 }
 
 /// Everything that a procedure has learned.

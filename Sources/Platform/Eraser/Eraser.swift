@@ -1,29 +1,29 @@
 import BrokerLogs
+import ClusterConnection
+import ClusterErasure
+import ClusterQueries
 import Consumers
 import Erasure
 import Importer
 import KafkaClient
 import Libc
 import Results
-import Settings
 import Sinks
 import Social
+import Wire
 
 /// Carries out erasures on a platform, once or continuously.
 package struct Eraser: Sendable {
-  /// Why nothing was erased.
-  package struct Refusal: Error, CustomStringConvertible {
-    package var description: String
-  }
-
   package struct Report: Sendable {
     package var outcome: ErasurePass.Outcome
     package var blankedRecords = 0
     /// Only the results and `import.db` were cleaned, because the logs follow their source.
     package var isStandby = false
+    /// The last reports of the brokers that have a bucket, also in mirrors. Empty unless something is erased.
+    package var buckets: [BucketReport] = []
   }
 
-  private var options: EraserOptions
+  private let options: EraserOptions
   private let isStopped: @Sendable () -> Bool
 
   package init(_ options: EraserOptions, isStopped: @escaping @Sendable () -> Bool) {
@@ -31,31 +31,37 @@ package struct Eraser: Sendable {
   }
 
   /// Does what is due, or everything with `isImmediate`. Blocks.
-  package mutating func run(progress: @escaping (String) -> Void) throws -> Report {
+  package func run(progress: @escaping (String) -> Void) throws -> Report {
+    let host = LocalEraserHost(options, progress: progress, isStopped: isStopped)
+    do { return try run(on: host) } catch let error as QueryError { throw BrokerError(error) }
+  }
+
+  private func run(on host: LocalEraserHost) throws -> Report {
     let servers = options.servers
     let counts = try WorkerThread.wait { try await PlatformTopics.counts(on: servers, creating: false) }
-    try checkPlatform(counts)
-    let site = ClusterSite(options, counts: counts, progress: progress, isStopped: isStopped)
+    let cluster = try host.connect()
+    try checkPlatform(in: cluster, counts)
+    let site = try ClusterSite(cluster, on: host, counts: counts, options.forSite)
     var pass = ErasurePass(site, counts: counts, periods: options.periods)
-    var report = Report(outcome: .waiting(until: site.now), isStandby: options.isStandby)
+    var report = Report(outcome: .waiting(until: site.now), isStandby: site.isStandby)
     let wereClean = try areResultsClean(for: Journal(in: site))
-    if !options.isStandby {
+    if !site.isStandby {
       report.outcome = try advance(&pass, site)
       report.blankedRecords = pass.blanked
     }
     let journal = try Journal(in: site)
-    if options.isStandby { try requireCopies(for: journal, in: site) }
+    if site.isStandby { try requireCopies(for: journal, in: site) }
     if let until = journal.erasedUntil, try options.isImmediate || !areResultsClean(for: journal) {
       // A continuous pass cleans only what it has cut. The results of a promoted standby may have missed earlier ones.
       let hasCleanedAll = report.outcome == .erased(until: until) && (wereClean || options.isImmediate)
       if !hasCleanedAll { try pass.cleanResults() }
       try options.results.noteCleaning(journal.value)
     }
-    if options.isStandby, let until = journal.erasedUntil { report.outcome = .erased(until: until) }
+    if site.isStandby, let until = journal.erasedUntil { report.outcome = .erased(until: until) }
     // Also between erasures, because the file is on one machine only, whose eraser may never have the turn.
     try ImportErasure.run(
       ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
-    if case .erased = report.outcome { try site.waitForDeletedFiles() }
+    if case .erased = report.outcome { report.buckets = try site.waitForDeletedFiles() }
     return report
   }
 
@@ -64,7 +70,7 @@ package struct Eraser: Sendable {
     for (partition, horizon) in journal.erasedBelow.sorted(by: { $0.key < $1.key })
     where partition.topic == .userActions {
       guard try logs.offset(of: .events(partition), at: .end) > horizon else {
-        throw Refusal(
+        throw ErasureRefusal(
           description: "this region stands by, and lacks records of \(LogName.events(partition)) that the last erasure "
             + "has covered. See why: streamsocial mirror status -b \(options.servers)")
       }
@@ -88,25 +94,23 @@ package struct Eraser: Sendable {
     }
   }
 
-  private mutating func checkPlatform(_ counts: PartitionCounts) throws {
-    let cluster = ClusterView(servers: options.servers, security: .ofThisProcess)
+  private func checkPlatform(in cluster: ErasedCluster, _ counts: PartitionCounts) throws {
     for topic in SocialTopic.allCases {
       let name = topic.nameInCluster
       let settings = try cluster.settings(of: name)
       if LogLoss.compacts(name: "cleanup.policy", value: settings["cleanup.policy"] ?? "") {
-        throw Refusal(description: "\(LogLoss.compacting(topic)). Set cleanup.policy=delete first")
+        throw ErasureRefusal(description: "\(LogLoss.compacting(topic)). Set cleanup.policy=delete first")
       }
       guard topic == .userActions else { continue }
       guard settings["retention.ms"] == "-1", settings["retention.bytes"] ?? "-1" == "-1" else {
-        throw Refusal(
+        throw ErasureRefusal(
           description: "\(name) loses old events by its retention. Set retention.ms=-1 and retention.bytes=-1 first")
       }
-      options.isStandby = ["following", "fenced"].contains { settings[MirrorMark.setting.name]?.hasPrefix($0) == true }
     }
     let reader = SocialReader(options.results)
     let progress = try Sink.allCases.flatMap { try reader.progress(of: $0) }
     guard !progress.isEmpty else {
-      throw Refusal(
+      throw ErasureRefusal(
         description: "there are no results in \(options.results). Name the platform with --data-dir or --database, "
           + "or wait until its consumers have begun")
     }
@@ -118,7 +122,7 @@ package struct Eraser: Sendable {
   }
 
   /// Erases until it is stopped. Blocks.
-  package mutating func runContinuously(say: @escaping (String) -> Void) {
+  package func runContinuously(say: @escaping (String) -> Void) {
     // Erasers on several machines look at different moments.
     let longest = min(600_000, max(1000, options.periods.beforeDeletion / 2))
     var (last, failures) = ("", 0)
@@ -129,10 +133,11 @@ package struct Eraser: Sendable {
     while !isStopped() {
       var wait = Int64.random(in: longest / 2...longest)
       do {
-        switch try run(progress: { _ in }).outcome {
+        let report = try run(progress: { _ in })
+        switch report.outcome {
         case .erased(let until): tell("everything that was deleted before \(EraserOptions.text(time: until)) is erased")
         case .waiting(let until):
-          if !options.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
+          if !report.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
         }
         failures = 0
       } catch is CancellationError {

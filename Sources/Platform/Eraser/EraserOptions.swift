@@ -1,3 +1,4 @@
+import ClusterErasure
 import CommandLineTool
 import Erasure
 import KafkaClient
@@ -16,7 +17,6 @@ package struct EraserOptions: Sendable {
   package var periods: ErasurePass.Periods
   /// Whether to skip the waiting periods.
   package var isImmediate = false
-  var isStandby = false
 
   private static let day = 86_400.0
 
@@ -54,6 +54,13 @@ package struct EraserOptions: Sendable {
         "--erase-within must be a number of days above 0, up to 365; got “\(arguments[days])”", path: arguments.path)
     }
     return ErasurePass.Periods(within: Int64(count * day * 1000))
+  }
+
+  var forSite: ClusterSite.Options {
+    var options = ClusterSite.Options(bucketPatienceMilliseconds: periods.forDisks)
+    options.mirrors = mirrors
+    options.ignoredGroups = ignoredGroups
+    return options
   }
 
   package static func text(time: Int64) -> String {

@@ -25,7 +25,7 @@ enum EraserCommand {
       arguments, servers: ConsumerCommand.servers(arguments), results: results, dataDirectory: directory)
     let stop = Signals.terminationFlag()
     await WorkerThread.run {
-      var eraser = Eraser(options) { stop.isRaised }
+      let eraser = Eraser(options) { stop.isRaised }
       eraser.runContinuously { ServiceLog.say(LocalPlatform.eraser, $0) }
     }
     return .success

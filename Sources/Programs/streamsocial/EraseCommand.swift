@@ -1,3 +1,5 @@
+import ClusterConnection
+import ClusterErasure
 import ClusterHost
 import CommandLineTool
 import Eraser
@@ -53,7 +55,8 @@ enum EraseCommand {
     let results = try SharedOptions.results(arguments)
     let servers = try await PlatformWatch.servers(arguments)
     if arguments.has(forget) {
-      try await KnownMirrors.forget(arguments[forget], at: Admin.connect(to: servers))
+      let mirror = arguments[forget]
+      try await RemoteCluster(servers: servers, patience: .seconds(30)).ask { try KnownMirrors.forget(mirror, at: $0) }
       let text = "Erasure no longer waits for a mirror at \(arguments[forget])."
       Terminal.print(
         arguments[SharedOptions.output] == "json" ? JSON.object([("forgotten", arguments[forget].json)]).text() : text)
@@ -73,7 +76,7 @@ enum EraseCommand {
       return try await WorkerThread.run {
         var (line, printed) = (ProgressLine(), (text: "", at: ContinuousClock.now))
         defer { line.clear() }
-        var eraser = Eraser(options) { stop.isRaised }
+        let eraser = Eraser(options) { stop.isRaised }
         return try eraser.run { text in
           line.show(text)
           guard !Terminal.errorIsTerminal, text != printed.text, .now - printed.at >= .seconds(5) else { return }
@@ -84,7 +87,7 @@ enum EraseCommand {
     } catch is CancellationError {
       throw ClusterError(
         .notPossible, "the erasure was interrupted. No living post is lost. To complete it, run the command again")
-    } catch let error where error is ErasureError || error is KnownMirrors.Unreachable || error is Eraser.Refusal {
+    } catch let error where error is ErasureError || error is KnownMirrors.Unreachable || error is ErasureRefusal {
       let isLate = if case ErasureError.stillOnDisk = error { true } else { false }
       throw ClusterError(isLate ? .timeout : .notPossible, "not erased: \(error)\(options.advice(for: error))")
     }

@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Records
 import Testing
@@ -5,9 +6,9 @@ import Testing
 @testable import Takeover
 
 /// Each word is a batch at its offset: `key=value`, a key alone for a tombstone, or `-` for a gap.
-private func piece(_ log: String, from offset: Int64, batches: Int) throws -> LogPiece {
+private func piece(_ log: String, from offset: Int64, batches: Int) throws -> FetchedBatches {
   let words = log.split(separator: " ")
-  var piece = LogPiece(highWatermark: Int64(words.count))
+  var piece = FetchedBatches(highWatermark: Int64(words.count))
   for (index, word) in words.enumerated().filter({ $0.offset >= offset && $0.element != "-" }).prefix(batches) {
     let parts = word.split(separator: "=").map { Array($0.utf8) }
     var builder = RecordBatchBuilder(baseOffset: Offset(Int64(index)))
@@ -58,6 +59,7 @@ private func compare(_ here: String, _ source: String, upTo end: Int64, isCompac
 
 @Test func retentionDuringAComparisonIsNoDifference() throws {
   var comparison = ContentComparison(0..<3, isCompacted: false)
-  try comparison.take(here: piece("a=1 b=1 c=1", from: 0, batches: 9), source: LogPiece(highWatermark: 3, start: 2))
+  try comparison.take(
+    here: piece("a=1 b=1 c=1", from: 0, batches: 9), source: FetchedBatches(highWatermark: 3, start: 2))
   #expect(comparison.next == 2 && comparison.difference == nil)
 }

@@ -20,6 +20,7 @@ private let broker: Set<String> = [
 /// Modules that connect the cores to a node, on any machine. They must be as pure as the cores.
 private let composition: Set<String> = [
   "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator", "Takeover",
+  "MirrorLinks", "ClusterQueries", "ClusterErasure",
 ]
 private let system: Set<String> = ["Libc", "Glibc", "Darwin", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
@@ -140,7 +141,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 /// The modules of a broker that handle numbers from outside.
 private let reached = [
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
-  "LogStore", "Peers",
+  "LogStore", "Peers", "MirrorLinks",
   "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring", "Tiering",
 ]
 
@@ -236,7 +237,7 @@ private func unseeded(_ file: SourceText) -> [Int] {
         }
       })
   }
-  for (modules, simulator) in [(reached + ["Takeover", "Redundancy"], "Simulator"), (["Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Feeds", "Erasure"], "ConsumerSimulator")] {
+  for (modules, simulator) in [(reached + ["Takeover", "ClusterQueries", "ClusterErasure", "Redundancy"], "Simulator"), (["Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Feeds", "Erasure"], "ConsumerSimulator")] {
     let planted = try modules.reduce(into: Set<String>()) { all, module in
       all.formUnion(try names(after: "flaw(", in: module))
     }

@@ -1,3 +1,4 @@
+import MirrorLinks
 import Partitions
 import Primitives
 import Wire

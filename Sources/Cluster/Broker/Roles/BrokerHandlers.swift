@@ -1,3 +1,4 @@
+import MirrorLinks
 import Partitions
 import Primitives
 
@@ -55,7 +56,7 @@ struct BrokerHandlers {
     deleteRecords = DeleteRecordsHandler(partitions)
     leaderEpochs = LeaderEpochHandler(partitions)
     mirrors = Mirrors(
-      .init(
+      BrokerMirrorHost(
         partitions: partitions, controller: controller, groups: groupHost, transactions: transactionHost,
         automaticTopics: automaticTopics, network: network, secrets: secrets,
         providers: directory.configuration.loginProviders))

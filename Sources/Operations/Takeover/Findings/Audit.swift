@@ -1,3 +1,4 @@
+import ClusterQueries
 import Mirroring
 import Primitives
 import Security
@@ -110,7 +111,7 @@ struct Audit {
 
   /// The groups that stand elsewhere here than at the source. A group that has members, or that has moved since the
   /// earlier look, cannot be compared.
-  func groupsWithOtherOffsets(after earlier: [ClusterFacts.Group]) -> [String] {
+  func groupsWithOtherOffsets(after earlier: [GroupFacts]) -> [String] {
     guard let local = here.groups else { return [] }
     let (ours, before) = (Self.byID(local), Self.byID(earlier))
     return (source.groups ?? []).filter { group in
@@ -125,7 +126,7 @@ struct Audit {
     }.map(\.id)
   }
 
-  private static func byID(_ groups: [ClusterFacts.Group]) -> [String: ClusterFacts.Group] {
+  private static func byID(_ groups: [GroupFacts]) -> [String: GroupFacts] {
     Dictionary(groups.map { ($0.id, $0) }) { $1 }
   }
 

@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Records
 
@@ -32,7 +33,7 @@ struct ContentComparison {
   var isUndecided: Bool { unreplaced.values.contains { !$0.isEmpty } }
 
   /// Takes what both leaders have from `next` on.
-  mutating func take(here: LogPiece, source: LogPiece) throws {
+  mutating func take(here: FetchedBatches, source: FetchedBatches) throws {
     let start = max(here.start, source.start)
     let end = start > next ? start : min(here.end ?? next, source.end ?? next, range.upperBound)
     guard end > next else { return }
@@ -52,7 +53,7 @@ struct ContentComparison {
   }
 
   private mutating func compare(
-    _ ours: [LogPiece.Batch], _ theirs: [LogPiece.Batch], in window: Range<Int64>, logEnd: Int64
+    _ ours: [FetchedBatches.Batch], _ theirs: [FetchedBatches.Batch], in window: Range<Int64>, logEnd: Int64
   ) throws {
     let equal = isUndecided ? 0 : zip(ours, theirs).prefix { Self.areEqual($0.0.bytes, $0.1.bytes) }.count
     let here = try Self.digests(ours.dropFirst(equal), in: window)
@@ -84,7 +85,8 @@ struct ContentComparison {
     } && one[whole...].elementsEqual(other[whole...])
   }
 
-  private static func digests(_ batches: ArraySlice<LogPiece.Batch>, in window: Range<Int64>) throws -> [Int64: Digest]
+  private static func digests(_ batches: ArraySlice<FetchedBatches.Batch>, in window: Range<Int64>) throws -> [Int64:
+    Digest]
   {
     var all: [Int64: Digest] = [:]
     for (header, bytes) in batches where header.baseOffset.rawValue < window.upperBound {

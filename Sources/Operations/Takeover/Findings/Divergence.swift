@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Settings
 import Wire
@@ -42,7 +43,7 @@ struct Divergence {
   }
 
   /// The groups that stand beyond a fork, each with the offsets of those forks. They would skip the source's records.
-  func groupsToRewind(in survey: Survey) -> [ClusterFacts.Group] {
+  func groupsToRewind(in survey: Survey) -> [GroupFacts] {
     let deleted = Set(topicsToDelete(in: survey))
     return (survey.here.groups ?? []).compactMap { group in
       var rewound = group

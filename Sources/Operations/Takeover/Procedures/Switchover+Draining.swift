@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Security
 import Settings
@@ -178,7 +179,7 @@ extension Switchover {
 
   /// It trusts neither the brokers' report nor its own comparison alone.
   mutating func compareOffsetsAndRights(
-    _ audit: Audit, since: Int64, ends: [TopicPartition: Int64], groups: [ClusterFacts.Group], at now: Int64
+    _ audit: Audit, since: Int64, ends: [TopicPartition: Int64], groups: [GroupFacts], at now: Int64
   ) throws -> [ProcedureEffect] {
     try checkTopics(audit)
     guard let status = audit.status, audit.source.ends == ends, missingFence(audit) == nil,

@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Security
 import Settings
@@ -53,7 +54,7 @@ package struct Switchover: Procedure {
     case catchingUp(old: Set<ClusterFacts.OpenProducer>?)
     case comparing, draining
     /// The mirror has had all records up to `ends` since then. `groups` are the source's at the last look.
-    case auditing(since: Int64, ends: [TopicPartition: Int64], groups: [ClusterFacts.Group])
+    case auditing(since: Int64, ends: [TopicPartition: Int64], groups: [GroupFacts])
     case promoting(since: Int64)
     case confirming, comparingAgain
     case aborting(cause: TakeoverError?)

@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Security
 import Settings
@@ -23,7 +24,7 @@ package struct Verification: Procedure {
   private enum Phase {
     case beginning, planning
     /// `groups` are the source's at the last look.
-    case catchingUp(groups: [ClusterFacts.Group])
+    case catchingUp(groups: [GroupFacts])
     case comparing
   }
 
@@ -68,7 +69,7 @@ package struct Verification: Procedure {
     ]
   }
 
-  private mutating func catchUp(_ audit: Audit, groups: [ClusterFacts.Group], at now: Int64) -> [ProcedureEffect] {
+  private mutating func catchUp(_ audit: Audit, groups: [GroupFacts], at now: Int64) -> [ProcedureEffect] {
     outcome.coverage = Coverage(audit)
     outcome.shorterPartitions = audit.shorterPartitions
     phase = .comparing
@@ -88,7 +89,7 @@ package struct Verification: Procedure {
   }
 
   /// Sentences about what a mirror that follows should close by itself.
-  private func gaps(_ audit: Audit, groups: [ClusterFacts.Group]) -> [String] {
+  private func gaps(_ audit: Audit, groups: [GroupFacts]) -> [String] {
     var gaps = audit.topics.filter { !audit.areRelated($0) }.map { "the topic \($0) has no copy here" }
     gaps += audit.orphans.map { "the source does not show the topic \($0)" }
     gaps += audit.shorterPartitions.map(audit.lateStart)

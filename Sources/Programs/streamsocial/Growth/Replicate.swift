@@ -1,4 +1,6 @@
+import ClusterConnection
 import ClusterHost
+import ClusterQueries
 import CommandLineTool
 import JSON
 import KafkaClient
@@ -10,6 +12,7 @@ import Wire
 /// `streamsocial replicate`: carries out a `ReplicationPlan`.
 struct Replicate {
   let commands: NodeCommands
+  let cluster: RemoteCluster
   let plan: ReplicationPlan
 
   static let factor = Option.integer(
@@ -33,14 +36,16 @@ struct Replicate {
   ) { arguments in
     let commands = try NodeCommands(arguments)
     let report = try await commands.admin.report()
-    let before = try await layout(commands)
+    let cluster = RemoteCluster(
+      servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
+    let before = try await layout(of: cluster)
     if let unknown = arguments.positionals.first(where: { name in !before.topics.contains { $0.name == name } }) {
       throw ClusterError(.notPossible, "there is no topic “\(unknown)”. See: \(commands.place.command("topics list"))")
     }
     if !arguments.has(factor), before.takers.count < 3 { try checkBrokers(report) }
     let plan = ReplicationPlan(
       for: before, factor: arguments.has(factor) ? arguments[factor] : nil, names: Set(arguments.positionals))
-    try await Replicate(commands: commands, plan: plan).run(from: before, report)
+    try await Replicate(commands: commands, cluster: cluster, plan: plan).run(from: before, report)
     return .success
   }
 
@@ -54,12 +59,12 @@ struct Replicate {
     }
   }
 
-  private static func layout(_ commands: NodeCommands) async throws -> ClusterLayout {
-    let layout = try await commands.admin.call { broker throws(BrokerError) -> ClusterLayout? in
-      let metadata = try await broker.send(ClusterLayout.metadataRequest)
-      let settings = try await broker.send(ClusterLayout.settingsRequest(after: metadata))
-      let moves = try await broker.send(ClusterLayout.movesRequest)
-      try BrokerError.check(moves.errorCode, moves.errorMessage)
+  private static func layout(of cluster: RemoteCluster) async throws -> ClusterLayout {
+    let layout = try await cluster.ask { access -> ClusterLayout? in
+      let metadata = try access.ask(ClusterLayout.metadataRequest)
+      let settings = try access.ask(ClusterLayout.settingsRequest(after: metadata))
+      let moves = try access.ask(ClusterLayout.movesRequest)
+      try QueryError.check(moves.errorCode, moves.errorMessage ?? "")
       return ClusterLayout(metadata, settings, moves)
     }
     guard let layout else {
@@ -90,7 +95,7 @@ struct Replicate {
     var layout = ClusterLayout()
     var lastProgress = ContinuousClock.now
     try await commands.wait { report in
-      layout = try await Self.layout(commands)
+      layout = try await Self.layout(of: cluster)
       switch plan.next(in: layout) {
       case .done: return nil
       case .blocked(let reason):
@@ -109,16 +114,16 @@ struct Replicate {
   }
 
   private func change(_ changes: [ReplicationPlan.Change]) async throws {
-    try await commands.admin.call { broker throws(BrokerError) in
-      for result in try await broker.send(ReplicationPlan.Change.request(for: changes)).responses {
+    try await cluster.ask { access in
+      for result in try access.ask(ReplicationPlan.Change.request(for: changes)).responses {
         try Self.check(result.errorCode, result.errorMessage)
       }
     }
   }
 
   private func add(_ additions: [ReplicationPlan.Addition]) async throws {
-    try await commands.admin.call { broker throws(BrokerError) in
-      let response = try await broker.send(ReplicationPlan.Addition.request(for: additions))
+    try await cluster.ask { access in
+      let response = try access.ask(ReplicationPlan.Addition.request(for: additions))
       try Self.check(response.errorCode, response.errorMessage)
       // If the balancer has just moved a partition, its addition is refused, and the next step makes a new one.
       for result in response.responses.flatMap(\.partitions)
@@ -129,18 +134,16 @@ struct Replicate {
   }
 
   /// Somebody may have deleted a topic meanwhile.
-  private static func check(_ code: Int16, _ message: String?) throws(BrokerError) {
-    if code != ErrorCode.unknownTopicOrPartition.rawValue { try BrokerError.check(code, message) }
+  private static func check(_ code: Int16, _ message: String?) throws {
+    try QueryError.check(code, message ?? "", harmless: [.unknownTopicOrPartition])
   }
 
   /// Returns the bytes to copy. Throws if they would fill a disk, because its broker would end.
   private func checkRoom(for additions: [ReplicationPlan.Addition], _ report: ClusterReport) async throws -> Int64 {
-    let extents = try await commands.admin.call { broker throws(BrokerError) in
-      try await Admin(broker).extents(of: try await broker.clusterState().topics)
-    }
+    let sizes = try await cluster.ask(about: .allTopics) { $0.reports.leaderSizes() }
     var needed: [Int32: Int64] = [:]
     for addition in additions {
-      let bytes = extents[TopicPartition(addition.topic, PartitionID(addition.partition))]?.bytes ?? 0
+      let bytes = sizes[TopicPartition(addition.topic, PartitionID(addition.partition))] ?? 0
       for id in addition.added { needed[id, default: 0] += bytes }
     }
     for node in report.nodes where node.diskBytes > 0 {

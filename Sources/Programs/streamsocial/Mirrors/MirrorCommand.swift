@@ -34,7 +34,7 @@ enum MirrorCommand {
     let session = try MirrorSession(arguments)
     let isOne = !session.name.isEmpty
     guard isOne || !arguments[waits] else { throw UsageError("--wait needs a mirror's name", path: arguments.path) }
-    var all = try await session.admin.statuses().filter { !isOne || $0.name == session.name }
+    var all = try await session.cluster.mirrorStatuses().filter { !isOne || $0.name == session.name }
     if isOne, all.isEmpty { throw session.unknown }
     if arguments[waits] {
       let began = WallClock.milliseconds
@@ -113,7 +113,7 @@ enum MirrorCommand {
         .refused,
         "the mirror still copies. To end that first: \(session.place.command("mirror promote \(session.name)"))")
     }
-    try await session.admin.nodes.alter(definition.deletion)
+    try await session.cluster.ask { try $0.orders.alter(.cluster, definition.deletion) }
     session.show(["deleted": session.name.json], or: ["Deleted the mirror \(session.name). Its topics stay."])
     return .success
   }
@@ -126,8 +126,4 @@ extension MirrorStatus {
   func hasAll(from moment: Int64) -> Bool {
     min(completeUntil ?? -1, groupsCopiedAt ?? -1, rightsCopiedAt ?? -1) >= moment && troubles.isEmpty
   }
-}
-
-extension ClusterState {
-  var servers: String { brokers.map { "\($0.address)" }.joined(separator: ",") }
 }

@@ -1,6 +1,7 @@
+import ClusterConnection
+import ClusterErasure
 import ClusterHost
 import CommandLineTool
-import Eraser
 import JSON
 import KafkaClient
 import Primitives
@@ -52,8 +53,8 @@ enum MirrorCreation {
     else {
       throw UsageError("--quick, --keep-deleted, --discard and --save-to need --rejoin", path: arguments.path)
     }
-    _ = try await session.admin.statuses()
-    let existing = try await session.admin.definitions().first { $0.name == session.name && $0.state.isCopying }
+    _ = try await session.cluster.mirrorStatuses()
+    let existing = try await session.cluster.mirrorDefinitions().first { $0.name == session.name && $0.state.isCopying }
     var definition = existing ?? MirrorDefinition(name: session.name)
     definition.servers = servers.map { "\($0)" }.joined(separator: ",")
     for (option, field) in [(topics, \MirrorDefinition.topics), (excluded, \.excluded), (groups, \.groups)]
@@ -70,26 +71,23 @@ enum MirrorCreation {
     var pair = try await session.pair(with: source)
     guard arguments[rejoins] else {
       let enrolment = try pair.run(Enrolment(definition))
-      await leaveNote(of: session.admin, at: source.admin)
+      await leaveNote(of: session.cluster, at: source.cluster)
       return try await report(enrolment, session)
     }
     pair.workstation = LocalWorkstation(file: arguments[file])
     let rejoin = try MirrorRejoin(
       definition, pair, discards: arguments[discards], keepsDeleted: arguments[keepsDeleted],
       depth: arguments[quick] ? .newest : .everything)
-    if rejoin.isFollowing { await leaveNote(of: session.admin, at: source.admin) }
+    if rejoin.isFollowing { await leaveNote(of: session.cluster, at: source.cluster) }
     session.show(rejoin.json, or: rejoin.lines)
     return rejoin.isFollowing ? .success : .unhealthy
   }
 
-  /// So that an erasure at the source waits for the mirror.
-  static func leaveNote(of mirror: MirrorAdmin, at source: MirrorAdmin, called name: String = "The source") async {
-    guard let brokers = try? await mirror.state(ofTopics: []).brokers else { return }
-    let servers = brokers.sorted { $0.id < $1.id }.prefix(3).map { "\($0.address)" }.joined(separator: ",")
-    do throws(BrokerError) {
-      try await source.nodes.call { broker throws(BrokerError) in
-        try await KnownMirrors.note(servers, at: Admin(broker))
-      }
+  /// Tells the source of the mirror, so that an erasure there waits for it.
+  static func leaveNote(of mirror: RemoteCluster, at source: RemoteCluster, called name: String = "The source") async {
+    guard let servers = try? await mirror.addresses().prefix(3).joined(separator: ",") else { return }
+    do {
+      try await source.ask(about: .allTopics) { try KnownMirrors.note(servers, at: $0) }
     } catch {
       Terminal.printError(
         "\(name) has no note of this mirror (\(error)). If you erase there, add: --mirror \(servers)")

@@ -31,7 +31,7 @@ enum MirrorPromotion {
         "No leader answers for \(MirrorSession.count(outcome.silentPartitions, "partition")), so transactions there "
           + "are not named. Repeat the command when this shows all leaders: \(session.place.command("status"))")
     }
-    let servers = try await session.admin.state(ofTopics: []).servers
+    let servers = try await session.cluster.addresses().joined(separator: ",")
     let ours = MirrorSession.isSecure ? " --source-config FILE_FOR_THIS_CLUSTER" : ""
     let theirs = await session.mirrorsWithLogin().contains(session.name) ? " --command-config FILE_FOR_THE_SOURCE" : ""
     let rejoin =
@@ -44,7 +44,7 @@ enum MirrorPromotion {
 
   /// After the way back, the name of an old mirror must not seem to make this cluster take writes.
   private static func refuseIfReplaced(_ session: MirrorSession) async throws {
-    let all = try await session.admin.statuses()
+    let all = try await session.cluster.mirrorStatuses()
     guard all.contains(where: { $0.name == session.name && $0.word == .promoted && !$0.takesWrites }),
       let other = all.first(where: { $0.word != .promoted })
     else { return }

@@ -1,3 +1,4 @@
+import ClusterConnection
 import ClusterHost
 import CommandLineTool
 import JSON
@@ -12,7 +13,7 @@ import Wire
 struct MirrorSession {
   let arguments: Arguments
   let name: String
-  let admin: MirrorAdmin
+  let cluster: RemoteCluster
   let place: ClusterPlace
 
   static let options = SharedOptions.connection + [SharedOptions.output.spec]
@@ -22,7 +23,7 @@ struct MirrorSession {
 
   init(_ arguments: Arguments) throws {
     self.arguments = arguments
-    admin = MirrorAdmin(servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
+    cluster = RemoteCluster(servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
     (name, place) = (arguments.positionals.first ?? "", SharedOptions.place(arguments))
     try check(name: name)
   }
@@ -42,19 +43,16 @@ struct MirrorSession {
   }
 
   func definition() async throws -> MirrorDefinition {
-    _ = try await admin.statuses()
-    guard let found = try await admin.definitions().first(where: { $0.name == name }) else { throw unknown }
+    _ = try await cluster.mirrorStatuses()
+    guard let found = try await cluster.mirrorDefinitions().first(where: { $0.name == name }) else { throw unknown }
     return found
   }
 
   /// The mirrors whose source needs TLS or a login. Brokers tell only that such a setting exists. Empty if this login
   /// may not read the settings.
   func mirrorsWithLogin() async -> Set<String> {
-    var (request, resource) = (DescribeConfigsRequest(), DescribeConfigsRequest.DescribeConfigsResource())
-    (resource.resourceType, resource.configurationKeys) = (4, nil)
-    request.resources = [resource]
-    let response = try? await admin.nodes.call { broker throws(BrokerError) in try await broker.send(request) }
-    let fields = (response?.results ?? []).flatMap(\.configs).compactMap { MirrorDefinition.field($0.name) }
+    let settings = try? await cluster.ask { try $0.catalog.settings(of: .cluster) }
+    let fields = (settings ?? [:]).keys.compactMap { MirrorDefinition.field($0) }
     return Set(fields.filter { $0.field == .login }.map(\.mirror))
   }
 
@@ -64,16 +62,16 @@ struct MirrorSession {
     return own.isEncrypted || own.credentials != nil || own.usesTokens
   }
 
-  typealias Source = (admin: MirrorAdmin, member: ClusterPair.Member)
+  typealias Source = (cluster: RemoteCluster, member: ClusterPair.Member)
 
   /// Connects to the source with `--source-config`, never with the login for this cluster.
   func source(at servers: String) async throws -> Source {
     let security =
       arguments.has(Self.sourceConfig) ? try ClientSecurity(file: arguments[Self.sourceConfig]) : ClientSecurity()
-    let source = MirrorAdmin(servers: servers, patience: SharedOptions.patience(arguments), security: security)
+    let source = RemoteCluster(servers: servers, patience: SharedOptions.patience(arguments), security: security)
     let login = typed(Self.sourceConfig, as: "command-config")
     do {
-      let link = try await link(to: source, security)
+      let link = try await source.connect()
       return (source, ClusterPair.Member(link: link) { ClusterPlace.servers(servers).command($0) + login })
     } catch {
       let hint = arguments.has(Self.sourceConfig) ? "" : ". If it requires TLS or a login, add --source-config FILE"
@@ -84,17 +82,11 @@ struct MirrorSession {
   /// Nil for a procedure that asks no source.
   func pair(with source: Source?) async throws -> ClusterPair {
     let login = source == nil ? "" : typed(Self.sourceConfig, as: "source-config")
-    let here = ClusterPair.Member(link: try await link(to: admin, .ofThisProcess)) { [place] words in
+    let here = ClusterPair.Member(link: try await cluster.connect()) { [place] words in
       place.command(words + (words.hasPrefix("mirror create") || words.hasPrefix("mirror switch") ? login : ""))
     }
     let patience = Int64(SharedOptions.patience(arguments).wholeMilliseconds)
     return ClusterPair(here: here, source: source?.member ?? here, patienceMilliseconds: patience)
-  }
-
-  /// It begins at a broker that has just answered.
-  private func link(to cluster: MirrorAdmin, _ security: ClientSecurity) async throws -> BrokerLink {
-    let address = try await cluster.nodes.call { $0.address }
-    return BrokerLink(servers: "\(address)", security: security, patience: SharedOptions.patience(arguments))
   }
 
   /// An option's value under another name, for the next command. Empty if it was not given.
@@ -109,7 +101,7 @@ struct MirrorSession {
     let began = ContinuousClock.now
     while true {
       var text = "the brokers do not know the mirror yet"
-      if let status = try await admin.statuses().first(where: { $0.name == name }) {
+      if let status = try await cluster.mirrorStatuses().first(where: { $0.name == name }) {
         guard let found = try await obstacle(status) else { return status }
         text = found
       }

@@ -1,3 +1,4 @@
+import ClusterConnection
 import ClusterHost
 import CommandLineTool
 import JSON
@@ -58,7 +59,7 @@ enum MirrorSwitch {
     var options = Switchover.Options()
     (options.aborts, options.writersAreStopped) = (arguments[aborts], arguments[writersStopped])
     (options.keepsDeleted, options.depth) = (arguments[keepsDeleted], arguments[quick] ? .newest : .everything)
-    let reverse = options.aborts ? nil : try await reverseDefinition(of: definition, session, source.admin)
+    let reverse = options.aborts ? nil : try await reverseDefinition(of: definition, session, source.cluster)
     let outcome = try pair.run(Switchover(definition, options, patienceMilliseconds: pair.patienceMilliseconds)).outcome
     guard !options.aborts else {
       session.show(["aborted": true], or: ["Aborted. The source takes writes, and this cluster follows it."])
@@ -67,7 +68,7 @@ enum MirrorSwitch {
     let late = outcome.writtenAfterSwitch
     let reversal = late.isEmpty ? reverse.map { follow($0, pair.reversed, session) } : nil
     if reversal?.follows == true {
-      await MirrorCreation.leaveNote(of: source.admin, at: session.admin, called: "The new source")
+      await MirrorCreation.leaveNote(of: source.cluster, at: session.cluster, called: "The new source")
     }
     let notes = details(outcome) + (reversal?.lines ?? [])
     let pause: Double? = outcome.pauseMilliseconds.map { Double($0) / 1000 }
@@ -112,24 +113,22 @@ enum MirrorSwitch {
 
   /// Nil if the source shall not, or cannot, follow this cluster.
   private static func reverseDefinition(
-    of definition: MirrorDefinition, _ session: MirrorSession, _ source: MirrorAdmin
+    of definition: MirrorDefinition, _ session: MirrorSession, _ source: RemoteCluster
   )
     async throws -> MirrorDefinition?
   {
     let arguments = session.arguments
     guard !arguments[noReverse] else { return nil }
-    do throws(BrokerError) { _ = try await source.statuses() } catch {
-      guard case .unsupported = error else { throw error }
-      return nil
-    }
+    do { _ = try await source.mirrorStatuses() } catch BrokerError.unsupported { return nil }
     let name = arguments[nameThere]
     try session.check(name: name)
     var reverse =
-      try await source.definitions().first { $0.name == name && $0.state.isCopying } ?? MirrorDefinition(name: name)
+      try await source.mirrorDefinitions().first { $0.name == name && $0.state.isCopying }
+      ?? MirrorDefinition(name: name)
     (reverse.topics, reverse.excluded, reverse.groups) = (definition.topics, definition.excluded, definition.groups)
     reverse.servers =
       arguments.has(Self.serversThere)
-      ? arguments[Self.serversThere] : try await session.admin.state(ofTopics: []).servers
+      ? arguments[Self.serversThere] : try await session.cluster.addresses().joined(separator: ",")
     guard ServerAddress.list(reverse.servers) != nil else {
       throw UsageError("--reverse-from must have the form HOST:PORT,HOST:PORT,…", path: arguments.path)
     }

@@ -1,4 +1,5 @@
 import Checker
+import ClusterConnection
 import ClusterHost
 import CommandLineTool
 import JSON
@@ -90,7 +91,9 @@ package struct BucketRun: Sendable {
   /// Ends the demo early, and with the brokers' reason, if the bucket cannot be used.
   private func awaitBackup() async throws {
     report("waiting for the backup")
-    let (admin, began) = (MirrorAdmin(servers: cluster.bootstrapServers, patience: DemoRun.limit), ContinuousClock.now)
+    let (admin, began) = (
+      RemoteCluster(servers: cluster.bootstrapServers, patience: DemoRun.limit), ContinuousClock.now
+    )
     while began.duration(to: .now) < DemoRun.limit {
       let waited = Int64(began.duration(to: .now) / .milliseconds(1))
       let reports = try await admin.bucketReports() ?? []

@@ -1,4 +1,5 @@
 import Checker
+import ClusterConnection
 import ClusterHost
 import KafkaClient
 import Primitives
@@ -78,7 +79,7 @@ public struct RegionsRun: Sendable {
     try await west.start()
     let counts = try await DemoTopics.create(
       .standard, bootstrapServers: east.bootstrapServers, hot: 0, limit: DemoRun.limit)
-    let admin = MirrorAdmin(servers: west.bootstrapServers, patience: DemoRun.limit)
+    let admin = RemoteCluster(servers: west.bootstrapServers, patience: DemoRun.limit)
     try await follow(admin)
 
     var result = RegionsResult()
@@ -86,7 +87,7 @@ public struct RegionsRun: Sendable {
     let first = try Phase(options, counts, servers: east.bootstrapServers, events: options.eventCount)
     phases.append(first)
     while MonotonicClock.nanoseconds < first.load.start + half {
-      let lag = try await admin.statuses().first?.lag ?? 0
+      let lag = try await admin.mirrorStatuses().first?.lag ?? 0
       result.worstLagMilliseconds = max(result.worstLagMilliseconds, lag)
       report("east takes writes, west is \(lag) ms behind  sent \(first.load.sent)")
       try await Task.sleep(for: .milliseconds(100))
@@ -124,12 +125,12 @@ public struct RegionsRun: Sendable {
     return result
   }
 
-  private func follow(_ admin: MirrorAdmin) async throws {
+  private func follow(_ admin: RemoteCluster) async throws {
     var definition = MirrorDefinition(name: Self.mirror)
     definition.servers = east.bootstrapServers
-    try await admin.nodes.alter(definition.settings)
+    try await admin.ask { [definition] in try $0.orders.alter(.cluster, definition.settings) }
     let deadline = ContinuousClock.now + DemoRun.limit
-    while try await admin.statuses().first?.word != .following {
+    while try await admin.mirrorStatuses().first?.word != .following {
       guard .now < deadline else { throw LabError("west did not begin to follow east") }
       try await Task.sleep(for: .milliseconds(50))
     }

@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Records
 import Settings
@@ -115,14 +116,14 @@ extension Region: ClusterLink {
 
   func send<Request: RequestMessage>(
     _ requests: [(address: String, request: Request)], versions: ClosedRange<Int16>
-  ) -> [Result<Request.Response, TakeoverError>] {
+  ) -> [Result<Request.Response, QueryError>] {
     let version = min(versions.upperBound, Request.validVersions.upperBound)
     return requests.map { address, request in
       if hidesTransactions, request is ListTransactionsRequest {
-        return .failure(TakeoverError(.denied, "the login may not list transactions"))
+        return .failure(QueryError(.denied, "the login may not list transactions"))
       }
       guard let index = seeds.firstIndex(of: address), let response = ask(index, request, version: version) else {
-        return .failure(TakeoverError(.passing, "\(address) does not answer"))
+        return .failure(QueryError(.passing, "\(address) does not answer"))
       }
       return .success(response)
     }

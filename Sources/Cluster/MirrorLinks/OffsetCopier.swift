@@ -12,7 +12,7 @@ final class OffsetCopier {
   private let data: DataLoop
   private let link: SourceLink
   private let source: SourceGroups
-  private let groups: GroupHost
+  private let host: any MirrorHost
   private let name: String
   private var isBusy = false
   /// The offsets that each group last got, and when all of them were written.
@@ -58,8 +58,8 @@ final class OffsetCopier {
   /// Offsets expire if nobody commits them, so they are written again after this time.
   private static let renewal = TimeSpan.seconds(600)
 
-  init(_ data: DataLoop, _ link: SourceLink, _ groups: GroupHost, mirror: String) {
-    (self.data, self.link, self.groups, name) = (data, link, groups, mirror)
+  init(_ data: DataLoop, _ link: SourceLink, _ host: any MirrorHost, mirror: String) {
+    (self.data, self.link, self.host, name) = (data, link, host, mirror)
     source = SourceGroups(link)
   }
 
@@ -74,7 +74,7 @@ final class OffsetCopier {
     guard !isBusy, !link.brokers.isEmpty else { return }
     isBusy = true
     copied = copied.filter { definition.copies(group: $0.key) }
-    let round = Round(status, definition.state, shards: groups.coordinator.partitions, began: began)
+    let round = Round(status, definition.state, shards: host.groupShards, began: began)
     if !round.shards.isEmpty {
       round.countdown.expect()
       source.list(at: began) { [weak self] group, broker in
@@ -88,7 +88,7 @@ final class OffsetCopier {
       guard let self else { return }
       (self.isBusy, self.last) = (false, round)
       self.ahead = self.ahead.filter { round.groups.contains($0.key) }
-      guard round.wait == nil, round.hasAllEnds, round.shards == self.groups.coordinator.partitions else { return }
+      guard round.wait == nil, round.hasAllEnds, round.shards == self.host.groupShards else { return }
       self.lastComplete = round
       self.findAbandonedGroups(round)
       self.copied = self.copied.filter { round.groups.contains($0.key) }
@@ -116,7 +116,7 @@ final class OffsetCopier {
   }
 
   private func fetch(_ group: String, from broker: RemoteBroker, _ round: Round) {
-    guard let shard = data.cluster.offsetsPartition(of: group)?.partition, round.shards.contains(shard) else { return }
+    guard let shard = host.shard(ofGroup: group), round.shards.contains(shard) else { return }
     var request = OffsetFetchRequest()
     (request.groupId, request.topics, request.requireStable) = (group, nil, round.state == .switching)
     round.countdown.expect()
@@ -255,8 +255,8 @@ final class OffsetCopier {
   private func ask(_ request: GroupRequest, of group: String, _ done: @escaping (GroupResponse?) -> Void) {
     var context = GroupRequestContext(version: 7, clientID: "streamsocial-mirror-\(name)", clientHost: "")
     context.isFromMirror = true
-    guard let shard = data.cluster.offsetsPartition(of: group)?.partition,
-      groups.coordinator.ask(shard, (request, context), done)
+    guard let shard = host.shard(ofGroup: group),
+      host.askCoordinator(of: shard, request, context, done)
     else { return done(nil) }
   }
 

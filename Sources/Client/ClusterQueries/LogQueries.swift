@@ -1,23 +1,43 @@
 import Primitives
 import Records
-import Settings
 import Wire
 
 /// Asks the leaders of a cluster about their logs.
-struct LogQueries {
+package struct LogQueries {
   let cluster: ClusterAccess
 
-  func starts(of places: [TopicPartition]) throws -> [TopicPartition: Int64] { try offsets(of: places, at: -2) }
+  private enum Edge { case start, highWatermark, logEnd }
 
-  /// The replica id −2 also gets the records above the high watermark.
-  func ends(of places: [TopicPartition]) throws -> [TopicPartition: Int64] {
-    try offsets(of: places, at: -1, replica: -2)
+  package func starts(of places: [TopicPartition]) throws -> [TopicPartition: Int64] {
+    try offsets(of: places, at: .start)
   }
 
-  private func offsets(of places: [TopicPartition], at time: Int64, replica: Int32 = -1) throws -> [TopicPartition:
-    Int64]
-  {
-    let responses = try cluster.askLeaders(of: places, versions: 1...7) { share in
+  /// The log end offsets, with the records that are not committed yet.
+  package func ends(of places: [TopicPartition]) throws -> [TopicPartition: Int64] {
+    try offsets(of: places, at: .logEnd)
+  }
+
+  /// The high watermarks, without the partitions for which no leader tells one.
+  package func knownHighWatermarks(of places: [TopicPartition]) throws -> [TopicPartition: Int64] {
+    let led = places.filter { cluster.metadata.leader(of: $0) != nil }
+    var offsets: [TopicPartition: Int64] = [:]
+    for case .success(let response) in try listOffsets(of: led, at: .highWatermark) {
+      for topic in response.topics {
+        for row in topic.partitions where row.errorCode == 0 && row.offset >= 0 {
+          offsets[TopicPartition(topic.name, PartitionID(row.partitionIndex))] = row.offset
+        }
+      }
+    }
+    return offsets
+  }
+
+  private func listOffsets(
+    of places: [TopicPartition], at edge: Edge
+  ) throws -> [Result<ListOffsetsResponse, QueryError>] {
+    // The time −2 means the start, and −1 the end. The replica id −2 also sees the records above the high watermark.
+    let time: Int64 = edge == .start ? -2 : -1
+    let replica: Int32 = edge == .logEnd ? -2 : -1
+    return try cluster.sendToLeaders(of: places, versions: 1...7) { share in
       var request = ListOffsetsRequest()
       request.replicaId = replica
       request.topics = share.map { name, partitions in
@@ -32,23 +52,26 @@ struct LogQueries {
       }
       return request
     }
+  }
+
+  private func offsets(of places: [TopicPartition], at edge: Edge) throws -> [TopicPartition: Int64] {
+    let responses = try listOffsets(of: places, at: edge).map { try $0.get() }
     var offsets: [TopicPartition: Int64] = [:]
     for topic in responses.flatMap(\.topics) {
       for row in topic.partitions {
         let place = TopicPartition(topic.name, PartitionID(row.partitionIndex))
-        try TakeoverError.check(row.errorCode, "the offsets of \(place) cannot be read")
+        try QueryError.check(row.errorCode, "the offsets of \(place) cannot be read")
         offsets[place] = row.offset
       }
     }
-    guard offsets.count == places.count else { throw TakeoverError(.passing, "a leader has left out a partition") }
+    guard offsets.count == places.count else { throw QueryError(.passing, "a leader has left out a partition") }
     return offsets
   }
 
-  /// Copied batches have epochs below that of their topic's mark, so the log itself says where they end.
-  func copiedEnds() throws -> [TopicPartition: Int64] {
-    let view = cluster.view
-    let topics = view.topics { view.marks[$0].map { $0.role != .following && $0.epoch > .zero } ?? false }
-    let places = view.partitions(of: topics).filter { view.leader(of: $0) != nil }
+  /// Where a leader epoch ends in each partition. A partition is missing if its log cannot tell.
+  package func epochEnds(
+    of places: [TopicPartition], epoch wanted: (TopicPartition) -> Int32
+  ) throws -> [TopicPartition: Int64] {
     let responses = try cluster.askLeaders(of: places) { share in
       var request = OffsetForLeaderEpochRequest()
       request.replicaId = -1
@@ -58,7 +81,7 @@ struct LogQueries {
         topic.partitions = partitions.map { place, epoch in
           var row = OffsetForLeaderEpochRequest.OffsetForLeaderPartition()
           (row.partition, row.currentLeaderEpoch) = (place.partition.rawValue, epoch)
-          row.leaderEpoch = view.marks[name]?.epoch.rawValue.subtracting(clamping: 1) ?? 0
+          row.leaderEpoch = wanted(place)
           return row
         }
         return topic
@@ -69,16 +92,17 @@ struct LogQueries {
     for topic in responses.flatMap(\.topics) {
       for row in topic.partitions {
         let place = TopicPartition(topic.topic, PartitionID(row.partition))
-        try TakeoverError.check(row.errorCode, "the epochs of \(place) cannot be read")
+        try QueryError.check(row.errorCode, "the epochs of \(place) cannot be read")
         if row.endOffset >= 0 { offsets[place] = row.endOffset }
       }
     }
-    return offsets.merging(try ends(of: places.filter { offsets[$0] == nil })) { $1 }
+    return offsets
   }
 
-  private func producers(of places: [TopicPartition]) throws -> [TopicPartition: [DescribeProducersResponse
-    .ProducerState]]
-  {
+  /// The producers that each partition remembers.
+  package func producers(
+    of places: [TopicPartition]
+  ) throws -> [TopicPartition: [DescribeProducersResponse.ProducerState]] {
     let responses = try cluster.askLeaders(of: places) { share in
       var request = DescribeProducersRequest()
       request.topics = share.map { name, partitions in
@@ -92,28 +116,17 @@ struct LogQueries {
     for topic in responses.flatMap(\.topics) {
       for row in topic.partitions {
         let place = TopicPartition(topic.name, PartitionID(row.partitionIndex))
-        try TakeoverError.check(row.errorCode, "the producers of \(place) cannot be read")
+        try QueryError.check(row.errorCode, "the producers of \(place) cannot be read")
         all[place] = row.activeProducers
       }
     }
     return all
   }
 
-  func openProducers(of mirror: String) throws -> [ClusterFacts.OpenProducer] {
-    let rows = cluster.view.status(of: mirror)?.partitions.filter { !$0.openTransactions.isEmpty } ?? []
-    let states = try TakeoverError.ifVisible { try producers(of: rows.map(\.place)) }
-    return rows.flatMap { row in
-      row.openTransactions.map { id in
-        let first = states?[row.place]?.first { $0.producerId == id }?.currentTxnStartOffset
-        return ClusterFacts.OpenProducer(place: row.place, id: id, firstOffset: first)
-      }
-    }
-  }
-
   private static let mostBytes = 16 << 20
 
-  /// Also reads open and aborted transactions. Only the lowest partition is sure to get a batch.
-  func fetch(_ positions: [TopicPartition: Int64]) throws -> [TopicPartition: LogPiece] {
+  /// Reads from these offsets, with open and aborted transactions. Only the lowest partition is sure to get a batch.
+  package func fetch(_ positions: [TopicPartition: Int64]) throws -> [TopicPartition: FetchedBatches] {
     let bytes = Int32(clamping: Self.mostBytes / max(4, positions.count))
     let responses = try cluster.askLeaders(of: positions.keys.sorted(), versions: 4...12) { share in
       var request = FetchRequest()
@@ -131,12 +144,12 @@ struct LogQueries {
       }
       return request
     }
-    var pieces: [TopicPartition: LogPiece] = [:]
+    var pieces: [TopicPartition: FetchedBatches] = [:]
     for topic in responses.flatMap(\.responses) {
       for row in topic.partitions {
         let place = TopicPartition(topic.topic, PartitionID(row.partitionIndex))
-        try TakeoverError.check(row.errorCode, "\(place) cannot be read", harmless: [.offsetOutOfRange])
-        var piece = LogPiece(highWatermark: row.highWatermark)
+        try QueryError.check(row.errorCode, "\(place) cannot be read", harmless: [.offsetOutOfRange])
+        var piece = FetchedBatches(highWatermark: row.highWatermark)
         if case .owned(let batches) = row.records { piece.bytes = batches }
         if row.errorCode != 0 { piece.start = try starts(of: [place])[place] ?? 0 }
         pieces[place] = piece

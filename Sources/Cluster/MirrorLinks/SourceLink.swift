@@ -24,6 +24,7 @@ final class SourceLink {
 
   private let data: DataLoop
   private let definition: MirrorDefinition
+  private let hasLostLogin: Bool
   private var security: PeerSecurity?
   /// The operator's addresses, and then those at which the source's brokers were seen before.
   private let bootstrap: [Address]
@@ -45,7 +46,7 @@ final class SourceLink {
   ]
   private static let rejectionLasts = TimeSpan.seconds(5)
 
-  init(_ data: DataLoop, _ definition: MirrorDefinition, _ parts: Mirrors.Parts) {
+  init(_ data: DataLoop, _ definition: MirrorDefinition, _ host: any MirrorHost) {
     (self.data, self.definition) = (data, definition)
     givenCount = SettingValue.items(definition.servers).count
     let all = flaw("a mirror forgets the brokers of its source") ? definition.servers : definition.addresses
@@ -53,14 +54,15 @@ final class SourceLink {
       guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()) else { return nil }
       return Address(host: String(text[..<colon].filter { $0 != "[" && $0 != "]" }), port: port)
     }
-    guard definition.login != MissingSecret.placeholder else { return }
-    do { security = try Self.security(definition.login, on: data, parts) } catch {
+    hasLostLogin = host.isLostInRestore(login: definition.login)
+    guard !hasLostLogin else { return }
+    do { security = try Self.security(definition.login, on: data, host) } catch {
       obstacle = "the mirror's login cannot be used: \(error)"
     }
   }
 
   /// `ClientSecurity.portable` writes the text.
-  private static func security(_ text: String, on data: DataLoop, _ parts: Mirrors.Parts) throws -> PeerSecurity {
+  private static func security(_ text: String, on data: DataLoop, _ host: any MirrorHost) throws -> PeerSecurity {
     let values = Dictionary(PropertiesFile(text).entries.map { ($0.key, $0.value) }) { $1 }
     var transport: (any TransportSecurity)?
     if values["security.protocol"]?.hasSuffix("SSL") == true {
@@ -72,19 +74,18 @@ final class SourceLink {
     }
     guard mechanism == .oauthBearer else {
       let (user, password) = (values["sasl.username"] ?? "", values["sasl.password"] ?? "")
-      return PeerSecurity(transport, NodeLogin(mechanism, user: user, password: password, secrets: parts.secrets))
+      return PeerSecurity(transport, NodeLogin(mechanism, user: user, password: password, secrets: host.secrets))
     }
     // Whoever defines a mirror must not be able to send this machine's files to a server.
     let source = try TokenSource(properties: values, options: values.filter { $0.key.hasPrefix("extension_") })
     guard source.url.pathOfFileURL == nil else { throw LoginTrouble("a mirror cannot take its token from a file") }
-    let login = NodeLogin(source, try parts.providers.required(), say: data.log.providerNews, secrets: parts.secrets)
-    return PeerSecurity(transport, login)
+    return PeerSecurity(transport, try host.login(with: source))
   }
 
   /// Why the link cannot work, apart from silence.
   var trouble: String? {
     if let obstacle { return obstacle }
-    if definition.login == MissingSecret.placeholder, definition.state.isCopying, !isClosed {
+    if hasLostLogin, definition.state.isCopying, !isClosed {
       return "the mirror has no login, because this cluster was restored and a backup has no secrets. Repeat "
         + "`mirror create` with --source-config"
     }

@@ -13,7 +13,7 @@ final class MirrorOrders {
   private var round = StewardRound()
   /// Whether the controller has refused a request of this round, because it knows something newer.
   private(set) var isOvertaken = false
-  private let controller: ControllerCalls
+  private let host: any MirrorHost
   private let mirror: String
 
   /// This broker's metadata may not show its last order yet.
@@ -21,7 +21,7 @@ final class MirrorOrders {
     .none, .topicAlreadyExists, .invalidPartitions, .unknownTopicOrPartition, .resourceNotFound,
   ]
 
-  init(_ controller: ControllerCalls, mirror: String) { (self.controller, self.mirror) = (controller, mirror) }
+  init(_ host: any MirrorHost, mirror: String) { (self.host, self.mirror) = (host, mirror) }
 
   /// Call it before the requests of each round.
   func begin(_ round: StewardRound) { (self.round, isOvertaken) = (round, false) }
@@ -32,7 +32,7 @@ final class MirrorOrders {
     var request = request
     request.round = round
     countdown.expect()
-    controller.call(request, timeout: .seconds(10)) { [weak self] response in
+    host.callController(request, timeout: .seconds(10)) { [weak self] response in
       for (subject, number, message) in response.map(results) ?? [] {
         if number == MirrorFence.refusal.rawValue { self?.isOvertaken = true }
         guard let code = ErrorCode(rawValue: number), !Self.harmless.contains(code), !code.isRetriable else { continue }

@@ -38,15 +38,15 @@ final class RunningMirror {
   /// How far the source's clocks may be behind ours. Milliseconds.
   private static let clockMargin: Int64 = 5000
 
-  init(_ definition: MirrorDefinition, _ parts: Mirrors.Parts) {
-    (self.definition, data, stateSince) = (definition, parts.partitions.data, parts.partitions.data.now)
-    link = SourceLink(data, definition, parts)
-    records = RecordCopier(parts.partitions, link)
-    catalog = CatalogCopier(data, link, parts.controller, mirror: definition.name)
-    access = AccessCopier(parts, link, mirror: definition.name)
-    orders = MirrorOrders(parts.controller, mirror: definition.name)
+  init(_ definition: MirrorDefinition, _ host: any MirrorHost) {
+    (self.definition, data, stateSince) = (definition, host.partitions.data, host.partitions.data.now)
+    link = SourceLink(data, definition, host)
+    records = RecordCopier(host.partitions, link)
+    catalog = CatalogCopier(data, link, host, mirror: definition.name)
+    access = AccessCopier(host, link, mirror: definition.name)
+    orders = MirrorOrders(host, mirror: definition.name)
     incompleteSince = data.loop.wallClock
-    offsets = OffsetCopier(data, link, parts.groups, mirror: definition.name)
+    offsets = OffsetCopier(data, link, host, mirror: definition.name)
   }
 
   /// Whether it can go on with this definition. Otherwise a new one must take its place.

@@ -45,10 +45,10 @@ final class AccessCopier {
   /// An operator who sets a password in both clusters must not race with its deletion.
   private static let graceOfPasswords = TimeSpan.seconds(3)
 
-  init(_ parts: Mirrors.Parts, _ link: SourceLink, mirror: String) {
-    (data, self.link, name) = (parts.partitions.data, link, mirror)
-    orders = MirrorOrders(parts.controller, mirror: mirror)
-    ownLogin = parts.network.security.user.map { "User:\($0)" }
+  init(_ host: any MirrorHost, _ link: SourceLink, mirror: String) {
+    (data, self.link, name) = (host.partitions.data, link, mirror)
+    orders = MirrorOrders(host, mirror: mirror)
+    ownLogin = host.network.security.user.map { "User:\($0)" }
   }
 
   /// Asks two brokers, because one with old metadata would bring back a right, or seem to have deleted a user.

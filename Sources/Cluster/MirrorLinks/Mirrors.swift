@@ -3,23 +3,11 @@ import Partitions
 import Peers
 import Primitives
 import Settings
-import WebTokens
 import Wire
 
 /// Runs the mirrors that the metadata names. Without one, it has no timer and no connection.
-final class Mirrors {
-  struct Parts {
-    let partitions: HostedPartitions
-    let controller: ControllerCalls
-    let groups: GroupHost
-    let transactions: TransactionHost
-    let automaticTopics: AutomaticTopics
-    let network: BrokerNetwork
-    let secrets: any RandomNumberGenerator
-    let providers: (any LoginProviders)?
-  }
-
-  private let parts: Parts
+package final class Mirrors {
+  private let host: any MirrorHost
   private let data: DataLoop
   /// Sorted by name.
   private var running: [RunningMirror] = []
@@ -31,26 +19,26 @@ final class Mirrors {
 
   private static let interval = TimeSpan.milliseconds(50)
 
-  init(_ parts: Parts) { (self.parts, data) = (parts, parts.partitions.data) }
+  package init(_ host: any MirrorHost) { (self.host, data) = (host, host.partitions.data) }
 
-  var reports: [MirrorReport] { running.map(\.report) }
+  package var reports: [MirrorReport] { running.map(\.report) }
   /// Of the mirrors that copy.
-  var statuses: [MirrorStatus] { running.filter(\.definition.state.isCopying).compactMap(\.status) }
+  package var statuses: [MirrorStatus] { running.filter(\.definition.state.isCopying).compactMap(\.status) }
 
-  func metadataChanged() {
+  package func metadataChanged() {
     let definitions = data.cluster.knowsThisStart && !data.isClosed ? data.cluster.image.mirrors : []
     guard !definitions.isEmpty || !running.isEmpty else { return }
     let before = running
     running = definitions.map { definition in
       let mirror =
         before.first { $0.definition.name == definition.name && $0.fits(definition) }
-        ?? RunningMirror(definition, parts)
-      mirror.update(definition, parts.partitions)
+        ?? RunningMirror(definition, host)
+      mirror.update(definition, host.partitions)
       return mirror
     }
     for mirror in before where !running.contains(where: { $0 === mirror }) { mirror.close() }
     closePeers { !data.cluster.isLive($0) || data.cluster.image.broker($0)?.epoch != peers[$0]?.epoch }
-    parts.transactions.copiedTopics = Set(running.flatMap(\.copiedTopics))
+    host.setCopiedTopics(Set(running.flatMap(\.copiedTopics)))
     if !isTicking { tick() }
   }
 
@@ -71,9 +59,9 @@ final class Mirrors {
   /// Collects the reports of all brokers.
   private func poll(at now: Instant) {
     (isPolling, lastPoll) = (true, now)
-    parts.transactions.abortTransactionsInCopies()
+    host.abortTransactionsInCopies()
     if data.cluster.topic(named: InternalTopics.offsets) == nil {
-      parts.automaticTopics.create([InternalTopics.offsets])
+      host.createOffsetsTopic()
     }
     let (countdown, askedAt) = (Countdown(), data.loop.wallClock)
     var all = reports
@@ -95,10 +83,10 @@ final class Mirrors {
 
   private func channel(to broker: BrokerRegistration) -> PeerChannel {
     if let known = peers[broker.id] { return known.channel }
-    let (host, port) = data.cluster.endpoint(of: broker, listener: parts.network.listener)
+    let (name, port) = data.cluster.endpoint(of: broker, listener: host.network.listener)
     let channel = PeerChannel(
-      data.loop, peer: broker.id, host: host, port: port, clientId: "broker-\(data.cluster.nodeID)-mirrors",
-      security: parts.network.security, log: data.log)
+      data.loop, peer: broker.id, host: name, port: port, clientId: "broker-\(data.cluster.nodeID)-mirrors",
+      security: host.network.security, log: data.log)
     peers[broker.id] = (channel, broker.epoch)
     return channel
   }
@@ -107,11 +95,11 @@ final class Mirrors {
     for id in peers.keys.sorted().filter(isOver) { peers.removeValue(forKey: id)?.channel.close() }
   }
 
-  func close() {
+  package func close() {
     for mirror in running { mirror.close() }
     running = []
     closePeers { _ in true }
   }
 
-  func release() { (running, peers) = ([], [:]) }
+  package func release() { (running, peers) = ([], [:]) }
 }

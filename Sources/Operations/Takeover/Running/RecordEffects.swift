@@ -1,22 +1,23 @@
+import ClusterQueries
 import Primitives
 import Records
 import Wire
 
 /// Carries out the effects that read records. It holds one response of each cluster in memory.
-struct LogReader {
+struct RecordEffects {
   let runner: ProcedureRunner
 
   private static let partitionsAtOnce = 128
 
   /// Waits until the lowest partition has something, because a new leader's high watermark may be behind.
-  private func fetch(_ positions: [TopicPartition: Int64], from side: Side) throws -> [TopicPartition: LogPiece] {
+  private func fetch(_ positions: [TopicPartition: Int64], from side: Side) throws -> [TopicPartition: FetchedBatches] {
     try runner.insist(side) { cluster in
-      let pieces = try LogQueries(cluster: cluster).fetch(positions)
+      let pieces = try cluster.logs.fetch(positions)
       for (place, piece) in pieces where piece.end == nil {
-        throw TakeoverError(.refused, "\(place) has a damaged batch after offset \(positions[place] ?? 0)")
+        throw QueryError(.refused, "\(place) has a damaged batch after offset \(positions[place] ?? 0)")
       }
       if let (place, offset) = positions.min(by: { $0.key < $1.key }), pieces[place]?.end ?? 0 <= offset {
-        throw TakeoverError(.passing, "\(place) has no committed record at offset \(offset)")
+        throw QueryError(.passing, "\(place) has no committed record at offset \(offset)")
       }
       return pieces
     }
@@ -48,7 +49,7 @@ struct LogReader {
 
   /// Reads this cluster's batches that have an offset in the range.
   private func read(
-    _ range: Range<Int64>, of place: TopicPartition, doing work: String, _ visit: (LogPiece.Batch) throws -> Void
+    _ range: Range<Int64>, of place: TopicPartition, doing work: String, _ visit: (FetchedBatches.Batch) throws -> Void
   ) throws {
     var next = range.lowerBound
     while next < range.upperBound, let piece = try fetch([place: next], from: .here)[place] {

@@ -1,3 +1,4 @@
+import ClusterQueries
 import Primitives
 import Settings
 import Wire
@@ -24,6 +25,7 @@ package final class ProcedureRunner {
   let workstation: any Workstation
   private let here: ClusterAccess
   private let source: ClusterAccess
+  /// All answers so far. A look that fails leaves those that it already had.
   private var survey = Survey()
   /// When the procedure last changed something. Brokers are asked often only soon after that.
   private var changedAt: Int64
@@ -38,7 +40,7 @@ package final class ProcedureRunner {
   /// Returns the procedure at its end.
   package func run<Machine: Procedure>(_ machine: Machine) throws -> Machine {
     var procedure = machine
-    (survey, here.view, source.view) = (Survey(), ClusterFacts(), ClusterFacts())
+    survey = Survey()
     var event = ProcedureEvent.done(survey)
     while case let effects = try procedure.handle(event, at: workstation.now), !effects.isEmpty {
       do {
@@ -52,16 +54,17 @@ package final class ProcedureRunner {
     return procedure
   }
 
-  func cluster(_ side: Side) -> ClusterAccess { side == .here ? here : source }
-
   private func perform(_ effect: ProcedureEffect, _ mirror: MirrorDefinition) throws {
-    let reader = LogReader(runner: self)
+    let reader = RecordEffects(runner: self)
     switch effect {
     case .look(let side, let aspects):
       try insist(side, renewsMetadata: true) { cluster in
-        for aspect in aspects { try look(at: aspect, of: cluster, mirror) }
+        survey[side].metadata = cluster.metadata
+        for aspect in aspects {
+          let topics = survey[side].topics(where: survey.here.scope(of: mirror))
+          try survey[side].look(at: aspect, of: cluster, mirror, topics: topics, now: workstation.now)
+        }
       }
-      survey[side] = cluster(side).view
     case .change(let side, let change):
       try insist(side) { try change.send(to: $0) }
       changedAt = workstation.now
@@ -81,49 +84,15 @@ package final class ProcedureRunner {
   {
     var patience = Patience(milliseconds: patienceMilliseconds)
     patience.renew(at: workstation.now)
-    var isStale = renewsMetadata
-    while true {
-      do {
-        if isStale { try cluster(side).renewMetadata() }
-        return try work(cluster(side))
-      } catch let error as TakeoverError {
-        let reason = (side == .source ? "at the source, " : "") + error.description
-        guard error.kind == .passing else { throw TakeoverError(error.kind, reason) }
+    let cluster = side == .here ? here : source
+    let place = side == .source ? "at the source, " : ""
+    do {
+      return try cluster.insist(about: .allTopics, renewsFirst: renewsMetadata, work) { error in
+        let reason = place + error.description
         _ = try patience.wait(reason, at: workstation.now, next: (side, ["status"]))
         workstation.show(progress: "Waiting: \(reason)")
+        pause()
       }
-      isStale = true
-      cluster(side).turnToNextBroker()
-      pause()
-    }
-  }
-
-  private func look(at aspect: ClusterFacts.Aspect, of cluster: ClusterAccess, _ mirror: MirrorDefinition) throws {
-    let (catalog, logs) = (CatalogQueries(cluster: cluster), LogQueries(cluster: cluster))
-    let coordinators = CoordinatorQueries(cluster: cluster)
-    var view = cluster.view
-    let topics = view.topics(where: here.view.scope(of: mirror))
-    switch aspect {
-    case .statuses: view.statuses = try catalog.statuses(at: workstation.now)
-    case .definitions:
-      let settings = try TakeoverError.ifVisible { try catalog.clusterSettings() }
-      view.definitions = MirrorDefinition.all(in: settings ?? [:])
-      view.endedMirrors = MirrorDefinition.ended(in: settings ?? [:])
-      view.deletedOriginals = settings.map(MirrorDefinition.deletedOriginals)
-    case .marks, .agreedMarks:
-      (view.marks, view.compactedTopics) = try catalog.marks(of: topics, isAgreed: aspect == .agreedMarks)
-    case .rights, .agreedRights: view.rights = try catalog.rights(isAgreed: aspect == .agreedRights)
-    case .hiddenTopics: view.hiddenTopics = try catalog.hiddenTopics(of: mirror)
-    case .users: view.users = try TakeoverError.ifVisible { try catalog.users() }
-    case .starts: view.starts = try logs.starts(of: view.partitions(of: topics))
-    case .ends: view.ends = try logs.ends(of: view.partitions(of: topics))
-    case .copiedEnds: view.copiedEnds = try logs.copiedEnds()
-    case .producers: view.producers = try logs.openProducers(of: mirror.name)
-    case .groups: view.groups = try TakeoverError.ifVisible { try coordinators.groups(of: mirror) }
-    case .allGroups:
-      view.groups = try TakeoverError.ifVisible { try coordinators.groups(of: MirrorDefinition(name: mirror.name)) }
-    case .transactions: view.transactions = try TakeoverError.ifVisible { try coordinators.transactions() } ?? []
-    }
-    cluster.view = view
+    } catch let error as QueryError { throw TakeoverError(error.kind, place + error.description) }
   }
 }

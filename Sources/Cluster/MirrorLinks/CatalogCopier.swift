@@ -22,8 +22,8 @@ final class CatalogCopier {
 
   private typealias Described = [String: [DescribeConfigsResponse.DescribeConfigsResourceResult]]
 
-  init(_ data: DataLoop, _ link: SourceLink, _ controller: ControllerCalls, mirror: String) {
-    (self.data, self.link, orders, name) = (data, link, MirrorOrders(controller, mirror: mirror), mirror)
+  init(_ data: DataLoop, _ link: SourceLink, _ host: any MirrorHost, mirror: String) {
+    (self.data, self.link, orders, name) = (data, link, MirrorOrders(host, mirror: mirror), mirror)
   }
 
   var troubles: [String] { conflicts + orders.troubles }

@@ -1,0 +1,49 @@
+import Controller
+import Groups
+import Metadata
+import MirrorLinks
+import Partitions
+import Peers
+import Primitives
+import WebTokens
+
+/// Lends mirrors the parts of this broker that they need.
+struct BrokerMirrorHost: MirrorHost {
+  let partitions: HostedPartitions
+  let controller: ControllerCalls
+  let groups: GroupHost
+  let transactions: TransactionHost
+  let automaticTopics: AutomaticTopics
+  let network: BrokerNetwork
+  let secrets: any RandomNumberGenerator
+  let providers: (any LoginProviders)?
+
+  func callController<Request: StewardRequest>(
+    _ request: Request, timeout: TimeSpan, _ done: @escaping (Request.Response?) -> Void
+  ) {
+    controller.call(request, timeout: timeout, done)
+  }
+
+  var groupShards: [PartitionID] { groups.coordinator.partitions }
+
+  func shard(ofGroup group: String) -> PartitionID? { partitions.data.cluster.offsetsPartition(of: group)?.partition }
+
+  func askCoordinator(
+    of shard: PartitionID, _ request: GroupRequest, _ context: GroupRequestContext,
+    _ reply: @escaping (GroupResponse) -> Void
+  ) -> Bool {
+    groups.coordinator.ask(shard, (request, context), reply)
+  }
+
+  func createOffsetsTopic() { automaticTopics.create([InternalTopics.offsets]) }
+
+  func setCopiedTopics(_ topics: Set<String>) { transactions.copiedTopics = topics }
+
+  func abortTransactionsInCopies() { transactions.abortTransactionsInCopies() }
+
+  func login(with tokens: TokenSource) throws -> NodeLogin {
+    NodeLogin(tokens, try providers.required(), say: partitions.data.log.providerNews, secrets: secrets)
+  }
+
+  func isLostInRestore(login: String) -> Bool { login == MissingSecret.placeholder }
+}
