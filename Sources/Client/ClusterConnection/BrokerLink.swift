@@ -14,7 +14,9 @@ package final class BrokerLink: ClusterLink, Sendable {
   private static let clientID = "streamsocial-admin"
 
   package init(servers: String, security: ClientSecurity, patience: Duration) {
-    (seeds, self.security, self.patience) = ((ServerAddress.list(servers) ?? []).map(\.description), security, patience)
+    seeds = (ServerAddress.list(servers) ?? []).map(\.description)
+    self.security = security
+    self.patience = patience
   }
 
   /// A link that begins at the first of these servers that answers.

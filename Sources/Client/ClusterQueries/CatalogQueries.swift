@@ -59,9 +59,9 @@ package struct CatalogQueries {
     var request = DescribeConfigsRequest()
     request.resources = owners.map { owner in
       var resource = DescribeConfigsRequest.DescribeConfigsResource()
-      (resource.resourceType, resource.resourceName, resource.configurationKeys) = (
-        owner.resourceType, owner.resourceName, keys
-      )
+      resource.resourceType = owner.resourceType
+      resource.resourceName = owner.resourceName
+      resource.configurationKeys = keys
       return resource
     }
     return request

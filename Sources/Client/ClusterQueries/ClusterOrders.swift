@@ -110,9 +110,11 @@ package struct ClusterOrders {
 
   /// Deletes a topic by its id, so that a repeated request spares a new topic with the same name.
   package func deleteTopic(_ id: TopicID) throws {
-    var (request, topic) = (DeleteTopicsRequest(), DeleteTopicsRequest.DeleteTopicState())
+    var request = DeleteTopicsRequest()
+    var topic = DeleteTopicsRequest.DeleteTopicState()
     topic.topicId = id
-    (request.topics, request.timeoutMs) = ([topic], 10_000)
+    request.topics = [topic]
+    request.timeoutMs = 10_000
     for result in try cluster.ask(request, versions: 6...6).responses {
       try QueryError.check(
         result.errorCode, result.errorMessage ?? "a topic cannot be deleted", harmless: [.unknownTopicId])
@@ -145,7 +147,8 @@ package struct ClusterOrders {
       topic.name = name
       topic.partitions = rows.map { place, offset in
         var row = OffsetCommitRequest.OffsetCommitRequestPartition()
-        (row.partitionIndex, row.committedOffset) = (place.partition.rawValue, offset)
+        row.partitionIndex = place.partition.rawValue
+        row.committedOffset = offset
         return row
       }
       return topic

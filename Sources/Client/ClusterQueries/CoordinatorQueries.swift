@@ -65,7 +65,8 @@ package struct CoordinatorQueries {
     request.requireStable = requiresStable
     request.groups = groups.map { group in
       var row = OffsetFetchRequest.OffsetFetchRequestGroup()
-      (row.groupId, row.topics) = (group.id, nil)
+      row.groupId = group.id
+      row.topics = nil
       return row
     }
     let answers = try cluster.ask(request, at: address, versions: 8...8).groups
@@ -81,7 +82,8 @@ package struct CoordinatorQueries {
   /// Asks for one group, as brokers before Kafka 3.0 demand.
   private func withOffsetsAlone(_ group: GroupFacts) throws -> GroupFacts {
     var request = OffsetFetchRequest()
-    (request.groupId, request.topics) = (group.id, nil)
+    request.groupId = group.id
+    request.topics = nil
     let answer = try cluster.ask(request, at: group.coordinator, versions: 2...7)
     let rows = answer.topics.flatMap { topic in
       topic.partitions.map { Row(topic.name, $0.partitionIndex, $0.committedOffset, $0.errorCode) }

@@ -45,7 +45,9 @@ package struct LogQueries {
         topic.name = name
         topic.partitions = partitions.map { place, epoch in
           var row = ListOffsetsRequest.ListOffsetsPartition()
-          (row.partitionIndex, row.currentLeaderEpoch, row.timestamp) = (place.partition.rawValue, epoch, time)
+          row.partitionIndex = place.partition.rawValue
+          row.currentLeaderEpoch = epoch
+          row.timestamp = time
           return row
         }
         return topic
@@ -80,7 +82,8 @@ package struct LogQueries {
         topic.topic = name
         topic.partitions = partitions.map { place, epoch in
           var row = OffsetForLeaderEpochRequest.OffsetForLeaderPartition()
-          (row.partition, row.currentLeaderEpoch) = (place.partition.rawValue, epoch)
+          row.partition = place.partition.rawValue
+          row.currentLeaderEpoch = epoch
           row.leaderEpoch = wanted(place)
           return row
         }
@@ -107,7 +110,8 @@ package struct LogQueries {
       var request = DescribeProducersRequest()
       request.topics = share.map { name, partitions in
         var topic = DescribeProducersRequest.TopicRequest()
-        (topic.name, topic.partitionIndexes) = (name, partitions.map(\.place.partition.rawValue))
+        topic.name = name
+        topic.partitionIndexes = partitions.map(\.place.partition.rawValue)
         return topic
       }
       return request
@@ -136,8 +140,10 @@ package struct LogQueries {
         topic.topic = name
         topic.partitions = partitions.map { place, epoch in
           var row = FetchRequest.FetchPartition()
-          (row.partition, row.currentLeaderEpoch) = (place.partition.rawValue, epoch)
-          (row.fetchOffset, row.partitionMaxBytes) = (positions[place] ?? 0, bytes)
+          row.partition = place.partition.rawValue
+          row.currentLeaderEpoch = epoch
+          row.fetchOffset = positions[place] ?? 0
+          row.partitionMaxBytes = bytes
           return row
         }
         return topic

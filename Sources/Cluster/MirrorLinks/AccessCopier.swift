@@ -13,7 +13,7 @@ import Wire
 final class AccessCopier {
   /// When the last round began that found nothing to change.
   private(set) var completeAt: Instant?
-  /// See `MirrorStatus` for these.
+  /// Sentences for the `MirrorStatus`.
   private(set) var troubles: [String] = []
   private(set) var notes: [String] = []
   private(set) var wait: String?
@@ -29,24 +29,33 @@ final class AccessCopier {
   /// Since when each user's password should go.
   private var outdatedSince: [String: Instant] = [:]
 
+  /// Why a source with an authorizer does not tell its rights.
+  private enum Refusal {
+    /// The mirror's login lacks the right to see them.
+    case denied
+    /// The source shows them to nobody.
+    case hidden
+  }
+
   /// What one broker of the source says. Nil for what it does not tell.
   private final class Answer {
     var rights: [AccessControlEntry]?
     var passwords: Passwords?
     var hasFailed = false
-    var isDenied = false
-    var hidesRights = false
+    var refusal: Refusal?
 
     func agrees(with other: Answer) -> Bool {
       !hasFailed && rights.map { Set($0) } == other.rights.map { Set($0) } && passwords == other.passwords
     }
   }
 
-  /// An operator who sets a password in both clusters must not race with its deletion.
+  /// How long an outdated password stays, so that an operator has time to set the new one in both clusters.
   private static let graceOfPasswords = TimeSpan.seconds(3)
 
   init(_ host: any MirrorHost, _ link: SourceLink, mirror: String) {
-    (data, self.link, name) = (host.partitions.data, link, mirror)
+    data = host.partitions.data
+    self.link = link
+    name = mirror
     orders = MirrorOrders(host, mirror: mirror)
     ownLogin = host.network.security.user.map { "User:\($0)" }
   }
@@ -58,7 +67,8 @@ final class AccessCopier {
     turn += 1
     let asked = (0..<min(2, all.count)).compactMap { link.broker(all[(turn + $0) % all.count], for: .access) }
     guard !asked.isEmpty else { return }
-    (isBusy, nextRound) = (true, now + .seconds(1))
+    isBusy = true
+    nextRound = now + .seconds(1)
     // The answers may be older than whatever changes here while they are under way.
     orders.begin(StewardRound(seen: data.cluster.offset, copiesAccessSince: now))
     let countdown = Countdown()
@@ -73,11 +83,11 @@ final class AccessCopier {
       switch response.flatMap({ ErrorCode(rawValue: $0.errorCode) }) {
       case ErrorCode.none?: answer.rights = response.map { AccessControlEntry.entries(in: $0) }
       case .securityDisabled?: break
-      case .clusterAuthorizationFailed?: answer.isDenied = true
-      case let code? where !code.isRetriable: answer.hidesRights = true
+      case .clusterAuthorizationFailed?: answer.refusal = .denied
+      case let code? where !code.isRetriable: answer.refusal = .hidden
       default:
         if broker?.lacking.contains(.describeAcls) == true {
-          answer.hidesRights = true
+          answer.refusal = .hidden
         } else {
           answer.hasFailed = true
         }
@@ -97,20 +107,23 @@ final class AccessCopier {
     guard !data.isClosed, let definition = data.cluster.image.mirror(name), definition.state.isCopying,
       let answer = answers.first, answers.allSatisfy({ $0.agrees(with: answer) })
     else {
-      (isBusy, wait) = (false, "the source's brokers have not yet told the same rights and users")
+      isBusy = false
+      wait = "the source's brokers have not yet told the same rights and users"
       return
     }
-    (orders.troubles, notes) = ([], [])
-    if answer.isDenied {
+    orders.troubles = []
+    notes = []
+    if answer.refusal == .denied {
       orders.complain("the mirror's login needs Describe on the source's cluster, to find its groups and rights")
     }
-    if answer.hidesRights { notes.append("the source does not tell its rights, so none are copied") }
+    if answer.refusal == .hidden { notes.append("the source does not tell its rights, so none are copied") }
     let countdown = Countdown()
-    let hasRights = answer.rights.map { copyRights($0, definition, countdown) } ?? !answer.isDenied
+    let hasRights = answer.rights.map { copyRights($0, definition, countdown) } ?? (answer.refusal != .denied)
     let hasUsers = withdrawPasswords(answer.passwords, definition, countdown)
     countdown.then { [weak self] in
       guard let self else { return }
-      (self.isBusy, self.troubles) = (false, self.orders.troubles)
+      self.isBusy = false
+      self.troubles = self.orders.troubles
       self.wait = !hasRights ? "rights are being copied" : !hasUsers ? "outdated passwords are being removed" : nil
       if self.wait == nil {
         self.completeAt = began
@@ -121,7 +134,7 @@ final class AccessCopier {
     }
   }
 
-  /// Returns whether there was nothing to change.
+  /// Carries out a `RightsPlan`. Returns whether there was nothing to change.
   private func copyRights(_ source: [AccessControlEntry], _ definition: MirrorDefinition, _ countdown: Countdown)
     -> Bool
   {
@@ -153,7 +166,7 @@ final class AccessCopier {
     orders.send(plan.creations, countdown) { $0.results.map { ("a right", $0.errorCode, $0.errorMessage) } }
   }
 
-  /// Returns whether there was nothing to delete.
+  /// Carries out a `UserPlan`. Returns whether there was nothing to delete.
   private func withdrawPasswords(_ source: Passwords?, _ definition: MirrorDefinition, _ countdown: Countdown) -> Bool {
     let credentials = data.cluster.image.security.credentials
     guard let source else {
@@ -180,6 +193,7 @@ final class AccessCopier {
     request.deletions.removeAll { now - (outdatedSince[$0.name] ?? now) < Self.graceOfPasswords }
     guard !request.deletions.isEmpty else { return outdatedSince.isEmpty }
     for deletion in request.deletions {
+      invariant(!spared.contains("User:\(deletion.name)"), "a mirror removes the password of an administrator")
       data.log.warn(
         "removing a password that the source has withdrawn", "mirror=\(name) user=\"\(printable(deletion.name))\"")
     }
@@ -187,7 +201,7 @@ final class AccessCopier {
     return false
   }
 
-  /// It needs only what is stored, so it is also told after a restart, and when the source is gone.
+  /// Names the users whose old passwords may still work. It needs only what is stored, and not the source.
   func noteOnUncheckedPasswords(_ definition: MirrorDefinition) -> String? {
     guard definition.users.contains(where: { $0.contains("?") }) else { return nil }
     let local = Passwords(data.cluster.image.security.credentials)
@@ -196,7 +210,7 @@ final class AccessCopier {
       UserPlan.unchecked(local, remembered: definition.users))
   }
 
-  /// Without their passwords, the brokers or the operator could be locked out.
+  /// The principals whose passwords stay, because otherwise the brokers or the operator could be locked out.
   private var administrators: Set<String> {
     let powers: [AclOperation] = [.all, .alter, .clusterAction]
     let entitled = data.cluster.image.security.acls.entries.values.filter {

@@ -23,12 +23,15 @@ final class CatalogCopier {
   private typealias Described = [String: [DescribeConfigsResponse.DescribeConfigsResourceResult]]
 
   init(_ data: DataLoop, _ link: SourceLink, _ host: any MirrorHost, mirror: String) {
-    (self.data, self.link, orders, name) = (data, link, MirrorOrders(host, mirror: mirror), mirror)
+    self.data = data
+    self.link = link
+    orders = MirrorOrders(host, mirror: mirror)
+    name = mirror
   }
 
   var troubles: [String] { conflicts + orders.troubles }
 
-  /// Nil after a promotion.
+  /// The mirror's definition. Nil after a promotion.
   private var definition: MirrorDefinition? {
     data.isClosed ? nil : data.cluster.image.mirror(name).flatMap { $0.state.isCopying ? $0 : nil }
   }
@@ -57,7 +60,10 @@ final class CatalogCopier {
         countdown.then { [weak self] in
           guard let self else { return }
           self.isBusy = false
-          if isDue, described != nil, !self.orders.isOvertaken { (self.lastSettings, self.lastState) = (now, state) }
+          if isDue, described != nil, !self.orders.isOvertaken {
+            self.lastSettings = now
+            self.lastState = state
+          }
           if isComplete { self.completeAt = max(now, self.completeAt ?? now) }
         }
       }
@@ -66,7 +72,7 @@ final class CatalogCopier {
 
   private var anyBroker: RemoteBroker? { link.brokers.first.flatMap { link.broker($0, for: .catalog) } }
 
-  /// `done` gets nil if the broker does not answer.
+  /// Asks for the topics' settings. `done` gets nil if the broker does not answer.
   private func describe(_ topics: [String], at broker: RemoteBroker, _ done: @escaping (Described?) -> Void) {
     var described: Described? = [:]
     let countdown = Countdown()
@@ -75,7 +81,9 @@ final class CatalogCopier {
       var request = DescribeConfigsRequest()
       request.resources = topics[first...].prefix(100).map { name in
         var resource = DescribeConfigsRequest.DescribeConfigsResource()
-        (resource.resourceType, resource.resourceName, resource.configurationKeys) = (2, name, nil)
+        resource.resourceType = 2
+        resource.resourceName = name
+        resource.configurationKeys = nil
         return resource
       }
       countdown.expect()
@@ -93,7 +101,7 @@ final class CatalogCopier {
     countdown.then { done(described) }
   }
 
-  /// Returns whether all partitions exist already.
+  /// Carries out a `TopicPlan`. Returns whether all partitions exist already.
   private func copy(_ topics: [MetadataResponse.MetadataResponseTopic], _ described: Described, _ countdown: Countdown)
     -> Bool
   {

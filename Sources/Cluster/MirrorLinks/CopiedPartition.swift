@@ -15,11 +15,11 @@ final class CopiedPartition {
   var connection: RemoteBroker.Connection?
   /// No marker of a transaction was copied after this moment.
   private(set) var lastMarkerAt: Instant
-  /// A comparison is under way.
-  var isAsked = false
+  /// Whether a comparison is under way.
+  var isBeingCompared = false
   /// Where the log ended after the last copied batch.
   private(set) var copiedEnd: Offset
-  /// That of the first batch, if this leader has copied it into an empty log.
+  /// The timestamp of the first batch, if this leader has copied it into an empty log.
   private var firstTimestamp: Int64?
   private let localEpoch: LeaderEpoch
   private var loggedTrouble: MirrorReport.Trouble?
@@ -29,21 +29,26 @@ final class CopiedPartition {
   init(_ partition: HostedPartition, _ mark: MirrorMark, after stop: StoredStop?, at now: Instant) {
     core = PartitionMirror(after: stop?.end == partition.log.logEndOffset ? stop?.trouble : nil)
     lastMarkerAt = now
-    (self.partition, self.mark, localEpoch) = (partition, mark, partition.leaderEpoch)
+    self.partition = partition
+    self.mark = mark
+    localEpoch = partition.leaderEpoch
     copiedEnd = partition.log.logEndOffset
   }
 
+  /// Lets a new log begin where the source's does.
   func begin(at offset: Offset) {
+    invariant(log.end == .zero, "a mirror begins \(partition.name) anew, although it has records")
     partition.beginCopy(at: offset)
     copiedEnd = partition.log.logEndOffset
   }
 
   var log: Log { Log(partition: partition) }
 
-  /// False after a promotion, and once another broker leads.
+  /// Whether this broker still copies the partition. False after a promotion, and once another broker leads.
   var isCurrent: Bool {
-    partition.isHosted && partition.isLeader
-      && (partition.isMirror && partition.leaderEpoch == localEpoch || flaw("a mirror copies after its promotion"))
+    guard partition.isHosted, partition.isLeader else { return false }
+    if flaw("a mirror copies after its promotion") { return true }
+    return partition.isMirror && partition.leaderEpoch == localEpoch
   }
 
   /// Whether the local followers are far behind. The mirror waits for them, as a producer would.
@@ -84,7 +89,9 @@ final class CopiedPartition {
   /// - Parameter behind: for how long the whole mirror has lacked something. Nil if it has never had everything.
   func append(_ bytes: UnsafeRawBufferPointer, behind: TimeSpan?, at now: Instant) {
     var batches = RecordBatchSequence(bytes)
-    var (records, last, next) = (0, partition.lastRecordEpoch ?? .none, partition.log.logEndOffset)
+    var records = 0
+    var last = partition.lastRecordEpoch ?? .none
+    var next = partition.log.logEndOffset
     let start = next
     do throws(RecordError) {
       while let (header, _) = try batches.next() {
@@ -92,7 +99,8 @@ final class CopiedPartition {
         guard header.leaderEpoch >= last, header.leaderEpoch < mark.epoch else {
           return core.stop(.unreadable, at: now)
         }
-        (last, next) = (header.leaderEpoch, header.nextOffset)
+        last = header.leaderEpoch
+        next = header.nextOffset
         if start == log.start, firstTimestamp == nil { firstTimestamp = header.maxTimestamp }
         if header.isControl { lastMarkerAt = now }
         records += Int(max(0, header.recordCount))
@@ -110,7 +118,7 @@ final class CopiedPartition {
   }
 
   /// The trouble that was not logged yet.
-  func takeNews() -> MirrorReport.Trouble? {
+  func takeUnloggedTrouble() -> MirrorReport.Trouble? {
     defer { loggedTrouble = core.trouble }
     return core.trouble == loggedTrouble ? nil : core.trouble
   }
@@ -118,11 +126,13 @@ final class CopiedPartition {
   func describe(in row: inout MirrorReport.Partition, at now: Instant) {
     // After a promotion, the high watermark also covers new records.
     if isCurrent { core.committed(upTo: partition.highWatermark) }
-    (row.troubleName, row.isVerified) = (core.trouble?.rawValue ?? "", core.isVerified)
-    (row.sourceEnd, row.ownFrom, row.resumeAt) = (
-      core.progress.sourceEnd.rawValue, core.ownFrom.rawValue, core.resumeAt.rawValue
-    )
-    (row.caughtUpAge, row.completeAge) = (now.age(of: core.progress.caughtUpAt), now.age(of: core.progress.completeAt))
+    row.troubleName = core.trouble?.rawValue ?? ""
+    row.isVerified = core.isVerified
+    row.sourceEnd = core.progress.sourceEnd.rawValue
+    row.ownFrom = core.ownFrom.rawValue
+    row.resumeAt = core.resumeAt.rawValue
+    row.caughtUpAge = now.age(of: core.progress.caughtUpAt)
+    row.completeAge = now.age(of: core.progress.completeAt)
     if flaw("a mirror claims what it has not copied") { row.completeAge = 0 }
   }
 
@@ -134,8 +144,8 @@ final class CopiedPartition {
     var lastEpoch: LeaderEpoch? { partition.lastRecordEpoch }
 
     func batch(from offset: Offset) -> RecordBatchHeader? {
-      flaw("a mirror compares only local batches")
-        ? try? partition.log.header(from: offset) : partition.header(from: offset)
+      if flaw("a mirror compares only local batches") { return try? partition.log.header(from: offset) }
+      return partition.header(from: offset)
     }
 
     func endOffset(for epoch: LeaderEpoch) -> (epoch: LeaderEpoch, offset: Offset)? {
@@ -145,7 +155,7 @@ final class CopiedPartition {
 }
 
 extension Instant {
-  /// Milliseconds, rounded up. −1 for nil.
+  /// The milliseconds since that moment, rounded up. −1 for nil.
   func age(of moment: Instant?) -> Int64 { moment.map { (self - $0).milliseconds + 1 } ?? -1 }
 }
 

@@ -18,9 +18,12 @@ final class LogComparison {
     answers = questions.map { _ in (PartitionMirror.Comparison(), 0, 0) }
   }
 
-  /// The answers are in the order of the questions.
+  /// Sends the three requests. The answers are in the order of the questions.
   func ask(_ broker: RemoteBroker, _ done: @escaping ([Answer]) -> Void) {
-    askEpochs(broker, \.about) { ($0.epoch, $0.epochEnd) = (LeaderEpoch($1.leaderEpoch), Offset($1.endOffset)) }
+    askEpochs(broker, \.about) {
+      $0.epoch = LeaderEpoch($1.leaderEpoch)
+      $0.epochEnd = Offset($1.endOffset)
+    }
     let previous = { (question: Question) in LeaderEpoch(max(0, question.leaderEpoch.rawValue) - 1) }
     askEpochs(broker, previous) { $0.epochStart = Offset($1.endOffset) }
     askStarts(broker)
@@ -55,7 +58,8 @@ final class LogComparison {
       topic.partitions = questions.map { question in
         var row = OffsetForLeaderEpochRequest.OffsetForLeaderPartition()
         row.partition = question.copy.partition.id.partition.rawValue
-        (row.currentLeaderEpoch, row.leaderEpoch) = (question.leaderEpoch.rawValue, epoch(question).rawValue)
+        row.currentLeaderEpoch = question.leaderEpoch.rawValue
+        row.leaderEpoch = epoch(question).rawValue
         return row
       }
       return topic
@@ -78,7 +82,8 @@ final class LogComparison {
       topic.partitions = questions.map { question in
         var row = ListOffsetsRequest.ListOffsetsPartition()
         row.partitionIndex = question.copy.partition.id.partition.rawValue
-        (row.currentLeaderEpoch, row.timestamp) = (question.leaderEpoch.rawValue, -2)
+        row.currentLeaderEpoch = question.leaderEpoch.rawValue
+        row.timestamp = -2
         return row
       }
       return topic

@@ -16,15 +16,21 @@ final class MirrorOrders {
   private let host: any MirrorHost
   private let mirror: String
 
-  /// This broker's metadata may not show its last order yet.
+  /// Errors that are no trouble, because this broker's metadata may not show its last order yet.
   private static let harmless: [ErrorCode] = [
     .none, .topicAlreadyExists, .invalidPartitions, .unknownTopicOrPartition, .resourceNotFound,
   ]
 
-  init(_ host: any MirrorHost, mirror: String) { (self.host, self.mirror) = (host, mirror) }
+  init(_ host: any MirrorHost, mirror: String) {
+    self.host = host
+    self.mirror = mirror
+  }
 
-  /// Call it before the requests of each round.
-  func begin(_ round: StewardRound) { (self.round, isOvertaken) = (round, false) }
+  /// Begins a round of requests.
+  func begin(_ round: StewardRound) {
+    self.round = round
+    isOvertaken = false
+  }
 
   func send<Request: StewardRequest>(
     _ request: Request, _ countdown: Countdown, results: @escaping (Request.Response) -> [Outcome]
@@ -50,7 +56,7 @@ final class MirrorOrders {
     return IncrementalAlterConfigsRequest(type: 4, name: "", settings)
   }
 
-  /// Nobody hears of a failure. The caller finds the old value in the metadata, and stores again.
+  /// Stores one of the mirror's fields. After a failure, the caller finds the old value, and stores again.
   func store(
     _ field: MirrorDefinition.Field, _ items: [String], before: [String] = [], _ countdown: Countdown = Countdown()
   ) {

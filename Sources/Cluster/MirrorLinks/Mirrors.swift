@@ -9,7 +9,7 @@ import Wire
 package final class Mirrors {
   private let host: any MirrorHost
   private let data: DataLoop
-  /// Sorted by name.
+  /// All mirrors, sorted by name.
   private var running: [RunningMirror] = []
   /// Connections to the other brokers of this cluster, for their reports.
   private var peers: [BrokerID: (channel: PeerChannel, epoch: BrokerEpoch)] = [:]
@@ -19,10 +19,13 @@ package final class Mirrors {
 
   private static let interval = TimeSpan.milliseconds(50)
 
-  package init(_ host: any MirrorHost) { (self.host, data) = (host, host.partitions.data) }
+  package init(_ host: any MirrorHost) {
+    self.host = host
+    data = host.partitions.data
+  }
 
   package var reports: [MirrorReport] { running.map(\.report) }
-  /// Of the mirrors that copy.
+  /// The status of each mirror that copies.
   package var statuses: [MirrorStatus] { running.filter(\.definition.state.isCopying).compactMap(\.status) }
 
   package func metadataChanged() {
@@ -58,12 +61,14 @@ package final class Mirrors {
 
   /// Collects the reports of all brokers.
   private func poll(at now: Instant) {
-    (isPolling, lastPoll) = (true, now)
+    isPolling = true
+    lastPoll = now
     host.abortTransactionsInCopies()
     if data.cluster.topic(named: InternalTopics.offsets) == nil {
       host.createOffsetsTopic()
     }
-    let (countdown, askedAt) = (Countdown(), data.loop.wallClock)
+    let countdown = Countdown()
+    let askedAt = data.loop.wallClock
     var all = reports
     for broker in data.cluster.image.liveBrokers where broker.id != data.cluster.nodeID {
       countdown.expect()
@@ -76,7 +81,7 @@ package final class Mirrors {
       guard let self, !self.data.isClosed else { return }
       self.isPolling = false
       for status in MirrorStatus.all(all, askedAt: askedAt) {
-        self.running.first { $0.definition.name == status.name }?.take(status, began: now)
+        self.running.first { $0.definition.name == status.name }?.act(on: status, began: now)
       }
     }
   }
@@ -101,5 +106,8 @@ package final class Mirrors {
     closePeers { _ in true }
   }
 
-  package func release() { (running, peers) = ([], [:]) }
+  package func release() {
+    running = []
+    peers = [:]
+  }
 }

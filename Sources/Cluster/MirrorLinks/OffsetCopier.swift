@@ -33,7 +33,7 @@ final class OffsetCopier {
     let began: Instant
     let shards: [PartitionID]
     fileprivate let state: MirrorState
-    /// Nil for a partition of the mirror whose records are not known to be the source's.
+    /// The high watermarks of the copies. Nil for one whose records are not known to be the source's.
     fileprivate let ends: [TopicPartition: Int64?]
     fileprivate let hasAllEnds: Bool
     fileprivate let countdown = Countdown()
@@ -44,7 +44,9 @@ final class OffsetCopier {
     fileprivate(set) var groups: Set<String> = []
 
     fileprivate init(_ status: MirrorStatus, _ state: MirrorState, shards: [PartitionID], began: Instant) {
-      (self.state, self.shards, self.began) = (state, shards, began)
+      self.state = state
+      self.shards = shards
+      self.began = began
       let rows = status.partitions.filter { $0.trouble != .deleted }
       ends = Dictionary(rows.map { ($0.place, $0.isVerified || !state.isCopying ? $0.highWatermark : nil) }) { $1 }
       hasAllEnds = status.partitions.count >= status.partitionCount
@@ -55,11 +57,14 @@ final class OffsetCopier {
     }
   }
 
-  /// Offsets expire if nobody commits them, so they are written again after this time.
+  /// The time after which offsets are written again, because they expire if nobody commits them.
   private static let renewal = TimeSpan.seconds(600)
 
   init(_ data: DataLoop, _ link: SourceLink, _ host: any MirrorHost, mirror: String) {
-    (self.data, self.link, self.host, name) = (data, link, host, mirror)
+    self.data = data
+    self.link = link
+    self.host = host
+    name = mirror
     source = SourceGroups(link)
   }
 
@@ -69,7 +74,7 @@ final class OffsetCopier {
     return [source.note, last?.note, left].compactMap(\.self)
   }
 
-  /// `status` has the local high watermarks, from `began` or later.
+  /// Begins a round. `status` has the local high watermarks, from `began` or later.
   func copy(_ definition: MirrorDefinition, _ status: MirrorStatus, began: Instant) {
     guard !isBusy, !link.brokers.isEmpty else { return }
     isBusy = true
@@ -86,7 +91,8 @@ final class OffsetCopier {
     }
     round.countdown.then { [weak self] in
       guard let self else { return }
-      (self.isBusy, self.last) = (false, round)
+      self.isBusy = false
+      self.last = round
       self.ahead = self.ahead.filter { round.groups.contains($0.key) }
       guard round.wait == nil, round.hasAllEnds, round.shards == self.host.groupShards else { return }
       self.lastComplete = round
@@ -105,7 +111,7 @@ final class OffsetCopier {
     }
   }
 
-  /// Call it at a promotion. Groups may have read here since the source last answered.
+  /// Finds the groups that have read here since the source last answered. Call it at a promotion.
   func findLocalGroups() {
     for (group, known) in copied.sorted(by: { $0.key < $1.key }) {
       readLocalOffsets(of: group) { [weak self] local in
@@ -118,7 +124,9 @@ final class OffsetCopier {
   private func fetch(_ group: String, from broker: RemoteBroker, _ round: Round) {
     guard let shard = host.shard(ofGroup: group), round.shards.contains(shard) else { return }
     var request = OffsetFetchRequest()
-    (request.groupId, request.topics, request.requireStable) = (group, nil, round.state == .switching)
+    request.groupId = group
+    request.topics = nil
+    request.requireStable = round.state == .switching
     round.countdown.expect()
     broker.send(request, upTo: 7) { [weak self] response in
       defer { round.countdown.arrived() }
@@ -148,7 +156,8 @@ final class OffsetCopier {
   private func positions(
     in response: OffsetFetchResponse, of group: String, _ round: Round
   ) -> (wanted: Positions, unknown: Set<TopicPartition>) {
-    var (wanted, unknown) = (Positions(), Set<TopicPartition>())
+    var wanted = Positions()
+    var unknown = Set<TopicPartition>()
     let limit = data.cluster.file.integer(.offsetMetadataMaxBytes)
     for topic in response.topics {
       for row in topic.partitions {
@@ -162,7 +171,8 @@ final class OffsetCopier {
         }
         // Beyond the end, the group would skip what is written there after a promotion. The source's leader epoch is
         // left out, because this log may not have it.
-        let offset = flaw("copied offsets pass the end") ? row.committedOffset : min(row.committedOffset, end)
+        var offset = min(row.committedOffset, end)
+        if flaw("copied offsets pass the end") { offset = row.committedOffset }
         wanted[place] = OffsetPlan.Position(offset, metadata: row.metadata)
         guard let length = row.metadata?.utf16.count, length > limit else { continue }
         round.note =
@@ -211,8 +221,8 @@ final class OffsetCopier {
     }
   }
 
-  /// After a switch, a group that is still here may commit and leave before the new source has copied its last offsets.
-  /// So offsets are lowered only after they have stood still for a while.
+  /// Whether the group's offsets here have not changed for a while, so that they may be lowered. After a switch, a group
+  /// may commit here and leave before the new source has copied its last offsets.
   private func hasStoodStill(_ group: String, at local: Positions) -> Bool {
     let seen = ahead[group].flatMap { $0.offsets == local ? $0 : nil } ?? (offsets: local, since: data.now)
     ahead[group] = seen
@@ -225,11 +235,13 @@ final class OffsetCopier {
     for (place, position) in positions.sorted(by: { $0.key < $1.key }) {
       if request.topics.last?.name != place.topic {
         var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
-        (topic.name, topic.topicId) = (place.topic, data.cluster.topic(named: place.topic)?.id ?? .zero)
+        topic.name = place.topic
+        topic.topicId = data.cluster.topic(named: place.topic)?.id ?? .zero
         request.topics.append(topic)
       }
       var row = OffsetCommitRequest.OffsetCommitRequestPartition()
-      (row.partitionIndex, row.committedOffset) = (place.partition.rawValue, position.offset)
+      row.partitionIndex = place.partition.rawValue
+      row.committedOffset = position.offset
       row.committedMetadata = position.metadata
       request.topics[request.topics.count - 1].partitions.append(row)
     }
@@ -238,7 +250,8 @@ final class OffsetCopier {
 
   private func readLocalOffsets(of group: String, _ done: @escaping (Positions?) -> Void) {
     var request = OffsetFetchRequest()
-    (request.groupId, request.topics) = (group, nil)
+    request.groupId = group
+    request.topics = nil
     ask(.offsetFetch(request), of: group) { answer in
       guard case .offsetFetch(let response)? = answer, response.errorCode == 0 else { return done(nil) }
       var positions = Positions()

@@ -11,7 +11,7 @@ final class RecordCopier {
   private let partitions: HostedPartitions
   private let data: DataLoop
   private let link: SourceLink
-  /// Sorted. After a promotion they stay, because they know how far they came.
+  /// The partitions, sorted. After a promotion they stay, because they know how far they came.
   private(set) var copies: [CopiedPartition] = []
   /// The mirror's stored `completeUntil`.
   private var completeUntil: Int64?
@@ -19,19 +19,21 @@ final class RecordCopier {
   private var busy: Set<BrokerID> = []
   private var lastSearch = Instant.zero
   private var rotation = 0
-  /// A response that does not arrive in time is lost whole, so a thin link needs small ones.
+  /// The limit of a response. One that does not arrive in time is lost whole, so a thin link needs small ones.
   private var fetchBytes = RecordCopier.mostBytes
 
-  /// An idle partition looks this far behind, at least.
+  /// How long a Fetch waits for records. An idle partition looks this far behind, at least.
   private static let longPoll = TimeSpan.milliseconds(250)
   private static let mostBytes: Int32 = 8 << 20
   private static let pause = TimeSpan.milliseconds(20)
 
   init(_ partitions: HostedPartitions, _ link: SourceLink) {
-    (self.partitions, data, self.link) = (partitions, partitions.data, link)
+    self.partitions = partitions
+    data = partitions.data
+    self.link = link
   }
 
-  /// `led`: the mirror's partitions that this broker leads, sorted.
+  /// Takes the mirror's partitions that this broker leads, sorted.
   func update(_ led: [HostedPartition], _ definition: MirrorDefinition) {
     completeUntil = definition.completeUntil
     let known = Dictionary(copies.map { ($0.partition.id, $0) }) { $1 }
@@ -48,7 +50,7 @@ final class RecordCopier {
     if isUrgent || now - lastSearch >= .milliseconds(300) { searchLeaders(at: now) }
     askLeaders()
     for copy in copies {
-      guard let trouble = copy.takeNews() else { continue }
+      guard let trouble = copy.takeUnloggedTrouble() else { continue }
       data.log.error(
         "mirror needs an operator",
         "partition=\(copy.partition.name) reason=\"it \(trouble.explanation)\" "
@@ -108,17 +110,17 @@ final class RecordCopier {
 
   private func compare(with leader: BrokerID) {
     let questions: [LogComparison.Question] = copies.compactMap { copy in
-      guard copy.core.leader == leader, !copy.isAsked, case .compare(let epoch) = copy.step(at: data.now) else {
+      guard copy.core.leader == leader, !copy.isBeingCompared, case .compare(let epoch) = copy.step(at: data.now) else {
         return nil
       }
       return (copy, copy.core.epoch, epoch)
     }
     guard !questions.isEmpty, let broker = link.broker(leader, for: .leaders) else { return }
-    for question in questions { question.copy.isAsked = true }
+    for question in questions { question.copy.isBeingCompared = true }
     LogComparison(questions).ask(broker) { [weak self] answers in
       guard let self else { return }
       for ((copy, epoch, asked), answer) in zip(questions, answers) {
-        copy.isAsked = false
+        copy.isBeingCompared = false
         guard copy.isCurrent, copy.core.leader == leader, copy.core.epoch == epoch else { continue }
         switch answer {
         case .failure(let code): copy.core.refused(code, copy.log, at: self.data.now)
@@ -166,7 +168,7 @@ final class RecordCopier {
         guard case .success(let frame) = result,
           let response = try? FetchResponse.decodeFrame(UnsafeRawBufferPointer(frame), version: version).response
         else { return self?.failed(wanted, at: leader) ?? () }
-        self?.take(response, UnsafeRawBufferPointer(frame), wanted, from: leader, on: broker?.connection, askedAt: now)
+        self?.apply(response, UnsafeRawBufferPointer(frame), wanted, from: leader, on: broker?.connection, askedAt: now)
       }
     }
   }
@@ -181,18 +183,24 @@ final class RecordCopier {
     -> FetchRequest
   {
     var request = FetchRequest()
-    (request.maxWaitMs, request.minBytes, request.maxBytes) = (Int32(clamping: wait.milliseconds), 1, bytes)
+    request.maxWaitMs = Int32(clamping: wait.milliseconds)
+    request.minBytes = 1
+    request.maxBytes = bytes
     request.topics = copies.byTopic.map { list in
       var topic = FetchRequest.FetchTopic()
-      (topic.topic, topic.topicId) = (list[0].partition.name.topic, list[0].mark.source)
+      topic.topic = list[0].partition.name.topic
+      topic.topicId = list[0].mark.source
       topic.partitions = list.map { copy in
         var row = FetchRequest.FetchPartition()
-        (row.partition, row.currentLeaderEpoch) = (copy.partition.id.partition.rawValue, copy.core.epoch.rawValue)
-        (row.fetchOffset, row.partitionMaxBytes) = (copy.log.end.rawValue, 4 << 20)
+        row.partition = copy.partition.id.partition.rawValue
+        row.currentLeaderEpoch = copy.core.epoch.rawValue
+        row.fetchOffset = copy.log.end.rawValue
+        row.partitionMaxBytes = 4 << 20
         if flaw("a mirror skips a record"), row.fetchOffset == 7 { row.fetchOffset += 1 }
         if case .sample(let offset) = copy.step(at: now) {
           let size = max(16 << 10, copy.log.batch(from: offset)?.totalSize ?? 0)
-          (row.fetchOffset, row.partitionMaxBytes) = (offset.rawValue, Int32(clamping: size))
+          row.fetchOffset = offset.rawValue
+          row.partitionMaxBytes = Int32(clamping: size)
         }
         return row
       }
@@ -206,7 +214,8 @@ final class RecordCopier {
     resume(leader, after: Self.pause)
   }
 
-  private func take(
+  /// Appends or compares the batches of a response, and fetches again.
+  private func apply(
     _ response: FetchResponse, _ frame: UnsafeRawBufferPointer, _ wanted: [Wanted], from leader: BrokerID,
     on connection: RemoteBroker.Connection?, askedAt: Instant
   ) {
@@ -219,9 +228,11 @@ final class RecordCopier {
       let name = topic.topic.isEmpty ? names[topic.topicId] ?? "" : topic.topic
       for row in topic.partitions {
         guard let (copy, epoch, step, offset) = places[TopicPartition(name, PartitionID(row.partitionIndex))],
-          partitions.current(copy.partition.id) != nil, copy.step(at: now) == step, copy.core.epoch == epoch,
-          copy.log.end == offset || flaw("a mirror copies after its promotion")
+          partitions.current(copy.partition.id) != nil, copy.step(at: now) == step, copy.core.epoch == epoch
         else { continue }
+        var continuesLog = copy.log.end == offset
+        if flaw("a mirror copies after its promotion") { continuesLog = true }
+        guard continuesLog else { continue }
         guard row.errorCode == 0 else {
           copy.core.refused(ErrorCode(rawValue: row.errorCode) ?? .unknownServerError, copy.log, at: now)
           continue

@@ -11,7 +11,7 @@ final class RemoteBroker {
   private(set) var connection = Connection()
   /// The requests for which the broker knows none of our versions.
   private(set) var lacking: Set<ApiKey> = []
-  /// Nil until the broker has told them, and after a connection has ended, because it may return with another version.
+  /// The broker's newest version of each request. Nil after a connection has ended, because it may have been upgraded.
   private var versions: [Int16: Int16]?
   private var waiting: [() -> Void] = []
 
@@ -22,7 +22,7 @@ final class RemoteBroker {
     channel.connected = { [weak self] in self?.connection = Connection() }
   }
 
-  /// `done` gets nil if there is no response.
+  /// Sends a request. `done` gets nil if there is no response.
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   func send<Request: RequestMessage>(
     _ request: Request, upTo newest: Int16 = .max, _ done: @escaping (Request.Response?) -> Void
@@ -36,10 +36,11 @@ final class RemoteBroker {
     }
   }
 
-  /// `work` gets nil if the broker does not answer, or knows no common version.
+  /// Finds the version for a request. `work` gets nil if the broker does not answer, or knows no common version.
   func withVersion<Request: RequestMessage>(of _: Request.Type, upTo newest: Int16, _ work: @escaping (Int16?) -> Void)
   {
-    let (key, ours) = (Request.apiKey, Request.validVersions)
+    let key = Request.apiKey
+    let ours = Request.validVersions
     let choose: () -> Void = { [weak self] in
       guard let self, let versions = self.versions else { return work(nil) }
       let version = min(versions[key.rawValue] ?? -1, ours.upperBound, newest)
@@ -61,26 +62,5 @@ final class RemoteBroker {
       self.waiting = []
       for work in ready { work() }
     }
-  }
-}
-
-/// Calls a function when all of several answers are there.
-final class Countdown {
-  private var open = 1
-  private var done: (() -> Void)?
-
-  func expect() { open += 1 }
-
-  func arrived() {
-    open -= 1
-    guard open == 0, let work = done else { return }
-    done = nil
-    work()
-  }
-
-  /// Call it once, after the first questions. An answer may lead to further ones before it has `arrived`.
-  func then(_ work: @escaping () -> Void) {
-    done = work
-    arrived()
   }
 }

@@ -22,7 +22,7 @@ final class RunningMirror {
   private var led: [HostedPartition] = []
   private var topicIDs: [String: TopicID] = [:]
   private var partitionCount = 0
-  /// Those that a switch in the other direction has made read-only.
+  /// The topics that a switch in the other direction has made read-only.
   private var fencedTopics: Set<String> = []
   private var stateSince: Instant
   private var lastStored = Instant.zero
@@ -35,11 +35,13 @@ final class RunningMirror {
   private static let graceOfGroups = TimeSpan.seconds(600)
   /// After this time a wait is a trouble, so that an alert tells of it.
   private static let longestWait = TimeSpan.seconds(120)
-  /// How far the source's clocks may be behind ours. Milliseconds.
-  private static let clockMargin: Int64 = 5000
+  /// How far the source's clocks may be behind ours.
+  private static let clockMarginMilliseconds: Int64 = 5000
 
   init(_ definition: MirrorDefinition, _ host: any MirrorHost) {
-    (self.definition, data, stateSince) = (definition, host.partitions.data, host.partitions.data.now)
+    self.definition = definition
+    data = host.partitions.data
+    stateSince = host.partitions.data.now
     link = SourceLink(data, definition, host)
     records = RecordCopier(host.partitions, link)
     catalog = CatalogCopier(data, link, host, mirror: definition.name)
@@ -73,13 +75,14 @@ final class RunningMirror {
       topic.partitions.indices.compactMap { partitions[TopicIDPartition(topic.id, PartitionID(Int32(clamping: $0)))] }
     }.filter(\.isLeader)
     records.update(led, new)
-    if new.state == .promoted, !flaw("a mirror copies after its promotion") { link.close() }
+    if flaw("a mirror copies after its promotion") { return }
+    if new.state == .promoted { link.close() }
   }
 
   /// The topics that only this mirror may write to.
   var copiedTopics: [String] { definition.state.isCopying ? Array(topicIDs.keys) : [] }
 
-  /// The living broker with the lowest id copies the catalog and the rights, and keeps the mirror's settings.
+  /// Whether this is the living broker with the lowest id, which copies topics and rights, and stores progress.
   private var isSteward: Bool { data.cluster.image.liveBrokers.first?.id == data.cluster.nodeID }
 
   private var waits: [String] { [offsets.last?.wait, isSteward ? access.wait : nil].compactMap(\.self) }
@@ -98,7 +101,7 @@ final class RunningMirror {
     access.tick(definition.state, at: now)
   }
 
-  /// The stored moment does not hold for an old topic that the login has only just got to see.
+  /// Removes the stored moment if it does not hold for an old topic that the login has only just got to see.
   private func withdrawCompleteness(at now: Instant) {
     guard definition.state.isCopying, let moment = definition.completeUntil, now - lastStored >= .milliseconds(200),
       records.copies.contains(where: { $0.beginsCopy(ofRecordsBefore: moment) })
@@ -108,8 +111,8 @@ final class RunningMirror {
     orders.store(.complete, [])
   }
 
-  /// Takes the reports of all brokers, which were asked at `began`.
-  func take(_ status: MirrorStatus, began: Instant) {
+  /// Copies offsets and stores progress according to the reports of all brokers, which were asked at `began`.
+  func act(on status: MirrorStatus, began: Instant) {
     self.status = status
     guard definition.state != .promoted else { return }
     if status.state == definition.state.rawValue { offsets.copy(definition, status, began: began) }
@@ -134,7 +137,7 @@ final class RunningMirror {
     lastStored = began
   }
 
-  /// No later leader could find out that tombstones were missed.
+  /// Stores which topics may have missed tombstones, because no later leader could find that out.
   private func storeStaleTopics(_ status: MirrorStatus) {
     let names = Set(status.partitions.filter { $0.trouble == .compacted }.map(\.topic))
     let ids = Set(names.compactMap { data.cluster.topic(named: $0).map { "\($0.id)" } })
@@ -147,46 +150,58 @@ final class RunningMirror {
   var report: MirrorReport {
     var report = MirrorReport()
     let now = data.now
-    (report.name, report.state, report.servers) = (definition.name, definition.state.rawValue, definition.servers)
-    (report.completeUntil, report.rightCount) = (
-      definition.completeUntil ?? -1, Int32(clamping: RightsPlan.grantedCount(of: definition.rights))
-    )
-    (report.topicCount, report.partitionCount) = (Int32(clamping: topicIDs.count), Int32(clamping: partitionCount))
-    (report.contactAge, report.topicsAge) = (now.age(of: link.lastContact), now.age(of: catalog.completeAt))
+    report.name = definition.name
+    report.state = definition.state.rawValue
+    report.servers = definition.servers
+    report.completeUntil = definition.completeUntil ?? -1
+    report.rightCount = Int32(clamping: RightsPlan.grantedCount(of: definition.rights))
+    report.topicCount = Int32(clamping: topicIDs.count)
+    report.partitionCount = Int32(clamping: partitionCount)
+    report.contactAge = now.age(of: link.lastContact)
+    report.topicsAge = now.age(of: catalog.completeAt)
     report.troubles =
       [link.trouble, offsets.last?.trouble].compactMap(\.self) + (isSteward ? catalog.troubles + access.troubles : [])
     if hasWaitedTooLong { report.troubles += waits }
     report.localGroups = offsets.localGroups.sorted()
     report.allGroupShards = Int32(clamping: data.cluster.topic(named: InternalTopics.offsets)?.partitions.count ?? 0)
     if let round = offsets.lastComplete {
-      (report.groupsAge, report.groupShards) = (now.age(of: round.began), Int32(clamping: round.shards.count))
+      report.groupsAge = now.age(of: round.began)
+      report.groupShards = Int32(clamping: round.shards.count)
       report.groupCount = Int32(clamping: round.groups.count)
     }
     let copies = Dictionary(records.copies.map { ($0.partition.id, $0) }) { $1 }
     let stops = StoredStop.all(in: definition.stops)
     report.details = details(copies, at: now)
     report.partitions = led.filter { $0.isHosted && $0.isLeader }.map { partition in
-      var row = MirrorReport.Partition()
-      (row.topic, row.index) = (partition.name.topic, partition.id.partition.rawValue)
-      (row.logEnd, row.highWatermark) = (partition.log.logEndOffset.rawValue, partition.highWatermark.rawValue)
-      row.lastEpoch = partition.lastRecordEpoch?.rawValue ?? -1
-      row.openTransactions = partition.copiedTransactions.map(\.id.rawValue)
-      row.abortedTransactions = partition.abortedAtPromotion.map(\.rawValue)
-      copies[partition.id]?.describe(in: &row, at: now)
-      // After the mirror's end, no leader compares the logs again.
-      if row.trouble == nil, !partition.isMirror, !row.isVerified, let stop = stops[partition.id] {
-        row.troubleName = stop.trouble.rawValue
-      }
-      if row.trouble == nil, definition.stale.contains("\(partition.id.topic)") {
-        row.troubleName = MirrorReport.Trouble.compacted.rawValue
-      }
-      // Records that were written after the promotion do not make up for missing ones.
-      if !partition.isMirror, row.sourceEnd >= 0, let end = copies[partition.id]?.copiedEnd {
-        row.logEnd = end.rawValue
-      }
-      return row
+      describe(partition, copies[partition.id], stop: stops[partition.id], at: now)
     }
     return report
+  }
+
+  private func describe(
+    _ partition: HostedPartition, _ copy: CopiedPartition?, stop: StoredStop?, at now: Instant
+  ) -> MirrorReport.Partition {
+    var row = MirrorReport.Partition()
+    row.topic = partition.name.topic
+    row.index = partition.id.partition.rawValue
+    row.logEnd = partition.log.logEndOffset.rawValue
+    row.highWatermark = partition.highWatermark.rawValue
+    row.lastEpoch = partition.lastRecordEpoch?.rawValue ?? -1
+    row.openTransactions = partition.copiedTransactions.map(\.id.rawValue)
+    row.abortedTransactions = partition.abortedAtPromotion.map(\.rawValue)
+    copy?.describe(in: &row, at: now)
+    // After the mirror's end, no leader compares the logs again.
+    if row.trouble == nil, !partition.isMirror, !row.isVerified, let stop {
+      row.troubleName = stop.trouble.rawValue
+    }
+    if row.trouble == nil, definition.stale.contains("\(partition.id.topic)") {
+      row.troubleName = MirrorReport.Trouble.compacted.rawValue
+    }
+    // Records that were written after the promotion do not make up for missing ones.
+    if !partition.isMirror, row.sourceEnd >= 0, let end = copy?.copiedEnd {
+      row.logEnd = end.rawValue
+    }
+    return row
   }
 
   private func details(_ copies: [TopicIDPartition: CopiedPartition], at now: Instant) -> MirrorDetails {
@@ -198,21 +213,24 @@ final class RunningMirror {
     // Every broker tells it, because a rejoin that misses it would keep withdrawn passwords.
     if !definition.state.isCopying {
       var legacy = MirrorLegacy()
-      (legacy.source, legacy.rights, legacy.users) = (definition.source, definition.rights, definition.users)
+      legacy.source = definition.source
+      legacy.rights = definition.rights
+      legacy.users = definition.users
       details.legacies = [legacy]
       if let note = sentence(MirrorStatus.readOnlyAgain, fencedTopics) { details.notes.append(note) }
     }
     guard definition.state == .promoted, partitionCount > 1 else { return details }
     // A transaction's records precede its markers. So it is whole if it ended before the mirror was last complete.
-    let since = (definition.completeUntil ?? 0) - Self.clockMargin
+    let since = (definition.completeUntil ?? 0) - Self.clockMarginMilliseconds
     for partition in led where partition.isHosted && partition.isLeader {
       let leastAge = copies[partition.id].map { (now - $0.lastMarkerAt).milliseconds } ?? 0
       for (producer, endedAt) in partition.copiedTransactions(endedSince: since) {
         var row = MirrorDetails.Transaction()
-        (row.producer, row.topic, row.index) = (
-          producer.rawValue, partition.name.topic, partition.id.partition.rawValue
-        )
-        row.endAge = max(leastAge, data.wallClock.subtracting(clamping: endedAt.adding(clamping: Self.clockMargin)))
+        row.producer = producer.rawValue
+        row.topic = partition.name.topic
+        row.index = partition.id.partition.rawValue
+        row.endAge = max(
+          leastAge, data.wallClock.subtracting(clamping: endedAt.adding(clamping: Self.clockMarginMilliseconds)))
         details.lateTransactions.append(row)
       }
     }

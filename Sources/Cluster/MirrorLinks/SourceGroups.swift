@@ -22,8 +22,12 @@ final class SourceGroups {
 
   /// Calls `found` for each group. Then `done` gets the reason why some may be missing, or nil.
   func list(at now: Instant, found: @escaping (String, RemoteBroker) -> Void, done: @escaping (String?) -> Void) {
-    if now - lastReset >= .seconds(60) { (method, lastReset) = (.topic, now) }
-    let (countdown, method) = (Countdown(), self.method)
+    if now - lastReset >= .seconds(60) {
+      method = .topic
+      lastReset = now
+    }
+    let countdown = Countdown()
+    let method = self.method
     var census = CoordinatorCensus()
     var silent = Set(link.brokers)
     for id in link.brokers {
@@ -59,16 +63,18 @@ final class SourceGroups {
     }
   }
 
-  /// `known` gets the coordinator of each shard, if the broker tells them.
+  /// Asks for the coordinator of each shard. `known` gets them, if the broker tells them.
   private func askCoordinators(
     _ broker: RemoteBroker, by method: Method, _ countdown: Countdown, known: @escaping ([BrokerID]) -> Void
   ) {
     switch method {
     case .blind: known([])
     case .topic:
-      var (request, topic) = (MetadataRequest(), MetadataRequest.MetadataRequestTopic())
+      var request = MetadataRequest()
+      var topic = MetadataRequest.MetadataRequestTopic()
       topic.name = InternalTopics.offsets
-      (request.topics, request.allowAutoTopicCreation) = ([topic], false)
+      request.topics = [topic]
+      request.allowAutoTopicCreation = false
       countdown.expect()
       broker.send(request, upTo: 12) { [weak self] response in
         defer { countdown.arrived() }

@@ -9,7 +9,7 @@ import Wire
 
 /// This broker's connections to the source of one mirror, with the mirror's login.
 final class SourceLink {
-  /// Responses keep their order, so a long poll and a long list each need a connection of their own.
+  /// What a connection is for. Responses keep their order, so a long poll and a long list each need their own.
   enum Purpose: Int { case leaders, records, catalog, access }
 
   private struct Key: Hashable {
@@ -40,16 +40,18 @@ final class SourceLink {
   /// Why TLS or the login has failed at an address, and when it first and last did so without a long pause.
   private var rejections: [Address: (reason: String, first: Instant, last: Instant)] = [:]
 
-  /// A mirror cannot work without these.
+  /// The requests without which a mirror cannot work.
   private static let needed: [ApiKey] = [
     .metadata, .offsetForLeaderEpoch, .listOffsets, .fetch, .describeConfigs, .listGroups, .offsetFetch,
   ]
   private static let rejectionLasts = TimeSpan.seconds(5)
 
   init(_ data: DataLoop, _ definition: MirrorDefinition, _ host: any MirrorHost) {
-    (self.data, self.definition) = (data, definition)
+    self.data = data
+    self.definition = definition
     givenCount = SettingValue.items(definition.servers).count
-    let all = flaw("a mirror forgets the brokers of its source") ? definition.servers : definition.addresses
+    var all = definition.addresses
+    if flaw("a mirror forgets the brokers of its source") { all = definition.servers }
     bootstrap = SettingValue.items(all).compactMap { text in
       guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()) else { return nil }
       return Address(host: String(text[..<colon].filter { $0 != "[" && $0 != "]" }), port: port)
@@ -61,7 +63,7 @@ final class SourceLink {
     }
   }
 
-  /// `ClientSecurity.portable` writes the text.
+  /// Reads the stored login, which `ClientSecurity.portable` has written.
   private static func security(_ text: String, on data: DataLoop, _ host: any MirrorHost) throws -> PeerSecurity {
     let values = Dictionary(PropertiesFile(text).entries.map { ($0.key, $0.value) }) { $1 }
     var transport: (any TransportSecurity)?
@@ -73,7 +75,8 @@ final class SourceLink {
       return PeerSecurity(transport)
     }
     guard mechanism == .oauthBearer else {
-      let (user, password) = (values["sasl.username"] ?? "", values["sasl.password"] ?? "")
+      let user = values["sasl.username"] ?? ""
+      let password = values["sasl.password"] ?? ""
       return PeerSecurity(transport, NodeLogin(mechanism, user: user, password: password, secrets: host.secrets))
     }
     // Whoever defines a mirror must not be able to send this machine's files to a server.
@@ -114,7 +117,7 @@ final class SourceLink {
   /// The source's living brokers, sorted.
   var brokers: [BrokerID] { addresses.keys.sorted() }
 
-  /// Nil if its address is unknown.
+  /// The connection to a broker. Nil if its address is unknown.
   func broker(_ id: BrokerID, for purpose: Purpose) -> RemoteBroker? {
     addresses[id].flatMap { connection(Key(address: $0, purpose: purpose)) }
   }
@@ -137,7 +140,7 @@ final class SourceLink {
     rejections[address] = (reason, earlier ?? data.now, data.now)
   }
 
-  /// An address that is only remembered may belong to somebody else by now.
+  /// Whether the address is certainly the source's. One that is only remembered may belong to somebody else by now.
   private func isOfSource(_ address: Address) -> Bool {
     bootstrap.prefix(givenCount).contains(address) || addresses.values.contains(address)
   }
@@ -167,18 +170,22 @@ final class SourceLink {
     asked.insert(key)
     broker.send(request, upTo: 12) { [weak self] response in
       self?.asked.remove(key)
-      guard let self, !self.isClosed, let response, self.take(response, from: key.address) else { return done(nil) }
+      guard let self, !self.isClosed, let response, self.learnBrokers(response, from: key.address) else {
+        return done(nil)
+      }
       done((response, self.addresses.first { $0.value == key.address }?.key ?? .none))
     }
   }
 
-  private func take(_ response: MetadataResponse, from address: Address) -> Bool {
+  /// Notes the source's living brokers. Returns false if the response is another cluster's, or names none.
+  private func learnBrokers(_ response: MetadataResponse, from address: Address) -> Bool {
     guard definition.source.isEmpty || response.clusterId == definition.source else {
       if isOfSource(address) { obstacle = "another cluster than the source answers at \(definition.servers)" }
       return false
     }
     guard !response.brokers.isEmpty else { return false }
-    (obstacle, lastContact) = (nil, data.now)
+    obstacle = nil
+    lastContact = data.now
     addresses = Dictionary(
       response.brokers.map { (BrokerID($0.nodeId), Address(host: $0.host, port: UInt16(clamping: $0.port))) }
     ) { $1 }

@@ -14,7 +14,10 @@ package struct CoordinatorCensus: Sendable {
     for (shard, leaders) in zip(before, after).enumerated() where leaders == (broker, broker) { listed.insert(shard) }
   }
 
-  package var isComplete: Bool { listed.count == shardCount || flaw("groups of a dead coordinator count as copied") }
+  package var isComplete: Bool {
+    if flaw("groups of a dead coordinator count as copied") { return true }
+    return listed.count == shardCount
+  }
 
   /// Names of groups with consecutive hash codes. So each of up to 200 shards coordinates one of them.
   package static let probes: [String] = (0..<200).map { (number: UInt8) in

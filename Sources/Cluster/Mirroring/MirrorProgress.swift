@@ -9,7 +9,7 @@ package struct MirrorProgress: Sendable {
   package private(set) var sourceEnd = Offset.none
   package private(set) var caughtUpAt: Instant?
   package private(set) var completeAt: Instant?
-  /// The oldest first.
+  /// The source's ends that the local high watermark has not reached yet, the oldest first.
   private var claims: [(end: Offset, at: Instant)] = []
   private var confirmedAt: Instant?
 
@@ -29,7 +29,7 @@ package struct MirrorProgress: Sendable {
     if let confirmedAt { confirm(upTo: confirmedAt) }
   }
 
-  /// At this moment, the source's leader was still the same.
+  /// Notes that the source's leader was still the same at this moment.
   mutating func confirm(upTo moment: Instant) {
     let confirmed = max(moment, confirmedAt ?? moment)
     confirmedAt = confirmed
@@ -37,5 +37,9 @@ package struct MirrorProgress: Sendable {
   }
 
   /// Forgets what the source's last leader has said and nobody has confirmed.
-  mutating func doubt() { (claims, caughtUpAt, confirmedAt) = ([], completeAt, nil) }
+  mutating func doubt() {
+    claims = []
+    caughtUpAt = completeAt
+    confirmedAt = nil
+  }
 }

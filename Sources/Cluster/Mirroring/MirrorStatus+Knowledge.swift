@@ -10,6 +10,6 @@ extension MirrorStatus {
     word == .promoted && topicCount > 0 && !notes.contains { $0.hasPrefix(Self.readOnlyAgain) }
   }
 
-  /// A coordinator counts its groups when it copies their offsets, so one that has not reached the source has no number.
+  /// The number of groups. Nil until the coordinators have copied offsets, because only then do they count them.
   package var knownGroupCount: Int? { groupsCopiedAt == nil ? nil : groupCount }
 }

@@ -7,7 +7,10 @@ package struct OffsetPlan: Sendable {
     package let offset: Int64
     package let metadata: String
 
-    package init(_ offset: Int64, metadata: String? = nil) { (self.offset, self.metadata) = (offset, metadata ?? "") }
+    package init(_ offset: Int64, metadata: String? = nil) {
+      self.offset = offset
+      self.metadata = metadata ?? ""
+    }
   }
 
   package typealias Positions = [TopicPartition: Position]
@@ -21,12 +24,13 @@ package struct OffsetPlan: Sendable {
   /// - Parameters:
   ///   - local: the group's offsets here, in the mirror's partitions.
   ///   - copied: the source's offsets of the last plan that was carried out.
-  ///   - renews: offsets expire if nobody commits them, so from time to time equal ones are committed, too.
+  ///   - renews: whether equal offsets are committed, too. They expire if nobody does that from time to time.
   package init(source: Positions, local: Positions, copied: Positions, state: MirrorState, renews: Bool) {
     let commits = source.filter { place, position in
       // After a switch, the group may have read on here, or its operator may have moved it back.
       guard state.isCopying else { return position != copied[place] && position.offset > local[place]?.offset ?? -1 }
-      let present = flaw("a tried group keeps its offsets") ? copied[place] : local[place]
+      var present = local[place]
+      if flaw("a tried group keeps its offsets") { present = copied[place] }
       return renews || state == .switching || position != present
     }
     self.commits = commits

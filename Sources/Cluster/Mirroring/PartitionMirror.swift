@@ -52,7 +52,7 @@ package struct PartitionMirror: Sendable {
 
   private enum Phase: Equatable {
     case searching, copying
-    /// `older`: the next question in the search for a fork, and the first answer.
+    /// In the search for a fork, `older` is the next epoch to ask about, and `firstEnd` is the first answer.
     case comparing(older: LeaderEpoch?, firstEnd: Offset?)
     case checking(ContentCheck, Fork?)
     case stopped(until: Instant)
@@ -68,15 +68,16 @@ package struct PartitionMirror: Sendable {
   package private(set) var epoch = LeaderEpoch.none
   package private(set) var trouble: MirrorReport.Trouble?
   package private(set) var progress = MirrorProgress()
-  /// See `MirrorReport.Partition`.
+  /// The first offset of the records that only a stopped copy has.
   package private(set) var ownFrom = Offset.none
+  /// Where a stopped copy could go on after a rejoin has cut it. None if it must be copied anew.
   package private(set) var resumeAt = Offset.none
   private var phase = Phase.searching
   private var highestEpoch = LeaderEpoch.none
   /// Since when the source's brokers have named only lower epochs than `highestEpoch`.
   private var lowerSince: Instant?
   private var epochStart = Offset.none
-  /// The log has differed from the source's, or its topic was gone. Only an equal last batch lets it go on.
+  /// Whether only an equal last batch lets it go on, because the log has differed, or its topic was gone.
   private var needsProof: Bool
   /// Whether the whole mirror has once had everything. From then on, no record may expire before it is copied.
   package var wasComplete = false
@@ -87,6 +88,8 @@ package struct PartitionMirror: Sendable {
   package var isVerified: Bool { phase == .copying }
   package var isSearching: Bool { phase == .searching && trouble == nil }
 
+  /// What to ask the source next.
+  ///
   /// - Parameter limit: copied batches must have lower epochs. The mirror waits until the controller has raised it.
   package func step(_ log: some MirroredLog, below limit: LeaderEpoch, at now: Instant) -> Step {
     guard leader != .none else { return .wait }
@@ -101,18 +104,22 @@ package struct PartitionMirror: Sendable {
 
   // MARK: the source's metadata
 
+  /// Takes the leader that the source's metadata names.
+  ///
   /// - Parameter isWitness: whether it comes from another broker than the leader, or there is no other.
   package mutating func learn(leader new: BrokerID, epoch newEpoch: LeaderEpoch, askedAt: Instant, isWitness: Bool) {
     guard newEpoch >= epoch || leader == .none else { return }
     if newEpoch > highestEpoch { progress.doubt() }
     if newEpoch >= highestEpoch {
-      (highestEpoch, lowerSince) = (newEpoch, nil)
+      highestEpoch = newEpoch
+      lowerSince = nil
     } else if isWitness {
       // Old metadata passes soon. If the epoch stays lower, the source was restored from a backup.
       let since = lowerSince ?? askedAt
       lowerSince = since
       if askedAt - since >= .seconds(5) {
-        (highestEpoch, lowerSince) = (newEpoch, nil)
+        highestEpoch = newEpoch
+        lowerSince = nil
         progress.doubt()
       }
     }
@@ -120,27 +127,34 @@ package struct PartitionMirror: Sendable {
       if isWitness, phase == .copying { progress.confirm(upTo: askedAt) }
       return
     }
-    (leader, epoch) = (new, newEpoch)
+    leader = new
+    epoch = newEpoch
     phase = new == .none ? .searching : .comparing(older: nil, firstEnd: nil)
   }
 
   /// The source has no leader for this partition that the mirror may ask.
   package mutating func lose(_ reason: MirrorReport.Trouble? = nil, _ log: some MirroredLog) {
-    (leader, phase) = (.none, .searching)
+    leader = .none
+    phase = .searching
     guard let reason else { return }
     if reason == .deleted { needsProof = true }
-    (trouble, ownFrom, resumeAt) = (reason, reason == .replaced ? log.start : .none, .none)
+    trouble = reason
+    ownFrom = reason == .replaced ? log.start : .none
+    resumeAt = .none
   }
 
   // MARK: the source's leader
 
+  /// Takes the answer to `Step.compare`.
+  ///
   /// Returns the offset at which the local log must begin, if it is new and the source's does not begin at 0.
   package mutating func compared(
     _ answer: Comparison, about asked: LeaderEpoch, _ log: some MirroredLog, at now: Instant
   ) -> Offset? {
     epochStart = answer.epochStart
     guard answer.start <= log.end else {
-      let isFirstCopy = !wasComplete || flaw("an empty copy skips expired records")
+      var isFirstCopy = !wasComplete
+      if flaw("an empty copy skips expired records") { isFirstCopy = true }
       guard log.end == .zero, progress.caughtUpAt == nil, isFirstCopy else {
         stop(.overtaken, own: log.start, resume: answer.start, at: now)
         return nil
@@ -158,9 +172,13 @@ package struct PartitionMirror: Sendable {
       if fits { beginCopying() } else { stop(.diverged, own: log.start, at: now) }
       return nil
     }
-    if asked == last, answer.epoch == last, flaw("a mirror ignores a fork") {
+    let hasLastEpoch = asked == last && answer.epoch == last
+    if flaw("a mirror ignores a fork"), hasLastEpoch {
       beginCopying()
-    } else if asked == last, answer.epoch == last, answer.epochEnd >= log.end {
+      return nil
+    }
+    if hasLastEpoch, answer.epochEnd >= log.end {
+      // The epochs agree, so the batches decide.
       proceed(ContentCheck(from: max(log.start, answer.start), to: log.end), nil, log, at: now)
     } else {
       searchFork(answer, about: asked, log, at: now)
@@ -168,7 +186,7 @@ package struct PartitionMirror: Sendable {
     return nil
   }
 
-  /// As a follower does it (KIP-279): back to the newest epoch that both logs have.
+  /// Goes back to the newest epoch that both logs have, as a follower does (KIP-279).
   private mutating func searchFork(
     _ answer: Comparison, about asked: LeaderEpoch, _ log: some MirroredLog, at now: Instant
   ) {
@@ -188,7 +206,9 @@ package struct PartitionMirror: Sendable {
     }
     let fork = max(log.start, min(local.offset, answer.epochEnd))
     // Replicas tell the two histories apart by their epochs. So all of the source's must be newer than ours.
-    let canCut = firstEnd <= fork && (epoch > log.lastEpoch ?? .none || flaw("a cut ignores reused epochs"))
+    var hasNewerEpochs = epoch > log.lastEpoch ?? .none
+    if flaw("a cut ignores reused epochs") { hasNewerEpochs = true }
+    let canCut = firstEnd <= fork && hasNewerEpochs
     // Before its start, the source cannot tell what it once had.
     let found = Fork(ownFrom: fork <= answer.start ? log.start : fork, resumeAt: canCut ? fork : .none)
     proceed(ContentCheck(from: max(log.start, answer.start), to: fork), found, log, at: now)
@@ -202,13 +222,16 @@ package struct PartitionMirror: Sendable {
   }
 
   private mutating func proceed(_ check: ContentCheck, _ fork: Fork?, _ log: some MirroredLog, at now: Instant) {
-    let trustsEpochs = flaw("a mirror trusts equal epochs")
-    let lacksProof = needsProof && check.equalUntil != log.end && !flaw("a stopped copy resumes without proof")
-    if !check.isDone, !trustsEpochs {
+    var needsSample = !check.isDone
+    var lacksProof = needsProof && check.equalUntil != log.end
+    if flaw("a mirror trusts equal epochs") { needsSample = false }
+    if flaw("a mirror trusts equal epochs") { lacksProof = false }
+    if flaw("a stopped copy resumes without proof") { lacksProof = false }
+    if needsSample {
       phase = .checking(check, fork)
     } else if let fork, !check.differs {
       stop(.diverged, own: fork.ownFrom, resume: fork.resumeAt, at: now)
-    } else if check.differs || lacksProof, !trustsEpochs {
+    } else if check.differs || lacksProof {
       // Both histories have the same epochs, so no cut could tell them apart.
       stop(.diverged, own: check.equalUntil ?? log.start, at: now)
     } else {
@@ -216,18 +239,24 @@ package struct PartitionMirror: Sendable {
     }
   }
 
-  /// The source's log may not be the one that was compared.
+  /// Begins the comparison anew, because the source's log may not be the one that was compared.
   package mutating func compareAgain() { phase = .comparing(older: nil, firstEnd: nil) }
 
   private mutating func beginCopying() {
-    (phase, needsProof, ownFrom, resumeAt) = (.copying, false, .none, .none)
+    phase = .copying
+    needsProof = false
+    ownFrom = .none
+    resumeAt = .none
     if trouble != .compacted { trouble = nil }
   }
 
   package mutating func stop(
     _ reason: MirrorReport.Trouble, own: Offset = .none, resume: Offset = .none, at now: Instant
   ) {
-    (phase, trouble, ownFrom, resumeAt) = (.stopped(until: now + .seconds(5)), reason, own, resume)
+    phase = .stopped(until: now + .seconds(5))
+    trouble = reason
+    ownFrom = own
+    resumeAt = resume
     if reason == .diverged { needsProof = true }
     progress.doubt()
   }

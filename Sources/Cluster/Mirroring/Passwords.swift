@@ -17,7 +17,7 @@ package struct Passwords: Equatable, Sendable {
 
   private(set) var stamps: [Owner: String] = [:]
 
-  /// From Apache Kafka, which only tells that there is a password.
+  /// The stamp of a password in Apache Kafka, which only tells that there is a password.
   static let unknownStamp = "?"
   fileprivate static let tag: UInt32 = 10_000
 

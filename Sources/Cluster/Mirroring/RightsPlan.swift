@@ -10,17 +10,18 @@ package struct RightsPlan: Sendable {
   /// What the mirror must store before it grants anything, sorted. An entry stays in it until it is gone here, so none
   /// is left behind if a broker dies.
   package let fingerprints: [String]
-  /// The source has them, but this cluster revoked them before it began to follow.
+  /// The source's entries that this cluster revoked before it began to follow.
   package let withheld: [AccessControlEntry]
 
-  /// For one request. A later plan has the rest.
+  /// The most changes in one request. A later plan has the rest.
   private static let mostChanges = 1000
 
-  /// The fence of a switch stays at the source.
+  /// Compares the two clusters' entries. The fence of a switch stays at the source.
   ///
   /// - Parameter copied: the `fingerprints` of the last plan that was carried out.
   package init(source: [AccessControlEntry], local: [AccessControlEntry], copied: [String]) {
-    let (present, known) = (Set(local), Set(copied))
+    let present = Set(local)
+    let known = Set(copied)
     let absent = source.filter { !present.contains($0) && $0.isWithheld(by: known) }
     let wanted = Set(source.withoutFence).subtracting(absent)
     let entries = source.filter(wanted.contains)
@@ -31,6 +32,7 @@ package struct RightsPlan: Sendable {
     let added = missing.filter { $0.permission == .deny } + missing.filter { $0.permission != .deny }
     let withdrawn = revoked.filter { $0.permission != .deny }
     let removed = withdrawn.isEmpty && missing.isEmpty ? revoked : withdrawn
+    invariant(wanted.isDisjoint(with: removed), "a mirror revokes a right that its source has")
     creations.creations = added.prefix(Self.mostChanges).map(CreateAclsRequest.AclCreation.init)
     deletions.filters = removed.prefix(Self.mostChanges).map {
       DeleteAclsRequest.DeleteAclsFilter(AccessControlFilter($0))
@@ -51,7 +53,7 @@ extension [AccessControlEntry] {
 }
 
 extension AccessControlEntry {
-  /// It is stored, so it must never change.
+  /// A hash of the entry. It is stored, so it must never change.
   var fingerprint: String {
     let codes = "[\(pattern.type.rawValue), \(pattern.patternType.rawValue), \(operation.rawValue)]"
     return shortHash("\(codes) \(permission.rawValue) \(pattern.name)\n\(principal)\n\(host)".utf8)
@@ -62,7 +64,7 @@ extension AccessControlEntry {
   /// Whether a mirror that has stored these fingerprints must not grant it.
   package func isWithheld(by fingerprints: Set<String>) -> Bool { fingerprints.contains(withheldFingerprint) }
 
-  /// With `*` after a prefix.
+  /// The resource's name, with `*` after a prefix.
   package var resourceName: String { pattern.patternType == .prefixed ? "\(pattern.name)*" : pattern.name }
 
   package var summary: String {
@@ -71,7 +73,7 @@ extension AccessControlEntry {
   }
 }
 
-/// Up to eight letters and digits.
+/// A hash of up to eight letters and digits.
 func shortHash(_ bytes: some Sequence<UInt8>) -> String {
   var hash = ContentHash()
   hash.add(bytes)

@@ -6,10 +6,10 @@ import Wire
 package struct StoredStop: Equatable, Sendable, CustomStringConvertible {
   package let partition: TopicIDPartition
   package let trouble: MirrorReport.Trouble
-  /// A log that ends elsewhere was mended since.
+  /// The log's end at that time. A log that ends elsewhere was mended since.
   package let end: Offset
 
-  /// They must fit into one setting.
+  /// The most stops that fit into one setting.
   private static let most = 500
 
   package var description: String { "\(partition.topic):\(partition.partition):\(trouble.rawValue):\(end)" }

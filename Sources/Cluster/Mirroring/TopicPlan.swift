@@ -10,7 +10,8 @@ package struct TopicPlan: Sendable {
     package var settings: [String: String]
 
     package init(partitions: Int, settings: [String: String]) {
-      (self.partitions, self.settings) = (partitions, settings)
+      self.partitions = partitions
+      self.settings = settings
     }
   }
 
@@ -27,7 +28,7 @@ package struct TopicPlan: Sendable {
   /// How many more metadata records this plan may cause. A later plan has the rest.
   private var room = 2000
 
-  /// These decide which records a topic keeps and takes. So the copy gets them also if they are the source's defaults.
+  /// The settings that decide which records a topic keeps and takes. A copy also gets the source's defaults for them.
   private static let essential = Set(
     [
       TopicSettings.cleanupPolicy, TopicSettings.retentionMs, TopicSettings.retentionBytes,
@@ -40,10 +41,15 @@ package struct TopicPlan: Sendable {
 
   /// - Parameter brokers: how many brokers may get replicas.
   package init(mirror: String, defaults: SettingSources, brokers: Int) {
-    (self.mirror, self.defaults, self.brokers) = (mirror, defaults, brokers)
-    (creations.timeoutMs, growth.timeoutMs) = (10_000, 10_000)
+    self.mirror = mirror
+    self.defaults = defaults
+    self.brokers = brokers
+    creations.timeoutMs = 10_000
+    growth.timeoutMs = 10_000
   }
 
+  /// Plans one of the source's topics.
+  ///
   /// - Parameter described: the topic's settings at the source. Nil if they were not asked for.
   package mutating func add(
     _ source: MetadataResponse.MetadataResponseTopic,
@@ -68,7 +74,9 @@ package struct TopicPlan: Sendable {
     guard room > 0 else { return }
     if source.partitions.count > local.partitions {
       var topic = CreatePartitionsRequest.CreatePartitionsTopic()
-      (topic.name, topic.count, topic.assignments) = (name, Int32(clamping: source.partitions.count), nil)
+      topic.name = name
+      topic.count = Int32(clamping: source.partitions.count)
+      topic.assignments = nil
       growth.topics.append(topic)
       room -= source.partitions.count - local.partitions
     }
@@ -84,7 +92,7 @@ package struct TopicPlan: Sendable {
     change(name, from: local.settings, to: wanted)
   }
 
-  /// Settings about brokers, tiers and mirrors belong to their cluster.
+  /// Whether a copy gets this setting. Those about brokers, tiers and mirrors belong to their cluster.
   private static func isCopied(_ name: String) -> Bool {
     TopicSettings.table[name] != nil && !name.hasSuffix(".throttled.replicas")
       && !["streamsocial.", "remote.", "local."].contains(where: name.hasPrefix)
@@ -105,7 +113,7 @@ package struct TopicPlan: Sendable {
     return settings
   }
 
-  /// Before version 4, Kafka has one limit for both directions. It holds unless the newer settings have a limit.
+  /// Splits the single limit on timestamps that Kafka has before version 4, unless the newer settings have a limit.
   private static func withTimestampLimits(
     _ rows: [DescribeConfigsResponse.DescribeConfigsResourceResult]
   ) -> [DescribeConfigsResponse.DescribeConfigsResourceResult] {
@@ -121,11 +129,13 @@ package struct TopicPlan: Sendable {
   private mutating func create(_ source: MetadataResponse.MetadataResponseTopic, _ settings: [String: String]) {
     var topic = CreateTopicsRequest.CreatableTopic()
     let factor = source.partitions.map(\.replicaNodes.count).min() ?? 1
-    (topic.name, topic.numPartitions) = (source.name ?? "", Int32(clamping: source.partitions.count))
+    topic.name = source.name ?? ""
+    topic.numPartitions = Int32(clamping: source.partitions.count)
     topic.replicationFactor = Int16(clamping: min(brokers, max(factor, defaults.integer(.defaultReplicationFactor))))
     topic.configs = settings.sorted { $0.key < $1.key }.map { name, value in
       var config = CreateTopicsRequest.CreatableTopicConfig()
-      (config.name, config.value) = (name, value)
+      config.name = name
+      config.value = value
       return config
     }
     creations.topics.append(topic)

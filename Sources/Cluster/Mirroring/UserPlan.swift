@@ -13,7 +13,7 @@ package struct UserPlan: Sendable {
   /// Users whose password should go, but must be left to the operator.
   package private(set) var outdated: Set<String> = []
 
-  /// Stored as `OWNER:SOURCE:LOCAL:STATE`. An empty stamp means no password.
+  /// What is remembered of one password, as `OWNER:SOURCE:LOCAL:STATE`. An empty stamp means no password.
   private struct Entry {
     var source: String
     var local: String
@@ -27,7 +27,7 @@ package struct UserPlan: Sendable {
 
   /// The first memory of a mirror whose clusters have a common past that nobody remembers.
   package static let lostMemory = [apart]
-  /// In the first memory of a mirror whose clusters have been apart. It does not know users that were created meanwhile.
+  /// An item in the first memory of clusters that have been apart: users that were created meanwhile are unknown.
   package static let apart = "?"
   /// Begins the stamp of a mechanism that the source lacks for a user. The rest is that of the user's other mechanism.
   private static let borrowed = "~"
@@ -84,11 +84,12 @@ package struct UserPlan: Sendable {
     return old != new && (isGone || ![old, new].contains { $0.hasSuffix(Passwords.unknownStamp) })
   }
 
-  /// A request may name a user only once. A later plan has the rest.
+  /// Plans the deletion of a password. A request may name a user only once. A later plan has the rest.
   private mutating func delete(_ owner: Passwords.Owner) {
     guard request.deletions.last?.name != owner.user, request.deletions.count < Self.mostDeletions else { return }
     var deletion = AlterUserScramCredentialsRequest.ScramCredentialDeletion()
-    (deletion.name, deletion.mechanism) = (owner.user, owner.mechanism)
+    deletion.name = owner.user
+    deletion.mechanism = owner.mechanism
     request.deletions.append(deletion)
   }
 

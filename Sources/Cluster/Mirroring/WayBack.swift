@@ -5,9 +5,9 @@ import Wire
 /// What a cluster's new mirror starts from, when it follows the cluster that has taken over from it. The ended mirror
 /// there remembers what both had in common, so the new one takes away here what was taken away there.
 package struct WayBack: Sendable {
-  /// For the fields of the same names in the new `MirrorDefinition`.
-  package let rights: [String]
-  package let users: [String]
+  /// The values for the fields of the same names in the new `MirrorDefinition`.
+  package private(set) var rights: [String]
+  package private(set) var users: [String]
   /// Entries that only this cluster has. The mirror removes `revoked`. The source never had `kept`.
   package let revoked: [AccessControlEntry]
   package let kept: [AccessControlEntry]
@@ -17,7 +17,9 @@ package struct WayBack: Sendable {
   /// - Parameter legacy: nil if it is lost or cannot be read. Then every right that the source lacks counts as revoked.
   /// - Parameter isNew: whether this cluster has only its id from the past. Then it has revoked nothing.
   package init(local: [AccessControlEntry], source: [AccessControlEntry], legacy: MirrorLegacy?, isNew: Bool = false) {
-    let (here, there, common) = (Set(local), Set(source), legacy.map { Set($0.rights) })
+    let here = Set(local)
+    let there = Set(source)
+    let common = legacy.map { Set($0.rights) }
     func wasCommon(_ entry: AccessControlEntry) -> Bool {
       common.map { $0.contains(entry.fingerprint) || entry.isWithheld(by: $0) } ?? (entry.permission == .allow)
     }
@@ -27,8 +29,11 @@ package struct WayBack: Sendable {
     let remembers = common != nil && !isNew
     withheld = source.filter { remembers && $0.permission == .allow && !here.contains($0) && wasCommon($0) }
     let adopted = here.intersection(there).union(revoked).map(\.fingerprint)
-    let barred = flaw("the way back grants revoked rights again") ? [] : withheld.map(\.withheldFingerprint)
-    rights = flaw("the way back keeps revoked rights") ? [] : Set(adopted + barred).sorted()
-    users = flaw("the way back keeps old passwords") ? [] : UserPlan.reversed(legacy?.users ?? [])
+    var barred = withheld.map(\.withheldFingerprint)
+    if flaw("the way back grants revoked rights again") { barred = [] }
+    rights = Set(adopted + barred).sorted()
+    users = UserPlan.reversed(legacy?.users ?? [])
+    if flaw("the way back keeps revoked rights") { rights = [] }
+    if flaw("the way back keeps old passwords") { users = [] }
   }
 }

@@ -7,16 +7,16 @@ import Wire
 
 /// What a procedure has seen of one cluster. Apart from `topics`, it has only the mirror's topics and groups.
 package struct ClusterFacts {
-  /// Each fills the properties of its name.
+  /// A question to a cluster. Each fills the properties of its name.
   package enum Aspect {
     case statuses, definitions, starts, ends, copiedEnds, groups, transactions, producers, users
-    /// As any broker knows them.
+    /// The marks or rights as any broker knows them.
     case marks, rights
-    /// As all living brokers know them. It waits while they disagree.
+    /// The same as all living brokers know them. It waits while they disagree.
     case agreedMarks, agreedRights
-    /// Also the groups that the mirror leaves out.
+    /// The groups, with those that the mirror leaves out.
     case allGroups
-    /// Needs `rights`.
+    /// The topics that the login may not see. Look at `rights` first.
     case hiddenTopics
   }
 
@@ -24,23 +24,23 @@ package struct ClusterFacts {
   struct OpenProducer: Hashable {
     var place: TopicPartition
     var id: Int64
-    /// Tells its transactions apart. Nil if the login may not know it.
+    /// Where the transaction begins, which tells it from later ones. Nil if the login may not know it.
     var firstOffset: Int64?
   }
 
   var metadata = ClusterMetadata()
-  /// Nil for Apache Kafka, and if a broker is older than mirrors.
+  /// The status of each mirror. Nil for Apache Kafka, and if a broker is older than mirrors.
   var statuses: [MirrorStatus]?
   var definitions: [MirrorDefinition] = []
-  /// Those that have ended, also deleted ones. They come with the definitions.
+  /// The mirrors that have ended, also deleted ones. They come with the definitions.
   var endedMirrors: [MirrorDefinition] = []
   /// The ids of other clusters' topics whose promoted copies were deleted here. It comes with the definitions. Nil if
   /// the login may not read them.
   var deletedOriginals: Set<String>?
-  /// Those with a password in the metadata. Nil if the cluster does not tell them.
+  /// The users with a password in the metadata. Nil if the cluster does not tell them.
   var users: Set<String>?
   var marks: [String: MirrorMark] = [:]
-  /// It comes with the marks.
+  /// The topics with `cleanup.policy=compact`. They come with the marks.
   var compactedTopics: Set<String> = []
   var starts: [TopicPartition: Int64] = [:]
   /// The leaders' log end offsets, with records that are not committed yet.
@@ -50,7 +50,7 @@ package struct ClusterFacts {
   var rights = ClusterRights.invisible
   /// Names and patterns of topics that the login could not see if they existed.
   var hiddenTopics: [String] = []
-  /// Sorted. Nil if the login may not list them.
+  /// The groups, sorted. Nil if the login may not list them.
   var groups: [GroupFacts]?
   var transactions: [TransactionFacts] = []
   var producers: [OpenProducer] = []
@@ -66,12 +66,12 @@ package struct ClusterFacts {
     return { copies.contains($0) || mirror.copies(topic: $0) }
   }
 
-  /// Sorted.
+  /// The names of these topics, sorted, without internal ones.
   func topics(where isMeant: (String) -> Bool) -> [String] {
     topics.filter { !$0.value.isInternal && isMeant($0.key) }.keys.sorted()
   }
 
-  /// Sorted.
+  /// The topics that this mirror has marked with this role, sorted.
   func topics(_ role: MirrorMark.Role, of mirror: String) -> [String] {
     topics { marks[$0]?.role == role && marks[$0]?.mirror == mirror }
   }
@@ -80,6 +80,6 @@ package struct ClusterFacts {
 }
 
 extension Sequence<AccessControlEntry> {
-  /// In an order that is the same in every process.
+  /// The entries in an order that is the same in every process.
   var ordered: [AccessControlEntry] { map { ($0.summary, $0) }.sorted { $0.0 < $1.0 }.map(\.1) }
 }

@@ -43,25 +43,27 @@ package enum ProcedureEffect {
   case saveRecords([TopicPartition: Range<Int64>])
 }
 
+/// One of the two clusters.
 package enum Side: Sendable {
   /// The cluster that has the mirror.
   case here
   case source
 }
 
-/// Each of these may be sent twice. Our controllers refuse a change of settings that a later one has overtaken.
+/// A change of one cluster. It may be sent twice. Our controllers refuse a change of settings that a later one has
+/// overtaken.
 package enum ClusterChange {
-  /// `isRunning`: the mirror copies already, and the change must not start it again if it ends meanwhile.
+  /// Stores a mirror. If it `isRunning` already, the change does not start it again, should it end meanwhile.
   case define(MirrorDefinition, isRunning: Bool)
   case state(MirrorState, of: String)
-  /// Nil removes a topic's mark.
+  /// Sets the topics' marks. Nil removes one.
   case marks([(topic: String, mark: MirrorMark?)])
   /// Changes nothing in this topic, but overtakes the changes that are still under way.
   case overtake(topic: String)
   case grant([AccessControlEntry])
   case revoke([AccessControlEntry])
   case deleteTopics([TopicID])
-  /// Also fences the transaction's producer.
+  /// Aborts a transaction, and fences its producer.
   case abort(TransactionFacts)
   case commit(GroupFacts)
 }
@@ -71,6 +73,8 @@ package struct Survey {
   var here = ClusterFacts()
   var source = ClusterFacts()
   var comparisons: [TopicPartition: ContentComparison] = [:]
+  /// The offsets that are in a durable file, and the number of their records.
+  var saved: [TopicPartition: Range<Int64>]?
   var savedRecords = 0
 
   subscript(side: Side) -> ClusterFacts {
@@ -89,7 +93,7 @@ struct Patience {
   mutating func renew(at now: Int64) { since = now }
   func isOver(at now: Int64) -> Bool { now - since >= milliseconds }
 
-  /// Throws once the time is over.
+  /// The effect that waits for a moment. Throws once the time is over.
   func wait(_ reason: String, at now: Int64, next: TakeoverError.Advice? = nil) throws -> ProcedureEffect {
     guard isOver(at: now) else { return .wait(reason) }
     throw TakeoverError(.timeout, "gave up after \(Text.number(Double(milliseconds) / 1000)) s: \(reason)", next: next)

@@ -27,7 +27,8 @@ package struct Eraser: Sendable {
   private let isStopped: @Sendable () -> Bool
 
   package init(_ options: EraserOptions, isStopped: @escaping @Sendable () -> Bool) {
-    (self.options, self.isStopped) = (options, isStopped)
+    self.options = options
+    self.isStopped = isStopped
   }
 
   /// Does what is due, or everything with `isImmediate`. Blocks.
@@ -65,7 +66,7 @@ package struct Eraser: Sendable {
     return report
   }
 
-  /// A standby's journal goes on following while its mirror has stopped for other topics.
+  /// Throws unless a standby has all that its journal covers. The journal follows even if other topics have stopped.
   private func requireCopies(for journal: Journal, in logs: any Logs) throws {
     for (partition, horizon) in journal.erasedBelow.sorted(by: { $0.key < $1.key })
     where partition.topic == .userActions {
@@ -125,7 +126,8 @@ package struct Eraser: Sendable {
   package func runContinuously(say: @escaping (String) -> Void) {
     // Erasers on several machines look at different moments.
     let longest = min(600_000, max(1000, options.periods.beforeDeletion / 2))
-    var (last, failures) = ("", 0)
+    var last = ""
+    var failures = 0
     func tell(_ text: String) {
       if text != last { say(text) }
       last = text
@@ -145,7 +147,8 @@ package struct Eraser: Sendable {
       } catch {
         tell("erasure waits: \(error)\(options.advice(for: error))")
         // The platform may only be starting.
-        (wait, failures) = (min(wait, 1000 << min(failures, 10)), failures + 1)
+        wait = min(wait, 1000 << min(failures, 10))
+        failures = failures + 1
       }
       let end = ContinuousClock.now + .milliseconds(wait)
       while .now < end, !isStopped() { usleep(200_000) }

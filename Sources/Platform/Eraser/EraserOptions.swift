@@ -41,8 +41,11 @@ package struct EraserOptions: Sendable {
   }
 
   package init(_ arguments: Arguments, servers: String, results: ResultPlace, dataDirectory: String) throws {
-    (self.servers, self.results, directory) = (servers, results, dataDirectory + "/platform")
-    (mirrors, ignoredGroups) = (arguments[Self.mirror], arguments[Self.ignoredGroup])
+    self.servers = servers
+    self.results = results
+    directory = dataDirectory + "/platform"
+    mirrors = arguments[Self.mirror]
+    ignoredGroups = arguments[Self.ignoredGroup]
     mirrorSecurity =
       arguments.has(Self.mirrorConfig) ? try ClientSecurity(file: arguments[Self.mirrorConfig]) : .ofThisProcess
     periods = try Self.periods(arguments)

@@ -12,12 +12,12 @@ package struct Cut: Sendable, Equatable {
   package var horizon: Int64
   /// The log's next start.
   package var offset: Int64
-  /// That of the record at `offset`. It tells this log from another one with the same offsets.
+  /// The id of the record at `offset`. It tells this log from another one with the same offsets.
   package var id: EventID
 
   private static let suffix = #","type":"probe","cut":true}"#
 
-  /// Consumers of every version only count a probe.
+  /// The value of a record that marks a place. Consumers of every version only count it.
   static func probe(_ id: EventID, isCut: Bool) -> [UInt8] {
     Array((#"{"id":"\#(id)""# + (isCut ? suffix : #","type":"probe"}"#)).utf8)
   }
@@ -25,7 +25,7 @@ package struct Cut: Sendable, Equatable {
   /// Whether a log that begins with this value has a history.
   static func isCut(_ value: [UInt8]?) -> Bool { value?.suffix(suffix.utf8.count).elementsEqual(suffix.utf8) ?? false }
 
-  /// False if the log has another record there, or none. A standby may have been promoted before it had the cut.
+  /// Whether the log has the cut's own record. A standby may have been promoted before it had the cut.
   func belongs(to partition: PartitionName, in logs: any Logs) throws -> Bool {
     let log = LogName.events(partition)
     // Somebody has deleted more, so nothing can be compared.
@@ -61,7 +61,8 @@ package struct Edition: Sendable, Equatable {
     mutating func add(_ record: StoredRecord) {
       var hash = ContentHash()
       for number in [sum, record.offset, record.forSinks.fingerprint] { hash.add(UInt64(bitPattern: number)) }
-      (count, sum) = (count + 1, Int64(hash.value >> 12))
+      count = count + 1
+      sum = Int64(hash.value >> 12)
     }
   }
 
@@ -73,18 +74,21 @@ package struct Edition: Sendable, Equatable {
     var window: Int64 = 4
     while end > start {
       let offsets = max(start, end - window)..<end
-      (end, window) = (offsets.lowerBound, min(8 * window, 4096))
+      end = offsets.lowerBound
+      window = min(8 * window, 4096)
       let records = try logs.records(of: history, at: offsets)
       // A broker that no longer leads may lack some.
       guard records.last?.offset == offsets.upperBound - 1 else { throw ErasureError.outOfRange(history) }
       for record in records.reversed() {
-        guard let mark = HistoryRecord.mark(record), let begin = mark.number("start"), begin < record.offset,
-          mark.number("at") == record.offset || flaw("interleaved editions count")
-        else { continue }
-        if begin >= start, let edition = Edition(mark, places: begin...record.offset),
-          try edition.cut.belongs(to: partition, in: logs) || flaw("the edition of another log counts")
-        {
-          return edition
+        guard let mark = HistoryRecord.mark(record), let begin = mark.number("start"), begin < record.offset else {
+          continue
+        }
+        var isUndisturbed = mark.number("at") == record.offset
+        if flaw("interleaved editions count") { isUndisturbed = true }
+        guard isUndisturbed else { continue }
+        if begin >= start, let edition = Edition(mark, places: begin...record.offset) {
+          if try edition.cut.belongs(to: partition, in: logs) { return edition }
+          if flaw("the edition of another log counts") { return edition }
         }
         end = begin
         break
@@ -141,7 +145,7 @@ enum HistoryRecord {
     return copy
   }
 
-  /// Nil for a mark.
+  /// The record as it was in the log. Nil for a mark.
   static func original(of copy: StoredRecord) -> StoredRecord? {
     guard let (name, value) = copy.headers.last, name == origin, let value,
       let at = value.firstIndex(of: UInt8(ascii: "@")),
@@ -156,13 +160,13 @@ enum HistoryRecord {
     StoredRecord(timestamp: now, value: Array(JSON.object([("type", type.json)] + members).text().utf8))
   }
 
-  /// Nil for a copy.
+  /// The content of a mark. Nil for a copy.
   static func mark(_ record: StoredRecord) -> JSON? {
     record.headers.isEmpty ? try? JSON(parsing: String(decoding: record.value ?? [], as: UTF8.self)) : nil
   }
 }
 
 extension JSON {
-  /// Nil unless the member is a possible offset, size or time.
+  /// The member, if it is a possible offset, size or time.
   func number(_ name: String) -> Int64? { self[name]?.integer.flatMap { (0..<1 << 60).contains($0) ? Int64($0) : nil } }
 }

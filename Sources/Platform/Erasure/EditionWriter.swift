@@ -36,9 +36,9 @@ struct EditionWriter {
   {
     try requireQuiet(partition, site)
     var writer = try EditionWriter(partition, site)
-    // Only now, because no other edition can be completed after the first record without spoiling this one.
+    // The previous edition is looked up after the first record, because a later one would spoil this one.
     var log = try EventLog(forErasing: partition, in: site, historyEnd: writer.next)
-    if let newest = log.edition, newest.cut.offset >= cut.offset, !flaw("an older cut replaces a newer one") {
+    if log.hasEdition(upTo: cut) {
       _ = try site.append([HistoryRecord.mark(HistoryRecord.padding, at: site.now)], to: writer.history)
       return 0
     }
@@ -46,7 +46,8 @@ struct EditionWriter {
   }
 
   private init(_ partition: PartitionName, _ site: any ErasureSite) throws {
-    (self.site, self.partition) = (site, partition)
+    self.site = site
+    self.partition = partition
     start = try site.append([HistoryRecord.mark(HistoryRecord.opening, at: site.now)], to: .history(partition))
     next = start + 1
   }
@@ -57,13 +58,16 @@ struct EditionWriter {
       places: start...start, cut: cut, first: first, completeSince: log.edition?.completeSince ?? 0, needed: 0,
       slackBytes: try site.bytes(of: .events(partition), at: cut.horizon..<cut.offset).count)
     let oldest = try site.retention(of: partition.topic).map { site.now - $0 } ?? .min
-    var (blanked, lacksBeginning) = (0, log.edition == nil && first > 0)
+    var blanked = 0
+    var lacksBeginning = log.edition == nil && first > 0
     let isComplete = try log.each(in: first..<cut.offset) { record in
       if lacksBeginning {
-        (edition.completeSince, lacksBeginning) = (max(1, LogClock.possible(record.timestamp)), false)
+        edition.completeSince = max(1, LogClock.possible(record.timestamp))
+        lacksBeginning = false
       }
       if edition.checksum.count == 0, record.timestamp < oldest {
-        (edition.first, edition.completeSince) = (record.offset + 1, max(edition.completeSince, oldest))
+        edition.first = record.offset + 1
+        edition.completeSince = max(edition.completeSince, oldest)
         return
       }
       // The segment with the records after the horizon stays on the disk. So they are left to the next erasure.
@@ -85,16 +89,26 @@ struct EditionWriter {
   }
 
   private mutating func flush(_ type: String, _ members: [(String, JSON)]) throws {
-    let (now, expected) = (site.now, next + Int64(waiting.count))
+    let now = site.now
+    let expected = next + Int64(waiting.count)
     let mark = HistoryRecord.mark(type, [("start", start.json), ("at", expected.json)] + members, at: now)
     let offset = try site.append(waiting.map { HistoryRecord.copy(of: $0, at: now) } + [mark], to: history)
     guard offset == expected else { throw ErasureError.contested }
-    (next, needed, waiting, waitingBytes) = (offset + 1, neededAfterWaiting, [], 0)
+    next = offset + 1
+    needed = neededAfterWaiting
+    waiting = []
+    waitingBytes = 0
   }
 }
 
 extension EventLog {
-  /// With the newest edition, also if the log still has its records, or has lost later ones.
+  /// Whether its edition already reaches this cut, or a later one.
+  func hasEdition(upTo cut: Cut) -> Bool {
+    if flaw("an older cut replaces a newer one") { return false }
+    return edition.map { $0.cut.offset >= cut.offset } ?? false
+  }
+
+  /// Reads the newest edition, also if the log still has its records, or has lost later ones.
   init(forErasing partition: PartitionName, in logs: any Logs, historyEnd: Int64? = nil) throws {
     let plain = try EventLog(partition, in: logs)
     if plain.awaitsHistory { throw ErasureError.historyMissing(partition) }
@@ -110,11 +124,13 @@ extension EventLog {
 extension Logs {
   /// The size of these offsets on a disk, as far as the log has them, and where they end.
   func bytes(of log: LogName, at offsets: Range<Int64>) throws -> (count: Int64, next: Int64) {
-    var (count, next) = (Int64(0), max(offsets.lowerBound, try offset(of: log, at: .start)))
+    var count = Int64(0)
+    var next = max(offsets.lowerBound, try offset(of: log, at: .start))
     while next < offsets.upperBound, case let piece = try read(log, from: next, upTo: offsets.upperBound),
       piece.next > next
     {
-      (count, next) = (count + piece.bytes, piece.next)
+      count = count + piece.bytes
+      next = piece.next
     }
     return (count, next)
   }

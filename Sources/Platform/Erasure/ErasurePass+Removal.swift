@@ -10,7 +10,7 @@ extension ErasurePass {
   /// The size of the padding before an edition.
   private static let paddingBytes: Int64 = 1024
 
-  /// Leaves out the editions whose horizons are `erased` already.
+  /// Deletes what the editions have replaced, except where their horizons are `erased` already.
   func remove(upTo plan: Journal.Plan, after erased: [PartitionName: Int64]) throws {
     // The journal of a promoted standby may be ahead of its logs, so the log's start counts, too.
     let editions = try newestEditions().filter {
@@ -24,6 +24,10 @@ extension ErasurePass {
     }
     let tags = try readBack(editions)
     try waitForReaders(editions, cuts: plan.cuts)
+    for (partition, edition) in editions {
+      invariant(edition.first <= edition.cut.offset, "the edition of \(partition) does not reach its cut")
+      invariant(edition.cut.offset <= plan.cuts[partition]?.offset ?? -1, "\(partition) is deleted beyond its plan")
+    }
     site.report("deleting the old records")
     try site.deleteRecords(before: Dictionary(uniqueKeysWithValues: editions.map { (.events($0), $1.cut.offset) }))
     try site.deleteRecords(
@@ -32,7 +36,7 @@ extension ErasurePass {
     try waitForDisks(editions)
   }
 
-  /// For a standby, whose logs follow their source, but whose results are its own.
+  /// Cleans only the results. A standby needs this, because its logs follow their source, but its results do not.
   package func cleanResults() throws {
     let editions = try newestEditions()
     try clean(editions, try readBack(editions))
@@ -66,7 +70,7 @@ extension ErasurePass {
     return tags
   }
 
-  /// Throws if a reader lacks records, and does not move.
+  /// Waits until every reader has what will be deleted. Throws if one lacks records, and does not move.
   private func waitForReaders(_ editions: Editions, cuts: [PartitionName: Cut], onlyResults: Bool = false) throws {
     var forGroups: [LogName: Int64] = [:]
     // A mirror needs the cuts, too, because they show that the editions belong to its logs.
@@ -74,16 +78,18 @@ extension ErasurePass {
     for (partition, edition) in editions {
       forGroups[.events(partition)] = edition.needed
       forCopies[.events(partition)] = edition.cut.offset + 1
-      if !flaw("a mirror may lack the edition") { forCopies[.history(partition)] = edition.places.upperBound + 1 }
+      if flaw("a mirror may lack the edition") { continue }
+      forCopies[.history(partition)] = edition.places.upperBound + 1
     }
     var last = (lacking: Int64.max, time: site.now)
     while !editions.isEmpty {
       var behind: [(reader: LogReader.Name, log: LogName, lacking: Int64)] = []
       for reader in try site.readers() {
+        if flaw("a group may lose records"), case .group = reader.name { continue }
         let needs: [LogName: Int64] =
           switch reader.name {
           case .results: forGroups
-          case .group: onlyResults || flaw("a group may lose records") ? [:] : forGroups
+          case .group: onlyResults ? [:] : forGroups
           case .mirror, .replicas: onlyResults ? [:] : forCopies
           }
         for (log, position) in reader.positions where position < needs[log] ?? 0 {
@@ -116,7 +122,7 @@ extension ErasurePass {
       })
   }
 
-  /// A replica that is no larger than what clients can read has no older segment.
+  /// Waits until no replica is larger than what clients can read. Then none has an older segment.
   private func waitForDisks(_ editions: Editions) throws {
     var readable: [LogName: (bytes: Int64, next: Int64)] = [:]
     for (partition, edition) in editions {

@@ -10,7 +10,7 @@ import Social
 /// 4. It deletes the log below the cuts, and the older editions.
 /// 5. It cleans the results, and waits until no replica has the old segments.
 package struct ErasurePass {
-  /// In milliseconds.
+  /// The waiting times of an erasure, in milliseconds.
   package struct Periods: Sendable {
     /// From one cut to the next.
     package var interval: Int64
@@ -25,7 +25,10 @@ package struct ErasurePass {
 
     /// Everything is erased within this time, if nothing holds the eraser up. The usual time is 23 days.
     package init(within time: Int64) {
-      (interval, beforeCopy, beforeDeletion, forDisks) = (time * 14 / 23, time * 8 / 23, time / 23, 3_600_000)
+      interval = time * 14 / 23
+      beforeCopy = time * 8 / 23
+      beforeDeletion = time / 23
+      forDisks = 3_600_000
     }
   }
 
@@ -46,7 +49,9 @@ package struct ErasurePass {
   package private(set) var blanked = 0
 
   package init(_ site: any ErasureSite, counts: PartitionCounts, periods: Periods) {
-    (self.site, self.counts, self.periods) = (site, counts, periods)
+    self.site = site
+    self.counts = counts
+    self.periods = periods
     partitions = PartitionNumbers(counts).names
   }
 
@@ -74,19 +79,26 @@ package struct ErasurePass {
       where error.needsNewCuts
     {
       try change(&journal) { journal in
-        if journal.plan == plan { (journal.plan, journal.isOverdue) = (nil, true) }
+        if journal.plan == plan {
+          journal.plan = nil
+          journal.isOverdue = true
+        }
       }
       throw error
     }
     try change(&journal) { journal in
       guard plan.time >= journal.erasedUntil ?? 0 else { return }
-      (journal.erasedUntil, journal.erasedBelow) = (plan.time, plan.cuts.mapValues(\.horizon))
-      if journal.plan?.time ?? 0 <= plan.time { (journal.plan, journal.isOverdue) = (nil, false) }
+      journal.erasedUntil = plan.time
+      journal.erasedBelow = plan.cuts.mapValues(\.horizon)
+      if journal.plan?.time ?? 0 <= plan.time {
+        journal.plan = nil
+        journal.isOverdue = false
+      }
     }
     return .erased(until: plan.time)
   }
 
-  /// Another eraser may have written meanwhile.
+  /// Changes the journal. It is read again first, because another eraser may have written meanwhile.
   private func change(_ journal: inout Journal, _ body: (inout Journal) -> Void) throws {
     journal = try Journal(in: site)
     body(&journal)
@@ -96,7 +108,7 @@ package struct ErasurePass {
 
   // MARK: - Cuts
 
-  /// Nil if the plan was made for other logs, as after the promotion of a standby.
+  /// The journal's plan. Nil if it was made for other logs, as after the promotion of a standby.
   private func usablePlan(_ journal: Journal) throws -> Journal.Plan? {
     guard let plan = journal.plan, Set(plan.cuts.keys) == Set(partitions) else { return nil }
     for partition in partitions {
@@ -117,7 +129,9 @@ package struct ErasurePass {
       plan.time = site.now
       // A broker may need a moment for the setting, or for a flush before it begins a segment.
       for round in 0..<3 {
-        if round > 0, !flaw("segments do not end at the cut") { try site.pause(milliseconds: Self.shortSegment + 100) }
+        var mustWait = round > 0
+        if flaw("segments do not end at the cut") { mustWait = false }
+        if mustWait { try site.pause(milliseconds: Self.shortSegment + 100) }
         let id = site.newID()
         for partition in partitions {
           let probe = StoredRecord(
@@ -134,9 +148,8 @@ package struct ErasurePass {
 
   private func waitForTransactions(in partition: PartitionName, below cut: Cut) throws {
     let deadline = site.now + periods.forReaders
-    while try site.offset(of: .events(partition), at: .stable) <= cut.offset,
-      !flaw("an edition ends at an open transaction")
-    {
+    while try site.offset(of: .events(partition), at: .stable) <= cut.offset {
+      if flaw("an edition ends at an open transaction") { break }
       guard site.now < deadline else { throw ErasureError.openTransaction(.events(partition)) }
       try site.pause(milliseconds: 200)
     }
@@ -164,7 +177,7 @@ package struct ErasurePass {
     let blanking = Blanking(deletions)
     for (partition, cut) in cuts {
       let log = try EventLog(forErasing: partition, in: site)
-      guard log.edition?.cut.offset ?? 0 < cut.offset || flaw("an older cut replaces a newer one") else { continue }
+      if log.hasEdition(upTo: cut) { continue }
       let isUnfinished =
         try log.edition?.cut.horizon ?? 0 > journal.erasedBelow[partition] ?? 0 || hasAbandonedCopies(log)
       guard try isUnfinished || withDeletions.contains(partition) || hasContent(log, below: cut, blanking) else {
@@ -175,7 +188,7 @@ package struct ErasurePass {
     }
   }
 
-  /// An eraser that was overtaken may have written texts that the newest edition no longer has.
+  /// Whether an overtaken eraser has left copies after the newest edition. They may have texts that are erased.
   private func hasAbandonedCopies(_ log: EventLog) throws -> Bool {
     let history = LogName.history(log.partition)
     let end = try site.offset(of: history, at: .end)

@@ -5,7 +5,7 @@ import Social
 package struct LogReader: Sendable {
   package enum Name: Sendable, Equatable, CustomStringConvertible {
     case group(String)
-    /// By the addresses of its cluster.
+    /// A mirror, by the addresses of its cluster.
     case mirror(String)
     case results(Sink)
     /// The brokers that must have the history.
@@ -25,7 +25,10 @@ package struct LogReader: Sendable {
   /// The next offset of each log that it reads.
   package var positions: [LogName: Int64]
 
-  package init(_ name: Name, _ positions: [LogName: Int64]) { (self.name, self.positions) = (name, positions) }
+  package init(_ name: Name, _ positions: [LogName: Int64]) {
+    self.name = name
+    self.positions = positions
+  }
 }
 
 /// Everything that an erasure uses: a cluster with its mirrors and results, or a simulation of them. Calls block, and
@@ -35,10 +38,11 @@ package protocol ErasureSite: Logs {
   var now: Int64 { get }
   func newID() -> EventID
   func pause(milliseconds: Int64) throws
-  /// For people.
+  /// Tells the operator what is happening.
   func report(_ progress: String)
 
-  /// Creates the topic if it is missing. Returns the offset of the last record, when all in-sync replicas have it.
+  /// Writes records, and creates the topic if it is missing.
+  /// Returns the offset of the last record, when all in-sync replicas have it.
   func append(_ records: [StoredRecord], to log: LogName) throws -> Int64
   /// Runs `body` while all replicas end a segment after `ErasurePass.shortSegment`.
   func withShortSegments(_ body: () throws -> Void) throws

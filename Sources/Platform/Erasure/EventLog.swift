@@ -10,9 +10,9 @@ package struct EventLog {
   package let partition: PartitionName
   /// The first offset that the log itself has.
   package private(set) var start: Int64 = 0
-  /// Nil unless erasure has cut the log.
+  /// The copy of the records below `start`. Nil unless erasure has cut the log.
   package private(set) var edition: Edition?
-  /// Erasure has cut the log, but its history is not here. A new mirror may still be copying it.
+  /// Whether erasure has cut the log, but its history is not here. A new mirror may still be copying it.
   package private(set) var awaitsHistory = false
   private let logs: any Logs
   /// Where the last read in the history ended. The checksum is nil unless it has read the edition from its beginning.
@@ -22,13 +22,16 @@ package struct EventLog {
   private static let searchPrecision: Int64 = 2048
 
   package init(_ partition: PartitionName, in logs: any Logs) throws {
-    (self.partition, self.logs) = (partition, logs)
+    self.partition = partition
+    self.logs = logs
     try Self.retrying { _ in try look() }
   }
 
   /// Reads this edition, whether or not the log still has its records.
   init(_ edition: Edition, of partition: PartitionName, in logs: any Logs) throws {
-    (self.partition, self.logs, self.edition) = (partition, logs, edition)
+    self.partition = partition
+    self.logs = logs
+    self.edition = edition
     start = max(edition.cut.offset, try logs.offset(of: .events(partition), at: .start))
   }
 
@@ -40,7 +43,10 @@ package struct EventLog {
 
   private mutating func look() throws {
     let log = LogName.events(partition)
-    (start, edition, cursor, awaitsHistory) = (try logs.offset(of: log, at: .start), nil, nil, false)
+    start = try logs.offset(of: log, at: .start)
+    edition = nil
+    cursor = nil
+    awaitsHistory = false
     guard start > 0, Cut.isCut(try logs.records(of: log, at: start..<start + 1).first?.value) else { return }
     if let newest = try Edition.newest(of: partition, in: logs), newest.cut.offset >= start {
       edition = newest
@@ -70,7 +76,8 @@ package struct EventLog {
   /// Calls `take` with the records at these offsets. Returns false if some were missing.
   @discardableResult
   package mutating func each(in offsets: Range<Int64>, _ take: (StoredRecord) throws -> Void) throws -> Bool {
-    var (next, isComplete) = (offsets.lowerBound, true)
+    var next = offsets.lowerBound
+    var isComplete = true
     while next < offsets.upperBound {
       let piece = try read(from: next)
       guard piece.next > next else {
@@ -78,15 +85,18 @@ package struct EventLog {
         throw ErasureError.openTransaction(.events(partition))
       }
       for record in piece.records where record.offset < offsets.upperBound { try take(record) }
-      (next, isComplete) = (piece.next, isComplete && !piece.hasHoles)
+      next = piece.next
+      isComplete = isComplete && !piece.hasHoles
     }
     return isComplete
   }
 
   private mutating func read(_ edition: Edition, from offset: Int64) throws -> LogPiece {
-    var (place, checksum) = (edition.places.lowerBound, offset <= edition.first ? Edition.Checksum() : nil)
+    var place = edition.places.lowerBound
+    var checksum = offset <= edition.first ? Edition.Checksum() : nil
     if let cursor, cursor.offset == offset {
-      (place, checksum) = (cursor.place, cursor.checksum)
+      place = cursor.place
+      checksum = cursor.checksum
     } else if offset > edition.first {
       place = try search(offset, in: edition)
     }
@@ -107,13 +117,15 @@ package struct EventLog {
       return piece
     }
     guard checksum ?? edition.checksum == edition.checksum else { throw ErasureError.damagedEdition(partition) }
-    (cursor, piece.next) = (nil, edition.cut.offset)
+    cursor = nil
+    piece.next = edition.cut.offset
     return piece
   }
 
   /// A place in the history at or before the copy of this offset.
   private func search(_ offset: Int64, in edition: Edition) throws -> Int64 {
-    var (low, high) = (edition.places.lowerBound, edition.places.upperBound)
+    var low = edition.places.lowerBound
+    var high = edition.places.upperBound
     while high - low > Self.searchPrecision {
       let middle = low + (high - low) / 2
       let found = try logs.read(.history(partition), from: middle).records.lazy
@@ -123,7 +135,7 @@ package struct EventLog {
     return low
   }
 
-  /// Each of an erasure's two deletions can take a reader by surprise.
+  /// Repeats a read, because each of an erasure's two deletions can take a reader by surprise.
   private static func retrying<Value>(_ body: (_ isRetry: Bool) throws -> Value) throws -> Value {
     for attempt in 0..<3 {
       do { return try body(attempt > 0) } catch ErasureError.outOfRange {}

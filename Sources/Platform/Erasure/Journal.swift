@@ -29,7 +29,8 @@ package struct Journal: Sendable, Equatable {
 
   package init(_ value: [UInt8]) {
     guard let json = try? JSON(parsing: String(decoding: value, as: UTF8.self)) else { return }
-    (erasedUntil, isOverdue) = (json.number("erased_until"), json["overdue"]?.bool == true)
+    erasedUntil = json.number("erased_until")
+    isOverdue = json["overdue"]?.bool == true
     erasedBelow = Self.partitions(json["erased_below"]) { $0.integer.map { Int64(max(0, $0)) } }
     guard let plan = json["plan"], let time = plan.number("time") else { return }
     self.plan = Plan(time: time, cuts: Self.partitions(plan["cuts"], Cut.init), copiedAt: plan.number("copied_at"))

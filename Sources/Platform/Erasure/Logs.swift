@@ -4,7 +4,7 @@ import Social
 /// A partition that erasure reads or writes.
 package enum LogName: Hashable, Sendable, CustomStringConvertible {
   case events(PartitionName)
-  /// Has the editions of these events.
+  /// The partition with the editions of these events.
   case history(PartitionName)
   case journal
 
@@ -39,7 +39,11 @@ package struct StoredRecord: Sendable {
     offset: Int64 = 0, timestamp: Int64, key: [UInt8]? = nil, value: [UInt8]?,
     headers: [(name: String, value: [UInt8]?)] = []
   ) {
-    (self.offset, self.timestamp, self.key, self.value, self.headers) = (offset, timestamp, key, value, headers)
+    self.offset = offset
+    self.timestamp = timestamp
+    self.key = key
+    self.value = value
+    self.headers = headers
   }
 
   package var forSinks: LogRecord { LogRecord(offset: offset, timestamp: timestamp, value: value ?? []) }
@@ -47,7 +51,7 @@ package struct StoredRecord: Sendable {
 
 /// The answer to one read.
 package struct LogPiece: Sendable {
-  /// Without the records of aborted transactions, and without markers.
+  /// The committed records, without markers.
   package var records: [StoredRecord] = []
   /// The offset to read next. It has not moved at the log's end, or at an open transaction.
   package var next: Int64
@@ -68,7 +72,7 @@ package enum LogEdge: Sendable {
 
 /// The partitions of a cluster, or of a simulation. Calls block.
 package protocol Logs: AnyObject {
-  /// 0 if the topic does not exist.
+  /// Where the log begins or ends. 0 if the topic does not exist.
   func offset(of log: LogName, at edge: LogEdge) throws -> Int64
   /// Some records from this offset on, below `end`. Throws `ErasureError.outOfRange` if the log lacks the offset.
   func read(_ log: LogName, from offset: Int64, upTo end: Int64) throws -> LogPiece
@@ -79,7 +83,8 @@ extension Logs {
 
   /// The committed records at these offsets. Use it only for a few.
   package func records(of log: LogName, at offsets: Range<Int64>) throws -> [StoredRecord] {
-    var (records, next) = ([StoredRecord](), offsets.lowerBound)
+    var records = [StoredRecord]()
+    var next = offsets.lowerBound
     while next < offsets.upperBound, case let piece = try read(log, from: next, upTo: offsets.upperBound),
       piece.next > next
     {
@@ -89,7 +94,7 @@ extension Logs {
     return records
   }
 
-  /// Nil if the log is empty.
+  /// The newest record. Nil if the log is empty.
   func lastRecord(of log: LogName) throws -> StoredRecord? {
     let end = try offset(of: log, at: .end)
     return try end > 0 && end > offset(of: log, at: .start) ? records(of: log, at: end - 1..<end).first : nil
@@ -103,7 +108,7 @@ package enum ErasureError: Error, Equatable, CustomStringConvertible {
   case openTransaction(LogName)
   case historyMissing(PartitionName)
   case damagedEdition(PartitionName)
-  /// It has not read this partition far enough.
+  /// A reader has not read this partition far enough.
   case readerBehind(LogReader.Name, LogName)
   case stillOnDisk(LogName)
 

@@ -13,7 +13,8 @@ struct Audit {
   let topics: [String]
 
   init(_ definition: MirrorDefinition, _ survey: Survey) {
-    (self.definition, self.survey) = (definition, survey)
+    self.definition = definition
+    self.survey = survey
     topics = survey.source.topics(where: survey.here.scope(of: definition))
   }
 
@@ -66,7 +67,7 @@ struct Audit {
     Dictionary((status?.partitions ?? []).map { ($0.place, $0.highWatermark) }) { $1 }
   }
 
-  /// Sentences, from the last comparison.
+  /// A sentence for each partition in which the last comparison has found other records.
   var differences: [String] {
     survey.comparisons.sorted { $0.key < $1.key }.compactMap { place, comparison in
       comparison.difference.map { range in
@@ -84,7 +85,7 @@ struct Audit {
     return open.isEmpty ? [] : ["one cluster has compacted records because of newer ones in \(open.listed)"]
   }
 
-  /// The source has older records there than the copy. That passes only if the source deletes them, too.
+  /// The partitions in which the source has older records than the copy. That passes only if it deletes them, too.
   var shorterPartitions: [TopicPartition] {
     source.starts.filter { areRelated($0.key.topic) && here.starts[$0.key] ?? 0 > $0.value }.keys.sorted()
   }
@@ -113,7 +114,8 @@ struct Audit {
   /// earlier look, cannot be compared.
   func groupsWithOtherOffsets(after earlier: [GroupFacts]) -> [String] {
     guard let local = here.groups else { return [] }
-    let (ours, before) = (Self.byID(local), Self.byID(earlier))
+    let ours = Self.byID(local)
+    let before = Self.byID(earlier)
     return (source.groups ?? []).filter { group in
       let copy = ours[group.id]
       guard let offsets = group.offsets, !group.hasMembers, copy?.hasMembers != true,

@@ -20,12 +20,14 @@ struct ContentComparison {
   private struct Digest {
     var key: UInt64
     var content: UInt64
-    /// Compaction also removes tombstones, markers and aborted records that nothing replaces.
+    /// Whether compaction may remove it although nothing replaces it: a tombstone, a marker or an aborted record.
     var mayVanish: Bool
   }
 
   init(_ range: Range<Int64>, isCompacted: Bool) {
-    (self.range, next, self.isCompacted) = (range, range.lowerBound, isCompacted)
+    self.range = range
+    next = range.lowerBound
+    self.isCompacted = isCompacted
   }
 
   var isDone: Bool { next >= range.upperBound }
@@ -37,7 +39,9 @@ struct ContentComparison {
     let start = max(here.start, source.start)
     let end = start > next ? start : min(here.end ?? next, source.end ?? next, range.upperBound)
     guard end > next else { return }
-    if start <= next, !flaw("contents are not compared") {
+    var isInBothLogs = start <= next
+    if flaw("contents are not compared") { isInBothLogs = false }
+    if isInBothLogs {
       try here.withBatches { ours in
         try source.withBatches { theirs in
           try compare(ours, theirs, in: next..<end, logEnd: max(here.highWatermark, source.highWatermark))

@@ -6,18 +6,19 @@ package struct Coverage: Sendable {
   package var topics = 0
   package var groups = 0
   package var rights = 0
-  /// By the mirror's filters.
+  /// What the mirror's filters leave out.
   package var topicsLeftOut: [String] = []
   package var groupsLeftOut: [String] = []
-  /// Sentences. With any of them, nobody may say that nothing is lost.
+  /// Sentences about what could not be seen. With any of them, nobody may say that nothing is lost.
   package var unseen: [String] = []
 
   init() {}
 
-  /// Needs both clusters' rights, and the source's hidden topics and groups.
+  /// Counts what the audit covers. It needs both clusters' rights, and the source's hidden topics and groups.
   /// - Parameter uncompared: groups that do not count.
   init(_ audit: Audit, without uncompared: [String] = []) {
-    let (source, mirrored) = (audit.source, Set(audit.topics))
+    let source = audit.source
+    let mirrored = Set(audit.topics)
     topics = mirrored.count
     topicsLeftOut = source.topics { !mirrored.contains($0) && !MirrorDefinition.belongsToCluster(topic: $0) }
     unseen = Self.sentences(aboutHidden: source.hiddenTopics)
@@ -33,7 +34,7 @@ package struct Coverage: Sendable {
   }
 
   static func sentences(aboutHidden patterns: [String]) -> [String] {
-    guard !flaw("hidden topics are not named") else { return [] }
+    if flaw("hidden topics are not named") { return [] }
     let named = patterns.filter { $0 != "*" }
     let some = "the login may not see these topics of the source, if they exist: \(named.listed)"
     let any = "the login lacks Describe on all topics, so the source may have more than it shows"

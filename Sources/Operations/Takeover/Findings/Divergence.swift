@@ -36,7 +36,8 @@ struct Divergence {
       row.trouble == .overtaken ? .restart(at: offset) : .tail(from: offset, lastEpoch: LeaderEpoch(row.lastEpoch))
   }
 
-  /// Sorted. In a compacted topic, the cleaner may have removed values because of records that are given up.
+  /// The topics that must be deleted whole, sorted. That includes compacted ones, in which the cleaner may have removed
+  /// values because of records that are given up.
   func topicsToDelete(in survey: Survey) -> [String] {
     let compacted = survey.savedRecords > 0 ? survey.here.compactedTopics.intersection(cuts.keys.map(\.topic)) : []
     return uncuttable.union(compacted).sorted()
@@ -55,9 +56,13 @@ struct Divergence {
     }
   }
 
-  /// The cuts come last, because a repeated rejoin no longer sees the forks after them.
+  /// The changes that give the records up. The cuts come last, because a repeated rejoin no longer sees the forks after them.
   func changes(in survey: Survey) -> [ClusterChange] {
     let deleted = topicsToDelete(in: survey)
+    for (place, cut) in cuts where !deleted.contains(place.topic) {
+      guard case .tail(let fork, _) = cut else { continue }
+      invariant(ranges[place] != nil && fork >= .zero, "a rejoin cuts \(place) at \(fork), without a known fork")
+    }
     var marks: [String: MirrorMark] = [:]
     for (place, cut) in cuts where !deleted.contains(place.topic) {
       marks[place.topic] = marks[place.topic] ?? survey.here.marks[place.topic]

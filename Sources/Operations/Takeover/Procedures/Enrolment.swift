@@ -7,16 +7,16 @@ import Wire
 /// Checks a mirror against both clusters, and stores it. It is also the first part of a `Rejoin`.
 package struct Enrolment: Procedure {
   package private(set) var definition: MirrorDefinition
-  /// Nil unless the mirror is new, and one cluster has taken over from the other.
+  /// What both clusters had in common. Nil unless the mirror is new, and one cluster has taken over from the other.
   package private(set) var wayBack: WayBack?
   /// Topics that this cluster has deleted, and whose promoted copies or originals the source still has.
   package private(set) var returningTopics: [String] = []
   package private(set) var missingUsers: [String] = []
   /// Whether the brokers remove the passwords that the source withdraws.
   package private(set) var followsUsers = true
-  /// Brokers of release 0.3 grant withheld rights all the same.
+  /// Whether the brokers keep withheld rights revoked. Those of release 0.3 do not.
   package internal(set) var withholdsRights = true
-  /// Only its topics.
+  /// The topics that are left out or hidden. It says nothing about groups and rights.
   package private(set) var coverage = Coverage()
   private let rejoins: Bool
   private let keepsDeleted: Bool
@@ -28,13 +28,16 @@ package struct Enrolment: Procedure {
   /// - Parameter rejoins: whether topics may exist in both clusters.
   /// - Parameter keepsDeleted: whether `returningTopics` may be copied back.
   package init(_ definition: MirrorDefinition, rejoins: Bool = false, keepsDeleted: Bool = false) {
-    (self.definition, self.rejoins, self.keepsDeleted) = (definition, rejoins, keepsDeleted)
+    self.definition = definition
+    self.rejoins = rejoins
+    self.keepsDeleted = keepsDeleted
   }
 
   package mutating func handle(_ event: ProcedureEvent, at now: Int64) throws -> [ProcedureEffect] {
     // Brokers of release 0.3 refuse the setting for users.
     if case .failed(let error) = event, phase == .storing, error.kind == .refused, !definition.users.isEmpty {
-      (definition.users, followsUsers) = ([], false)
+      definition.users = []
+      followsUsers = false
       return [.change(.here, .define(definition, isRunning: isRunning))]
     }
     let audit = Audit(definition, try event.survey())
@@ -52,7 +55,7 @@ package struct Enrolment: Procedure {
       return [.look(.source, statuses + (rejoins ? [.definitions, .marks] : []))]
     case .checking:
       try check(audit)
-      try take(audit)
+      try completeDefinition(audit)
       phase = .storing
       return [.change(.here, .define(definition, isRunning: isRunning))]
     case .storing: return []
@@ -60,7 +63,8 @@ package struct Enrolment: Procedure {
   }
 
   private func check(_ audit: Audit) throws {
-    let (here, source) = (audit.here, audit.source)
+    let here = audit.here
+    let source = audit.source
     guard source.id != here.id else {
       throw TakeoverError(
         .refused, "\(definition.servers) is this cluster itself, or has its id. Name the copy's cluster with -b")
@@ -87,8 +91,10 @@ package struct Enrolment: Procedure {
     }
   }
 
-  private mutating func take(_ audit: Audit) throws {
-    let (here, source) = (audit.here, audit.source)
+  /// Adds the source's id, and for a new mirror what it must remember of an earlier one.
+  private mutating func completeDefinition(_ audit: Audit) throws {
+    let here = audit.here
+    let source = audit.source
     definition.source = source.id
     missingUsers = (source.users ?? []).subtracting(here.users ?? []).sorted()
     coverage.topicsLeftOut = Coverage(audit).topicsLeftOut
@@ -100,20 +106,24 @@ package struct Enrolment: Procedure {
     // The cluster that was the copy last has the higher epochs, and its mirror remembers what both had in common.
     let related = audit.topicsInBoth.filter(audit.areRelated)
     let wasCopy = related.contains { here.marks[$0]?.epoch ?? .zero > source.marks[$0]?.epoch ?? .zero }
-    let (original, copy) = wasCopy ? (source, here) : (here, source)
+    let original = wasCopy ? source : here
+    let copy = wasCopy ? here : source
     let legacy = copy.legacy(of: original.id)
     guard legacy != nil || !related.isEmpty else { return }
     let areComparable = here.rights.all != nil && source.rights.all != nil
     let entries = [here, source].map { areComparable ? $0.rights.all?.ordered ?? [] : [] }
     let back = WayBack(
       local: entries[0], source: entries[1], legacy: legacy, isNew: related.isEmpty && entries[0].isEmpty)
-    (wayBack, definition.rights, definition.users) = (back, back.rights, wasCopy ? legacy?.users ?? [] : back.users)
+    wayBack = back
+    definition.rights = back.rights
+    definition.users = wasCopy ? legacy?.users ?? [] : back.users
     if !definition.users.isEmpty { definition.users.append(UserPlan.apart) }
     if legacy?.users.isEmpty != false, here.users?.isEmpty != true { definition.users = UserPlan.lostMemory }
   }
 
   private mutating func checkDeletedTopics(_ audit: Audit) throws {
-    let (here, source) = (audit.here, audit.source)
+    let here = audit.here
+    let source = audit.source
     let ended = Set(source.endedMirrors.filter { $0.source == here.id }.map(\.name))
     // If this cluster was the copy and has been promoted, the source's topics have no marks.
     let originals: Set<String> = rejoins ? here.deletedOriginals ?? [] : []
@@ -121,9 +131,8 @@ package struct Enrolment: Procedure {
       let hadCopy = originals.contains("\(source.topics[name]?.topicId ?? .zero)")
       return here.topics[name] == nil && (hadCopy || ended.contains(source.marks[name]?.mirror ?? ""))
     }
-    guard let first = returningTopics.first, !keepsDeleted, !flaw("the way back brings deleted topics back") else {
-      return
-    }
+    if flaw("the way back brings deleted topics back") { return }
+    guard let first = returningTopics.first, !keepsDeleted else { return }
     throw TakeoverError(
       .refused,
       "this cluster has deleted these topics, and the mirror would bring them back: \(returningTopics.listed). Delete "
@@ -138,7 +147,9 @@ extension ClusterFacts {
     let last = endedMirrors.filter { $0.source == source }.max { ($0.completeUntil ?? 0) < ($1.completeUntil ?? 0) }
     guard let last else { return MirrorStatus.legacy(of: source, in: statuses ?? []) }
     var legacy = MirrorLegacy()
-    (legacy.source, legacy.rights, legacy.users) = (source, last.rights, last.users)
+    legacy.source = source
+    legacy.rights = last.rights
+    legacy.users = last.users
     return legacy
   }
 }

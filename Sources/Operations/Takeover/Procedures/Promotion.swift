@@ -9,9 +9,9 @@ package struct Promotion: Procedure {
   /// The last transactions of one producer, of which readers may see only a part.
   package struct PartialTransaction {
     package var producer: Int64
-    /// It was open there, and the promotion has aborted it.
+    /// The partitions in which it was open, so that the promotion has aborted it.
     package var abortedIn: [TopicPartition] = []
-    /// It ended there so late that other partitions may lack its records.
+    /// The partitions in which it ended so late that others may lack its records.
     package var endedIn: [TopicPartition] = []
   }
 
@@ -20,10 +20,10 @@ package struct Promotion: Procedure {
     /// Sentences about what `status.completeUntil` does not hold for.
     package var troubles: [String]
     package var partialTransactions: [PartialTransaction]
-    /// The copied rights name them, but they are not here.
+    /// Topics that the copied rights name, but that are not here.
     package var absentTopics: [String]
 
-    /// Nothing is known about their troubles and transactions.
+    /// The number of partitions whose leaders do not answer. Nothing is known about their troubles and transactions.
     package var silentPartitions: Int { max(0, status.partitionCount - status.partitions.count) }
   }
 
@@ -33,7 +33,7 @@ package struct Promotion: Procedure {
   }
 
   package let definition: MirrorDefinition
-  /// Nil if no broker knows the mirror.
+  /// The result. Nil if no broker knows the mirror.
   package private(set) var outcome: Outcome?
   private var phase = Phase.beginning
 
@@ -69,7 +69,7 @@ package struct Promotion: Procedure {
     ]
   }
 
-  /// Nil when all leaders take writes, or after three seconds.
+  /// The effects that wait for the leaders. Nil when all leaders take writes, or after three seconds.
   static func waitForLeaders(_ status: MirrorStatus?, since: Int64, at now: Int64) -> [ProcedureEffect]? {
     let isDone = status.map {
       MirrorState(rawValue: $0.state)?.isCopying == false && $0.partitions.count >= $0.partitionCount
@@ -85,14 +85,16 @@ package struct Promotion: Procedure {
         partial[producer, default: PartialTransaction(producer: producer)].abortedIn.append(row.place)
       }
     }
-    for (producer, place) in status.doubtfulTransactions where !flaw("a promotion names only aborted transactions") {
+    for (producer, place) in status.doubtfulTransactions {
+      if flaw("a promotion names only aborted transactions") { break }
       partial[producer, default: PartialTransaction(producer: producer)].endedIn.append(place)
     }
     let named = (here.rights.all ?? []).map(\.pattern).filter { $0.type == .topic && $0.patternType == .literal }
     let absent = Set(named.map(\.name)).filter { $0 != "*" && definition.copies(topic: $0) && here.topics[$0] == nil }
+    var troubles = Set(earlier + status.troublesAtPromotion).sorted()
+    if flaw("a promotion forgets the troubles") { troubles = [] }
     return Outcome(
-      status: status,
-      troubles: flaw("a promotion forgets the troubles") ? [] : Set(earlier + status.troublesAtPromotion).sorted(),
+      status: status, troubles: troubles,
       partialTransactions: partial.values.sorted { $0.producer < $1.producer }, absentTopics: absent.sorted())
   }
 }

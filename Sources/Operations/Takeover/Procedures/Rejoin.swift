@@ -17,16 +17,16 @@ package struct Rejoin: Procedure {
   package struct Outcome {
     package var isFollowing = false
     package var savedRecords = 0
-    /// Their transactional ids.
+    /// The transactional ids of the producers whose transactions were aborted.
     package var fencedProducers: [String] = []
-    /// The source has deleted them since it took over. Their records are among the saved ones.
+    /// Topics that the source has deleted since it took over. Their records are among the saved ones.
     package var deletedTopics: [String] = []
     package var topicsCopiedAnew: [String] = []
-    /// The source lacks them, and is not known to have deleted them.
+    /// Topics that the source lacks, and is not known to have deleted.
     package var localTopics: [String] = []
     package var localUsers: [String] = []
     package var removedUsers: [String] = []
-    /// They have read discarded records, and could not be moved back.
+    /// Groups that have read discarded records, and could not be moved back.
     package var runningGroups: [String] = []
     /// Sentences about what the rejoin does not mend, or could not see.
     package var notes: [String] = []
@@ -58,7 +58,8 @@ package struct Rejoin: Procedure {
     patienceMilliseconds: Int64
   ) {
     enrolment = Enrolment(definition, rejoins: true, keepsDeleted: keepsDeleted)
-    (self.discards, self.depth) = (discards, depth)
+    self.discards = discards
+    self.depth = depth
     patience = Patience(milliseconds: patienceMilliseconds)
   }
 
@@ -77,7 +78,7 @@ package struct Rejoin: Procedure {
       return effects.isEmpty ? plan(audit, at: now) : effects
     case .fencing: return try fence(audit.here, at: now)
     case .endingTransactions(let open): return try endTransactions(audit, open: open, at: now)
-    case .settling: return try settle(audit, at: now)
+    case .settling: return try awaitVerdicts(audit, at: now)
     case .comparing: return save(audit)
     case .saving: return discard(audit, at: now)
     case .discarding: return try awaitCopies(audit, at: now)
@@ -85,7 +86,8 @@ package struct Rejoin: Procedure {
   }
 
   private mutating func plan(_ audit: Audit, at now: Int64) -> [ProcedureEffect] {
-    let (here, source) = (audit.here, audit.source)
+    let here = audit.here
+    let source = audit.source
     for name in audit.topicsInBoth {
       let fits = here.partitions(of: [name]).count <= source.partitions(of: [name]).count
       let hasID = source.topics[name]?.topicId.isZero == false
@@ -95,7 +97,9 @@ package struct Rejoin: Procedure {
       let isDeleted = source.deletedOriginals?.contains("\(here.topics[name]?.topicId ?? .zero)") == true
       // An earlier run has fenced a topic only to give it up.
       let isFenced = here.marks[name]?.role == .fenced && here.marks[name]?.mirror == definition.name
-      if isDeleted || isFenced, !flaw("the way back keeps deleted topics") {
+      var mustGo = isDeleted || isFenced
+      if flaw("the way back keeps deleted topics") { mustGo = false }
+      if mustGo {
         outcome.deletedTopics.append(name)
       } else {
         outcome.localTopics.append(name)
@@ -113,12 +117,14 @@ package struct Rejoin: Procedure {
 
   private var ownTopics: [String] { joining + strangers + outcome.deletedTopics }
 
-  /// A fenced topic still takes markers. A copy does not, so a commit that is under way would leave no trace.
+  /// Makes this cluster's own topics read-only. They are fenced before they become copies, because a copy takes no
+  /// markers, and a commit that is under way would leave no trace.
   private mutating func fence(_ here: ClusterFacts, at now: Int64) throws -> [ProcedureEffect] {
     let marks: [(topic: String, mark: MirrorMark?)] = ownTopics.compactMap { name in
       var mark = here.marks[name] ?? MirrorMark(.fenced, mirror: definition.name)
       guard mark.role != .following else { return nil }
-      (mark.role, mark.mirror) = (.fenced, definition.name)
+      mark.role = .fenced
+      mark.mirror = definition.name
       return mark == here.marks[name] ? nil : (name, mark)
     }
     guard marks.isEmpty else {
@@ -172,7 +178,8 @@ package struct Rejoin: Procedure {
     [.look(.here, [.agreedMarks, .starts, .ends, .statuses, .users]), .look(.source, [.starts, .ends])]
   }
 
-  private mutating func settle(_ audit: Audit, at now: Int64) throws -> [ProcedureEffect] {
+  /// Waits until each leader has found that its log follows the source's, or where it differs.
+  private mutating func awaitVerdicts(_ audit: Audit, at now: Int64) throws -> [ProcedureEffect] {
     let rows = Dictionary((audit.status?.partitions ?? []).map { ($0.place, $0) }) { $1 }
     let places = audit.here.partitions(of: joining + audit.here.topics(.following, of: definition.name))
     let unsettled = places.first { place in
@@ -187,7 +194,8 @@ package struct Rejoin: Procedure {
     if let unsettled {
       return [try patience.wait("\(unsettled) is being compared with the source", at: now)] + Self.logs
     }
-    (phase, settled) = (.comparing, audit.survey)
+    phase = .comparing
+    settled = audit.survey
     var limits = audit.highWatermarks
     for row in rows.values where row.needsRejoin { limits[row.place] = min(max(0, row.ownFrom), row.logEnd) }
     return [.compare(audit.commonRanges(depth, limits: limits).filter { rows[$0.key] != nil })]
@@ -197,11 +205,12 @@ package struct Rejoin: Procedure {
     divergence = Divergence(audit, whole: strangers + outcome.deletedTopics)
     phase = .saving
     let groups: [ProcedureEffect] = divergence.ranges.isEmpty ? [] : [.look(.here, [.allGroups])]
-    return [.saveRecords(flaw("a rejoin discards without saving") ? [:] : divergence.ranges)] + groups
+    return [.saveRecords(divergence.ranges)] + groups
   }
 
   private mutating func discard(_ audit: Audit, at now: Int64) -> [ProcedureEffect] {
-    let (survey, users) = (audit.survey, audit.here.users ?? [])
+    let survey = audit.survey
+    let users = audit.here.users ?? []
     outcome.savedRecords = survey.savedRecords
     outcome.removedUsers = usersBefore.subtracting(users).sorted()
     outcome.localUsers = users.subtracting(audit.source.users ?? users).sorted()
@@ -209,13 +218,15 @@ package struct Rejoin: Procedure {
     guard discards || survey.savedRecords == 0 else { return [] }
     outcome.topicsCopiedAnew = divergence.topicsToDelete(in: survey).filter { !outcome.deletedTopics.contains($0) }
     outcome.runningGroups = divergence.groupsToRewind(in: survey).filter(\.hasMembers).map(\.id)
+    invariant(survey.saved == divergence.ranges, "a rejoin gives up other records than it has saved")
     phase = .discarding
     patience.renew(at: now)
     return divergence.changes(in: survey).map { ProcedureEffect.change(.here, $0) } + [.look(.here, [.statuses])]
   }
 
   private mutating func awaitCopies(_ audit: Audit, at now: Int64) throws -> [ProcedureEffect] {
-    let (status, rows) = (audit.status, audit.status?.partitions ?? [])
+    let status = audit.status
+    let rows = audit.status?.partitions ?? []
     let isRenewed = outcome.topicsCopiedAnew.allSatisfy { name in
       audit.here.topics[name].map { $0.topicId != settled.here.topics[name]?.topicId } ?? false
     }

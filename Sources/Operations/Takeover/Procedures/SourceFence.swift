@@ -11,7 +11,7 @@ package enum SourceFence: Sendable {
   /// The operator has stopped all writers.
   case promise
 
-  /// Needs the source's statuses and rights.
+  /// The best fence that the source offers. It needs the source's statuses and rights.
   init(for source: ClusterFacts) {
     self = source.statuses != nil ? .mark : source.rights.all != nil ? .denial : .promise
   }
@@ -25,7 +25,7 @@ package enum SourceFence: Sendable {
     }
   }
 
-  /// Nil if all these topics are read-only.
+  /// The change that makes these topics read-only. Nil if all of them are.
   func putting(on topics: [String], of source: ClusterFacts, mirror: String) -> ClusterChange? {
     switch self {
     case .mark:
@@ -40,7 +40,7 @@ package enum SourceFence: Sendable {
     }
   }
 
-  /// Nil if none of the meant topics has the fence.
+  /// The change that lifts the fence. Nil if none of the meant topics has it.
   func lifting(from source: ClusterFacts, where isMeant: (String) -> Bool) -> ClusterChange? {
     switch self {
     case .mark:
@@ -55,6 +55,6 @@ package enum SourceFence: Sendable {
 }
 
 extension MirrorMark {
-  /// A topic that was never a copy needs no mark.
+  /// The mark after the fence is lifted. A topic that was never a copy needs none.
   var withoutFence: MirrorMark? { epoch > .zero ? with(.promoted) : nil }
 }

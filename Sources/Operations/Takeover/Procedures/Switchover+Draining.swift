@@ -26,7 +26,8 @@ extension Switchover {
 
   /// Throws what waiting would not mend.
   private func checkTopics(_ audit: Audit) throws {
-    let (here, source) = (audit.here, audit.source)
+    let here = audit.here
+    let source = audit.source
     if let hidden = fenced.filter({ source.topics[$0] == nil }).min() {
       throw TakeoverError(.denied, "the topic \(hidden) has vanished at the source")
     }
@@ -46,7 +47,8 @@ extension Switchover {
       throw TakeoverError(kind, trouble, next: rows.contains(where: \.needsRejoin) ? rejoin : status)
     }
     let deleted = audit.orphans.filter(audit.topicsReportedDeleted.contains)
-    if let first = deleted.first, !options.keepsDeleted, !flaw("a switch brings deleted topics back") {
+    if flaw("a switch brings deleted topics back") { return }
+    if let first = deleted.first, !options.keepsDeleted {
       throw TakeoverError(
         .refused,
         "the source has deleted these topics, and a switch would bring them back: \(deleted.listed). Delete their "
@@ -77,9 +79,10 @@ extension Switchover {
     if let place = audit.shorterPartitions.first {
       return [try patience.wait(audit.lateStart(of: place), at: now)] + Self.progress
     }
-    let stillOpen = audit.here.producers.filter { old?.contains($0) != false }
+    var stillOpen = audit.here.producers.filter { old?.contains($0) != false }
+    if flaw("a switch fences behind an old transaction") { stillOpen = [] }
     phase = .catchingUp(old: Set(stillOpen))
-    if let producer = stillOpen.first, !flaw("a switch fences behind an old transaction") {
+    if let producer = stillOpen.first {
       let (reason, advice) = Self.describe(producer.id, in: producer.place, audit)
       return [try patience.wait(reason, at: now, next: advice), .look(.source, [.transactions])] + Self.progress
     }
@@ -87,7 +90,7 @@ extension Switchover {
     return compare(audit, upTo: audit.highWatermarks)
   }
 
-  /// Leaves out what was compared before.
+  /// Compares the records up to these limits, without what was compared before.
   mutating func compare(_ audit: Audit, upTo limits: [TopicPartition: Int64]) -> [ProcedureEffect] {
     var ranges = audit.commonRanges(options.depth, limits: limits)
     let partly = audit.commonRanges(.everything, limits: limits).filter { ranges[$0] != $1 }.keys.sorted()
@@ -126,7 +129,7 @@ extension Switchover {
     return [.look(.source, fence.aspects)]
   }
 
-  /// A transaction that is stuck behind the fence must not hold up all writers for the whole timeout.
+  /// A shorter patience, because a transaction that is stuck behind the fence holds up all writers.
   private var patienceWithTransactions: Patience {
     var short = Patience(milliseconds: patience.milliseconds / 6)
     short.renew(at: patience.since)
@@ -163,7 +166,8 @@ extension Switchover {
       guard let row = rows[place] else { return "\(place) has no leader here" }
       guard row.isVerified else { return "\(place) has not reached its leader at the source" }
       guard row.openTransactions.isEmpty else { return "\(place) has an open transaction" }
-      guard row.highWatermark == end || flaw("a switch does not wait for the last records") else {
+      if flaw("a switch does not wait for the last records") { continue }
+      guard row.highWatermark == end else {
         return "\(place) ends at \(row.highWatermark) here, and at \(end) at the source"
       }
     }
@@ -177,7 +181,7 @@ extension Switchover {
     ]
   }
 
-  /// It trusts neither the brokers' report nor its own comparison alone.
+  /// Promotes once offsets and rights are equal. It trusts neither the brokers' report nor its own comparison alone.
   mutating func compareOffsetsAndRights(
     _ audit: Audit, since: Int64, ends: [TopicPartition: Int64], groups: [GroupFacts], at now: Int64
   ) throws -> [ProcedureEffect] {
@@ -186,28 +190,44 @@ extension Switchover {
       obstacle(inLogsOf: audit) == nil
     else { return try [patience.wait("the source is still changing", at: now)] + drain(audit, at: now) }
     phase = .auditing(since: since, ends: ends, groups: audit.source.groups ?? [])
-    var reason: String?
-    if !flaw("a switch does not wait for the last offsets") {
-      if let group = audit.source.groups?.first(where: \.isUnstable), status.groupsCopiedAt ?? -1 < since {
-        let text = "an open transaction has offsets of the group \(group.id)"
-        return [try patienceWithTransactions.wait(text, at: now, next: (.source, ["transactions", "list"]))] + lastLooks
-      }
-      let others = audit.groupsWithOtherOffsets(after: groups)
-      if !others.isEmpty { reason = "these groups have other offsets here: \(others.listed)" }
-      if status.groupsCopiedAt ?? -1 < since { reason = status.whyOffsetsOrRightsWait }
-    }
-    if reason == nil, !flaw("a switch does not wait for the last rights") {
-      reason = audit.rights(onlyAt: .source).first.map { "this right is not copied yet: \($0.summary)" }
-      if status.rightsCopiedAt ?? -1 < since { reason = status.whyOffsetsOrRightsWait }
-    }
-    if let reason { return [try patience.wait(reason, at: now)] + lastLooks }
+    let wait =
+      try waitForOffsets(audit, status, since: since, earlier: groups, at: now)
+      ?? waitForRights(audit, status, since: since, at: now)
+    if let wait { return [wait] + lastLooks }
     phase = .promoting(since: now)
     return [.change(.here, .state(.switched, of: definition.name)), .look(.here, [.statuses])]
+  }
+
+  /// The effect that waits for the groups' last offsets. Nil if they are here.
+  private func waitForOffsets(
+    _ audit: Audit, _ status: MirrorStatus, since: Int64, earlier: [GroupFacts], at now: Int64
+  ) throws -> ProcedureEffect? {
+    if flaw("a switch does not wait for the last offsets") { return nil }
+    if status.groupsCopiedAt ?? -1 < since {
+      guard let group = audit.source.groups?.first(where: \.isUnstable) else {
+        return try patience.wait(status.whyOffsetsOrRightsWait, at: now)
+      }
+      let reason = "an open transaction has offsets of the group \(group.id)"
+      return try patienceWithTransactions.wait(reason, at: now, next: (.source, ["transactions", "list"]))
+    }
+    let others = audit.groupsWithOtherOffsets(after: earlier)
+    if others.isEmpty { return nil }
+    return try patience.wait("these groups have other offsets here: \(others.listed)", at: now)
+  }
+
+  /// The effect that waits for the last rights. Nil if they are here.
+  private func waitForRights(
+    _ audit: Audit, _ status: MirrorStatus, since: Int64, at now: Int64
+  ) throws -> ProcedureEffect? {
+    if flaw("a switch does not wait for the last rights") { return nil }
+    if status.rightsCopiedAt ?? -1 < since { return try patience.wait(status.whyOffsetsOrRightsWait, at: now) }
+    guard let missing = audit.rights(onlyAt: .source).first else { return nil }
+    return try patience.wait("this right is not copied yet: \(missing.summary)", at: now)
   }
 }
 
 extension Audit {
-  /// The brokers ask the source for each topic by its name, so they can tell a deleted one from a hidden one.
+  /// The topics that the source has deleted. The brokers ask for each by its name, so they can tell it from a hidden one.
   fileprivate var topicsReportedDeleted: Set<String> {
     Set((status?.partitions ?? []).filter { $0.trouble == .deleted }.map(\.topic))
   }

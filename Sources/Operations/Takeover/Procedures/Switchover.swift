@@ -30,15 +30,15 @@ package struct Switchover: Procedure {
   }
 
   package struct Outcome {
-    /// Nil if an earlier run has switched.
+    /// For how long nobody could write. Nil if an earlier run has switched.
     package var pauseMilliseconds: Int64?
     /// How many offsets were read in both clusters. Nil if this run has read none.
     package var comparedOffsets: Int64?
     package var coverage = Coverage()
-    /// The source has taken records there since the switch.
+    /// The partitions in which the source has taken records since the switch.
     package var writtenAfterSwitch: [TopicPartition] = []
     package var groupsWithMembers: [String] = []
-    /// These read here already, and keep their own offsets.
+    /// Groups that read here already, and keep their own offsets.
     package var localGroups: [String] = []
     /// What only this cluster has.
     package var localTopics: [String] = []
@@ -66,7 +66,8 @@ package struct Switchover: Procedure {
   let options: Options
   var phase = Phase.beginning
   var fence = SourceFence.promise
-  /// Otherwise a late request could put up or lift the fence after this run has looked at it.
+  /// The effects that void an earlier run's late requests. These could put up or lift the fence after this run has
+  /// looked at it.
   private var overtaking: [ProcedureEffect] = []
   var patience: Patience
   /// The topics that this run has made read-only.
@@ -78,7 +79,8 @@ package struct Switchover: Procedure {
 
   /// - Parameter definition: as it is stored now.
   package init(_ definition: MirrorDefinition, _ options: Options, patienceMilliseconds: Int64) {
-    (self.definition, self.options) = (definition, options)
+    self.definition = definition
+    self.options = options
     patience = Patience(milliseconds: patienceMilliseconds)
   }
 
@@ -101,12 +103,12 @@ package struct Switchover: Procedure {
       phase = .comparingPast
       return [.compare(audit.commonRanges(.everything, limits: audit.highWatermarks))]
     case .comparingPast:
-      try takeComparison(audit)
+      try requireEqualRecords(audit)
       comparedUpTo = audit.survey.comparisons.mapValues(\.range.upperBound)
       return beginCatchingUp(at: now)
     case .catchingUp(let old): return try catchUp(audit, old: old, at: now)
     case .comparing:
-      try takeComparison(audit)
+      try requireEqualRecords(audit)
       return beginDraining(at: now)
     case .draining: return try drain(audit, at: now)
     case .auditing(let since, let ends, let groups):
@@ -122,7 +124,7 @@ package struct Switchover: Procedure {
       phase = .comparingAgain
       return compare(audit, upTo: audit.here.copiedEnds)
     case .comparingAgain:
-      try takeComparison(audit)
+      try requireEqualRecords(audit)
       outcome.coverage.unseen += unread
       return []
     case .aborting(let cause): return try liftFence(audit, cause: cause, at: now)
@@ -130,7 +132,7 @@ package struct Switchover: Procedure {
     }
   }
 
-  private mutating func takeComparison(_ audit: Audit) throws {
+  private mutating func requireEqualRecords(_ audit: Audit) throws {
     if let difference = audit.differences.first { throw TakeoverError(.refused, difference, next: rejoin) }
     outcome.comparedOffsets = audit.comparedOffsets.adding(clamping: outcome.comparedOffsets ?? 0)
     outcome.notes += audit.undecided
@@ -175,14 +177,14 @@ package struct Switchover: Procedure {
   }
 
   private mutating func conclude(_ audit: Audit) {
-    let (here, source) = (audit.here, audit.source)
+    let here = audit.here
+    let source = audit.source
     outcome.coverage = Coverage(audit)
     outcome.coverage.unseen += unread
     // Our own brokers let no client pass the fence, but may still add the marker of an empty transaction.
     let isOpen = { (place: TopicPartition) in source.marks[place.topic]?.role ?? .promoted == .promoted }
-    if !flaw("a repeated switch does not look") {
-      outcome.writtenAfterSwitch = audit.partitionsLeftBehind.filter(isOpen)
-    }
+    outcome.writtenAfterSwitch = audit.partitionsLeftBehind.filter(isOpen)
+    if flaw("a repeated switch does not look") { outcome.writtenAfterSwitch = [] }
     let forgotten = here.copiedEnds.filter { isOpen($0) && $1 == here.starts[$0] && $1 > source.ends[$0] ?? .max }
     if !forgotten.isEmpty {
       outcome.coverage.unseen.append(
@@ -192,14 +194,16 @@ package struct Switchover: Procedure {
     let running = Set((here.groups ?? []).filter(\.hasMembers).map(\.id)).intersection(groups.map(\.id))
     outcome.groupsWithMembers = groups.filter(\.hasMembers).map(\.id)
     outcome.localGroups = running.union(audit.status?.localGroups ?? []).sorted()
-    (outcome.localTopics, outcome.localRights) = (audit.localTopics, audit.rights(onlyAt: .here))
+    outcome.localTopics = audit.localTopics
+    outcome.localRights = audit.rights(onlyAt: .here)
     outcome.notes += audit.status?.notes ?? []
   }
 
   // MARK: failures
 
   private mutating func recover(from error: TakeoverError, at now: Int64) throws -> [ProcedureEffect] {
-    let (again, isUntouched) = (["mirror", "switch", definition.name], definition.state == .following)
+    let again = ["mirror", "switch", definition.name]
+    let isUntouched = definition.state == .following
     switch phase {
     case .beginning, .choosingFence: throw error
     case .comparingPast where error.kind == .denied: return beginCatchingUp(at: now)
@@ -235,7 +239,7 @@ package struct Switchover: Procedure {
     "no records were compared, only the ends of the logs: \(error)"
   }
 
-  /// The controller refuses the first change after a promotion, so the fence then stays.
+  /// Lets the mirror follow again. The controller refuses that after a promotion, so the fence then stays.
   private mutating func beginAborting(cause: TakeoverError?, at now: Int64) -> [ProcedureEffect] {
     phase = .aborting(cause: cause)
     patience.renew(at: now)

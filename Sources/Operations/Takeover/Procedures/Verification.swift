@@ -10,13 +10,13 @@ import Wire
 /// then have a life of their own.
 package struct Verification: Procedure {
   package struct Outcome {
-    /// Sentences.
+    /// A sentence for each difference.
     package var differences: [String] = []
     package var comparedOffsets: Int64 = 0
     package var coverage = Coverage()
-    /// They have members, so their offsets were not compared.
+    /// Groups with members, whose offsets were not compared.
     package var runningGroups: [String] = []
-    /// After a takeover, each cluster applies retention at its own time, so the source may still have older records.
+    /// The partitions in which the source has older records. After a takeover, each cluster has its own retention.
     package var shorterPartitions: [TopicPartition] = []
     package var localRights: [AccessControlEntry] = []
   }
@@ -36,7 +36,8 @@ package struct Verification: Procedure {
 
   /// - Parameter definition: as it is stored now.
   package init(_ definition: MirrorDefinition, depth: ComparisonDepth, patienceMilliseconds: Int64) {
-    (self.definition, self.depth) = (definition, depth)
+    self.definition = definition
+    self.depth = depth
     patience = Patience(milliseconds: patienceMilliseconds)
   }
 
@@ -111,7 +112,8 @@ package struct Verification: Procedure {
   }
 
   private mutating func compareAfterTakeover(_ audit: Audit) -> [ProcedureEffect] {
-    (outcome.coverage.groups, outcome.coverage.rights) = (0, 0)
+    outcome.coverage.groups = 0
+    outcome.coverage.rights = 0
     // A source that has rejoined may not have given up its own records yet.
     let longer = audit.source.ends.filter { $0.value > (audit.here.ends[$0.key] ?? .max) }.keys
     outcome.differences = Set(audit.partitionsLeftBehind).union(longer).sorted().map {

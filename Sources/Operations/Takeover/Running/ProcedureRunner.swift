@@ -20,7 +20,7 @@ package protocol Workstation: AnyObject {
 package final class ProcedureRunner {
   /// For how long a request is repeated while a cluster changes its leaders.
   package let patienceMilliseconds: Int64
-  /// An error from it ends the procedure at once, as if the command were killed.
+  /// Called after each effect. An error from it ends the procedure at once, as if the command were killed.
   package var afterEffect: (ProcedureEffect) throws -> Void = { _ in }
   let workstation: any Workstation
   private let here: ClusterAccess
@@ -33,11 +33,14 @@ package final class ProcedureRunner {
   package init(
     here: any ClusterLink, source: any ClusterLink, on workstation: any Workstation, patienceMilliseconds: Int64
   ) {
-    (self.here, self.source) = (ClusterAccess(here), ClusterAccess(source))
-    (self.workstation, self.patienceMilliseconds, changedAt) = (workstation, patienceMilliseconds, workstation.now)
+    self.here = ClusterAccess(here)
+    self.source = ClusterAccess(source)
+    self.workstation = workstation
+    self.patienceMilliseconds = patienceMilliseconds
+    changedAt = workstation.now
   }
 
-  /// Returns the procedure at its end.
+  /// Runs the procedure, and returns it in its last state.
   package func run<Machine: Procedure>(_ machine: Machine) throws -> Machine {
     var procedure = machine
     survey = Survey()
@@ -72,7 +75,9 @@ package final class ProcedureRunner {
       workstation.show(progress: "Waiting: \(reason)")
       pause()
     case .compare(let ranges): survey.comparisons = try reader.compare(ranges, compacted: survey.here.compactedTopics)
-    case .saveRecords(let ranges): survey.savedRecords = try reader.save(ranges)
+    case .saveRecords(let ranges):
+      survey.savedRecords = try reader.save(ranges)
+      survey.saved = ranges
     }
   }
 

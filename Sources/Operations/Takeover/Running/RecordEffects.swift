@@ -9,7 +9,8 @@ struct RecordEffects {
 
   private static let partitionsAtOnce = 128
 
-  /// Waits until the lowest partition has something, because a new leader's high watermark may be behind.
+  /// Reads from these offsets. It waits until the lowest partition has something, because a new leader's high watermark
+  /// may be behind.
   private func fetch(_ positions: [TopicPartition: Int64], from side: Side) throws -> [TopicPartition: FetchedBatches] {
     try runner.insist(side) { cluster in
       let pieces = try cluster.logs.fetch(positions)
@@ -34,7 +35,8 @@ struct RecordEffects {
       while case let open = portion.filter({ all[$0]?.isDone == false }), let first = open.first {
         runner.workstation.show(progress: "Comparing records: \(Int(min(99, 100 * done / total))) %, now \(first)")
         let positions = Dictionary(open.map { ($0, all[$0]?.next ?? 0) }) { $1 }
-        let (ours, theirs) = (try fetch(positions, from: .here), try fetch(positions, from: .source))
+        let ours = try fetch(positions, from: .here)
+        let theirs = try fetch(positions, from: .source)
         for (place, before) in positions {
           guard let here = ours[place], let source = theirs[place] else { continue }
           do { try all[place]?.take(here: here, source: source) } catch {
@@ -63,11 +65,13 @@ struct RecordEffects {
 
   // MARK: saving
 
-  /// Returns the number of records and commits.
+  /// Saves this cluster's records at these offsets durably. Returns the number of records and commits.
   func save(_ ranges: [TopicPartition: Range<Int64>]) throws -> Int {
     var count = 0
     for (place, range) in ranges.sorted(by: { $0.key < $1.key }) where !range.isEmpty {
-      let earlier = flaw("a commit is saved without its records") ? [:] : try beginnings(ofCommitsIn: range, of: place)
+      if flaw("a rejoin discards without saving") { break }
+      var earlier = try beginnings(ofCommitsIn: range, of: place)
+      if flaw("a commit is saved without its records") { earlier = [:] }
       try read((earlier.values.min() ?? range.lowerBound)..<range.upperBound, of: place, doing: "Saving") { batch in
         let first = earlier[batch.header.producerID] ?? range.lowerBound
         if batch.header.nextOffset.rawValue > first {

@@ -23,7 +23,8 @@ struct DivergedRecords {
   /// No existing file is changed, and none is created without a record.
   init(file: String) {
     let stem = file.hasSuffix(".jsonl") ? String(file.dropLast(6)) : file
-    (all, deleting) = (Output(file, stem: stem), Output("\(stem)-deletions.jsonl", stem: "\(stem)-deletions"))
+    all = Output(file, stem: stem)
+    deleting = Output("\(stem)-deletions.jsonl", stem: "\(stem)-deletions")
   }
 
   /// The files are durable when this returns.
@@ -49,12 +50,12 @@ struct DivergedRecords {
       while !header.isControl, let record = try records.next() {
         guard record.offset.rawValue >= first else { continue }
         var fields = RecordFields()
-        (fields.topic, fields.partition, fields.offset) = (
-          place.topic, place.partition.rawValue, record.offset.rawValue
-        )
-        (fields.timestamp, fields.key, fields.value) = (
-          record.timestamp, record.key.map(Array.init), record.value.map(Array.init)
-        )
+        fields.topic = place.topic
+        fields.partition = place.partition.rawValue
+        fields.offset = record.offset.rawValue
+        fields.timestamp = record.timestamp
+        fields.key = record.key.map(Array.init)
+        fields.value = record.value.map(Array.init)
         fields.headers = try record.headers().map { (Array($0.key), $0.value.map(Array.init)) }
         var text = RecordJSON.text(fields)
         // Its transaction may not have been committed. `produce` refuses the line until somebody has decided that.
@@ -83,7 +84,10 @@ struct DivergedRecords {
     private var descriptor: Int32 = -1
     private var buffer: [UInt8] = []
 
-    init(_ path: String, stem: String) { (self.path, self.stem) = (path, stem) }
+    init(_ path: String, stem: String) {
+      self.path = path
+      self.stem = stem
+    }
 
     mutating func add(_ line: String) throws {
       buffer += line.utf8

@@ -106,7 +106,8 @@ enum MirrorCreation {
       let isCopied = status.groupsCopiedAt != nil && status.rightsCopiedAt != nil
       return isCopied || WallClock.milliseconds >= began + 3000 ? nil : "offsets and rights are being copied"
     }
-    let (users, coverage) = (enrolment.missingUsers, enrolment.coverage)
+    let users = enrolment.missingUsers
+    let coverage = enrolment.coverage
     var lines = ["Mirroring \(status.contents)."] + status.troubles.map { "- \($0)" }
     lines += enrolment.lines + coverage.lines
     lines += MirrorSession.naming("Passwords cannot be copied. Create these users here", users)

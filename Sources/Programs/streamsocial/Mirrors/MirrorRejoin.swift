@@ -18,7 +18,9 @@ struct MirrorRejoin {
       Rejoin(
         definition, discards: discards, keepsDeleted: keepsDeleted, depth: depth,
         patienceMilliseconds: pair.patienceMilliseconds))
-    (enrolment, outcome, saved) = (rejoin.enrolment, rejoin.outcome, pair.workstation.saved)
+    enrolment = rejoin.enrolment
+    outcome = rejoin.outcome
+    saved = pair.workstation.saved
   }
 
   var isFollowing: Bool { outcome.isFollowing }

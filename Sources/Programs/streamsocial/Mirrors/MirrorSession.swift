@@ -24,7 +24,8 @@ struct MirrorSession {
   init(_ arguments: Arguments) throws {
     self.arguments = arguments
     cluster = RemoteCluster(servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
-    (name, place) = (arguments.positionals.first ?? "", SharedOptions.place(arguments))
+    name = arguments.positionals.first ?? ""
+    place = SharedOptions.place(arguments)
     try check(name: name)
   }
 

@@ -57,8 +57,10 @@ enum MirrorSwitch {
     let source = try await session.source(at: definition.addresses)
     let pair = try await session.pair(with: source)
     var options = Switchover.Options()
-    (options.aborts, options.writersAreStopped) = (arguments[aborts], arguments[writersStopped])
-    (options.keepsDeleted, options.depth) = (arguments[keepsDeleted], arguments[quick] ? .newest : .everything)
+    options.aborts = arguments[aborts]
+    options.writersAreStopped = arguments[writersStopped]
+    options.keepsDeleted = arguments[keepsDeleted]
+    options.depth = arguments[quick] ? .newest : .everything
     let reverse = options.aborts ? nil : try await reverseDefinition(of: definition, session, source.cluster)
     let outcome = try pair.run(Switchover(definition, options, patienceMilliseconds: pair.patienceMilliseconds)).outcome
     guard !options.aborts else {
@@ -125,7 +127,9 @@ enum MirrorSwitch {
     var reverse =
       try await source.mirrorDefinitions().first { $0.name == name && $0.state.isCopying }
       ?? MirrorDefinition(name: name)
-    (reverse.topics, reverse.excluded, reverse.groups) = (definition.topics, definition.excluded, definition.groups)
+    reverse.topics = definition.topics
+    reverse.excluded = definition.excluded
+    reverse.groups = definition.groups
     reverse.servers =
       arguments.has(Self.serversThere)
       ? arguments[Self.serversThere] : try await session.cluster.addresses().joined(separator: ",")

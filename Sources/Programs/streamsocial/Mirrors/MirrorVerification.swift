@@ -28,7 +28,8 @@ enum MirrorVerification {
     let depth: ComparisonDepth = arguments[quick] ? .newest : .everything
     let outcome = try pair.run(Verification(definition, depth: depth, patienceMilliseconds: pair.patienceMilliseconds))
       .outcome
-    let (coverage, differences) = (outcome.coverage, outcome.differences)
+    let coverage = outcome.coverage
+    let differences = outcome.differences
 
     let verdict = !differences.isEmpty ? "Different." : coverage.unseen.isEmpty ? "Equal." : "Equal where visible."
     let offsets = (arguments[quick] ? "the newest " : "") + MirrorSession.count(Int(outcome.comparedOffsets), "offset")
