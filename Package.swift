@@ -94,15 +94,16 @@ let cluster: [Target] = part(
   "Sources/Cluster",
   [
     library("Metadata", ["Primitives", "Wire", "Settings", "Security"], settings: testable),
+    library("Histories", ["Primitives", "Records", "Settings"]),
     library("Consensus", ["Primitives"]),
-    library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata"], settings: testable),
+    library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata", "Histories"], settings: testable),
     library("Replication", ["Primitives"]),
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
-    library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security"]),
+    library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security", "Histories"]),
     library("Redundancy", ["Primitives", "Wire", "Settings"]),
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
-    library("Tiering", ["Primitives", "Machine", "Records", "CommitLog"], settings: testable),
+    library("Tiering", ["Primitives", "Machine", "Records", "CommitLog", "Histories"], settings: testable),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
     library("Peers", ["Primitives", "Machine", "Wire", "Security", "WebTokens"], settings: testable),
     library(
@@ -115,7 +116,7 @@ let cluster: [Target] = part(
       "Partitions",
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Metadata", "CommitLog", "LogStore",
-        "Replication", "Peers", "Tiering",
+        "Replication", "Peers", "Tiering", "Histories",
       ], settings: testable),
     library(
       "Coordination", ["Primitives", "Machine", "Records", "CommitLog", "Partitions"], settings: testable),
@@ -130,7 +131,7 @@ let cluster: [Target] = part(
       [
         "MirrorLinks",
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
-        "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions",
+        "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions", "Histories",
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
       ], settings: testable),
     library(
@@ -406,7 +407,7 @@ let testParts: [[Target]] = [
         ]
       ),
       tests("MirroringTests", ["Mirroring", "Primitives", "Records", "Security", "Settings", "Wire"]),
-      tests("TieringTests", ["Tiering", "CommitLog", "Machine", "Primitives", "Records"]),
+      tests("TieringTests", ["Tiering", "Histories", "CommitLog", "Machine", "Primitives", "Records"]),
       tests("PeersTests", ["Peers", "Primitives"]),
       tests(
         "QuorumTests",

@@ -65,7 +65,8 @@ extension ActiveController {
         // Settings that the request does not name are removed, except the standings of nodes.
         var changes = before.filter { NodeSettings.node(named: $0.key) == nil }.mapValues { _ in String?.none }
         changes = changes.filter { $0.key != MirrorMark.setting.name && MirrorDefinition.field($0.key) == nil }
-        changes = changes.filter { UserSettings.setting($0.key) == nil && $0.key != Setting.streamsocialRemoteDeleted.name }
+        changes = changes.filter { UserSettings.setting($0.key) == nil }
+        for setting in Setting.memoryOfBucket { changes.removeValue(forKey: setting.name) }
         changes = changes.filter { !$0.key.hasPrefix("streamsocial.copied.to.") }
         var named: Set<String> = []
         for config in resource.configs {
@@ -132,6 +133,7 @@ extension ActiveController {
     let before = image.configs[change.resource] ?? [:]
     var after = before
     for (name, value) in sorted { after[name] = value }
+    if change.resource == .clusterDefault { try checkLineage(before: before, after: after) }
     if let conflict = conflict(in: after, of: change.resource),
       conflict != self.conflict(in: before, of: change.resource)
     {

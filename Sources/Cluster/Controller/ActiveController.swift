@@ -94,9 +94,11 @@ public struct ActiveController: Sendable {
   var elrEnabled: Bool { image.level(of: .eligibleLeaders) > 0 }
 
   mutating func start(unreachable: [BrokerID], at now: Instant, into effects: inout [ControllerEffect]) {
+    let earlierEnd = image.offset + 1
     if image.features.isEmpty {
       append(configuration.bootstrapFeatures.map { .featureLevel($0.name, $0.level) }, at: now, into: &effects)
     }
+    beginTerm(after: earlierEnd, at: now, into: &effects)
     for broker in image.sortedBrokers where !broker.fenced {
       sessions[broker.id] = BrokerSession(lastContact: now)
     }

@@ -79,6 +79,8 @@ public struct ControllerConfiguration: Sendable {
     maxPartitions = settings.integer(.streamsocialMaxPartitions)
     groupLimits = GroupSettingLimits(settings)
     hasBucket = settings.flag(.remoteLogStorageSystemEnable)
+    // The metadata must grow, so that stamps in the bucket get ahead of a running disk's snapshot.
+    if hasBucket { maxIdleInterval = min(maxIdleInterval, .seconds(1)) }
     tiersNewTopics = hasBucket && settings.flag(.streamsocialRemoteNewTopics)
     for setting in [TopicSettings.cleanupPolicy] + ActiveController.retentions {
       tierDefaults[setting.name] = settings.found(setting, ofTopic: nil).first?.value

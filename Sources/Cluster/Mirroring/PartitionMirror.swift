@@ -1,3 +1,4 @@
+import Histories
 import Primitives
 import Records
 import Wire
@@ -217,7 +218,7 @@ package struct PartitionMirror: Sendable {
   /// The answer to `Step.sample`. Nil if compaction has left no batch from that offset on.
   package mutating func sampled(_ batch: RecordBatchHeader?, _ log: some MirroredLog, at now: Instant) {
     guard case .checking(var check, let fork) = phase else { return }
-    check.compare(batch, with: log)
+    check.compare(batch) { log.batch(from: $0) }
     proceed(check, fork, log, at: now)
   }
 

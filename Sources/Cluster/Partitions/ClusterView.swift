@@ -1,4 +1,5 @@
 import CommitLog
+import Histories
 import Metadata
 import Primitives
 import Settings
@@ -23,6 +24,12 @@ package final class ClusterView {
   @exclusivity(unchecked) package var brokerEpoch = BrokerEpoch.none
   /// The settings of topics that have no values of their own.
   private var topicDefaults: TopicConfiguration
+  /// The cluster's past. It is empty unless the cluster has had a bucket.
+  package private(set) var lineage = Lineage()
+  /// The offset after the last record that has changed the metadata.
+  package private(set) var changesEnd = Offset.zero
+  /// The offset after the controller's last record. A snapshot does not tell it, because it may end with the quorum's.
+  private var recordsEnd = Offset.zero
 
   package init(nodeID: BrokerID, incarnation: UUID128, file values: [String: String]) {
     self.nodeID = nodeID
@@ -41,13 +48,27 @@ package final class ClusterView {
     default: break
     }
     try image.apply(record, at: offset, into: &delta)
+    recordsEnd = offset + 1
+    if case .noOp = record { return }
+    changesEnd = recordsEnd
+    if case .config(let change) = record, Setting.memoryOfBucket.contains(where: { $0.name == change.name }) {
+      lineage = Lineage(image.configs[.clusterDefault])
+    }
   }
 
   func replace(with fresh: MetadataImage) {
     lastTopic = nil
     topicsGeneration += 1
     image = fresh.replacing(image)
+    lineage = Lineage(image.configs[.clusterDefault])
+    changesEnd = image.offset + 1
+    if lineage.isEmpty { recordsEnd = changesEnd }
   }
+
+  /// The present point in the cluster's history.
+  package var stamp: Stamp { lineage.stamp(at: recordsEnd) }
+  /// Whether `lineage` and `stamp` can be relied on.
+  package var knowsHistory: Bool { recordsEnd >= changesEnd && knowsThisStart }
 
   /// Whether the metadata includes the registration of this start of the process. Earlier records about partitions were
   /// meant for an earlier start, and missing partitions may still follow. So until then, partitions are neither led,

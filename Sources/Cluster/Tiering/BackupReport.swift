@@ -18,7 +18,10 @@ package struct BackupReport: Equatable, Sendable {
 
   /// Keeps the newer goal of each partition.
   package mutating func merge(_ other: BackupReport) {
-    if other.writtenAt >= writtenAt { (writtenAt, interval) = (other.writtenAt, other.interval) }
+    if other.writtenAt >= writtenAt {
+      writtenAt = other.writtenAt
+      interval = other.interval
+    }
     reached.merge(other.reached) { $0.at >= $1.at ? $0 : $1 }
   }
 
@@ -37,7 +40,8 @@ package struct BackupReport: Equatable, Sendable {
 
   package init(_ bytes: [UInt8]) throws(ObjectFailure) {
     var fields = try FieldReader(bytes, .report, name: "report")
-    (writtenAt, interval) = (fields.number(), fields.number())
+    writtenAt = fields.number()
+    interval = fields.number()
     for (id, start, end, at) in fields.list({ ($0.partition(), $0.offset(), $0.offset(), $0.number()) }) {
       reached[id] = Uploader.Goal(min(start, end)..<end, at: at)
     }
@@ -57,7 +61,9 @@ package struct Catalog: Sendable {
   package var restoration: [UInt8] = []
 
   package init(end: Offset, topics: [TopicID], snapshot: [UInt8]) {
-    (self.end, self.topics, self.snapshot) = (end, topics, snapshot)
+    self.end = end
+    self.topics = topics
+    self.snapshot = snapshot
   }
 
   package var encoded: [UInt8] {
@@ -71,8 +77,10 @@ package struct Catalog: Sendable {
 
   package init(_ bytes: [UInt8]) throws(ObjectFailure) {
     var fields = try FieldReader(bytes, .catalog, name: "catalog")
-    (end, topics) = (fields.offset(), fields.list { $0.partition().topic })
-    (snapshot, restoration) = (fields.string(), fields.string())
+    end = fields.offset()
+    topics = fields.list { $0.partition().topic }
+    snapshot = fields.string()
+    restoration = fields.string()
     try fields.finish()
   }
 }

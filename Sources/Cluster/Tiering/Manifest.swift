@@ -25,13 +25,28 @@ package struct Manifest: Equatable, Sendable {
   package var epochs = EpochCache()
   /// In the order of their offsets.
   package var pieces: [Piece] = []
-  /// Pieces with records that a later leader did not have, and since when. They are kept for a while.
+  /// Pieces that are kept for a while although the log may not need them, and since when.
   package var setAside: [Piece] = []
   package private(set) var setAsideAt: Int64 = 0
   /// Nil once all indexes are right.
   package internal(set) var unrevisedCut: Cut?
+  var provenance = Provenance()
 
-  package init(_ id: TopicIDPartition, start: Offset) { (self.id, self.start, end) = (id, start, start) }
+  package init(_ id: TopicIDPartition, start: Offset) {
+    self.id = id
+    self.start = start
+    end = start
+  }
+
+  package var asideReason: AsideReason { provenance.asideReason }
+  /// All pieces whose objects must stay.
+  var namedPieces: [Piece] { pieces + setAside }
+  var isOrdered: Bool { zip(pieces, pieces.dropFirst()).allSatisfy { $0.end <= $1.end } }
+
+  /// Whether it keeps pieces aside that may have copies of records which the log has deleted below `offset`.
+  package func keepsCopies(below offset: Offset) -> Bool {
+    [.otherHistory, .unexplained].contains(asideReason) && setAside.contains { $0.base < offset }
+  }
 
   /// The place of the first piece that has records from this offset on.
   package func place(of offset: Offset) -> Int { pieces.binarySearch { $0.end > offset } }
@@ -41,9 +56,10 @@ package struct Manifest: Equatable, Sendable {
   }
 
   /// Whether it has the records that a log with these epochs has below `limit`, apart from deleted ones. If two logs
-  /// have the same epoch at an offset, they are equal up to there.
+  /// of one history have the same epoch at an offset, they are equal up to there.
   package func covers(below limit: Offset, of log: EpochCache) -> Bool {
-    if limit <= start || flaw("segments are removed before their upload") { return true }
+    if flaw("segments are removed before their upload") { return true }
+    if limit <= start { return true }
     guard limit <= end, let epoch = epochs.epoch(at: limit - 1) else { return false }
     return epoch == log.epoch(at: limit - 1)
   }
@@ -62,26 +78,45 @@ package struct Manifest: Equatable, Sendable {
   /// Forgets the records below `offset`. The first piece may still have some of them.
   package mutating func advanceStart(to offset: Offset) {
     guard offset > start else { return }
-    (start, end) = (offset, max(end, offset))
+    start = offset
+    end = max(end, offset)
     pieces.removeFirst(place(of: offset))
     epochs.advanceStart(to: offset)
+    provenance.authors.removeFirst(provenance.authors.lastIndex { $0.from < offset } ?? 0)
   }
 
-  /// Forgets the records from `offset` on.
-  mutating func cut(at offset: Offset, logStart: Offset, now: Int64) {
-    let kept = offset > start ? pieces.prefix { $0.base < offset }.count : 0
-    (setAside, setAsideAt) = (setAside + pieces[place(of: offset)...], now)
-    pieces.removeLast(pieces.count - kept)
-    if kept > 0 { pieces[kept - 1].end = min(offset, pieces[kept - 1].end) }
-    if offset <= start { start = logStart }
-    end = kept > 0 ? offset : start
-    unrevisedCut =
-      kept > 0 && !flaw("pieces keep the aborts from before a cut") ? Cut(offset: end, revisedFrom: end) : nil
-    epochs.truncate(to: kept > 0 ? end : .zero)
+  /// Keeps the objects of these pieces for a while, also if the log drops them.
+  package mutating func putAside(_ more: some Sequence<Piece>, because reason: AsideReason, now: Int64) {
+    let known = Set(setAside.map(\.name))
+    setAside += more.filter { !known.contains($0.name) }
+    setAsideAt = now
+    provenance.asideReason = reason
+  }
+
+  /// Sets the records from `offset` on aside.
+  mutating func cut(at offset: Offset, logStart: Offset, because reason: AsideReason, now: Int64) {
+    putAside(pieces[place(of: offset)...], because: reason, now: now)
+    pieces = offset > start ? pieces.filter { $0.base < offset } : []
+    guard let last = pieces.indices.last else {
+      if offset <= start { start = logStart }
+      end = start
+      epochs.removeAll()
+      provenance.authors = []
+      unrevisedCut = nil
+      return
+    }
+    pieces[last].end = min(offset, pieces[last].end)
+    end = offset
+    epochs.truncate(to: offset)
+    provenance.authors.removeAll { $0.from >= offset }
+    unrevisedCut = Cut(offset: offset, revisedFrom: offset)
+    if flaw("pieces keep the aborts from before a cut") { unrevisedCut = nil }
   }
 
   /// Keeps only the pieces that have a tag here, by their numbers. For a restore.
   package mutating func keep(withTags tags: [UInt64: String], keepsAside: Bool) {
+    // A damaged piece may still have sound records, so the next leader must not take it for a leftover.
+    if pieces.contains(where: { tags[$0.number] == nil }) { provenance.unbrokenSince = nil }
     let hasLostEnd = pieces.last.map { tags[$0.number] == nil } ?? false
     pieces = pieces.compactMap { piece in
       var kept = piece
@@ -92,6 +127,7 @@ package struct Manifest: Equatable, Sendable {
     guard hasLostEnd else { return }
     if let last = pieces.last { end = last.end } else { start = end }
     epochs.truncate(to: pieces.isEmpty ? .zero : end)
+    provenance.authors = provenance.authors.filter { $0.from < end }
   }
 
   /// Where the log begins after retention has removed whole pieces.
@@ -116,7 +152,9 @@ package struct Manifest: Equatable, Sendable {
     out.add(id)
     out.add(writer)
     for number in [revision, start.rawValue, end.rawValue, cleanedUpTo.rawValue, setAsideAt] { out.add(number) }
-    out.add(epochs.entries) { out, entry in
+    // Release 0.4 skips entries without an epoch. So its brokers can read this manifest during an upgrade.
+    let notes = provenance.numbers.map { EpochCache.Entry(epoch: .none, startOffset: Offset($0)) }
+    out.add(epochs.entries + notes) { out, entry in
       out.add(entry.epoch)
       out.add(entry.startOffset)
     }
@@ -130,12 +168,19 @@ package struct Manifest: Equatable, Sendable {
 
   package init(_ bytes: [UInt8], of id: TopicIDPartition) throws(ObjectFailure) {
     var fields = try FieldReader(bytes, .manifest, name: "manifest")
-    (self.id, writer, revision) = (fields.partition(), fields.epoch(), fields.number())
-    (start, end, cleanedUpTo, setAsideAt) = (fields.offset(), fields.offset(), fields.offset(), fields.number())
-    for (epoch, offset) in fields.list({ ($0.epoch(), $0.offset()) }) { epochs.assign(epoch, startOffset: offset) }
+    self.id = fields.partition()
+    writer = fields.epoch()
+    revision = fields.number()
+    start = fields.offset()
+    end = fields.offset()
+    cleanedUpTo = fields.offset()
+    setAsideAt = fields.number()
+    let entries = fields.list { EpochCache.Entry(epoch: $0.epoch(), startOffset: $0.offset()) }
+    for entry in entries { epochs.assign(entry.epoch, startOffset: entry.startOffset) }
+    provenance = Provenance(numbers: entries.filter { $0.epoch == .none }.map(\.startOffset.rawValue))
     pieces = fields.list { Piece(&$0) }
     setAside = fields.list { Piece(&$0) }
     unrevisedCut = fields.list { Cut(offset: $0.offset(), revisedFrom: $0.offset()) }.first
-    try fields.finish(self.id == id && start <= end && pieces.allSatisfy { $0.base <= $0.end })
+    try fields.finish(self.id == id && start <= end && isOrdered && pieces.allSatisfy { $0.base <= $0.end })
   }
 }

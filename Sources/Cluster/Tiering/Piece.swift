@@ -25,7 +25,11 @@ package struct Piece: Hashable, Sendable {
   private var tagHash: UInt64 = 0
 
   package init(_ offsets: Range<Offset>, writer: LeaderEpoch, number: UInt64, now: Int64) {
-    (base, end, self.writer, self.number, writtenAt) = (offsets.lowerBound, offsets.upperBound, writer, number, now)
+    base = offsets.lowerBound
+    end = offsets.upperBound
+    self.writer = writer
+    self.number = number
+    writtenAt = now
   }
 
   package var name: String {
@@ -33,10 +37,14 @@ package struct Piece: Hashable, Sendable {
     return String(repeating: "0", count: max(0, 20 - digits.count)) + "\(digits)-\(writer)-\(String(number, radix: 16))"
   }
 
-  /// Nil if this is not the name of a piece.
-  static func writer(ofName name: String) -> LeaderEpoch? {
+  /// A piece of which only the name is known. Nil if this is not the name of a piece.
+  init?(strayNamed name: String) {
     let parts = name.split(separator: "-")
-    return parts.count == 3 && parts[0].utf8.count == 20 ? Int32(parts[1]).map { LeaderEpoch($0) } : nil
+    guard parts.count == 3, let base = Int64(parts[0]), let writer = Int32(parts[1]),
+      let number = UInt64(parts[2], radix: 16)
+    else { return nil }
+    self.init(Offset(base)..<Offset(base), writer: LeaderEpoch(writer), number: number, now: 0)
+    guard self.name == name else { return nil }
   }
 
   package var indexRange: Range<Int> { recordBytes..<recordBytes + indexBytes }
@@ -56,10 +64,16 @@ package struct Piece: Hashable, Sendable {
   }
 
   init(_ fields: inout FieldReader) {
-    (base, end, writer) = (fields.offset(), fields.offset(), fields.epoch())
-    (maxTimestamp, writtenAt, number) = (fields.number(), fields.number(), fields.bits())
-    (recordBytes, indexBytes) = (fields.size(), fields.size())
-    (indexChecksum, tagHash) = (UInt32(truncatingIfNeeded: fields.number()), fields.bits())
+    base = fields.offset()
+    end = fields.offset()
+    writer = fields.epoch()
+    maxTimestamp = fields.number()
+    writtenAt = fields.number()
+    number = fields.bits()
+    recordBytes = fields.size()
+    indexBytes = fields.size()
+    indexChecksum = UInt32(truncatingIfNeeded: fields.number())
+    tagHash = fields.bits()
   }
 }
 
@@ -91,7 +105,9 @@ extension Piece {
 
   private mutating func append(_ index: PieceIndex, to bytes: inout [UInt8]) {
     let encoded = index.encoded
-    (recordBytes, indexBytes, maxTimestamp) = (bytes.count, encoded.count, index.blocks.map(\.maxTimestamp).max() ?? -1)
+    recordBytes = bytes.count
+    indexBytes = encoded.count
+    maxTimestamp = index.blocks.map(\.maxTimestamp).max() ?? -1
     indexChecksum = PieceIndex.checksum(encoded)
     bytes += encoded
   }

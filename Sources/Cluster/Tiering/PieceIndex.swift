@@ -24,7 +24,9 @@ package struct PieceIndex: Sendable {
   var producers: [UInt8]
 
   init(end: Offset, aborted: [AbortedTransaction], producers: [UInt8] = []) {
-    (self.end, self.aborted, self.producers) = (end, aborted, producers)
+    self.end = end
+    self.aborted = aborted
+    self.producers = producers
   }
 
   package func range(ofBlock number: Int) -> Range<Int> {
@@ -113,7 +115,9 @@ package final class Block: StoredFile, Sendable {
     guard let ends = bytes.withUnsafeBytes({ Self.batchEnds(in: $0, index.blocks[number]) }) else {
       throw .damaged(piece.name)
     }
-    (self.bytes, self.ends, aborted) = (bytes, ends, index.aborted)
+    self.bytes = bytes
+    self.ends = ends
+    aborted = index.aborted
   }
 
   /// The offset after the last batch.

@@ -8,6 +8,7 @@ import Records
 enum StoredKind: Int64 {
   case manifest = 1
   case index, report, catalog
+  case owner = 8
 
   fileprivate var head: Int64 { 0x5353_4f42_0000_0000 | rawValue << 16 | 1 }
 }
@@ -54,7 +55,8 @@ struct FieldReader {
 
   /// - Parameter name: the object, for messages.
   init(_ bytes: [UInt8], _ kind: StoredKind, name: String) throws(ObjectFailure) {
-    (self.bytes, self.name) = (bytes, name)
+    self.bytes = bytes
+    self.name = name
     guard bytes.count >= 16 else { throw .damaged(name) }
     position = bytes.count - 8
     let sum = bytes[..<position].withUnsafeBytes { CRC32C.checksum($0) }

@@ -1,12 +1,21 @@
 import CommitLog
-import Machine
+import Histories
 import Primitives
 
 /// Decides what the leader of a partition does in the bucket, for one leader epoch. The shell carries out one step at a
 /// time, and reports its result.
 ///
-/// The first step is always a `claim`. It is repeated whenever a write of the manifest fails, because such a write may
-/// still arrive: the claim changes the tag that it would need.
+/// | state | its steps | it ends with | in |
+/// |---|---|---|---|
+/// | `unclaimed` | `claim` | a claim that finds no manifest | `unwritten` |
+/// | | | a claim that finds a later leader | `superseded` |
+/// | | | `published` | `claimed` |
+/// | `unwritten` | `publish`, once records are due | `published` | `claimed` |
+/// | `claimed` | all but `claim` | `doubt` | `unclaimed` |
+/// | `superseded` | none | | |
+///
+/// The claim is repeated whenever a write of the manifest fails, because such a write may still arrive: the claim
+/// changes the tag that it would need.
 package struct Uploader: Sendable {
   /// The leader's log at one moment.
   package struct Log: Sendable {
@@ -18,20 +27,27 @@ package struct Uploader: Sendable {
     package var closedEnd = Offset.zero
     package var end = Offset.zero
     package var epochs = EpochCache()
-    /// Nil unless it is compacted.
+    /// How far compaction has come. Nil unless the log is compacted.
     package var cleanedUpTo: Offset?
     package var mayUpload = true
     /// Whether records that only the bucket has may be added to the log.
     package var mayAdopt = true
+    package var isMirror = false
     /// An operator's order to give up the records from an offset on, unless the last one is newer than the epoch.
     package var orderedCut: (from: Offset, lastEpoch: LeaderEpoch)?
+    /// The cluster's history, and the present point in it.
+    package var lineage = Lineage()
+    package var stamp = Stamp.origin
 
     package init() {}
+
+    var hasOffloaded: Bool { localStart > start }
   }
 
   package enum Step: Equatable, Sendable {
     /// Read the manifest, and pass it to `claim`.
     case claim
+    /// Write the manifest, and pass it to `published`.
     case publish(Manifest)
     /// Make a piece of the first records in the range, and pass it to `uploaded`.
     case upload(Range<Offset>)
@@ -43,95 +59,176 @@ package struct Uploader: Sendable {
     case sweep
   }
 
-  package enum Claim: Equatable, Sendable {
-    case publish(Manifest)
-    /// The bucket has nothing of this partition.
-    case isNew
-    /// The log has lost records that the manifest has. Add them, and claim again.
-    case adopt(Manifest)
-    /// A later leader has written the manifest.
-    case superseded
-    /// The manifest lacks records that are no longer local. Nothing may be written or deleted.
-    case incomplete
-  }
-
   /// The backup is complete up to the moment `at` when the bucket has this range, and nothing below it.
   package struct Goal: Equatable, Sendable {
     package let range: Range<Offset>
     package let at: Int64
 
-    package init(_ range: Range<Offset>, at: Int64) { (self.range, self.at) = (range, at) }
+    package init(_ range: Range<Offset>, at: Int64) {
+      self.range = range
+      self.at = at
+    }
+  }
+
+  enum State: Sendable {
+    case unclaimed
+    /// The bucket has no manifest. This empty one is written before the first piece.
+    case unwritten(Manifest)
+    /// This leader has written the stored manifest.
+    case claimed(Manifest)
+    /// A later leader has written the manifest.
+    case superseded
+  }
+
+  /// The writing anew of a compacted log, which happens at most once for each goal.
+  enum Renewal: Equatable, Sendable {
+    case awaitsGoal
+    case allowed
+    /// These pieces will replace all others at once, because a value that compaction has removed may go only when the
+    /// bucket has its successor.
+    case drafting([Piece], cleanedUpTo: Offset)
+
+    var draft: (pieces: [Piece], cleanedUpTo: Offset)? {
+      guard case .drafting(let pieces, let cleaned) = self else { return nil }
+      return (pieces, cleaned)
+    }
+  }
+
+  /// The search for objects that the manifest does not name.
+  enum Sweep: Equatable, Sendable {
+    /// There may be some.
+    case due
+    /// It has found pieces that must be set aside.
+    case found(unexplained: [Piece])
+    case clean(until: Instant)
   }
 
   package let id: TopicIDPartition
   package let epoch: LeaderEpoch
-  /// Nil until the claim has succeeded.
-  package private(set) var manifest: Manifest?
-  /// The newest goal that was reached.
-  package private(set) var reached: Goal?
-  /// Pieces that are missing or damaged, and whose records are not local.
-  package private(set) var lost: [Piece] = []
-  private var goals: [Goal] = []
-  private var suspects: [Piece] = []
-  /// The pieces of a compacted log that is written anew. They replace all others at once, because a value that
-  /// compaction has removed may go only when the bucket has its successor.
-  private var draft: (pieces: [Piece], cleanedUpTo: Offset)?
-  /// A compacted log is written anew at most once for each goal.
-  private var mayRenew = false
-  /// The last merge did not fit into one piece.
-  private var refusesMerge = false
-  private var nextSweep = Instant.zero
-  private let sweepInterval: TimeSpan
+  let sweepInterval: TimeSpan
   /// How long pieces stay that were set aside. −1 means for ever.
   private let asideMs: Int64
+
+  var state = State.unclaimed
+  var renewal = Renewal.awaitsGoal
+  var sweep = Sweep.due
+  /// Pieces whose objects seem to be missing or damaged.
+  var suspects: [Piece] = []
+  /// Pieces that are missing or damaged, and whose records are not local.
+  package internal(set) var lost: [Piece] = []
+  /// Whether the last merge did not fit into one piece.
+  var refusesMerge = false
+  /// The oldest goal that is not reached yet, and the newest one.
+  private var goals: [Goal] = []
+  /// The newest goal that was reached.
+  package private(set) var reached: Goal?
 
   /// Small pieces are merged up to this size.
   private static let mergedBytes = 4 << 20
 
   package init(_ id: TopicIDPartition, epoch: LeaderEpoch, sweepInterval: TimeSpan, asideMs: Int64) {
-    (self.id, self.epoch, self.sweepInterval, self.asideMs) = (id, epoch, sweepInterval, asideMs)
+    self.id = id
+    self.epoch = epoch
+    self.sweepInterval = sweepInterval
+    self.asideMs = asideMs
   }
+
+  /// What the bucket has of the log. Nil until the claim has succeeded.
+  package var manifest: Manifest? {
+    switch state {
+    case .unwritten(let manifest), .claimed(let manifest): manifest
+    case .unclaimed, .superseded: nil
+    }
+  }
+
+  package var isSuperseded: Bool { if case .superseded = state { true } else { false } }
+
+  // MARK: the next step
 
   /// - Parameter pendingBytes: the size of the log's records from an offset on.
   package func step(_ log: Log, at now: Instant, wallClock: Int64, pendingBytes: (Offset) -> Int) -> Step? {
-    guard var manifest else { return .claim }
-    let isStored = manifest.revision > 0
-    // An earlier leader may have written the first manifest since the claim.
-    if !isStored, log.start > manifest.start { return .claim }
-    let hasExpired =
-      !manifest.setAside.isEmpty && asideMs >= 0 && wallClock.subtracting(clamping: manifest.setAsideAt) > asideMs
-    if isStored, log.start > manifest.start && !flaw("deleted records stay in the bucket") || hasExpired {
-      if hasExpired { manifest.setAside = [] }
-      return .publish(successor(of: manifest, log))
+    switch state {
+    case .unclaimed: return .claim
+    case .superseded: return nil
+    case .unwritten(let manifest):
+      // An earlier leader may have written the first manifest since the claim.
+      if log.start > manifest.start { return .claim }
+      return hasRecordsDue(from: manifest.end, log) ? .publish(successor(of: manifest, log)) : nil
+    case .claimed(let manifest):
+      if let step = deletion(manifest, log, wallClock: wallClock) { return step }
+      if let step = replacement(manifest, log) { return step }
+      // This comes before any upload, because the new markers must still be on the disk.
+      if let step = revision(manifest, log) { return step }
+      return upload(manifest, log, pendingBytes) ?? tidying(manifest, log, at: now, wallClock: wallClock)
     }
-    let goal = goals.last?.range.upperBound
+  }
+
+  /// The step that drops deleted records, and pieces that were set aside long enough ago.
+  private func deletion(_ manifest: Manifest, _ log: Log, wallClock: Int64) -> Step? {
+    var hasDeletedRecords = log.start > manifest.start
+    if flaw("deleted records stay in the bucket") { hasDeletedRecords = false }
+    let asideFor = wallClock.subtracting(clamping: manifest.setAsideAt)
+    let hasExpired = !manifest.setAside.isEmpty && asideMs >= 0 && asideFor > asideMs
+    guard hasDeletedRecords || hasExpired else { return nil }
+    var next = successor(of: manifest, log)
+    if hasExpired { next.setAside = [] }
+    return .publish(next)
+  }
+
+  /// The step that replaces pieces which are damaged, or have records that the log no longer has.
+  private func replacement(_ manifest: Manifest, _ log: Log) -> Step? {
     if let cleaned = log.cleanedUpTo {
-      let isStale = (cleaned > manifest.cleanedUpTo && mayRenew) || !suspects.isEmpty || draft != nil
+      let isOutdated = cleaned > manifest.cleanedUpTo && renewal == .allowed
+      let needsRenewal = isOutdated || !suspects.isEmpty || renewal.draft != nil
       // A new leader's high watermark may still be below what the bucket has.
-      if isStale, log.mayUpload, log.stableEnd >= manifest.end, log.stableEnd > log.start {
-        return .upload(min(max(draft?.pieces.last?.end ?? .zero, log.start), log.stableEnd)..<log.stableEnd)
+      if needsRenewal, log.mayUpload, log.stableEnd >= manifest.end, log.stableEnd > log.start {
+        let from = max(renewal.draft?.pieces.last?.end ?? .zero, log.start)
+        return .upload(min(from, log.stableEnd)..<log.stableEnd)
       }
     } else if let piece = suspects.first(where: manifest.pieces.contains) {
       return .rewrite(piece)
     }
-    if let first = manifest.pieces.first, first.base < manifest.start, !lost.contains(first) { return .rewrite(first) }
-    // This comes before any upload, because the new markers must still be on the disk.
-    if let cut = manifest.unrevisedCut, log.cleanedUpTo == nil, log.stableEnd >= cut.offset {
-      if let piece = manifest.pieces.last(where: { $0.base < cut.revisedFrom }), !lost.contains(piece) {
-        return .revise(piece, cutAt: cut.offset)
-      }
-      manifest.unrevisedCut = nil
-      return .publish(successor(of: manifest, log))
-    }
-    let from = max(manifest.end, log.start)
-    if log.mayUpload, from < min(log.stableEnd, max(goal ?? .zero, log.closedEnd)) {
-      return .upload((mergeStart(manifest, log, newBytes: pendingBytes(from)) ?? from)..<log.stableEnd)
-    }
-    return isStored && now >= nextSweep ? .sweep : nil
+    guard let first = manifest.pieces.first, first.base < manifest.start, !lost.contains(first) else { return nil }
+    return .rewrite(first)
   }
 
-  /// Backups add small pieces. So the last ones are written again as one whenever that makes the first of them four
-  /// times as large. This keeps manifests short, and writes each byte only a few times.
+  /// The step that corrects the indexes before a cut.
+  private func revision(_ manifest: Manifest, _ log: Log) -> Step? {
+    guard let cut = manifest.unrevisedCut, log.cleanedUpTo == nil, log.stableEnd >= cut.offset else { return nil }
+    if let piece = manifest.pieces.last(where: { $0.base < cut.revisedFrom }), !lost.contains(piece) {
+      return .revise(piece, cutAt: cut.offset)
+    }
+    var next = successor(of: manifest, log)
+    next.unrevisedCut = nil
+    return .publish(next)
+  }
+
+  private func upload(_ manifest: Manifest, _ log: Log, _ pendingBytes: (Offset) -> Int) -> Step? {
+    let from = max(manifest.end, log.start)
+    guard hasRecordsDue(from: from, log) else { return nil }
+    let start = mergeStart(manifest, log, newBytes: pendingBytes(from)) ?? from
+    return .upload(start..<log.stableEnd)
+  }
+
+  private func tidying(_ manifest: Manifest, _ log: Log, at now: Instant, wallClock: Int64) -> Step? {
+    switch sweep {
+    case .due: return .sweep
+    case .clean(let until): return now >= until ? .sweep : nil
+    case .found(let unexplained):
+      var next = successor(of: manifest, log)
+      next.putAside(unexplained, because: .unexplained, now: wallClock)
+      return .publish(next)
+    }
+  }
+
+  private func hasRecordsDue(from offset: Offset, _ log: Log) -> Bool {
+    let dueEnd = max(goals.last?.range.upperBound ?? .zero, log.closedEnd)
+    return log.mayUpload && offset < min(log.stableEnd, dueEnd)
+  }
+
+  /// The offset from which on the last pieces are written again as one. Backups add small pieces, so that is done
+  /// whenever it makes the first of them four times as large. This keeps manifests short, and writes each byte only a
+  /// few times.
   private func mergeStart(_ manifest: Manifest, _ log: Log, newBytes: Int) -> Offset? {
     var total = newBytes
     var start: Offset?
@@ -143,13 +240,17 @@ package struct Uploader: Sendable {
     return start
   }
 
-  private func successor(of manifest: Manifest, _ log: Log) -> Manifest {
+  /// The manifest as this leader writes it next: with its epoch and stamp, and without deleted records.
+  func successor(of manifest: Manifest, _ log: Log) -> Manifest {
     var next = manifest
-    (next.writer, next.revision) = (epoch, manifest.revision.adding(clamping: 1))
-    guard !flaw("deleted records stay in the bucket") || next.pieces.isEmpty else { return next }
+    next.writer = epoch
+    next.revision = manifest.revision.adding(clamping: 1)
+    next.provenance.stamp = log.stamp
+    next.provenance.unbrokenSince = manifest.provenance.unbrokenSince ?? epoch
+    if flaw("deleted records stay in the bucket"), !next.pieces.isEmpty { return next }
     if log.start > next.end {
       // Records were deleted before their upload. A later leader that still has them must not take their epochs for
-      // another history.
+      // a fork.
       next.epochs = log.epochs
       next.epochs.truncate(to: log.start + 1)
     }
@@ -157,121 +258,19 @@ package struct Uploader: Sendable {
     return next
   }
 
-  // MARK: results
-
-  /// - Parameter stored: nil if the manifest is missing or damaged.
-  package mutating func claim(_ stored: Manifest?, _ log: Log, wallClock: Int64) -> Claim {
-    let hasOffloaded = log.localStart > log.start
-    guard var next = stored else {
-      guard !hasOffloaded else { return .incomplete }
-      manifest = Manifest(id, start: log.start)
-      return .isNew
-    }
-    guard next.writer <= epoch else { return .superseded }
-    if hasOffloaded, !next.covers(below: log.localStart, of: log.epochs) { return .incomplete }
-    let fork = next.fork(from: log.epochs, within: log.start..<log.end)
-    var wanted = next
-    if let cut = log.orderedCut, next.end > cut.from, next.epochs.epoch(at: next.end - 1) ?? .none <= cut.lastEpoch {
-      // Only the end of a piece has the producers' state.
-      wanted.cut(at: next.pieces.last { $0.end <= cut.from }?.end ?? next.start, logStart: log.start, now: wallClock)
-    }
-    if fork == nil, log.end < wanted.end, log.mayAdopt, !wanted.pieces.isEmpty { return .adopt(wanted) }
-    if fork != nil || log.end < next.end { next.cut(at: fork ?? log.end, logStart: log.start, now: wallClock) }
-    return .publish(successor(of: next, log))
-  }
-
-  /// Returns the pieces that are no longer needed.
-  package mutating func published(_ new: Manifest) -> [Piece] {
-    let needed = Set((new.pieces + new.setAside).map(\.number))
-    let dropped = ((manifest?.pieces ?? []) + (manifest?.setAside ?? [])).filter { !needed.contains($0.number) }
-    manifest = new
-    suspects.removeAll { !needed.contains($0.number) }
-    lost.removeAll { !needed.contains($0.number) }
-    return dropped
-  }
-
-  /// A write of the manifest has failed, or somebody else has changed it.
-  package mutating func doubt() { (manifest, draft, nextSweep) = (nil, nil, .zero) }
-
-  /// Whether objects may exist that the manifest has dropped.
-  package var mayHaveLeftovers: Bool { nextSweep == .zero && manifest?.revision != 0 }
-
-  /// An object may exist that no manifest names.
-  package mutating func sweepSoon() { nextSweep = .zero }
-
-  /// The piece's object exists. Returns the manifest to publish, if there is one yet.
-  ///
-  /// - Parameter asked: the range of the step, and `log` its log.
-  package mutating func uploaded(_ piece: Piece, asked: Range<Offset>, _ log: Log) -> Manifest? {
-    guard let manifest else { return nil }
-    var next = successor(of: manifest, log)
-    let isWhole = piece.end == asked.upperBound
-    if let cleaned = log.cleanedUpTo, draft != nil || piece.base == log.start {
-      let pieces = (draft?.pieces ?? []) + (piece.base < piece.end ? [piece] : [])
-      draft = (pieces, draft?.cleanedUpTo ?? cleaned)
-      guard isWhole else { return nil }
-      (next.pieces, next.cleanedUpTo, draft, mayRenew) = (pieces, draft?.cleanedUpTo ?? cleaned, nil, false)
-    } else {
-      refusesMerge = piece.base < next.end && !isWhole
-      guard !refusesMerge else {
-        sweepSoon()
-        return nil
-      }
-      next.pieces = next.pieces[..<next.place(of: piece.base)] + [piece]
-    }
-    (next.end, next.epochs, next.unrevisedCut) = (piece.end, log.epochs, nil)
-    next.epochs.truncate(to: next.end)
-    next.pieces.removeFirst(next.place(of: next.start))
-    return next
-  }
-
-  package func rewritten(_ old: Piece, as new: Piece, _ log: Log) -> Manifest? {
-    guard var next = manifest, let place = next.pieces.firstIndex(of: old) else { return nil }
-    next.pieces[place] = new
-    return successor(of: next, log)
-  }
-
-  package func revised(_ old: Piece, as new: Piece, reachesBack: Bool, _ log: Log) -> Manifest? {
-    var next = rewritten(old, as: new, log)
-    if reachesBack { next?.unrevisedCut?.revisedFrom = old.base } else { next?.unrevisedCut = nil }
-    return next
-  }
-
-  /// The piece's object is missing or has changed.
-  package mutating func suspect(_ piece: Piece) {
-    if !suspects.contains(piece), !lost.contains(piece) { suspects.append(piece) }
-  }
-
-  /// The piece cannot be written again. The next sweep tries once more.
-  package mutating func giveUp(_ piece: Piece) {
-    suspects.removeAll { $0 == piece }
-    if !lost.contains(piece) { lost.append(piece) }
-  }
-
-  /// Returns the names of the objects that no manifest will ever name.
-  package mutating func listed(_ objects: [(name: String, tag: String)], at now: Instant) -> [String] {
-    guard let manifest else { return [] }
-    nextSweep = now + sweepInterval
-    var tags = Dictionary(objects.map { ($0.name, $0.tag) }) { first, _ in first }
-    suspects = manifest.pieces.filter { piece in
-      tags.removeValue(forKey: piece.name).map(piece.has(tag:)) != true || lost.contains(piece)
-    }
-    for piece in manifest.setAside + (draft?.pieces ?? []) { tags[piece.name] = nil }
-    return tags.keys.sorted().filter { name in
-      Piece.writer(ofName: name).map { $0 <= epoch } ?? false
-    }
-  }
-
   // MARK: the backup
 
-  package mutating func add(_ goal: Goal) { (goals, mayRenew) = (goals.prefix(1) + [goal], true) }
+  package mutating func add(_ goal: Goal) {
+    goals = goals.prefix(1) + [goal]
+    if renewal == .awaitsGoal { renewal = .allowed }
+  }
 
   package mutating func noteProgress() {
     guard let manifest, suspects.isEmpty else { return }
     let oldest = manifest.pieces.first?.base ?? manifest.start
-    while let goal = goals.first, oldest >= goal.range.lowerBound,
-      manifest.end >= goal.range.upperBound || flaw("a backup claims what it has not uploaded")
-    {
+    var uploadedEnd = manifest.end
+    if flaw("a backup claims what it has not uploaded") { uploadedEnd = Offset(.max) }
+    while let goal = goals.first, oldest >= goal.range.lowerBound, uploadedEnd >= goal.range.upperBound {
       reached = Goal(manifest.start..<manifest.end, at: goal.at)
       goals.removeFirst()
     }

@@ -17,7 +17,7 @@ enum Commands {
       ImportCommand.command, AsideCommand.command, ResultsCommand.command, Repartition.command, EraseCommand.command,
       Operate.kill, Operate.pause, Operate.resume, Operate.start,
       Join.command, Nodes.command, Voters.command, Balance.command, Replicate.command, Topics.command,
-      MirrorCommand.command, BucketCommands.restore,
+      MirrorCommand.command, BucketCommands.restore, BucketClaim.command,
       Produce.command, Consume.command, TransactionsCommand.command,
       ConsumerGroups.command, Users.command, Acls.command, Certificates.command, LogDump.command, BrokerCommand.command,
       completion,

@@ -7,7 +7,7 @@ extension BrokerSettings {
     hasListeners: true,
     unlisted: { name in
       NodeSettings.setting(name) ?? UserSettings.setting(name) ?? MirrorDefinition.setting(name)
-        ?? [Setting.streamsocialRemoteDeleted].first { $0.name == name }
+        ?? Setting.memoryOfBucket.first { $0.name == name }
     })
 
   private static let anyFraction = SettingRule.double(0...Double.greatestFiniteMagnitude)

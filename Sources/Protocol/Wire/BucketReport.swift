@@ -25,6 +25,12 @@ package struct BucketReport: WireStruct {
     try c.int32(&problemCount)
     try c.tags(&laterFields)
   }
+
+  /// Nil unless the bucket belongs to another history of the cluster.
+  package var fork: BucketFork? {
+    get { (laterFields[10] as [BucketFork]).first }
+    set { laterFields[10] = newValue.map { [$0] } ?? [BucketFork]() }
+  }
 }
 
 extension DescribeLogDirsResponse {

@@ -11,7 +11,7 @@ private let cores: Set<String> = [
 private let formats: Set<String> = [
   "Primitives", "WireFormat", "Wire", "Settings", "Patterns", "Signatures", "Security", "Records", "CommitLog",
   "Machine",
-  "Metadata", "JSON", "WebTokens",
+  "Metadata", "JSON", "WebTokens", "Histories",
 ]
 /// The other modules of a broker.
 private let broker: Set<String> = [
@@ -141,7 +141,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 /// The modules of a broker that handle numbers from outside.
 private let reached = [
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
-  "LogStore", "Peers", "MirrorLinks",
+  "LogStore", "Peers", "MirrorLinks", "Histories",
   "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring", "Tiering",
 ]
 

@@ -1,3 +1,4 @@
+import Histories
 import Machine
 import Metadata
 import Partitions
@@ -8,16 +9,19 @@ import Wire
 /// Keeps a broker's part of the backup up to date. Each round has a *moment*. The leaders upload what they have, and the
 /// broker's report then says that everything is there that was acknowledged before this moment.
 ///
-/// That is true only if no other broker has led meanwhile. So a round first waits until a deposed leader of the quorum
-/// would have resigned, and then until this broker has all metadata that the quorum's leader has.
+/// That is true only if no other broker has led meanwhile. So a round first passes a `MetadataBarrier`. It then makes
+/// sure that the bucket still belongs to this history.
 final class BackupRounds {
   private let tiers: Tiers
   private let partitions: HostedPartitions
-  private let controller: ControllerCalls
+  private let barrier: MetadataBarrier
+  private let owner: OwnerWatch
   private let catalog: CatalogKeeper
-  private let settings = SettingsKeeper()
+  private var settings = SettingsKeeper()
   /// Nil until the report of the last process was read.
   private var report: BackupReport?
+  /// The `Lineage.choice` of the last round. What was reported or has failed before a choice no longer counts.
+  private var choice: Int64 = 0
   private var setback: Setback?
   /// The moment of the last round that was completed, or else the start. Milliseconds since 1970.
   private var completeAt: Int64
@@ -26,48 +30,46 @@ final class BackupRounds {
   private var key: String { "\(tiers.bucket.layout.reports)\(data.cluster.nodeID)" }
 
   init(_ tiers: Tiers, _ partitions: HostedPartitions, _ controller: ControllerCalls) {
-    (self.tiers, self.partitions, self.controller) = (tiers, partitions, controller)
+    self.tiers = tiers
+    self.partitions = partitions
+    barrier = MetadataBarrier(partitions, controller)
+    owner = OwnerWatch(tiers, partitions.data, barrier)
     catalog = CatalogKeeper(tiers.bucket, partitions.data)
     completeAt = partitions.data.loop.wallClock
   }
 
   func start() {
-    let (moment, began) = (data.loop.wallClock, data.now)
+    owner.start()
+    beginRound()
+  }
+
+  private func beginRound() {
+    let moment = data.loop.wallClock
+    let began = data.now
     let end = { [weak self] (failure: ObjectFailure?) in self?.endRound(began, failure) ?? () }
-    let resignation = data.cluster.file.span(.controllerQuorumFetchTimeoutMs) * 2
-    data.deadlines.add(began + resignation) { [weak self] in
-      self?.awaitMetadata { isCurrent in
-        if isCurrent { self?.storeSettingsAndBackUp(moment, end) } else { self?.start() }
+    barrier.pass { [weak self] isCurrent in
+      guard let self else { return }
+      guard isCurrent else { return beginRound() }
+      owner.check { [weak self] failure in
+        self?.noteChoice()
+        if let failure { end(failure) } else { self?.storeSettingsAndBackUp(moment, end) }
       }
     }
+  }
+
+  private func noteChoice() {
+    guard choice != data.cluster.lineage.choice else { return }
+    choice = data.cluster.lineage.choice
+    report = nil
+    settings = SettingsKeeper()
+    setback = nil
   }
 
   private func endRound(_ began: Instant, _ failure: ObjectFailure?) {
     if let failure, setback == nil { data.log.warn("backup failed", "reason=\"\(failure)\"") }
     setback = failure.map { Setback($0, after: setback, at: data.now, longestPause: tiers.longestPause) }
     // A record waits for at most one pause, and then for the next round's work.
-    data.deadlines.add(setback?.retryAt ?? began + tiers.interval / 2) { [weak self] in self?.start() }
-  }
-
-  private func awaitMetadata(_ done: @escaping (Bool) -> Void) {
-    var topic = DescribeQuorumRequest.TopicData()
-    (topic.topicName, topic.partitions) = (TopicName.clusterMetadata, [DescribeQuorumRequest.PartitionData()])
-    var request = DescribeQuorumRequest()
-    request.topics = [topic]
-    controller.describeQuorum(request, version: 1) { [weak self] response in
-      guard let self, !data.isClosed else { return }
-      guard let row = response.topics.first?.partitions.first, row.errorCode == 0,
-        let leader = row.currentVoters.first(where: { $0.replicaId == row.leaderId })
-      else { return done(false) }
-      let metadata = partitions.metadata
-      wait(.seconds(5), until: { metadata.end >= Offset(leader.logEndOffset) && metadata.areHandled }, then: done)
-    }
-  }
-
-  private func wait(_ limit: TimeSpan, until isDone: @escaping () -> Bool, then done: @escaping (Bool) -> Void) {
-    guard !isDone(), limit > .zero else { return done(isDone()) }
-    let pause = TimeSpan.milliseconds(50)
-    data.deadlines.add(data.now + pause) { [weak self] in self?.wait(limit - pause, until: isDone, then: done) }
+    data.deadlines.add(setback?.retryAt ?? began + tiers.interval / 2) { [weak self] in self?.beginRound() }
   }
 
   private func storeSettingsAndBackUp(_ moment: Int64, _ done: @escaping (ObjectFailure?) -> Void) {
@@ -86,11 +88,13 @@ final class BackupRounds {
         done(failure)
       }
     }
-    let end = partitions.metadata.end
+    let end = data.cluster.changesEnd
     catalog.store(data.cluster.image, end: end) { [self] failure in
       writeReport(catalog: failure == nil ? Uploader.Goal(.zero..<end, at: moment) : nil) {
         [self] second in
         if failure == nil, second == nil { completeAt = moment }
+        // Another history may still have the topics that this one has deleted.
+        guard failure != .otherHistory, tiers.ownership == .own else { return done(failure ?? second) }
         catalog.tidy { done(failure ?? second ?? $0) }
       }
     }
@@ -108,10 +112,13 @@ final class BackupRounds {
       }
     }
     let isIdle = { [tiers] in tiers.isIdle }
-    wait(max(tiers.interval / 4, .milliseconds(500)), until: isIdle) { [weak self] _ in
+    data.wait(max(tiers.interval / 4, .milliseconds(500)), until: isIdle) { [weak self] _ in
       guard let self, var next = report else { return }
+      if case .refused(let reason) = tiers.ownership { return done(reason) }
       var news = BackupReport()
-      (news.writtenAt, news.interval, news.reached) = (data.loop.wallClock, tiers.interval.milliseconds, tiers.reached)
+      news.writtenAt = data.loop.wallClock
+      news.interval = tiers.interval.milliseconds
+      news.reached = tiers.reached
       news.reached[BackupReport.catalog] = catalog
       next.merge(news)
       let deleted = Set(data.cluster.image.topicsDeletedInBucket)
@@ -127,8 +134,13 @@ final class BackupRounds {
   var figures: Tiers.Figures {
     var figures = tiers.figures
     figures.backupLag = figures.backupLag.map { max($0, data.loop.wallClock.subtracting(clamping: completeAt)) }
-    if let setback, data.now - setback.since >= tiers.patience {
+    if case .refused(let reason) = tiers.ownership {
+      // All other problems may follow from this one.
+      figures.problems = ["backup: \(reason)"]
+      figures.hasFork = reason == .otherHistory
+    } else if let setback, data.now - setback.since >= tiers.patience, choice == data.cluster.lineage.choice {
       figures.problems.insert("backup: \(setback.failure)", at: 0)
+      if setback.failure == .otherHistory { figures.hasFork = true }
     }
     return figures
   }
@@ -137,7 +149,8 @@ final class BackupRounds {
     let figures = figures
     var status = BucketReport()
     // −1 means that the size is unknown.
-    (status.storedBytes, status.pendingRecords) = (Int64(figures.storedBytes ?? -1), figures.pendingRecords)
+    status.storedBytes = Int64(figures.storedBytes ?? -1)
+    status.pendingRecords = figures.pendingRecords
     (status.backupLag, status.backupInterval) = (
       figures.backupLag ?? -1, tiers.backsUp ? tiers.interval.milliseconds : -1
     )
@@ -145,6 +158,7 @@ final class BackupRounds {
       Array(figures.problems.prefix(10)), Int32(clamping: figures.problems.count)
     )
     status.pendingDeletions = Int32(clamping: figures.pendingDeletions)
+    status.fork = figures.hasFork ? owner.fork : nil
     return status
   }
 }

@@ -134,6 +134,11 @@ extension Node {
           "the bucket lacks \(name) below offset \(missing.upperBound). If its topic was deleted, start the node once, "
             + "so that it removes the folder")
       }
+      if let stored, ChoiceFile(in: directory.path, bench.files).isOutdated(by: stored, below: missing.upperBound) {
+        throw ConfigurationError(
+          "the bucket may have another history's records of \(name). Start the cluster, and run `streamsocial bucket claim`"
+        )
+      }
       let start = min(max(missing.lowerBound, stored?.start ?? .zero), missing.upperBound)
       let bytes = stored?.pieces(in: start..<missing.upperBound).reduce(0) { $0 + $1.recordBytes } ?? 0
       if let free = bench.files.space(at: directory.path)?.freeBytes, free < bytes {

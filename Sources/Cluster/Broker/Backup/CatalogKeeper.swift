@@ -1,3 +1,4 @@
+import Histories
 import Machine
 import Metadata
 import Partitions
@@ -17,9 +18,12 @@ final class CatalogKeeper {
   /// The stores' trial objects at the last search, and the time for the next one.
   private var trials: (keys: [String], nextSearch: Instant) = ([], .zero)
 
-  init(_ bucket: Bucket, _ data: DataLoop) { (self.bucket, self.data) = (bucket, data) }
+  init(_ bucket: Bucket, _ data: DataLoop) {
+    self.bucket = bucket
+    self.data = data
+  }
 
-  /// Succeeds if the stored catalog has the metadata up to `end`, or newer one.
+  /// Succeeds if the stored catalog has this history's metadata up to `end`, or newer one.
   func store(_ image: MetadataImage, end: Offset, _ done: @escaping Done) {
     guard let known else { return compare(with: image, end: end, done) }
     bucket.send(.head(bucket.layout.catalog)) { [self] result in
@@ -30,32 +34,21 @@ final class CatalogKeeper {
   }
 
   private func compare(with image: MetadataImage, end: Offset, _ done: @escaping Done) {
-    bucket.send(.get(bucket.layout.catalog)) { answer throws(ObjectFailure) -> (Catalog?, String) in
-      do throws(ObjectFailure) { return (try Catalog(answer.bytes), answer.tag) } catch {
-        guard error.isLasting else { throw error }
-        return (nil, answer.tag)
+    bucket.readCatalogOrigin { [self] result in
+      guard case .success(let (stored, tag)) = result else { return done(result.failure) }
+      guard let stored, let tag else { return write(image, end: end, replacing: tag, done) }
+      guard !stored.isUnrelated(to: data.cluster) else { return done(.earlierCluster) }
+      var relation = data.cluster.lineage.relation(toResting: stored.stamp)
+      if flaw("a longer catalog counts as newer") { relation = .own }
+      switch relation {
+      case .foreign: done(.otherHistory)
+      case .own where stored.end >= end:
+        known = (tag, stored.end)
+        done(nil)
+      case .own, .abandoned: write(image, end: end, replacing: tag, done)
       }
-    } then: { [self] result in
-      if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
-      guard case .success(let (stored?, tag)) = result else {
-        return write(image, end: end, replacing: try? result.get().1, done)
-      }
-      let deleted = Set(image.topicsDeletedInBucket)
-      guard stored.topics.isEmpty || stored.topics.contains(where: { image.topic($0) != nil || deleted.contains($0) })
-      else { return done(Self.isForeign) }
-      guard stored.end >= end, stored.restoration.isEmpty || stored.end > end, !stored.topics.isEmpty else {
-        return write(image, end: end, replacing: tag, done)
-      }
-      known = (tag, stored.end)
-      done(nil)
     }
   }
-
-  /// Nodes that have lost all their disks found a new cluster with the old id. It must not replace the only backup.
-  private static let isForeign = ObjectFailure(
-    .conflict,
-    "the bucket has the backup of an earlier cluster with this id, so this one is not backed up. Bring that one back "
-      + "with `streamsocial restore`, or give this one another folder in streamsocial.remote.url")
 
   private func write(_ image: MetadataImage, end: Offset, replacing tag: String?, _ done: @escaping Done) {
     let now = data.loop.wallClock
@@ -97,7 +90,8 @@ final class CatalogKeeper {
   /// Each round looks again, because a late write may add an object afterwards.
   private func removeDeletedTopics(_ done: @escaping Done) {
     let deleted = Set(data.cluster.image.topicsDeletedInBucket)
-    guard !deleted.isEmpty, !flaw("deleted topics stay in the bucket") else { return done(nil) }
+    if flaw("deleted topics stay in the bucket") { return done(nil) }
+    guard !deleted.isEmpty else { return done(nil) }
     bucket.send(.folders(bucket.layout.topics)) { [self] result in
       switch result {
       case .failure(let failure): done(failure)
@@ -109,6 +103,7 @@ final class CatalogKeeper {
 
   private func remove(_ topics: ArraySlice<TopicID>, _ done: @escaping Done) {
     guard let topic = topics.first else { return done(nil) }
+    invariant(data.cluster.topic(topic) == nil, "the objects of the living topic \(topic) would be deleted")
     let folder = bucket.layout.folder(of: topic)
     bucket.send(.list(folder)) { [self] result in
       if case .failure(let failure) = result { return done(failure) }

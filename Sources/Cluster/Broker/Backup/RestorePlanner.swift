@@ -39,6 +39,8 @@ struct RestorePlanner {
     findings.missingSecrets = MissingSecret.all(in: image).filter { secret in
       Int32(secret.broker).map { brokers.contains(BrokerID($0)) } ?? true
     }
+    let owner = try target.get(target.layout.owner)?.bytes
+    let history = RestoredHistory(catalog, image, owner: owner, now: findings.restoredAt)
     var manifests: [TopicIDPartition: Manifest] = [:]
     // Transactions are ended by their markers, and their producers get new ids.
     let topics = image.sortedTopics.filter { $0.name != InternalTopics.transactions }
@@ -50,6 +52,7 @@ struct RestorePlanner {
         manifest.writer = LeaderEpoch(
           max(manifest.writer, registration.leaderEpoch).rawValue.adding(clamping: Self.epochMargin))
         manifest.revision = manifest.revision.adding(clamping: 1)
+        history.takeOver(&manifest)
         manifests[id] = manifest
         let mayUpload = image.setting(TopicSettings.remoteLogCopyDisable, ofTopic: topic.name)?.flag != true
         findings.partitions.append(
@@ -68,11 +71,13 @@ struct RestorePlanner {
       throw ConfigurationError(
         findings.text + "\nNothing was restored. Put these objects back, or add --allow-loss to go on without them")
     }
+    _ = try target.perform(.put(target.layout.owner, history.owner))
     for (id, manifest) in manifests.sorted(by: { $0.key < $1.key }) {
       _ = try target.perform(.put(target.layout.manifest(of: id), manifest.encoded))
     }
     let kept = findings.keptSettings.map { MetadataImage.config(.topic($0.topic), $0.name, $0.value) }
-    let snapshot = try MetadataSnapshot.encode(records(of: image, manifests, findings) + kept, now: findings.restoredAt)
+    let snapshot = try MetadataSnapshot.encode(
+      records(of: image, manifests, findings) + kept + history.records, now: findings.restoredAt)
     var plan = Catalog(end: catalog.end + Self.idMargin, topics: topics.map(\.id), snapshot: snapshot)
     plan.restoration = Array(findings.json(CommandForm()).text().utf8)
     _ = try target.perform(.put(target.layout.catalog, plan.encoded, .replaces(tag)))

@@ -50,7 +50,9 @@ final class BlockCache {
   private static let expectation = TimeSpan.seconds(5)
 
   init(_ bucket: Bucket, _ data: DataLoop, capacity: Int) {
-    (self.bucket, self.data, self.capacity) = (bucket, data, capacity)
+    self.bucket = bucket
+    self.data = data
+    self.capacity = capacity
   }
 
   /// How far a reader may download ahead.
@@ -146,5 +148,8 @@ final class BlockCache {
     wakeRefused()
   }
 
-  func release() { (entries, refused) = ([:], []) }
+  func release() {
+    entries = [:]
+    refused = []
+  }
 }

@@ -14,14 +14,17 @@ package final class Bucket {
   package let layout: BucketLayout
   package private(set) var counts = Counts()
   /// Kafka's limits for the bytes a second.
-  var (uploads, downloads) = (Throttle(), Throttle())
+  var uploads = Throttle()
+  var downloads = Throttle()
   private let store: any ObjectStore
   private let data: DataLoop
   /// Who waits for which request. The store's threads hold nothing of the loop.
   private var waiting: [Int: (Result<any Sendable, ObjectFailure>, _ bytes: Int) -> Void] = [:]
 
   init(_ store: any ObjectStore, _ layout: BucketLayout, _ data: DataLoop) {
-    (self.store, self.layout, self.data) = (store, layout, data)
+    self.store = store
+    self.layout = layout
+    self.data = data
   }
 
   package func send(_ request: ObjectRequest, then done: @escaping (Result<ObjectAnswer, ObjectFailure>) -> Void) {
@@ -58,12 +61,20 @@ package final class Bucket {
     }
   }
 
-  /// The manifest is nil if it is missing or damaged, and its tag if it is missing.
-  func readManifest(
-    of id: TopicIDPartition, then done: @escaping (Result<(manifest: Manifest?, tag: String?), ObjectFailure>) -> Void
+  /// An object's content, which is nil if it is missing or damaged, and its tag, which is nil if it is missing.
+  package typealias Stored<Content> = (content: Content?, tag: String?)
+
+  func readManifest(of id: TopicIDPartition, then done: @escaping (Result<Stored<Manifest>, ObjectFailure>) -> Void) {
+    read(layout.manifest(of: id), as: { bytes throws(ObjectFailure) in try Manifest(bytes, of: id) }, then: done)
+  }
+
+  /// Reads an object that may be missing or damaged. `decode` runs on another thread.
+  package func read<Content: Sendable>(
+    _ key: String, as decode: @escaping @Sendable ([UInt8]) throws(ObjectFailure) -> Content,
+    then done: @escaping (Result<Stored<Content>, ObjectFailure>) -> Void
   ) {
-    send(.get(layout.manifest(of: id))) { answer throws(ObjectFailure) -> (manifest: Manifest?, tag: String?) in
-      do throws(ObjectFailure) { return (try Manifest(answer.bytes, of: id), answer.tag) } catch {
+    send(.get(key)) { answer throws(ObjectFailure) -> Stored<Content> in
+      do throws(ObjectFailure) { return (try decode(answer.bytes), answer.tag) } catch {
         guard error.kind == .damaged else { throw error }
         return (nil, answer.tag)
       }
@@ -103,7 +114,8 @@ package struct Setback: Sendable {
   package let retryAt: Instant
 
   package init(_ failure: ObjectFailure, after earlier: Setback?, at now: Instant, longestPause: TimeSpan) {
-    (self.failure, since) = (failure, earlier?.since ?? now)
+    self.failure = failure
+    since = earlier?.since ?? now
     retryAt = now + min(longestPause, max(.milliseconds(50), (now - since) / 2))
   }
 }

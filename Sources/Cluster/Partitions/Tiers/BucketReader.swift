@@ -1,4 +1,5 @@
 import CommitLog
+import Histories
 import Machine
 import Primitives
 import Records
@@ -33,9 +34,13 @@ final class BucketReader {
   private var trouble: (setback: Setback, last: Instant)?
 
   private var log: PartitionLog { partition.log }
+  private var lineage: Lineage { partition.data.cluster.lineage }
   private var now: Instant { partition.data.now }
 
-  init(_ partition: HostedPartition, _ tiers: Tiers) { (self.partition, self.tiers) = (partition, tiers) }
+  init(_ partition: HostedPartition, _ tiers: Tiers) {
+    self.partition = partition
+    self.tiers = tiers
+  }
 
   /// What has kept readers from their records in the last half minute.
   func setback(at now: Instant) -> Setback? {
@@ -44,7 +49,8 @@ final class BucketReader {
 
   func use(_ newer: Manifest) {
     manifest = newer
-    partition.advanceStart(to: newer.start)
+    // What another history has deleted, this one may still have on its disk.
+    if newer.relation(to: lineage) == .own { partition.advanceStart(to: newer.start) }
   }
 
   /// As `PartitionLog.locate`. `wake` is called once if the result may change because of a download.
@@ -113,6 +119,7 @@ final class BucketReader {
     // The manifest may know of a deletion that this replica has yet to learn.
     guard range.lowerBound >= manifest.start || range.isEmpty else {
       use(manifest)
+      if manifest.relation(to: lineage) != .own { self.manifest = nil }
       return .failure
     }
     for piece in manifest.pieces[manifest.place(of: range.lowerBound)...] where fits(piece.maxTimestamp) {
@@ -167,7 +174,8 @@ final class BucketReader {
     guard !isAsked else { return .later }
     tiers.bucket.readManifest(of: partition.id) { [self] result in
       nextRead = now + .milliseconds(250)
-      if let stored = try? result.get().manifest, stored.covers(below: log.localStartOffset, of: log.epochs) {
+      let stored = try? result.get().content?.shared(with: lineage)
+      if let stored, stored.covers(below: log.localStartOffset, of: log.epochs) {
         if partition.isServed { use(stored) }
       } else {
         let _: Found<Void> = failed(result.failure ?? .incompleteManifest)

@@ -1,4 +1,5 @@
 import CommitLog
+import Histories
 import Machine
 import Primitives
 import Settings
@@ -16,10 +17,12 @@ final class LeaderUploads {
   private var tag: String?
   /// The producers after the last uploaded piece.
   private var lastProducers: (end: Offset, table: ProducerStateTable)?
-  /// A later leader has written the manifest.
-  private(set) var isHalted = false
+  /// Whether a compacted log has got all records back that the bucket can give.
+  private var isRefilled = false
   private var isDeleting = false
   private let began: Int64
+  /// The `Lineage.choice` when it began. By the next one, another history may have replaced the manifest.
+  private let choice: Int64
 
   private var tier: PartitionTier { tiers[partition] }
   private var log: PartitionLog { partition.log }
@@ -27,36 +30,48 @@ final class LeaderUploads {
   private var bucket: Bucket { tiers.bucket }
 
   init(_ partition: HostedPartition, _ tiers: Tiers) {
-    (self.partition, self.tiers) = (partition, tiers)
+    self.partition = partition
+    self.tiers = tiers
     began = tiers.data.loop.wallClock
+    choice = tiers.data.cluster.lineage.choice
     core = Uploader(
       partition.id, epoch: partition.leaderEpoch, sweepInterval: tiers.interval * 15,
       asideMs: Int64(tiers.data.cluster.file.integer(.streamsocialStrayRetentionMs)))
   }
 
-  var isCurrent: Bool { partition.isServed && partition.isLeader && partition.leaderEpoch == core.epoch }
+  var isCurrent: Bool {
+    partition.isServed && partition.isLeader && partition.leaderEpoch == core.epoch && isOfPresentChoice
+  }
+  var isOfPresentChoice: Bool { choice == data.cluster.lineage.choice }
+  /// Whether a later leader has written the manifest.
+  var isHalted: Bool { core.isSuperseded }
   var manifest: Manifest? { core.manifest }
   var reached: Uploader.Goal? { core.reached }
 
   private var facts: Uploader.Log {
     var facts = Uploader.Log()
-    (facts.start, facts.localStart, facts.end) = (log.logStartOffset, log.localStartOffset, log.logEndOffset)
-    let stable = log.lastStableOffset(highWatermark: partition.highWatermark)
-    facts.stableEnd = min(
-      flaw("uploads pass open transactions") ? partition.highWatermark : stable,
-      log.damaged.first?.lowerBound ?? facts.end)
+    facts.start = log.logStartOffset
+    facts.localStart = log.localStartOffset
+    facts.end = log.logEndOffset
+    var stable = log.lastStableOffset(highWatermark: partition.highWatermark)
+    if flaw("uploads pass open transactions") { stable = partition.highWatermark }
+    facts.stableEnd = min(stable, log.damaged.first?.lowerBound ?? facts.end)
     facts.closedEnd = log.config.isTiered ? log.activeSegmentOffset : .zero
     facts.epochs = log.epochs
     facts.cleanedUpTo = log.config.compacts && !log.hasOffloadedRecords ? log.cleanedUpTo : nil
     facts.mayUpload = log.config.mayUpload
-    facts.mayAdopt = !log.config.compacts && (!partition.isMirror || partition.awaitsBucketUntil != nil)
+    facts.mayAdopt = partition.mayAdopt && !isRefilled && (!partition.isMirror || partition.awaitsBucketUntil != nil)
     facts.orderedCut = partition.orderedCut
+    facts.isMirror = partition.isMirror
+    facts.lineage = data.cluster.lineage
+    facts.stamp = data.cluster.stamp
     return facts
   }
 
   func hasStep(at now: Instant) -> Bool {
+    guard tiers.ownsBucket else { return false }
     core.noteProgress()
-    switch isHalted ? nil : core.step(facts, at: now, wallClock: data.storage.retentionTime, pendingBytes: { _ in 0 }) {
+    switch core.step(facts, at: now, wallClock: data.storage.retentionTime, pendingBytes: { _ in 0 }) {
     case nil: return false
     case .upload, .rewrite, .revise: return bucket.uploads.closedUntil(at: now) == nil
     default: return true
@@ -64,9 +79,10 @@ final class LeaderUploads {
   }
 
   func perform(_ done: @escaping Done) {
+    guard tiers.ownsBucket else { return done(false, nil) }
     let facts = facts
     let step = core.step(facts, at: data.now, wallClock: data.storage.retentionTime) { (try? log.bytes(from: $0)) ?? 0 }
-    switch isHalted ? nil : step {
+    switch step {
     case nil: done(false, nil)
     case .claim: claim { done(false, $0) }
     case .publish(let next): publish(next) { done(true, $0) }
@@ -84,16 +100,23 @@ final class LeaderUploads {
       guard case .success(let (stored, tag)) = result, isCurrent else { return done(result.failure) }
       self.tag = tag
       let claim = core.claim(stored, facts, wallClock: data.storage.retentionTime)
-      if case .adopt(let stored) = claim { return tier.adopt(stored, done) }
-      partition.awaitsBucketUntil = nil
       switch claim {
-      case .isNew, .adopt: done(nil)
+      case .adopt, .foreign: break
+      default: partition.awaitsBucketUntil = nil
+      }
+      switch claim {
+      case .isNew: done(nil)
+      case .adopt(let stored) where log.config.compacts: refill(from: stored, done)
+      case .adopt(let stored): tier.adopt(stored, done)
       case .incomplete: done(.incompleteManifest)
+      case .foreign: done(.otherHistory)
+      case .abandoned(let stored): takeOver(stored, done)
+      // A real successor would end this leadership before the failure is reported.
+      case .superseded where stored?.hasStamp == false: done(.otherHistory)
       case .superseded:
-        isHalted = true
-        done(ObjectFailure(.conflict, "a later leader writes to the bucket; has this cluster been restored elsewhere?"))
+        done(ObjectFailure(.conflict, "a later leader writes to the bucket; does this broker reach the controller?"))
       case .publish(let next):
-        if let stored, next.setAside.count > stored.setAside.count, !partition.isMirror {
+        if let stored, next.setAside.count > stored.setAside.count, next.asideReason == .lost {
           data.log.error(
             "the bucket has records that this leader lacks; they are set aside",
             "partition=\(partition.name) from=\(next.end) to=\(stored.end) folder=\(bucket.layout.folder(of: core.id))")
@@ -103,19 +126,55 @@ final class LeaderUploads {
     }
   }
 
+  private func refill(from stored: Manifest, _ done: @escaping PartitionTier.Done) {
+    let end = log.logEndOffset
+    Refill(tier, from: stored).run { [self] failure in
+      // The next claim sets a damaged piece aside, with all later ones.
+      isRefilled = failure?.isLasting ?? true
+      if isCurrent, log.logEndOffset > end {
+        // A coordinator has loaded the log without these records.
+        partition.observer?.partitionGone(partition)
+        partition.observer?.partitionChanged(partition)
+      }
+      done(failure)
+    }
+  }
+
+  private func takeOver(_ stored: Manifest, _ done: @escaping PartitionTier.Done) {
+    AbandonedManifests(bucket: bucket, id: core.id).add(stored, choice: choice) { [self] result in
+      guard case .success(let earlier) = result, isCurrent else { return done(result.failure) }
+      guard let next = core.takeOver(stored, earlier: earlier, facts, wallClock: data.storage.retentionTime) else {
+        return done(.incompleteManifest)
+      }
+      if next.start > log.logStartOffset {
+        data.log.warn(
+          "another history has deleted records that only the bucket had",
+          "partition=\(partition.name) from=\(log.logStartOffset) to=\(next.start)")
+      }
+      publish(next, done)
+    }
+  }
+
   private func publish(_ next: Manifest?, _ done: @escaping PartitionTier.Done) {
     guard let next, isCurrent else { return done(nil) }
+    core.checkBeforePublishing(next)
     let keys = { [bucket, id = core.id] (pieces: [Piece]) in pieces.map { bucket.layout.key(of: $0, in: id) }[...] }
     if flaw("objects are deleted before the manifest drops them") {
       bucket.delete(keys(manifest?.pieces.filter { !next.pieces.contains($0) } ?? [])) { _ in }
     }
-    let condition = flaw("manifests are written without a condition") ? ObjectRequest.Condition.always : .replaces(tag)
+    var condition = ObjectRequest.Condition.replaces(tag)
+    if flaw("manifests are written without a condition") { condition = .always }
     bucket.send(.put(bucket.layout.manifest(of: core.id), next.encoded, condition)) { [self] result in
       guard case .success(let answer) = result else {
         core.doubt()
         return done(result.failure)
       }
       tag = answer.tag
+      if next.asideReason == .unexplained, next.setAside.count > manifest?.setAside.count ?? .max {
+        data.log.warn(
+          "objects that no manifest explains are set aside",
+          "partition=\(partition.name) objects=\(next.setAside.count) folder=\(bucket.layout.folder(of: core.id))")
+      }
       let dropped = core.published(next)
       if isCurrent { tier.reader.use(next) }
       delete(keys(dropped), done)
@@ -162,11 +221,13 @@ final class LeaderUploads {
   /// Calls `next` when the object is stored, and `done` otherwise.
   private func upload(_ excerpt: LogExcerpt, _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void) {
     producers(at: excerpt.from, done) { [self] producers in
-      let (draft, expiration) = (newPiece(excerpt.from..<excerpt.end), log.config.producerIDExpirationMs)
+      let draft = newPiece(excerpt.from..<excerpt.end)
+      let expiration = log.config.producerIDExpirationMs
       let spare = Parcel(tiers.spareBuffer)
       tiers.spareBuffer = []
       data.loop.offload { () -> (Piece, [UInt8], ProducerStateTable)? in
-        var (piece, bytes) = (draft, spare.open())
+        var piece = draft
+        var bytes = spare.open()
         // With room for the index and for the next piece. Pages that are never written cost nothing.
         if excerpt.bytes > 1 << 20 { bytes.reserveCapacity(Piece.fullBytes + Piece.fullBytes / 8) }
         guard (try? excerpt.read(into: &bytes)) != nil,
@@ -245,7 +306,8 @@ final class LeaderUploads {
     do throws(LogError) { later = try log.abortedTransactions(from: offset, to: offset) } catch {
       return tier.failed(error, done)
     }
-    let (draft, expiration) = (newPiece(old.base..<old.end), log.config.producerIDExpirationMs)
+    let draft = newPiece(old.base..<old.end)
+    let expiration = log.config.producerIDExpirationMs
     producers(at: old.base, done) { [self] producers in
       bucket.send(.get(bucket.layout.key(of: old, in: core.id))) { answer throws(ObjectFailure) in
         var piece = draft
@@ -273,8 +335,8 @@ final class LeaderUploads {
     if let lost = core.lost.first {
       return "the object \(lost.name) with offsets \(lost.base) to \(lost.end - 1) is missing or damaged"
     }
-    // Nothing mends this, so it is reported only for an hour. A mirror gives records up on purpose.
-    guard let manifest, let end = manifest.setAside.last?.end, !partition.isMirror,
+    // Nothing mends this, so it is reported only for an hour.
+    guard let manifest, let end = manifest.setAside.last?.end, manifest.asideReason == .lost, !partition.isMirror,
       data.storage.retentionTime.subtracting(clamping: manifest.setAsideAt) < 3_600_000
     else { return nil }
     return "the leader has lost records below offset \(end); they are set aside in \(bucket.layout.folder(of: core.id))"
@@ -283,7 +345,8 @@ final class LeaderUploads {
   func add(to figures: inout Tiers.Figures) {
     figures.storedBytes = figures.storedBytes.flatMap { manifest?.pieces.reduce($0) { $0 + $1.recordBytes } }
     let start = log.logStartOffset
-    if start > .zero, manifest?.pieces.first?.base ?? start < start || isDeleting || core.mayHaveLeftovers {
+    let hasDeletedRecords = manifest?.pieces.first?.base ?? start < start || manifest?.keepsCopies(below: start) == true
+    if start > .zero, hasDeletedRecords || isDeleting || core.mayHaveLeftovers {
       figures.pendingDeletions += 1
     }
     guard log.config.mayUpload, tiers.backsUp || log.config.isTiered else { return }

@@ -1,4 +1,5 @@
 import CommitLog
+import Histories
 import Machine
 import Primitives
 import Tiering
@@ -8,20 +9,22 @@ extension PartitionTier {
   /// Applies the local retention. Each replica convinces itself that the manifest has its own records, and that their
   /// objects are unchanged.
   func removeSegments(_ done: @escaping Done) {
+    guard tiers.ownsBucket else { return done(nil) }
     let ends: [Offset]
     do throws(LogError) {
       ends = try log.offloadableEnds(
         now: data.storage.retentionTime, highWatermark: partition.highWatermark, mayRoll: !data.storage.room.isFull
       ).filter(keepsProducers)
     } catch { return failed(error, done) }
-    guard let first = ends.first,
-      first <= uploads?.manifest?.end ?? first || flaw("segments are removed before their upload")
-    else { return done(nil) }
+    var uploadedEnd = uploads?.manifest?.end
+    if flaw("segments are removed before their upload") { uploadedEnd = nil }
+    guard let first = ends.first, first <= uploadedEnd ?? first else { return done(nil) }
     tiers.bucket.readManifest(of: partition.id) { [self] result in
       guard case .success(let (stored, tag)) = result, partition.isServed else { return done(result.failure) }
       uploads?.saw(tag: tag)
-      // The leader reports a manifest that is missing.
-      guard let stored, let end = ends.last(where: { stored.covers(below: $0, of: log.epochs) }), end > stored.start
+      // The leader reports a manifest that is missing, or another history's.
+      guard let stored, stored.relation(to: data.cluster.lineage) == .own,
+        let end = ends.last(where: { stored.covers(below: $0, of: log.epochs) }), end > stored.start
       else { return done(nil) }
       verify(stored.pieces(in: min(log.localStartOffset, end)..<end)) { [self] failure in
         guard failure == nil, partition.isServed else { return done(failure) }
@@ -38,7 +41,8 @@ extension PartitionTier {
   /// Whether the log has its producers' state at this beginning of a segment. The recovery after a crash removes such
   /// snapshots, and without the earlier segments nothing could make one again.
   private func keepsProducers(at offset: Offset) -> Bool {
-    let (files, digits) = (tiers.files, offset.description)
+    let files = tiers.files
+    let digits = offset.description
     let path = "\(log.directory)/\(String(repeating: "0", count: max(0, 20 - digits.count)))\(digits).snapshot"
     if offset == log.logEndOffset, !files.exists(path) {
       try? files.replace(path, with: log.producers.snapshot(), durable: false)
@@ -47,9 +51,8 @@ extension PartitionTier {
   }
 
   private func verify(_ pieces: ArraySlice<Piece>, _ done: @escaping Done) {
-    guard let piece = pieces.first, !flaw("objects are not checked before segments are removed") else {
-      return done(nil)
-    }
+    if flaw("objects are not checked before segments are removed") { return done(nil) }
+    guard let piece = pieces.first else { return done(nil) }
     tiers.bucket.send(.head(tiers.bucket.layout.key(of: piece, in: partition.id))) { [self] result in
       guard
         let failure = result.failure
@@ -99,7 +102,7 @@ extension PartitionTier {
   // MARK: continuing after the bucket's records
 
   /// A follower takes over the bucket's records up to the leader's local start, and then copies only the rest. If the
-  /// manifest has another history than the leader, the next Fetch shows that.
+  /// manifest has other epochs than the leader, the next Fetch shows that.
   func join(at start: Offset, _ done: @escaping Done) {
     let epoch = partition.leaderEpoch
     tiers.bucket.readManifest(of: partition.id) { [self] result in
@@ -107,6 +110,9 @@ extension PartitionTier {
       guard let stored, let piece = stored.pieces[stored.place(of: start - 1)...].first else {
         return done(.incompleteManifest)
       }
+      // Of another history's manifest, only the records that the leader has removed from its disk are certain.
+      let isShared = piece.end == start && start <= stored.shared(with: data.cluster.lineage).end
+      guard stored.relation(to: data.cluster.lineage) == .own || isShared else { return done(.otherHistory) }
       continueLog(after: piece, of: stored, epoch: epoch) { [self] failure, _ in
         if failure == nil { leaderStart = nil }
         done(failure)
@@ -127,14 +133,19 @@ extension PartitionTier {
           return done(failure)
         }
         do throws(LogError) { try log.beginEpoch(epoch) } catch { return failed(error, done) }
-        partition.awaitsBucketUntil = nil
-        for var batch in index?.markers(for: log.producers, after: piece, now: data.wallClock) ?? [] {
-          _ = batch.withUnsafeMutableBytes { partition.append($0, from: .coordinator(records: 1), replicated: nil) }
-        }
-        data.log.warn("lost records were found in the bucket", "partition=\(partition.name) end=\(piece.end)")
+        finishAdoption(after: piece, index)
         done(nil)
       }
     }
+  }
+
+  /// Ends the transactions that are open after the last piece, and lets the partition take writes.
+  func finishAdoption(after piece: Piece, _ index: PieceIndex?) {
+    partition.awaitsBucketUntil = nil
+    for var batch in index?.markers(for: log.producers, after: piece, now: data.wallClock) ?? [] {
+      _ = batch.withUnsafeMutableBytes { partition.append($0, from: .coordinator(records: 1), replicated: nil) }
+    }
+    data.log.warn("lost records were found in the bucket", "partition=\(partition.name) end=\(piece.end)")
   }
 
   /// - Parameter requiresEnd: where the log must still end.
@@ -151,7 +162,8 @@ extension PartitionTier {
         return done(result.failure, nil)
       }
       hasMissedIndex = false
-      let producers = flaw("a new follower forgets the producers") ? nil : index?.producers(after: piece)
+      var producers = index?.producers(after: piece)
+      if flaw("a new follower forgets the producers") { producers = nil }
       let draft = log.draft(
         start: stored.start, upTo: piece.end, stored.epochs, producers: producers ?? ProducerStateTable(),
         in: data.storage.directory)
@@ -170,7 +182,7 @@ extension PartitionTier {
 }
 
 extension Result {
-  var failure: Failure? { if case .failure(let error) = self { error } else { nil } }
+  package var failure: Failure? { if case .failure(let error) = self { error } else { nil } }
 }
 
 extension ObjectFailure {

@@ -30,7 +30,10 @@ final class PartitionTier {
   var data: DataLoop { partition.data }
   var log: PartitionLog { partition.log }
 
-  init(_ partition: HostedPartition, _ tiers: Tiers) { (self.partition, self.tiers) = (partition, tiers) }
+  init(_ partition: HostedPartition, _ tiers: Tiers) {
+    self.partition = partition
+    self.tiers = tiers
+  }
 
   /// Nil unless this replica leads.
   var uploads: LeaderUploads? {
@@ -44,8 +47,9 @@ final class PartitionTier {
   func hasWork(at now: Instant) -> Bool {
     guard partition.isServed else { return false }
     if now >= partition.awaitsBucketUntil ?? .distantFuture || !partition.isLeader { partition.awaitsBucketUntil = nil }
+    if case .refused = tiers.ownership { partition.awaitsBucketUntil = nil }
     if partition.isLeader || log.copiedUpTo >= leaderStart ?? .zero { leaderStart = nil }
-    if now >= nextRetention { applyRetention(at: now) }
+    if now >= nextRetention, tiers.ownership != .unknown { applyRetention(at: now) }
     guard leaderStart != nil || uploads?.hasStep(at: now) == true else {
       if uploads?.isHalted != true { setback = nil }
       return isRetentionDue
@@ -106,13 +110,14 @@ final class PartitionTier {
 
   // MARK: the backup and figures
 
-  var reached: Uploader.Goal? { leadership?.reached }
+  var reached: Uploader.Goal? { leadership?.isOfPresentChoice == true ? leadership?.reached : nil }
 
   func backUp(completeAt moment: Int64) { uploads?.backUp(completeAt: moment) }
 
   func add(to figures: inout Tiers.Figures, at now: Instant) {
     let lasting = [setback, retentionSetback, reader.setback(at: now)].compactMap { $0 }
       .first { now - $0.since >= tiers.patience }
+    if lasting?.failure == .otherHistory { figures.hasFork = true }
     if let problem = lasting?.failure.description ?? uploads?.problem {
       figures.problems.append("\(partition.name): \(problem)")
     }
@@ -121,6 +126,12 @@ final class PartitionTier {
 }
 
 extension HostedPartition {
+  /// How long writes wait for a bucket that may have lost records of a log which is not tiered.
+  static let longestWaitForBackup = TimeSpan.seconds(60)
+
+  /// Whether lost records may come back from the bucket. An old state of transactions would end them a second time.
+  var mayAdopt: Bool { name.topic != InternalTopics.transactions && !(isMirror && log.config.compacts) }
+
   /// Hides the committed records below `offset`.
   func advanceStart(to offset: Offset) { followStart(ofSource: offset) }
 
@@ -134,10 +145,10 @@ extension HostedPartition {
   /// A mirror's cut below the segments empties the log, too. Otherwise it would copy the whole history again.
   func beginToLead(_ registration: PartitionRegistration, _ tiers: Tiers) {
     let mayHaveLostAll = registration.leaderRecoveryState == .recovering && log.logEndOffset == log.logStartOffset
-    let wasCutShort =
-      log.config.isTiered && log.logEndOffset < orderedCut?.from ?? .zero && !flaw("a cut gives up the whole bucket")
-    guard mayHaveLostAll && !isMirror || wasCutShort, !log.config.compacts else { return }
-    awaitsBucketUntil = log.config.isTiered ? .distantFuture : data.now + .seconds(60)
+    var wasCutShort = log.config.isTiered && log.logEndOffset < orderedCut?.from ?? .zero
+    if flaw("a cut gives up the whole bucket") { wasCutShort = false }
+    guard mayHaveLostAll && !isMirror || wasCutShort, mayAdopt, tiers.backsUp || !log.config.compacts else { return }
+    awaitsBucketUntil = log.config.isTiered ? .distantFuture : data.now + Self.longestWaitForBackup
     data.endOfTurn.add { tiers.enqueue(tiers[self], isUrgent: true) }
   }
 }

@@ -8,6 +8,14 @@ import Tiering
 /// Nothing here is on the way of a record or of an election: it looks at the partitions from time to time, and lets a
 /// few of them work at once.
 package final class Tiers {
+  /// Whether the bucket belongs to this history of the cluster. Unless it does, the partitions only read there.
+  package enum Ownership: Equatable {
+    case unknown
+    case own
+    case refused(ObjectFailure)
+  }
+
+  package var ownership = Ownership.unknown
   package let bucket: Bucket
   let data: DataLoop
   let files: any FileSystem
@@ -22,16 +30,23 @@ package final class Tiers {
   private var queue: ArraySlice<PartitionTier> = []
   private var working = 0
   private var nextLook = Instant.zero
+  private var lastWork = Instant.zero
+  /// What this process has written into the `ChoiceFile`.
+  private var notedChoice: Int64 = 0
 
   private static let mostAtOnce = 4
 
   init(_ store: any ObjectStore, cluster: String, _ data: DataLoop, files: any FileSystem, random: RandomSource) {
-    (self.data, self.files, self.random) = (data, files, random)
+    self.data = data
+    self.files = files
+    self.random = random
     bucket = Bucket(store, BucketLayout(cluster: cluster), data)
     cache = BlockCache(bucket, data, capacity: data.cluster.file.integer(.streamsocialRemoteCacheBytes))
     backsUp = data.cluster.file.integer(.streamsocialBackupIntervalMs) > 0
     interval = backsUp ? data.cluster.file.span(.streamsocialBackupIntervalMs) : .seconds(60)
   }
+
+  var ownsBucket: Bool { ownership == .own && data.cluster.knowsHistory }
 
   /// The longest time between two attempts.
   package var longestPause: TimeSpan { min(.seconds(5), interval) }
@@ -48,6 +63,7 @@ package final class Tiers {
     guard now >= nextLook else { return }
     // Thousands of partitions are looked at less often.
     nextLook = now + .microseconds(Int64(partitions.count) * 200)
+    noteChoice()
     let settings = data.cluster.settings
     bucket.uploads.bytesPerSecond = Double(settings.integer(.remoteLogManagerCopyMaxBytesPerSecond))
     bucket.downloads.bytesPerSecond = Double(settings.integer(.remoteLogManagerFetchMaxBytesPerSecond))
@@ -58,7 +74,11 @@ package final class Tiers {
     cache.tick(at: now)
   }
 
-  private var lastWork = Instant.zero
+  private func noteChoice() {
+    guard data.cluster.lineage.choice > notedChoice, ownsBucket else { return }
+    notedChoice = data.cluster.lineage.choice
+    ChoiceFile(in: data.storage.directory.path, files).write(notedChoice)
+  }
 
   /// Lets the partition do one step when its turn comes, and more as long as it has some.
   func enqueue(_ tier: PartitionTier, isUrgent: Bool = false) {
@@ -70,11 +90,13 @@ package final class Tiers {
 
   private func work() {
     while working < Self.mostAtOnce, !data.isClosed, let tier = queue.popFirst() {
-      (working, lastWork) = (working + 1, data.now)
+      working = working + 1
+      lastWork = data.now
       tier.work { [self] in
         // In another turn, because a step may end before it returns.
         data.loop.nextTurn("work in the bucket") { [self] in
-          (working, tier.isBusy) = (working - 1, false)
+          working = working - 1
+          tier.isBusy = false
           if tier.hasWork(at: data.now) { enqueue(tier) } else { work() }
         }
       }
@@ -112,6 +134,8 @@ package final class Tiers {
     package var backupLag: Int64?
     /// What has kept failing, sorted, each with the name of its partition.
     package var problems: [String] = []
+    /// Whether one of them is that another history of the cluster has written to the bucket.
+    package var hasFork = false
   }
 
   package var figures: Figures {
@@ -126,7 +150,8 @@ package final class Tiers {
 
   /// Forgets the partitions, because they hold this object.
   func release() {
-    (tiers, queue) = ([:], [])
+    tiers = [:]
+    queue = []
     cache.release()
     bucket.release()
   }

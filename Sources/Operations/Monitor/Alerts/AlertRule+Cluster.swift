@@ -57,6 +57,7 @@ extension AlertRule {
       if let broker = context.model.lostReplicas?.first?.broker {
         action =
           "stop broker \(broker), and start it with its old disk, which may only be unmounted; if that is lost for good, "
+          + (context.model.bucket == nil ? "" : "the bucket's records can come back, and ")
           + "this lists what you would give up: " + context.command("nodes accept-loss \(broker)")
       }
       return .bad(nil, "\(count) of \(total) have no leader: they can be neither read nor written", action)

@@ -11,10 +11,11 @@ enum AcceptLoss {
     "discard", help: "Give the records up. Without this, the command only lists the partitions")
 
   static let command: Command = Command(
-    "accept-loss", summary: "Let partitions begin empty, after the disk with their only replica is lost",
+    "accept-loss", summary: "Let partitions begin again, after the disk with their only replica is lost",
     discussion: """
       If a broker starts with an empty disk, the partitions that only it had stay offline, because the old disk may only be
-      unmounted. With --discard they begin again at offset 0, without their records. This cannot be undone.
+      unmounted. With --discard they get back what a bucket has of them, and otherwise begin again at offset 0, without
+      their records. This cannot be undone.
       """,
     positionals: [Nodes.ids], options: [discard.spec] + NodeCommands.options,
     examples: [Example("streamsocial nodes accept-loss 2", "lists the partitions that wait for the old disk of node 2")]
@@ -26,13 +27,16 @@ enum AcceptLoss {
       throw ClusterError(.notPossible, "node \(down.id) is down. Start it first, with its old disk or an empty one")
     }
     let losses = report.losses.filter { loss in nodes.contains { $0.id == loss.broker } }
+    let hasBucket = (try? await BucketClaim.reports(commands))?.contains { $0.fork == nil } == true
     if arguments[discard] {
       for loss in losses { try await elect(loss, commands) }
     }
     let rows = losses.map { loss -> JSON in
       ["broker": loss.broker.json, "topic": loss.topic.json, "partitions": loss.partitions.json]
     }
-    commands.show(["lost_replicas": rows.json, "discarded": arguments[discard].json], or: text(losses, commands))
+    commands.show(
+      ["lost_replicas": rows.json, "discarded": arguments[discard].json, "has_bucket": hasBucket.json],
+      or: text(losses, hasBucket: hasBucket, commands))
     return losses.isEmpty || arguments[discard] ? .success : .unhealthy
   }
 
@@ -51,16 +55,18 @@ enum AcceptLoss {
     }
   }
 
-  private static func text(_ losses: [ClusterReport.Loss], _ commands: NodeCommands) -> String {
+  private static func text(_ losses: [ClusterReport.Loss], hasBucket: Bool, _ commands: NodeCommands) -> String {
     guard !losses.isEmpty else { return "No partition waits for a disk of these nodes." }
     var table = Table(["BROKER", "TOPIC", "PARTITIONS"])
     for loss in losses { table.add(["\(loss.broker)", loss.topic, NodeCommands.list(loss.partitions)]) }
     let again = commands.place.command(
       "nodes accept-loss \(commands.arguments.positionals.joined(separator: " ")) --discard")
+    let kept = hasBucket ? "with the records that the bucket has" : "without their records"
+    let step = hasBucket ? "take their records from the bucket, and give up the rest" : "give up all their records"
     let end =
       commands.arguments[discard]
-      ? "These partitions begin again without their records. For more replicas: \(commands.place.command("replicate"))"
-      : "These partitions wait for the old disk. To give up all their records for good: \(again)"
+      ? "These partitions begin again \(kept). For more replicas: \(commands.place.command("replicate"))"
+      : "These partitions wait for the old disk. To \(step) for good: \(again)"
     return table.rendered() + "\n\n" + end
   }
 }

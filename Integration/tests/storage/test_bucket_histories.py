@@ -1,0 +1,179 @@
+"""Copies of a cluster's directories meet the bucket of their original, and lost disks meet their backup."""
+
+import json
+import os
+import shutil
+import signal
+import time
+
+import pytest
+
+from support import bucket as store
+from support.cluster import Cluster
+from support.commands import run
+from support.messages import ask
+from support.paths import PROGRAM
+from support.regions import Member, committed, numbered, write
+from support.transactions import read_committed
+from support.waiting import until
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.embedded_only,
+    pytest.mark.skipif(not store.PROGRAM.exists(), reason=f"skipped: {store.MISSING}"),
+]
+
+QUICK = ["streamsocial.backup.interval.ms=1000", "log.retention.check.interval.ms=300"]
+QUICK += ["offsets.topic.num.partitions=1"]
+TIERED = [("remote.storage.enable", "true"), ("local.retention.ms", "100"), ("retention.ms", "-1")]
+
+
+class History(Cluster):
+    """A cluster that may be degraded from its start on."""
+
+    def wait_until_healthy(self, limit=90):
+        until(lambda: self.status()["verdict"] in ("healthy", "degraded"), limit, "every partition has a leader")
+
+    def run(self, *words, code=0):
+        return self.command(*words, "--data-dir", self.directory, expected=(code,)).stdout
+
+    def add(self, topic, value):
+        assert write(self, topic, [value]) == []
+
+    def values(self, topic):
+        return read_committed(self.bootstrap, topic, [0])
+
+    def new_producer_id(self):
+        def attempt():
+            with self.connect() as connection:
+                answer = ask(connection, "InitProducerId", 1, {"transactional_id": None})
+            return answer["error_code"] == 0 and answer
+
+        return until(attempt, 30, "the broker has producer ids")["producer_id"]
+
+    def await_problem(self, words):
+        until(lambda: words in str(self.status().get("bucket", {}).get("problems")), 60, f"status says: {words}")
+
+    def await_empty_disks(self, topic):
+        until(lambda: not any(self.log_size(node, topic) for node in self.founders), 60, f"only the bucket has {topic}")
+
+    def await_backup(self):
+        began = time.monotonic()
+
+        def is_complete():
+            waited = time.monotonic() - began
+            bucket = self.status().get("bucket", {})
+            return bucket.get("stored_bytes") is not None and bucket["backup_lag_ms"] < waited * 1000
+
+        until(is_complete, 60, "the backup has all that was acknowledged", every=0.3)
+
+    def take_snapshot(self, folder):
+        process = self.freeze(1)
+        shutil.copytree(self.log_directory(1), folder)
+        os.kill(process, signal.SIGCONT)
+
+    def swap_disk(self, folder):
+        self.down()
+        spare = self.log_directory(1).rename(folder.with_name("spare"))
+        folder.rename(self.log_directory(1))
+        spare.rename(folder)
+
+
+@pytest.fixture(scope="module")
+def buckets():
+    with store.seaweedfs() as buckets:
+        yield buckets
+
+
+def test_a_snapshot_keeps_its_own_records_and_the_choice_can_be_taken_back(buckets, scratch):
+    other_disk = scratch / "other-disk"
+    with History(scratch / "snapshot", brokers=1, properties=next(buckets).properties() + QUICK) as cluster:
+        cluster.create_topic("posts", 1, 1, TIERED)
+        cluster.add("posts", b"common")
+        cluster.await_empty_disks("posts")
+        cluster.take_snapshot(other_disk)
+        cluster.down()
+        cluster.up()
+        used_id = cluster.new_producer_id()
+        cluster.add("posts", b"original")
+        cluster.await_empty_disks("posts")
+
+        cluster.swap_disk(other_disk)
+        cluster.up()
+        assert cluster.new_producer_id() != used_id
+        cluster.add("posts", b"copy")
+        cluster.await_problem("another history")
+        assert cluster.values("posts") == [b"common", b"copy"]
+        assert "bucket claim --set-aside" in cluster.run("bucket", "claim", code=10)
+        assert json.loads(cluster.run("bucket", "claim", "--set-aside", "-o", "json"))["claimed"]
+        cluster.await_empty_disks("posts")
+        assert cluster.values("posts") == [b"common", b"copy"]
+
+        cluster.swap_disk(other_disk)
+        assert "another history" in run(PROGRAM, "log", "download", "--data-dir", cluster.directory).error
+        cluster.up()
+        cluster.await_problem("another history")
+        cluster.run("bucket", "claim", "--set-aside")
+        cluster.await_backup()
+        assert cluster.values("posts") == [b"common", b"original"]
+
+
+def test_the_backup_is_that_of_the_chosen_history_and_empty_disks_leave_it_alone(buckets, scratch):
+    bucket, other_disk = next(buckets), scratch / "older-disk"
+    with History(scratch / "chosen", brokers=1, properties=bucket.properties() + QUICK) as cluster:
+        for topic in ("posts", "likes"):
+            cluster.create_topic(topic, 1, 1)
+            cluster.add(topic, b"common")
+        cluster.take_snapshot(other_disk)
+        cluster.add("posts", b"abandoned")
+        # This makes the abandoned metadata the longer one.
+        cluster.create_topic("wide", 100, 1)
+        cluster.run("topics", "delete", "wide", "likes")
+        cluster.await_backup()
+
+        cluster.swap_disk(other_disk)
+        cluster.up()
+        cluster.await_problem("another history")
+        cluster.run("bucket", "claim", "--set-aside")
+        cluster.add("posts", b"chosen")
+        cluster.await_backup()
+
+        cluster.down()
+        shutil.rmtree(cluster.log_directory(1))
+        cluster.up()
+        cluster.create_topic("stray", 1, 1, TIERED)
+        cluster.add("stray", b"of-empty-disks")
+        cluster.await_problem("an earlier cluster")
+        assert run(PROGRAM, "bucket", "claim", "--set-aside", "--data-dir", cluster.directory).code != 0
+        cluster.down()
+        assert not bucket.holders(b"of-empty-disks")
+
+        shutil.rmtree(cluster.log_directory(1))
+        cluster.run("restore")
+        cluster.up()
+        assert cluster.values("posts") == [b"common", b"chosen"]
+        assert cluster.values("likes") == [b"common"]
+        cluster.await_backup()
+
+
+def test_lost_only_replicas_of_compacted_logs_come_back_from_the_backup(buckets, scratch):
+    properties = next(buckets).properties() + QUICK + ["offsets.topic.replication.factor=1"]
+    with History(scratch / "lost", properties=properties) as cluster:
+        values = numbered("key", 10)
+        cluster.create_topic("latest", 3, 1, [("cleanup.policy", "compact")])
+        lost = cluster.coordinator("readers")
+        (partition,) = [number for number, row in cluster.partitions("latest").items() if row["leader"] == lost]
+        assert write(cluster, "latest", values, partition) == []
+        Member(cluster, "readers", "latest").read(4).close()
+        cluster.await_backup()
+
+        cluster.kill(lost)
+        shutil.rmtree(cluster.log_directory(lost))
+        cluster.start(lost)
+        words = ["nodes", "accept-loss", lost]
+        until(lambda: "from the bucket" in run(PROGRAM, *words, "-b", cluster.bootstrap).text, 60, "the loss is known")
+        cluster.run(*words, "--discard")
+        cluster.await_backup()
+        assert write(cluster, "latest", [b"new"], partition) == []
+        assert read_committed(cluster.bootstrap, "latest") == [*values, b"new"]
+        assert committed(cluster, "readers", "latest") == 4

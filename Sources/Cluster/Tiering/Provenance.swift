@@ -1,0 +1,69 @@
+import Histories
+import Primitives
+
+/// What a manifest knows about where its records and objects come from.
+struct Provenance: Equatable, Sendable {
+  /// A leader that has uploaded the records from an offset on. Its history also has all earlier ones.
+  struct Author: Equatable, Sendable {
+    let stamp: Stamp
+    /// `.none` if it only vouches for the earlier records.
+    let epoch: LeaderEpoch
+    let from: Offset
+  }
+
+  /// The stamp of the manifest's last write. Nil if release 0.4 has written it.
+  var stamp: Stamp?
+  /// In the order of their offsets.
+  var authors: [Author] = []
+  /// The epoch since which each manifest was made from the one before. A piece of an earlier leader may belong to a
+  /// manifest that is lost. Nil until a leader has written this one.
+  var unbrokenSince: LeaderEpoch?
+  /// Why pieces were last set aside.
+  var asideReason = AsideReason.lost
+}
+
+/// Why a manifest keeps pieces that are not a part of the log.
+package enum AsideReason: Int64, Sendable {
+  /// All replicas have lost their records.
+  case lost
+  /// A mirror has given them up.
+  case discarded
+  /// They are the log of a history that the operator has abandoned.
+  case otherHistory
+  /// No manifest tells what they are.
+  case unexplained
+}
+
+/// The stored form is a list of numbers. A manifest of release 0.4 has none.
+extension Provenance {
+  var numbers: [Int64] {
+    let since = unbrokenSince.map { Int64($0.rawValue) } ?? Int64.min
+    var all: [Int64] = [asideReason.rawValue, since, stamp == nil ? 0 : 1]
+    all += stamp?.numbers ?? []
+    all.append(Int64(authors.count))
+    for author in authors {
+      all += author.stamp.numbers
+      all += [Int64(author.epoch.rawValue), author.from.rawValue]
+    }
+    return all
+  }
+
+  init(numbers: [Int64]) {
+    self.init()
+    var rest = numbers[...]
+    func next() -> Int64 { rest.popFirst() ?? 0 }
+    func nextStamp() -> Stamp { Stamp(term: UInt64(bitPattern: next()), end: Offset(next()), choice: next()) }
+    asideReason = AsideReason(rawValue: next()) ?? .unexplained
+    let since = next()
+    unbrokenSince = since == .min ? nil : LeaderEpoch(Int32(clamping: since))
+    stamp = next() == 0 ? nil : nextStamp()
+    let count = next()
+    while authors.count < count, !rest.isEmpty {
+      authors.append(Author(stamp: nextStamp(), epoch: LeaderEpoch(Int32(clamping: next())), from: Offset(next())))
+    }
+  }
+}
+
+extension Stamp {
+  fileprivate var numbers: [Int64] { [Int64(bitPattern: term), end.rawValue, choice] }
+}

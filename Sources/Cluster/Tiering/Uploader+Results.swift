@@ -1,0 +1,129 @@
+import CommitLog
+import Primitives
+
+/// The results of an uploader's steps. Only `published` and `listed` name objects to delete.
+extension Uploader {
+  // MARK: the manifest
+
+  /// Stops the broker before it writes a manifest that would cost records.
+  package func checkBeforePublishing(_ next: Manifest) {
+    invariant(next.writer == epoch, "the leader of \(id) in epoch \(epoch) writes as \(next.writer)")
+    invariant(next.isOrdered, "the pieces of \(id) are out of order: \(next.pieces.map(\.name))")
+    guard let manifest else { return }
+    invariant(next.end >= manifest.end, "\(id) would lose the offsets from \(next.end) to \(manifest.end)")
+  }
+
+  /// Notes that the manifest is stored. Returns the pieces that it has dropped, which can be deleted now.
+  package mutating func published(_ new: Manifest) -> [Piece] {
+    let needed = Set(new.namedPieces.map(\.number))
+    let dropped = (manifest?.namedPieces ?? []).filter { !needed.contains($0.number) }
+    state = .claimed(new)
+    let inLog = Set(new.pieces.map(\.number))
+    suspects.removeAll { !inLog.contains($0.number) }
+    lost.removeAll { !inLog.contains($0.number) }
+    if case .found = sweep { sweep = .due }
+    return dropped
+  }
+
+  /// Notes that a write of the manifest has failed, or that somebody else has changed it.
+  package mutating func doubt() {
+    guard !isSuperseded else { return }
+    state = .unclaimed
+    sweep = .due
+    if renewal.draft != nil { renewal = .allowed }
+  }
+
+  // MARK: pieces
+
+  /// Notes that the piece's object exists. Returns the manifest to publish, if there is one yet.
+  ///
+  /// - Parameter asked: the range of the step, and `log` its log.
+  package mutating func uploaded(_ piece: Piece, asked: Range<Offset>, _ log: Log) -> Manifest? {
+    guard case .claimed(let manifest) = state else { return nil }
+    var next = successor(of: manifest, log)
+    let isWhole = piece.end == asked.upperBound
+    if let cleaned = log.cleanedUpTo, renewal.draft != nil || piece.base == log.start {
+      var draft = renewal.draft ?? (pieces: [], cleanedUpTo: cleaned)
+      if piece.base < piece.end { draft.pieces.append(piece) }
+      renewal = isWhole ? .awaitsGoal : .drafting(draft.pieces, cleanedUpTo: draft.cleanedUpTo)
+      guard isWhole else { return nil }
+      next.pieces = draft.pieces
+      next.cleanedUpTo = draft.cleanedUpTo
+      next.provenance.authors = []
+      next.sign(log.stamp, epoch: epoch, from: next.start)
+    } else {
+      refusesMerge = piece.base < next.end && !isWhole
+      guard !refusesMerge else {
+        sweepSoon()
+        return nil
+      }
+      next.pieces = next.pieces[..<next.place(of: piece.base)] + [piece]
+      next.sign(log.stamp, epoch: epoch, from: next.end)
+    }
+    next.end = piece.end
+    next.unrevisedCut = nil
+    next.epochs = log.epochs
+    next.epochs.truncate(to: next.end)
+    next.pieces.removeFirst(next.place(of: next.start))
+    return next
+  }
+
+  package func rewritten(_ old: Piece, as new: Piece, _ log: Log) -> Manifest? {
+    guard var next = manifest, let place = next.pieces.firstIndex(of: old) else { return nil }
+    let firstNeeded = max(old.base, next.start, log.start)
+    invariant(new.base <= firstNeeded && new.end == old.end, "\(new.name) lacks records of \(old.name) in \(id)")
+    next.pieces[place] = new
+    return successor(of: next, log)
+  }
+
+  package func revised(_ old: Piece, as new: Piece, reachesBack: Bool, _ log: Log) -> Manifest? {
+    var next = rewritten(old, as: new, log)
+    if reachesBack { next?.unrevisedCut?.revisedFrom = old.base } else { next?.unrevisedCut = nil }
+    return next
+  }
+
+  /// Notes that the piece's object is missing or has changed.
+  package mutating func suspect(_ piece: Piece) {
+    if !suspects.contains(piece), !lost.contains(piece) { suspects.append(piece) }
+  }
+
+  /// Notes that the piece cannot be written again. The next sweep tries once more.
+  package mutating func giveUp(_ piece: Piece) {
+    suspects.removeAll { $0 == piece }
+    if !lost.contains(piece) { lost.append(piece) }
+  }
+
+  // MARK: the sweep
+
+  /// Whether objects may exist that the manifest has dropped.
+  package var mayHaveLeftovers: Bool {
+    switch (state, sweep) {
+    case (.unwritten, _), (.claimed, .clean): false
+    default: true
+    }
+  }
+
+  /// Notes that an object may exist which no manifest names.
+  package mutating func sweepSoon() { sweep = .due }
+
+  /// Takes the partition's objects, and returns the names of those that can be deleted.
+  ///
+  /// A piece that the manifest does not name can go if its writer is known to have worked on this manifest: then it was
+  /// dropped, or its upload was never completed. Older ones may have the last copy of their records, and are set aside.
+  package mutating func listed(_ objects: [(name: String, tag: String)], at now: Instant) -> [String] {
+    guard case .claimed(let manifest) = state else { return [] }
+    let tags = Dictionary(objects.map { ($0.name, $0.tag) }) { first, _ in first }
+    suspects = manifest.pieces.filter { piece in tags[piece.name].map(piece.has(tag:)) != true || lost.contains(piece) }
+    let named = Set((manifest.namedPieces + (renewal.draft?.pieces ?? [])).map(\.name))
+    let others = tags.keys.filter { !named.contains($0) }.sorted()
+    // A later leader may be about to name its pieces.
+    let strays = others.compactMap(Piece.init(strayNamed:)).filter { $0.writer <= epoch }
+    var unbrokenSince = manifest.provenance.unbrokenSince ?? epoch
+    if flaw("unexplained objects are deleted") { unbrokenSince = .zero }
+    let unexplained = strays.filter { $0.writer < unbrokenSince }
+    sweep = unexplained.isEmpty ? .clean(until: now + sweepInterval) : .found(unexplained: unexplained)
+    let leftovers = strays.filter { $0.writer >= unbrokenSince }.map(\.name)
+    guard manifest.setAside.isEmpty, unexplained.isEmpty else { return leftovers }
+    return leftovers + others.filter { $0.hasPrefix(Manifest.abandonedPrefix) }
+  }
+}
