@@ -167,7 +167,7 @@ let platform: [Target] = part(
     library(
       "Feeds", ["Primitives", "Sinks", "Visibility", "Social", "Language", "Database", "JSON"], settings: testable),
     library("Language", ["ICU"]),
-    library("Sinks", ["Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
+    library("Sinks", ["Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc", "JSON", "Signatures"]),
     library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library("Erasure", ["Sinks", "SQLiteResults", "Database", "Social", "Language", "JSON", "Primitives"]),
     library("BrokerLogs", ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "Records", "JSON", "Primitives"]),

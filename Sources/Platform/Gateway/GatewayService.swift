@@ -18,6 +18,7 @@ final class GatewayService: @unchecked Sendable {
   private let reader: SocialReader
   private let probe: Probe
   private let facts: KnownFacts
+  private let usedIDs: UsedIDs
   private let bootstrapServers: String
   private let servesStreams: Bool
   private let textLimits: TextLimits
@@ -54,6 +55,7 @@ final class GatewayService: @unchecked Sendable {
     textCheck = options.webhook.map { TextCheck(loop, $0, say: say) }
     servesStreams = options.servesStreams
     facts = KnownFacts(loop, options.results, readsLog: servesStreams)
+    usedIDs = UsedIDs(loop, SocialReader(options.results))
     probe = Probe(loop, reader, answers, name: options.name, say: say)
     probe.eachSecond = { [unowned self] in
       replaceProducer()
@@ -80,7 +82,7 @@ final class GatewayService: @unchecked Sendable {
       answers.counts = counts
       probe.cluster = (producer, counts)
       copies = UserCopies(servers: bootstrapServers, counts, reader) { [loop] in loop.submit($0) }
-      intake = Intake(loop, producer, counts, facts)
+      intake = Intake(loop, producer, counts, facts, usedIDs)
       intake?.textLimits = textLimits
       intake?.textCheck = textCheck
       guard servesStreams else { return doWithoutLog(counts) }
@@ -94,6 +96,7 @@ final class GatewayService: @unchecked Sendable {
     case .asked(.ends(let ends, let askedAt)):
       for (partition, end) in ends where answers.freshness.learn(end: end, of: partition, askedAt: askedAt) {
         facts.asked?.truncated(partition, at: end)
+        if partition.topic == .userActions { usedIDs.recent.forget(partition: partition.partition, from: end) }
       }
     case .asked(.blank(let partition, let offsets)): answers.freshness.learn(blank: offsets, of: partition)
     case .delivered(let reports):
@@ -102,8 +105,9 @@ final class GatewayService: @unchecked Sendable {
       probe.take(reports)
       streams?.take(reports)
       replaceProducer()
-    case .read(let events):
+    case .read(let all):
       guard let streams else { return }
+      let events = all.map { usedIDs.screen($0, streams.partitions) }
       let now = MonotonicClock.nanoseconds / 1_000_000
       for event in events {
         switch event {
@@ -112,7 +116,7 @@ final class GatewayService: @unchecked Sendable {
           answers.freshness.began(streams.partitions.names[partition], at: unread)
         case .found(let partition, let offset):
           answers.freshness.found(streams.partitions.names[partition], offset)
-        case .read(let entry):
+        case .read(let entry, _):
           let name = streams.partitions.names[entry.partition]
           answers.freshness.saw(name, entry.next - 1, at: now)
           if let event = entry.event { facts.note(event, arrival: entry.arrival, partition: name.partition, offset: entry.next - 1) }
@@ -146,6 +150,7 @@ final class GatewayService: @unchecked Sendable {
     server.finish { [self] in
       intake?.close()
       facts.asked?.close()
+      usedIDs.close()
       probe.close()
       deletionSearch?.cancel()
       answers.close()

@@ -37,6 +37,8 @@ final class Intake {
     var body: [UInt8]
     var events: [(place: Int, range: Range<Int>, event: EventCheck.Accepted)]
     var timestamp: Int64
+    /// The ids that are reserved until the answer, by the places of their events.
+    var uses: [Int: IDUse]
 
     /// Whether a user may wait for one of them.
     var isUrgent: Bool { events.isEmpty || events.contains { $0.event.route.topic == .userActions } }
@@ -46,6 +48,7 @@ final class Intake {
   private let counts: PartitionCounts
   private let limits: Limits
   private let facts: KnownFacts
+  private let usedIDs: UsedIDs
   var textLimits = TextLimits()
   var textCheck: TextCheck?
   private var ids: AscendingIDs
@@ -81,12 +84,13 @@ final class Intake {
 
   init(
     _ loop: EventLoop, _ producer: GatewayProducer, _ counts: PartitionCounts, _ facts: KnownFacts,
-    limits: Limits = Limits()
+    _ usedIDs: UsedIDs, limits: Limits = Limits()
   ) {
     self.producer = producer
     self.counts = counts
     self.limits = limits
     self.facts = facts
+    self.usedIDs = usedIDs
     var system = SystemRandomNumberGenerator()
     ids = AscendingIDs(seed: system.next())
     views = ViewQueue(partitions: Int(counts[.contentInteractions]))
@@ -151,12 +155,13 @@ final class Intake {
 
   /// Looks up the posts that the events name, if that is needed, and accepts them.
   private func resolve(_ batch: Batch, from caller: Caller, began: Instant, _ responder: HTTPResponder) {
-    guard !batch.references.isEmpty else { return admit(batch, began: began, responder) }
+    let next = { [self] (batch: Batch) in usedIDs.check(batch) { [self] in admit($0, began: began, responder) } }
+    guard !batch.references.isEmpty else { return next(batch) }
     facts.findOriginals(for: batch) { [self] originals, areWhole in
       var batch = batch
       if !areWhole { batch.putOffReferences(besides: originals, shares: facts.shares) }
       batch.resolve(originals, check(caller, at: batch.timestamp))
-      admit(batch, began: began, responder)
+      next(batch)
     }
   }
 
@@ -171,6 +176,8 @@ final class Intake {
   }
 
   private func accept(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
+    var batch = batch
+    let uses = usedIDs.reserve(for: &batch)
     let submission = Submission(isSingle: batch.isSingle, count: batch.entries.count)
     var accepted: [(place: Int, range: Range<Int>, event: EventCheck.Accepted)] = []
     accepted.reserveCapacity(batch.entries.count)
@@ -186,7 +193,7 @@ final class Intake {
         submission.add(refusal)
       }
     }
-    let events = Accepted(body: batch.body, events: accepted, timestamp: batch.timestamp)
+    let events = Accepted(body: batch.body, events: accepted, timestamp: batch.timestamp, uses: uses)
     serial += 1
     let slot = open(
       Request(submission: submission, responder: responder, began: began, accepted: events, serial: serial))
@@ -293,7 +300,11 @@ final class Intake {
       guard requests.indices.contains(slot), let submission = requests[slot]?.submission else { continue }
       let place = report.number & (1 << Self.placeBits - 1)
       let decisive = deciding.isEmpty ? nil : deciding.removeValue(forKey: report.number)
-      if report.error == 0 {
+      if report.error == 0, let use = requests[slot]?.accepted.uses[place], !usedIDs.recent.note(use, at: report.offset) {
+        // Another gateway was quicker with this id.
+        refused[Refusal.idUsed.code, default: 0] += 1
+        submission.ended(place, .refused(.idUsed))
+      } else if report.error == 0 {
         if let (event, arrival) = decisive { facts.note(event, arrival: arrival, partition: report.partition, offset: report.offset) }
         kept += 1
         onStored?(PartitionName(submission.topic(at: place), report.partition), report.offset)
@@ -332,6 +343,7 @@ final class Intake {
     guard let request = requests[slot], request.submission.missing == 0 else { return }
     requests[slot] = nil
     free.append(slot)
+    for use in request.accepted.uses.values { usedIDs.recent.release(use) }
     eventsUnderWay -= request.accepted.events.count
     bytesUnderWay -= request.accepted.body.count
     let now = Instant(nanoseconds: MonotonicClock.nanoseconds)

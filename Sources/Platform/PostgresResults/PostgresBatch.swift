@@ -145,7 +145,8 @@ final class PostgresBatch: CommonTables {
   func isGone(_ user: UserID) -> Bool { hasUsers && gone.contains(user) }
 
   func isFirst(_ change: Change) -> Bool {
-    seen.insert(SeenIDs.Entry(id: change.event.id, partition: Int32(clamping: number)), arrival: change.arrival)
+    let entry = SeenIDs.Entry(id: change.event.id, partition: Int32(clamping: number))
+    return seen.insert(entry, sink.digest(of: change.event), arrival: change.arrival)
   }
 
   func end(of bond: Bond) -> Int64? { ends[bond] }

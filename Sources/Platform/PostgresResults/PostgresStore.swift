@@ -94,6 +94,10 @@ extension PostgresStore: ResultStore {
       return progress
     }
 
+    func firstDigests(forIDsOf events: [Event]) throws(DatabaseError) -> [EventDigest?] {
+      try SeenIDs.firstDigests(forIDsOf: events, generation.counts, in: self)
+    }
+
     func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
       try store.pool.with { server throws(DatabaseError) in
         try PostgresSearch.hits(search, before: before ?? .first, count: count, in: generation.schema, server)
@@ -106,6 +110,7 @@ extension PostgresStore: ResultStore {
 
     func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any ResultRow) -> Void) {}
     func run(_ lookUps: [LookUp]) {}
+    func firstDigests(forIDsOf events: [Event]) -> [EventDigest?] { events.map { _ in nil } }
     func scan(_ sql: String, _ row: (any ResultRow) -> Void) {}
     func progress(around users: Set<UserID>) -> [UserID: SocialReader.Progress] { [:] }
     func hits(_ search: Search, before: SearchPosition?, count: Int) -> [SearchHit] { [] }

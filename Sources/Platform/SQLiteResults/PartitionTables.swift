@@ -7,7 +7,7 @@ import Social
 /// caller must have an open transaction.
 final class PartitionTables: CommonTables {
   static let schema = """
-    CREATE TABLE seen(id BLOB PRIMARY KEY) WITHOUT ROWID;
+    CREATE TABLE seen(id BLOB PRIMARY KEY, digest BLOB) WITHOUT ROWID;
     CREATE TABLE aside(slot INTEGER PRIMARY KEY, offset INTEGER NOT NULL, reason TEXT NOT NULL, value BLOB NOT NULL);
     CREATE TABLE unknown(type TEXT PRIMARY KEY, first INTEGER NOT NULL, n INTEGER NOT NULL) WITHOUT ROWID;
     CREATE TABLE skip(offset INTEGER PRIMARY KEY);
@@ -90,7 +90,9 @@ final class PartitionTables: CommonTables {
 
   func isGone(_ user: UserID) -> Bool { gone.contains(user) }
 
-  func isFirst(_ change: Change) throws(DatabaseError) -> Bool { try seen.insert(change.event.id) }
+  func isFirst(_ change: Change) throws(DatabaseError) -> Bool {
+    try seen.insert(change.event.id, check.sink.digest(of: change.event))
+  }
 
   func end(of bond: Bond) throws(DatabaseError) -> Int64? {
     findEnd.bind(bond)

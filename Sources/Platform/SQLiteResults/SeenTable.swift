@@ -2,7 +2,7 @@ import Database
 import Sinks
 import Social
 
-/// The ids of the events that a file has applied.
+/// The ids of the events that a file has applied, and in the timeline's files their digests.
 ///
 /// An id begins with its time, so most are larger than all before them. Such an id is new without a look-up, and is
 /// inserted together with others, which takes half the time.
@@ -14,13 +14,23 @@ struct SeenTable {
   private let insertMany: Statement
   /// No id in the table or in `held` is larger.
   private var newest = EventID.afterAll
-  private var held: [EventID] = []
+  private var held: [(id: EventID, digest: EventDigest?)] = []
 
   init(_ connection: Connection) throws(DatabaseError) {
     self.connection = connection
-    let rows = repeatElement("(?)", count: Self.idsOfAStatement).joined(separator: ", ")
-    insertOne = try connection.prepare("INSERT OR IGNORE INTO seen VALUES (?)")
+    try Self.addDigests(connection)
+    let rows = repeatElement("(?, ?)", count: Self.idsOfAStatement).joined(separator: ", ")
+    insertOne = try connection.prepare("INSERT OR IGNORE INTO seen VALUES (?, ?)")
     insertMany = try connection.prepare("INSERT OR IGNORE INTO seen VALUES \(rows)")
+  }
+
+  /// Adds the column that the files of earlier releases lack.
+  private static func addDigests(_ connection: Connection) throws(DatabaseError) {
+    let columns = "SELECT count(*) FROM pragma_table_info('seen')"
+    guard try connection.integer(columns) == 1 else { return }
+    try connection.transaction { () throws(DatabaseError) in
+      if try connection.integer(columns) == 1 { try connection.execute("ALTER TABLE seen ADD COLUMN digest BLOB") }
+    }
   }
 
   /// Must be called at the start, and after a transaction was rolled back.
@@ -33,10 +43,10 @@ struct SeenTable {
   }
 
   /// False if the id was already there.
-  mutating func insert(_ id: EventID) throws(DatabaseError) -> Bool {
-    guard id > newest else { return held.contains(id) ? false : try store(id) }
+  mutating func insert(_ id: EventID, _ digest: EventDigest?) throws(DatabaseError) -> Bool {
+    guard id > newest else { return held.contains { $0.id == id } ? false : try store(id, digest) }
     newest = id
-    held.append(id)
+    held.append((id, digest))
     if held.count == Self.idsOfAStatement { try flush() }
     return true
   }
@@ -45,16 +55,33 @@ struct SeenTable {
   mutating func flush() throws(DatabaseError) {
     defer { held.removeAll(keepingCapacity: true) }
     if held.count == Self.idsOfAStatement {
-      for (index, id) in held.enumerated() { insertMany.bind(Int32(index) + 1, id) }
+      for (row, entry) in held.enumerated() { bind(entry.id, entry.digest, row: Int32(row), of: insertMany) }
       try insertMany.run()
     } else {
-      for id in held { _ = try store(id) }
+      for (id, digest) in held { _ = try store(id, digest) }
     }
   }
 
-  private func store(_ id: EventID) throws(DatabaseError) -> Bool {
-    insertOne.bind(1, id)
+  private func store(_ id: EventID, _ digest: EventDigest?) throws(DatabaseError) -> Bool {
+    bind(id, digest, row: 0, of: insertOne)
     try insertOne.run()
     return connection.changes > 0
+  }
+
+  /// In a sink without digests, their parameters are never set, and so stay null.
+  private func bind(_ id: EventID, _ digest: EventDigest?, row: Int32, of insert: Statement) {
+    insert.bind(2 * row + 1, id)
+    digest?.withStoredBytes { insert.bind(2 * row + 2, $0) }
+  }
+}
+
+extension FileRows {
+  func firstDigests(forIDsOf events: [Event]) throws(DatabaseError) -> [EventDigest?] {
+    var digests = [EventDigest?](repeating: nil, count: events.count)
+    // The null stands in for the column that an older file lacks until a consumer claims it.
+    try lookUp("SELECT *, NULL FROM seen WHERE id = ?2", events.map { [$0.user, $0.id] }, isOwn: true) { place, row in
+      if row.bytes(1).count == 16 { digests[place] = EventDigest(stored: row.bytes(1), at: 0) }
+    }
+    return digests
   }
 }

@@ -1,6 +1,7 @@
 import Feeds
 import KafkaClient
 import Sinks
+import Social
 import Synchronization
 
 /// Reads new records of the platform's topics on its own thread.
@@ -11,7 +12,7 @@ final class LogTail: Sendable {
     case began(partition: Int, offset: Int64, unread: Int64)
     /// A record that was in the log before reading started. Streams do not get it.
     case found(partition: Int, offset: Int64)
-    case read(StreamEntry)
+    case read(StreamEntry, IDUse? = nil)
   }
 
   private let isStopping = Atomic<Bool>(false)
@@ -74,11 +75,19 @@ final class LogTail: Sendable {
         if record.offset < ends[number] ?? 0 {
           events.append(.found(partition: number, offset: record.offset))
         } else {
-          events.append(.read(StreamEntry(record, name, number, of: log.partitions.counts[.userActions])))
+          let entry = StreamEntry(record, name, number, of: log.partitions.counts[.userActions])
+          events.append(.read(entry, use(by: record, in: name)))
         }
         return events.count < LogTail.batch
       }
       return events
+    }
+
+    private func use(by record: LogRecord, in name: PartitionName) -> IDUse? {
+      guard name.topic == .userActions,
+        case .event(let event) = RecordCheck.content(of: record, in: name, log.partitions.counts)
+      else { return nil }
+      return IDUse(event, partition: name.partition)
     }
   }
 

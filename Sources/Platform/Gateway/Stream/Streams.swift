@@ -204,7 +204,7 @@ final class Streams: @unchecked Sendable {
         ring.began(partition, at: offset, unread: unread, now: now)
         for (listener, _) in open.values { listener.moveBack(partition, to: offset) }
       case .found(let partition, let offset): ring.found(partition, at: offset)
-      case .read(let entry): ring.append(entry, now: now)
+      case .read(let entry, _): ring.append(entry, now: now)
       }
     }
     for (listener, stream) in open.values where stream.isResting && listener.hasNews(&ring) { stream.wake() }

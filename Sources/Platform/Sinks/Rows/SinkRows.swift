@@ -24,6 +24,8 @@ package protocol SinkRows {
   func scan(_ sql: String, _ row: (any ResultRow) -> Void) throws(DatabaseError)
   /// How far the partitions of these users are. Users of partitions without results are missing.
   func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress]
+  /// For each action of a user, the digest of the first event with its id in its partition. Nil if none is stored.
+  func firstDigests(forIDsOf events: [Event]) throws(DatabaseError) -> [EventDigest?]
   /// The first matches in the search index below a position, the newest first.
   func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit]
 }
