@@ -50,8 +50,8 @@ def record(build: Build, sources: pathlib.Path) -> set[str]:
 def candidates(build: Build, path: list[str], spellings: set[str]) -> Iterator[str]:
     page = build.attempt(path[0], *path[1:], "--help").stdout.decode()
     called = " ".join(path)
-    if listed := re.search(r"^Commands\n(.*?)\n\n", page, re.MULTILINE | re.DOTALL):
-        for name in re.findall(r"^  (\S+)", listed[1], re.MULTILINE):
+    if listed := "".join(re.findall(r"^Commands.*\n((?:  .*\n)+)", page, re.MULTILINE)):
+        for name in re.findall(r"^  (\S+)", listed, re.MULTILINE):
             yield from (f"command {called} {name}", f"command {called} --{name}")
             yield from candidates(build, [*path, name], spellings)
         yield from (f"command {called} {name}" for name in spellings if not name.startswith("-"))

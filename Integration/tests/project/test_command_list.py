@@ -12,7 +12,7 @@ HEAD = "| command | what it does |\n|---|---|\n"
 
 def rows(program, *words):
     text = ok(program, *words, "--help").text
-    listing = text.partition("\nCommands\n")[2].partition("\n\n")[0]
+    listing = "".join(re.findall(r"^Commands.*\n((?:  .*\n)+)", text, re.MULTILINE))
     for name, summary in re.findall(r"^  (\S+) +(.+)$", listing, re.MULTILINE):
         command = " ".join([program.name, *words, name])
         yield from list(rows(program, *words, name)) or [f"| `{command}` | {summary} |\n"]

@@ -27,7 +27,7 @@ public enum GatewayAccess {
 
   public static let jwtKeys = Option.repeated(
     "jwt-key", "FILE|URL", kind: .path,
-    help: "Accept your app's JWTs: its public keys for RS256 or ES256, as PEM or JWKS. Every request then needs a token"
+    help: "Accept your app's JWTs: its public keys, as PEM or JWKS. Every request then needs a token"
   )
   public static let jwtSecrets = Option.repeated(
     "jwt-secret", "FILE", kind: .path, help: "The same for HS256: a file with the shared secret")
@@ -44,11 +44,14 @@ public enum GatewayAccess {
     "must be a claim and its value, such as roles=moderator"
   ) { $0.dropFirst().contains("=") && !$0.hasSuffix("=") }
 
-  public static let options =
-    [
-      address.spec, hosts.spec, origins.spec, tokens.spec, keyFile.spec, jwtKeys.spec, jwtSecrets.spec, jwtIssuer.spec,
-      jwtAudiences.spec, jwtUserClaim.spec, jwtModerators.spec, visitors.spec, streams.spec,
-    ] + TextOptions.options
+  public static let options: [OptionSpec] =
+    [address.spec, hosts.spec, origins.spec, streams.spec].under("Options for the platform's API")
+    + logins.under("Options for users' logins") + TextOptions.options.under("Options for users' texts")
+
+  private static let logins = [
+    tokens.spec, keyFile.spec, jwtKeys.spec, jwtSecrets.spec, jwtIssuer.spec, jwtAudiences.spec, jwtUserClaim.spec,
+    jwtModerators.spec, visitors.spec,
+  ]
 
   /// Whether the app's JWTs are accepted. Throws if only some of the necessary options are given.
   @discardableResult

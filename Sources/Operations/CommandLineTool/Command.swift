@@ -11,6 +11,8 @@ public struct Command: Sendable {
   public var options: [OptionSpec]
   public var examples: [Example]
   public var subcommands: [Command]
+  /// The heading under which the help of its parent lists it.
+  public var heading = "Commands"
   /// Runs the command. Nil for a command that only has sub-commands.
   public var run: (@Sendable (Arguments) async throws -> ExitCode)?
 

@@ -12,20 +12,25 @@ public enum Help {
     }
     let called = typed(path.joined(separator: " ") + " ").dropLast()
     func heading(_ text: String) -> String { Terminal.styled(text, .bold, when: coloured) }
+    func sections(_ entries: [(heading: String, row: (String, String))]) -> [String] {
+      var known: Set<String> = []
+      return entries.map(\.heading).filter { known.insert($0).inserted }.flatMap { title in
+        ["", heading(title)] + columns(entries.filter { $0.heading == title }.map(\.row), width)
+      }
+    }
     var lines = ["\(called): \(command.summary)", "", heading("Usage")]
     lines.append("  \(usage(of: command, called: String(called)))")
     if !command.discussion.isEmpty { lines += [""] + Text.reflowed(typed(command.discussion), to: width) }
     if !command.subcommands.isEmpty {
-      lines += ["", heading("Commands")]
-      lines += columns(command.subcommands.map { ($0.name, $0.summary) }, width)
+      lines += sections(command.subcommands.map { ($0.heading, ($0.name, $0.summary)) })
       lines += ["", "For details of a command: \(called) COMMAND --help"]
     }
     if !command.positionals.isEmpty {
       lines += ["", heading("Arguments")] + columns(command.positionals.map { ($0.name, $0.help) }, width)
     }
     if command.subcommands.isEmpty {
-      let options = command.options.filter { !$0.isHidden }.map { (label($0), describe($0)) }
-      lines += ["", heading("Options")] + columns(options + [("-h, --help", "Show this help")], width)
+      let options = command.options.filter { !$0.isHidden }.map { ($0.heading, (label($0), describe($0))) }
+      lines += sections(options + [("Options", ("-h, --help", "Show this help"))])
     }
     if !command.examples.isEmpty {
       lines += ["", heading("Examples")]
@@ -70,5 +75,22 @@ public enum Help {
       let head = name.count > width ? [first, gap + (lines.first ?? "")] : ["\(first)  \(lines.first ?? "")"]
       return head + lines.dropFirst().map { gap + $0 }
     }
+  }
+}
+
+/// A command or an option, which help lists under a heading.
+public protocol HelpEntry {
+  var heading: String { get set }
+}
+
+extension Command: HelpEntry {}
+extension OptionSpec: HelpEntry {}
+
+extension Array where Element: HelpEntry {
+  /// The same entries, listed under this heading.
+  public func under(_ heading: String) -> Self {
+    var entries = self
+    for place in indices { entries[place].heading = heading }
+    return entries
   }
 }

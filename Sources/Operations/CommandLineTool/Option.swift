@@ -33,6 +33,8 @@ public struct OptionSpec: Sendable {
   public var fault: @Sendable (String) -> String?
   /// Other spellings that work, such as `--from` or `-c`, because other tools use them. Help does not list them.
   public var aliases: [String] = []
+  /// The heading under which help lists it.
+  public var heading = "Options"
 }
 
 /// An option with a value of type `Value`. `arguments[option]` returns the parsed and checked value.

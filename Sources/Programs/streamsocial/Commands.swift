@@ -11,17 +11,26 @@ enum Commands {
       Example("streamsocial up --detach", "starts three brokers, and the social platform on http://127.0.0.1:8081"),
       Example("streamsocial status", "shows whether the cluster is healthy"),
     ],
-    subcommands: [
+    subcommands: groups.flatMap { heading, commands in commands.under(heading) })
+
+  private static let groups: KeyValuePairs<String, [Command]> = [
+    "Commands to start and watch": [
       Demo.command, Up.command, Operate.down, Status.command, DashboardCommand.command, Top.command,
-      PlatformCommand.command, TrafficCommand.command, ConsumerRepair.rebuild, ConsumerRepair.skip, Verify.command,
-      ImportCommand.command, AsideCommand.command, ResultsCommand.command, Repartition.command, EraseCommand.command,
-      Operate.kill, Operate.pause, Operate.resume, Operate.start,
-      Join.command, Nodes.command, Voters.command, Balance.command, Replicate.command, Topics.command,
-      MirrorCommand.command, BucketCommands.restore, BucketClaim.command,
-      Produce.command, Consume.command, TransactionsCommand.command,
-      ConsumerGroups.command, Users.command, Acls.command, Certificates.command, LogDump.command, BrokerCommand.command,
-      completion,
-    ])
+      BrokerCommand.command,
+    ],
+    "Commands for the social platform": [
+      PlatformCommand.command, ImportCommand.command, EraseCommand.command, Verify.command, ResultsCommand.command,
+      AsideCommand.command, ConsumerRepair.rebuild, ConsumerRepair.skip, Repartition.command,
+    ],
+    "Commands for topics and their clients": [
+      Topics.command, Produce.command, Consume.command, ConsumerGroups.command, TransactionsCommand.command,
+    ],
+    "Commands to grow a cluster": [Join.command, Nodes.command, Voters.command, Balance.command, Replicate.command],
+    "Commands to copy and repair": [MirrorCommand.command, BucketCommands.restore, BucketClaim.command, LogDump.command],
+    "Commands for security": [Users.command, Acls.command, Certificates.command],
+    "Commands to try failures": [TrafficCommand.command, Operate.kill, Operate.pause, Operate.resume, Operate.start],
+    "Commands for your shell": [completion],
+  ]
 
   static let completion: Command = Command(
     "completion", summary: "Print a completion script for a shell",

@@ -65,7 +65,8 @@ final class DashboardHost: Sendable {
     "allow-actions",
     help: "Let users of the dashboard change topics, offsets and alerts, write events, and kill and start brokers")
 
-  static let local: [OptionSpec] = [port.spec, allowActions.spec] + Alerting.options
+  static let local: [OptionSpec] =
+    ([port.spec, allowActions.spec] + Alerting.options).under("Options for the dashboard and its alerts")
 
   /// Starts the dashboard and its monitor for a cluster that this process supervises. If the port is taken, the cluster
   /// runs without a dashboard; this is an error only if the user chose the port. Nil if there is neither a page nor a
