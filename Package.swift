@@ -1,6 +1,18 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+// These builds exist:
+//
+// | build      | made by                    | what differs                                                    |
+// |------------|----------------------------|-----------------------------------------------------------------|
+// | quick      | ./streamsocial, the tests  | Only the modules in `optimized` are optimized.                  |
+// | optimized  | scripts/build --shipped    | OPTIMIZE_ALL: every module is, for packages and benchmarks.     |
+// | simulation | scripts/simulate           | OPTIMIZE_ALL, and the trait `PlantedFlaws`.                     |
+// | debug      | scripts/test TARGET        | Only the modules in `alwaysOptimized` are optimized.            |
+// | fetched    | a package that uses ours   | It has only the two libraries, and none of our compiler flags.  |
+//
+// ONLY_PROGRAMS and TESTS leave targets out, and STREAMSOCIAL_COMMIT is for `--version`.
+
 /// Whether SwiftPM has fetched this package because another package depends on it. SwiftPM then suppresses all
 /// warnings. Some of its versions cannot do this if a target treats warnings as errors.
 let isFetched = ["/checkouts/", "/registry/"].contains { Context.packageDirectory.contains($0) }
@@ -22,8 +34,7 @@ let halfOptimized = ["-Osize", "-Xfrontend", "-disable-llvm-optzns"]
 
 /// Tests that compute much themselves are optimized. For all others, the compiler would take longer than it saves.
 let optimizedTests: Set = [
-  "CommitLogTests", "ConsensusTests", "ControllerTests", "GroupsTests", "HostileBytesTests", "NodeTests",
-  "PrimitivesTests", "RecordsTests", "SimulatorTests", "SinksTests", "SocialTests", "StructureTests",
+  "CommitLogTests", "PrimitivesTests", "RecordsTests", "SocialTests", "StructureTests",
 ]
 
 func tests(_ name: String, _ dependencies: [Target.Dependency], resources: [Resource] = []) -> Target {
@@ -333,7 +344,7 @@ let optimized = alwaysOptimized.union([
   "Machine", "BrokerMetrics", "Settings",
   "Broker", "MirrorLinks", "Partitions", "CommitLog", "Replication", "Consensus",
   "KafkaClient",
-  "Social", "Language", "Visibility", "Sinks", "Feeds", "Gateway", "Importer",
+  "Social", "Language", "Visibility", "Sinks", "SQLiteResults", "PostgresResults", "Feeds", "Gateway", "Importer",
   "CheckerInput", "Lab",
   "EventLoop", "PosixFiles", "HTTPServer", "TLS", "Signatures", "Database", "Postgres", "ICU",
 ])
@@ -353,8 +364,14 @@ for module in modules where !isFetched {
 
 // The commit for `--version`, from `scripts/commit`. Only the step that links a program gets it: see `release.c`.
 if !isFetched, let commit = Context.environment["STREAMSOCIAL_COMMIT"], !commit.isEmpty {
-  let words = ["-fPIC", "-DCOMMIT=\"\(commit)\"", "\(Context.packageDirectory)/Sources/Base/CRelease/release.c"]
-  for program in programs { program.linkerSettings = [.unsafeFlags(words.flatMap { ["-Xclang-linker", $0] })] }
+  func naming(_ build: String, _ configuration: BuildConfiguration) -> LinkerSetting {
+    let source = "\(Context.packageDirectory)/Sources/Base/CRelease/release.c"
+    let words = ["-fPIC", "-DCOMMIT=\"\(commit).\(build)\"", source]
+    return .unsafeFlags(words.flatMap { ["-Xclang-linker", $0] }, .when(configuration: configuration))
+  }
+  for program in programs {
+    program.linkerSettings = [naming(optimizesAll ? "optimized" : "quick", .release), naming("debug", .debug)]
+  }
 }
 
 let testParts: [[Target]] = [

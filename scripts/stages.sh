@@ -24,8 +24,10 @@ stage() {
   local name=$1 log=$stage_logs/${1// /-}.log begun=$SECONDS result=passed
   shift
   echo "==> $name"
-  "$@" 2>&1 | tee "$log" || result=FAILED
-  printf '%5d s  %s  %s\n' $((SECONDS - begun)) "$result" "$name" >>"$stage_logs/times"
+  # The subshell keeps out the time of stages that end meanwhile. Processes that detach themselves are not counted.
+  (TIMEFORMAT='%0U + %0S' && time "$@" 2>&1) 2>"$log.time" | tee "$log" || result=FAILED
+  local processor=$(($(tail -n 1 "$log.time")))
+  printf '%5d s  %7d s  %s  %s\n' $((SECONDS - begun)) "$processor" "$result" "$name" >>"$stage_logs/times"
   [[ $result == FAILED ]] || return 0
   printf '\nFailed: %s (all output: %s)\n%s\n' "$name" "$log" "$(first_errors "$log")" >>"$stage_logs/failures"
   return 1
@@ -36,7 +38,7 @@ check() { stage "$@" || true; }
 
 summarize() {
   wait
-  printf '\n%s\n%5d s  in all\n' "$(cat "$stage_logs/times")" "$SECONDS"
+  printf '\nelapsed  processor\n%s\n%5d s  in all\n' "$(cat "$stage_logs/times")" "$SECONDS"
   cat "$stage_logs/failures"
   [[ ! -s $stage_logs/failures ]] || exit 1
 }

@@ -14,7 +14,8 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: swift:6.3-bookworm
-      options: --privileged # for the tests that mount small disks and cut networks
+      # Tests mount small disks, cut networks, and wait until orphaned brokers are gone.
+      options: --privileged --init
     timeout-minutes: 90
     env:
       KAFKA_HOME: /opt/kafka # without it, the tests with Apache Kafka fail
@@ -49,3 +50,13 @@ jobs:
       - run: scripts/setup
       - run: scripts/simulate --seeds 1000
       - run: scripts/simulate --flaws
+
+  # The build of packages and images optimizes more modules, so it can fail where the tests' build does not.
+  shipped:
+    runs-on: ubuntu-latest
+    container: swift:6.3-bookworm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: scripts/setup --tests
+      - run: OPTIMIZE_ALL=1 Integration/run test_shipped_binaries.py test_version.py

@@ -11,7 +11,7 @@ import sys
 import types
 
 from support.meter import OtherWork, describe_machine
-from support.paths import ROOT
+from support.paths import IS_SHIPPED, ROOT
 from support.processes import Family
 from support.report import LIMIT_MISSED, Failure, Report
 
@@ -46,12 +46,19 @@ def parse(name: str, benchmark: types.ModuleType, words: list[str]) -> argparse.
     return options
 
 
+def build_programs() -> None:
+    if IS_SHIPPED:
+        subprocess.run([ROOT / "scripts/setup", "--quiet"], stdout=sys.stderr, check=True)
+        subprocess.run([ROOT / "scripts/build", "--shipped"], stdout=sys.stderr, check=True)
+    else:
+        subprocess.run([ROOT / "streamsocial", "--version"], stdout=subprocess.DEVNULL, check=True)
+
+
 def run(benchmark: types.ModuleType, options: argparse.Namespace) -> int:
     if sys.platform != "linux":
         raise Failure("the benchmarks need Linux")
     if not getattr(options, "binaries", None):
-        # The launcher builds what has changed.
-        subprocess.run([ROOT / "streamsocial", "--version"], stdout=subprocess.DEVNULL, check=True)
+        build_programs()
     report, other_work, family = Report(), OtherWork(), Family()
     os.environ.update(family.mark)
     try:
@@ -62,6 +69,8 @@ def run(benchmark: types.ModuleType, options: argparse.Namespace) -> int:
         report.notes.append("This was a tiny run. Its figures mean nothing, and its limits do not count.")
     elif (cores := other_work.cores()) > DISTURBING_CORES:
         report.notes.append(f"Other work took {cores:.2f} cores meanwhile, which distorts the figures.")
+    if not (IS_SHIPPED or options.tiny or getattr(options, "binaries", None)):
+        report.notes.append("This was the quick build. To measure the one that is shipped, set OPTIMIZE_ALL=1.")
     document = json.dumps(report.for_programs(describe_machine()), indent=2)
     print(document if options.output == "json" else report.markdown(describe_machine()))
     if options.file:

@@ -1,6 +1,7 @@
 """Shipped programs do not contain the planted flaws that simulations use."""
 
 import re
+import subprocess
 
 import pytest
 
@@ -17,10 +18,14 @@ from support.paths import RELEASE, ROOT
 )
 def test_no_planted_flaw_is_shipped(program, message):
     """Goal: nobody can turn off a rule in a shipped program. Method: search the program for the flaws' names. Texts of
-    messages can be found in it. (A build without optimisation has the names, but nothing uses them.)"""
-    sources = "".join(path.read_text() for path in (ROOT / "Sources").rglob("*.swift"))
+    messages can be found in it. (A module without optimisation has the names, but nothing uses them.)"""
+    is_quick = b".quick" in subprocess.check_output([RELEASE / program, "--version"])
+    listed = (ROOT / "Package.swift").read_text().partition("let optimized = ")[2].partition("])")[0]
+    modules = [folder for folder in (ROOT / "Sources").glob("*/*") if not is_quick or f'"{folder.name}"' in listed]
+    sources = "".join(path.read_text() for folder in modules for path in folder.rglob("*.swift"))
     names = set(re.findall(r'flaw\("([a-z][^"]+)"\)', sources))
     assert len(names) > 10
     content = (RELEASE / program).read_bytes()
     assert message in content
+    assert b"10Primitives11PlantedFlaw" not in content
     assert [name for name in names if name.encode() in content] == []

@@ -21,6 +21,8 @@ from suite import BENCHMARKS, compare, jit, projection, scale, trial  # noqa: E4
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 IN_SWIFT = ("sinks", "recommendations")
 NEEDS = {"bucket": [pytest.mark.skipif(not bucket.PROGRAM.exists(), reason=bucket.MISSING)]}
+# Their program is compiled only after the tests that run side by side.
+NEEDS |= {name: [pytest.mark.alone] for name in IN_SWIFT}
 
 
 @pytest.mark.parametrize("name", [pytest.param(name, marks=NEEDS.get(name, ())) for name in BENCHMARKS])

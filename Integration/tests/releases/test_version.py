@@ -1,4 +1,4 @@
-"""Programs name their release and their commit."""
+"""Programs name their release, their commit and their kind of build."""
 
 import re
 import shutil
@@ -11,7 +11,8 @@ def test_all_programs_print_the_newest_release_of_the_manual():
     newest = re.findall(r"^\| (\d+\.\d+) \|", (ROOT / "docs/reference/releases.md").read_text(), re.MULTILINE)[-1]
     for program in (PROGRAM, BROKER, PLATFORM):
         printed = subprocess.check_output([program, "--version"], text=True)
-        assert re.fullmatch(rf"{program.name} {newest}\.\d+\+([0-9a-f]{{8}}(\.modified)?|unknown)\n", printed)
+        commit = r"([0-9a-f]{8}(\.modified)?|unknown)"
+        assert re.fullmatch(rf"{program.name} {newest}\.\d+\+{commit}\.(quick|optimized)\n", printed)
 
 
 def test_the_commit_of_a_checkout_an_archive_and_a_plain_copy(tmp_path):
