@@ -97,7 +97,8 @@ package final class Reviews {
 extension SocialReader {
   /// For entries that have events. Blocks.
   package func review(entries: [StreamEntry]) throws(DatabaseError) -> [Review] {
-    let events = entries.compactMap { entry in entry.event.map { (event: $0, stamp: entry.stamp, isLate: entry.isLate) } }
+    let events = entries.compactMap { entry in entry.event.map { (event: $0, stamp: entry.stamp, isLate: entry.isLate) }
+    }
     var reviews = try review(events)
     // The gateway remembers only recent ids.
     let used = try withUsedIDs(among: events.filter(\.isLate).map(\.event))
@@ -118,7 +119,9 @@ extension SocialReader {
     let users = try gone(Array(Set(entries.compactMap { $0.event?.user })))
     let used = try withUsedIDs(among: entries.compactMap(\.event))
     return entries.map { entry in
-      if let event = entry.event, used.contains(event) { return StreamEntry(partition: entry.partition, next: entry.next) }
+      if let event = entry.event, used.contains(event) {
+        return StreamEntry(partition: entry.partition, next: entry.next)
+      }
       guard let event = entry.event, event.type != .accountDeleted else { return entry }
       let isDeleted = users.contains(event.user) || entry.post.map(lost.contains) == true
       return isDeleted ? StreamEntry(partition: entry.partition, next: entry.next) : entry
