@@ -28,7 +28,8 @@ def add_binaries(parser: argparse.ArgumentParser) -> None:
 def run_in_swift(options: argparse.Namespace, report: Report, *words: object) -> None:
     """Runs the program in Benchmarks/platform, which makes its own tables and knows its own limits."""
     if not options.binaries:
-        build = ["swift", "build", "-c", "release", "--scratch-path", str(RELEASE.parent), "--product", "platform-benchmark"]
+        build = ["swift", "build", "-c", "release", "--product", "platform-benchmark"]
+        build += ["--scratch-path", str(RELEASE.parent)]
         subprocess.run(build, cwd=ROOT, stdout=sys.stderr, check=True)
     program = (options.binaries or RELEASE).absolute() / "platform-benchmark"
     ended = subprocess.run([program, *map(str, words)], stdout=subprocess.PIPE, text=True)
