@@ -22,7 +22,7 @@ import time
 from support.paths import ROOT
 from support.report import table
 
-PREVIOUS_RELEASE = "f8ff0084"
+PREVIOUS_RELEASE = "072ce4f3"
 FOLDER = ROOT / ".build" / "check-release"
 # What a check's result depends on.
 CODE = ("Package.swift", "streamsocial", "compose.yaml", ".dockerignore", "Sources", "Integration", "scripts", "deploy")

@@ -1,5 +1,6 @@
 """Lets a release write a data directory, and notes what that release read from it."""
 
+import functools
 import hashlib
 import json
 import pathlib
@@ -126,7 +127,32 @@ def fill_platform(build: Build) -> list[str]:
     ]
     sent = ask(build.gateway_port, "POST", "/v1/events", events)
     assert sent.status == 200, sent.body
-    return questions + QUESTIONS_ON_THE_PAST
+    return questions + QUESTIONS_ON_THE_PAST + (moderate_and_erase(build) if build.has_command("erase") else [])
+
+
+def moderate_and_erase(build: Build) -> list[str]:
+    """Leaves decisions on both sides of an erasure, and an open report. Returns the questions that show them."""
+    send = functools.partial(send_event, build)
+    posts = {user: send("post", user, text=f"A word from {user}") for user in (21, 22, 23, 24)}
+    send("hide", 21, post_id=send("comment", 25, post_id=posts[21], text="Off the subject"))
+    send("comment", 26, post_id=posts[21], text="Well said")
+    send("take_down", "moderator", post_id=posts[22], reason="rule 1")
+    wait_for(lambda: has_whole_log(build), "the consumers have read all events")
+    build.run("erase", "--now", "--data-dir", build.directory)
+    send("suspend", "moderator", target_id=23, reason="rule 2")
+    send("report", 25, post_id=posts[24], reason="spam")
+    send("mark_read", 21)
+    for user in range(30, 50):
+        send("view", user, post_id=send("post", user, text="After the erasure"), millis=300)
+    own = [f"/v1/users/21/{what}" for what in ("hidden", "notifications")]
+    return [*own, f"/v1/posts/{posts[21]}/thread", "/v1/moderation/queue", "/v1/moderation/decisions"]
+
+
+def send_event(build: Build, kind: str, user: int | str, **fields: object) -> Any:
+    """Returns the id of the post that the event creates, if any."""
+    sent = ask(build.gateway_port, "POST", "/v1/events", {"type": kind, "user_id": user, **fields})
+    assert sent.status == 200, sent.body
+    return sent.json.get("post_id")
 
 
 def as_lines(rows: Iterable[object]) -> bytes:
@@ -153,12 +179,7 @@ def import_more(build: Build) -> None:
 
 def write_events(build: Build) -> str:
     """Sends events of every type through the gateway. Returns the id of a post with a comment."""
-
-    def send(kind: str, user: int, **fields: object) -> Any:
-        sent = ask(build.gateway_port, "POST", "/v1/events", {"type": kind, "user_id": user, **fields})
-        assert sent.status == 200, sent.body
-        return sent.json.get("post_id")
-
+    send = functools.partial(send_event, build)
     for topic in ("content-interactions", "system-events"):
         build.run("topics", "alter", topic, *FOREVER)
     posts = {user: send("post", user, text=f"Rain over Lisbon, says {user} #lisbon") for user in range(1, 8)}
@@ -182,6 +203,11 @@ def write_events(build: Build) -> str:
     for kind in ("session_started", "notification_sent", "cache_refreshed", "job_failed"):
         send(kind, 1, host="web-1", detail="recorded")
     return str(posts[1])
+
+
+def has_whole_log(build: Build) -> bool:
+    rows = json.loads(build.run("verify", "-o", "json"))
+    return all(row["equals_log"] and row["behind"] == 0 for row in rows)
 
 
 def is_caught_up(build: Build) -> bool:

@@ -58,7 +58,7 @@ def record(programs: pathlib.Path, folder: pathlib.Path, archive: pathlib.Path) 
             east.run("topics", "create", "ledger", "--partitions", 1, *stored.FOREVER)
         with running(platform := regions.on(database)):
             questions = stored.fill_platform(platform)
-            wait_for(lambda: has_whole_log(platform), "the database has all events")
+            wait_for(lambda: stored.has_whole_log(platform), "the database has all events")
             expected: dict[str, Any] = {"answers": {one: stored.answer(east.gateway_port, one) for one in questions}}
         dump = database.run("pg_dump", "--no-owner", address(database.port))
         # Older versions of psql do not know these two commands.
@@ -80,11 +80,6 @@ def record(programs: pathlib.Path, folder: pathlib.Path, archive: pathlib.Path) 
     with tarfile.open(archive, "w:xz") as files:
         for name in ("east", "west", regions.dump.name, "expected.json"):
             files.add(folder / name, name, filter=stored.only_data)
-
-
-def has_whole_log(build: Build) -> bool:
-    rows = json.loads(build.run("verify", "-o", "json"))
-    return all(row["equals_log"] and row["behind"] == 0 for row in rows)
 
 
 def begin(build: Build, name: str, *values: bytes) -> confluent_kafka.Producer:

@@ -78,6 +78,6 @@ def test_the_database_answers_and_continues(recorded):
         with regions.on(database).gateway_alone():
             assert wrong_answers(regions.east, expected) == {}
         with running(platform := regions.on(database)):
-            until(lambda: two_regions.has_whole_log(platform), 120, "the results have the whole log", every=0.5)
+            until(lambda: stored.has_whole_log(platform), 120, "the results have the whole log", every=0.5)
             assert wrong_answers(platform, expected) == {}
             stored.import_more(platform)
