@@ -128,7 +128,6 @@ public final class PartitionLog {
   /// The base offsets of the segments, in ascending order. Records are appended to the last segment.
   public var segmentBaseOffsets: [Offset] { segments.map(\.baseOffset) }
   public var segmentCount: Int { segments.count }
-  public var firstSegmentOffset: Offset { segments[0].baseOffset }
   /// The newest epoch in the epoch cache.
   public var latestEpoch: LeaderEpoch? { epochs.latest }
 

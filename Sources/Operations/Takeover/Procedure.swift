@@ -99,11 +99,3 @@ struct Patience {
     throw TakeoverError(.timeout, "gave up after \(Text.number(Double(milliseconds) / 1000)) s: \(reason)", next: next)
   }
 }
-
-extension Sequence where Element: CustomStringConvertible {
-  /// The first ten, for a sentence.
-  package var listed: String {
-    let names = map(\.description)
-    return names.prefix(10).joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
-  }
-}

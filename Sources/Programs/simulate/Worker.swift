@@ -1,3 +1,4 @@
+import CommandLineTool
 import Libc
 
 /// Another process of this program, which does a `Share` of the work.
@@ -10,11 +11,10 @@ final class Worker {
   private let output: UnsafeMutablePointer<FILE>
 
   init?(_ arguments: [String]) {
-    func quoted(_ word: String) -> String { "'\(word.replacing("'", with: "'\\''"))'" }
-    command = arguments.map { $0.contains(" ") ? quoted($0) : $0 }.joined(separator: " ")
+    command = arguments.map { $0.contains(" ") ? Shell.word($0) : $0 }.joined(separator: " ")
     // For the shell, `/proc/self` would be the shell itself.
     let words = [resolvedPath(Share.executable) ?? Share.executable] + arguments
-    guard let file = popen("exec " + words.map(quoted).joined(separator: " "), "r") else { return nil }
+    guard let file = popen("exec " + words.map(Shell.word).joined(separator: " "), "r") else { return nil }
     // `poll` would not see the lines in a buffer.
     setvbuf(file, nil, _IONBF, 0)
     output = file

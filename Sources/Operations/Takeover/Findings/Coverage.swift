@@ -1,3 +1,4 @@
+import Mirroring
 import Primitives
 import Settings
 

@@ -1,4 +1,5 @@
 import ClusterQueries
+import Mirroring
 import Primitives
 import Security
 import Settings

@@ -4,6 +4,7 @@ import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
+import Mirroring
 import Primitives
 import Settings
 import Takeover

@@ -79,13 +79,12 @@ enum MirrorPromotion {
     }
     let partial = outcome.partialTransactions
     if !partial.isEmpty { lines.append("Readers may see only a part of these producers' last transactions:") }
-    for transaction in partial.prefix(20) {
+    let producers: [String] = partial.map { transaction in
       let parts = [(transaction.abortedIn, "aborted now"), (transaction.endedIn, "ended at the source")]
         .filter { !$0.0.isEmpty }.map { "in \($0.0.listed) (\($0.1))" }
-      lines.append("- producer \(transaction.producer) \(parts.joined(separator: ", and "))")
+      return "producer \(transaction.producer) \(parts.joined(separator: ", and "))"
     }
-    if partial.count > 20 { lines.append("- and \(partial.count - 20) more; --output json has all") }
-    return lines + MirrorSession.notes(outcome.status.notes)
+    return lines + MirrorSession.bullets(producers) + MirrorSession.notes(outcome.status.notes)
   }
 }
 

@@ -3,6 +3,7 @@ import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
+import Mirroring
 import Primitives
 import Settings
 import Takeover

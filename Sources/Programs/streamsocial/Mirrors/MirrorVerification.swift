@@ -35,8 +35,7 @@ enum MirrorVerification {
     let offsets = (arguments[quick] ? "the newest " : "") + MirrorSession.count(Int(outcome.comparedOffsets), "offset")
     let contents = definition.state.isCopying ? coverage.contents : MirrorSession.count(coverage.topics, "topic")
     var lines = ["\(verdict) Compared the records at \(offsets) of \(contents)."]
-    lines += differences.prefix(20).map { "- \($0)" }
-    if differences.count > 20 { lines.append("- and \(differences.count - 20) more; --output json has all") }
+    lines += MirrorSession.bullets(differences)
     lines += coverage.lines
     let shorter = outcome.shorterPartitions.map(\.description)
     lines += MirrorSession.naming("The source still has old records that were deleted here in", shorter)
