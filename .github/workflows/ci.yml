@@ -48,7 +48,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: scripts/setup
-      - run: scripts/simulate --seeds 1000
+      - run: scripts/simulate --nodes --seeds 1000
       - run: scripts/simulate --flaws
 
   # The build of packages and images optimizes more modules, so it can fail where the tests' build does not.

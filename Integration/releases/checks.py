@@ -35,16 +35,19 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
     if options.previous:
         previous = shlex.quote(str(options.previous.resolve()))
     containers = "" if options.containers == "docker" else f" --{options.containers}"
+    # It also fails if a kind of event, or a pair of feature and accident, was never reached.
+    simulate = "scripts/simulate --complete"
     return {
         "flaws": "scripts/simulate --flaws",
-        "seeds-nodes": "scripts/simulate --seeds 1000",
-        "seeds-quorum": "scripts/simulate --quorum --seeds 10000",
-        "seeds-growth": "scripts/simulate --growth --seeds 200",
-        "seeds-regions": "scripts/simulate --regions --seeds 200",
-        "seeds-bucket": "scripts/simulate --bucket --seeds 200 && scripts/simulate --bucket --regions --seeds 100",
-        "seeds-consumers": "scripts/simulate --consumers --seeds 1000",
-        "seeds-erasure": "scripts/simulate --erasure --seeds 500",
-        "seeds-postgres": "scripts/simulate --postgres --seeds 100",
+        "seeds-world": f"{simulate} --world --seeds 2000",
+        "seeds-nodes": f"{simulate} --nodes --seeds 1000",
+        "seeds-quorum": f"{simulate} --quorum --seeds 10000",
+        "seeds-growth": f"{simulate} --growth --seeds 200",
+        "seeds-regions": f"{simulate} --regions --seeds 200",
+        "seeds-bucket": f"{simulate} --bucket --seeds 200 && {simulate} --bucket --regions --seeds 100",
+        "seeds-consumers": f"{simulate} --consumers --seeds 1000",
+        "seeds-erasure": f"{simulate} --erasure --seeds 500",
+        "seeds-postgres": f"{simulate} --postgres --seeds 100",
         "fuzz": "scripts/fuzz",
         "upgrade": f'old={previous} && ./streamsocial --version && scripts/test-upgrade "$old"',
         "packages": "scripts/test-packages",

@@ -5,7 +5,7 @@ import Simulator
 
 /// The part of the work that one process does. It prints its results as lines for the process that started it: `seed N`
 /// before each history, `broken …`, `stale …` or `found …`, `new …` with a line for `FlawSeeds`, and at the end
-/// `count NAME N`.
+/// `count N NAME`.
 struct Share {
   var number: Int
   var of: Int
@@ -23,14 +23,14 @@ struct Share {
   func run<Simulation: SeededSimulation>(
     _: Simulation.Type, _ seeds: Range<UInt64>, _ change: (inout Simulation.World) -> Void
   ) -> ExitCode {
-    var total = Simulation.Counters()
-    defer { for (name, value) in total.all { Terminal.print("count \(name) \(value)") } }
+    var total: [String: Int] = [:]
+    defer { for (name, value) in total { Terminal.print("count \(value) \(name)") } }
     for seed in seeds where Int(seed % UInt64(of)) == number {
       Terminal.print("seed \(seed)")
       var simulation = Simulation(seed: seed)
       change(&simulation.world)
       let outcome = simulation.run()
-      total += outcome.counters
+      total.merge(outcome.counts, uniquingKeysWith: +)
       guard let violation = outcome.violation else { continue }
       Terminal.print("broken seed \(seed): \(violation)")
       return .invariantViolated
@@ -91,12 +91,15 @@ struct Share {
 
   // MARK: in the first process
 
-  /// Runs this program once with each list of arguments, `jobs` at a time, and adds up the results.
-  static func runAll(_ tasks: [[String]], jobs: Int, onNewSeed: (String) throws -> Void) rethrows -> ExitCode {
+  /// Runs this program once with each list of arguments, `jobs` at a time, and adds up the results. `judge` gets the
+  /// sums, and returns a failure.
+  static func runAll(
+    _ tasks: [[String]], jobs: Int, judge: ([String: Int]) -> String?, onNewSeed: (String) throws -> Void
+  ) rethrows -> ExitCode {
     let began = time(nil)
     var waiting = tasks[...]
     var workers: [Worker] = []
-    var total: [(name: String, value: Int)] = []
+    var total: [String: Int] = [:]
     var failures: [String] = []
     while true {
       while workers.count < jobs, let task = waiting.popFirst() {
@@ -120,19 +123,15 @@ struct Share {
         Terminal.print(text)
       }
     }
-    if !total.isEmpty { Terminal.print(total.map { "\($0.name) \($0.value)" }.joined(separator: ", ")) }
+    if let failure = judge(total) { failures.append(failure) }
     Terminal.print("\(failures.isEmpty ? "passed" : "FAILED") in \(time(nil) - began) s")
     for failure in failures { Terminal.print("  \(failure)") }
     return failures.isEmpty ? .success : .invariantViolated
   }
 
-  private static func add(_ text: String, to total: inout [(name: String, value: Int)]) {
-    let words = text.split(separator: " ")
-    guard words.count == 2, let value = Int(words[1]) else { return }
-    if let place = total.firstIndex(where: { $0.name == words[0] }) {
-      total[place].value += value
-    } else {
-      total.append((String(words[0]), value))
-    }
+  private static func add(_ text: String, to total: inout [String: Int]) {
+    let words = text.split(separator: " ", maxSplits: 1)
+    guard words.count == 2, let value = Int(words[0]) else { return }
+    total[String(words[1]), default: 0] += value
   }
 }

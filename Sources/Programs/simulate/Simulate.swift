@@ -14,7 +14,11 @@ struct Simulate {
   static let seed = Option<Int>.integer(
     "seed", in: 0...(1 << 40), default: 1, showsDefault: false, help: "Run only this seed")
   static let trace = Option<Bool>.flag("trace", help: "Print all events")
-  static let nodes = Option<Bool>.flag("nodes", help: "Simulate three whole nodes, which is the default without --flaws")
+  static let world = Option<Bool>.flag(
+    "world", help: "Simulate whole nodes with any features and accidents, which is the default without --flaws")
+  static let complete = Option<Bool>.flag(
+    "complete", help: "Fail if a pair of feature and accident, or a kind of event, was never reached")
+  static let nodes = Option<Bool>.flag("nodes", help: "Simulate only three nodes and their clients")
   static let quorum = Option<Bool>.flag("quorum", help: "Simulate only the metadata quorum, which is much faster")
   static let consumers = Option<Bool>.flag(
     "consumers", help: "Simulate only the platform's consumers and their result files")
@@ -40,10 +44,10 @@ struct Simulate {
 
   static let command = Command(
     "simulate",
-    summary: "Simulate three nodes in virtual time with crashes, network cuts and lost disks, and check all promises",
+    summary: "Simulate clusters in virtual time with crashes, network cuts and lost disks, and check all promises",
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
-      seeds.spec, from.spec, seed.spec, trace.spec, nodes.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
+      seeds.spec, from.spec, seed.spec, trace.spec, complete.spec, world.spec, nodes.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
       regions.spec, erasure.spec, bucket.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
     ],
     examples: [
@@ -84,15 +88,19 @@ struct Simulate {
       (["--consumers"], ConsumerSimulation.self), (["--postgres"], DatabaseSimulation.self),
       (["--nodes"], NodeSimulation.self), (["--growth"], GrowthSimulation.self), (["--bucket"], BucketSimulation.self),
       (["--regions"], RegionSimulation.self), (["--regions", "--bucket"], TieredRegionSimulation.self),
+      (["--world"], WorldSimulation.self),
     ]
   }
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
-    let kinds = [nodes, quorum, consumers, database, erasure, growth, regions, bucket]
-    let flags = kinds.filter { arguments[$0] }.map { "--\($0.spec.name)" }
-    guard let chosen = simulations.first(where: { $0.flags == (flags.isEmpty ? ["--nodes"] : flags) }) else {
+    let kinds = [world, nodes, quorum, consumers, database, erasure, growth, regions, bucket]
+    var flags = kinds.filter { arguments[$0] }.map { "--\($0.spec.name)" }
+    // A flaw of three nodes needs no flag.
+    let names = [flaw, troubles].filter { arguments.has($0) }.map { arguments[$0] }
+    if flags.isEmpty, names.contains(where: NodeSimulation.flawNames.contains) { flags = ["--nodes"] }
+    guard let chosen = simulations.first(where: { $0.flags == (flags.isEmpty ? ["--world"] : flags) }) else {
       throw UsageError(
-        "use only one of --nodes, --quorum, --consumers, --postgres, --erasure, --growth, --regions and --bucket")
+        "use only one of --world, --nodes, --quorum, --consumers, --postgres, --erasure, --growth, --regions and --bucket")
     }
     if arguments[renew], !arguments[flaws] { throw UsageError("--renew needs --flaws") }
     if arguments[flaws] || arguments.has(flaw), !Share.canPlant { throw Unbuilt() }
@@ -116,7 +124,15 @@ struct Simulate {
     if arguments.has(shares) { return share.run(Simulation.self, range) { troubled?.change(&$0) } }
     let options = flags + options(for: range) + (troubled.map { ["--troubles-of", $0.name] } ?? [])
     let tasks = (0..<arguments[jobs]).map { options + ["--share", "\($0)", "--shares", "\(arguments[jobs])"] }
-    return Share.runAll(tasks, jobs: tasks.count) { _ in }
+    return Share.runAll(tasks, jobs: tasks.count) { counts in
+      let reached = Simulation.Counters().all.map { ($0.name, counts[$0.name] ?? 0) }.filter { $0.1 > 0 }
+      Terminal.print(reached.map { "\($0) \($1)" }.joined(separator: ", "))
+      let coverage = Coverage(of: Simulation.self, counts: counts)
+      for line in coverage.lines { Terminal.print(line) }
+      guard arguments[complete], !coverage.gaps.isEmpty else { return nil }
+      return "never reached: \(coverage.gaps.count). Run more seeds, make them likelier, or exclude a pair with a reason"
+    } onNewSeed: { _ in
+    }
   }
 
   /// Each flaw gets a process of its own, so one that crashes its process does not end the search for the others.
@@ -129,7 +145,7 @@ struct Simulate {
     let options = options(for: seedRange(arguments)) + ["--flaw-seeds", remembered.path]
     let tasks = chosen.flatMap { flags, type in type.flawNames.map { flags + ["--flaw", $0] + options } }
     var searched = 0
-    let code = try Share.runAll(tasks, jobs: arguments[jobs]) { line in
+    let code = try Share.runAll(tasks, jobs: arguments[jobs], judge: { _ in nil }) { line in
       searched += 1
       try remembered.add(line)
       // After each flaw, so that an interrupted search keeps the seeds that it has printed.
@@ -194,6 +210,6 @@ struct Simulate {
 }
 
 extension SimulationCounters {
-  /// Every counter by its name.
-  var summary: String { all.map { "\($0.name) \($0.value)" }.joined(separator: ", ") }
+  /// The counters above zero, by their names.
+  var summary: String { all.filter { $0.value > 0 }.map { "\($0.name) \($0.value)" }.joined(separator: ", ") }
 }

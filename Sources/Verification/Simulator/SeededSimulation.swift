@@ -16,6 +16,16 @@ package protocol SeededSimulation: Sendable {
 
   /// Runs the history to its end, or to the first violation.
   func run() -> SimulationOutcome<Counters>
+
+  /// The pairs of feature and accident that a long run must reach, unless they are excluded.
+  static var encounters: [Encounter] { get }
+  /// A long run must reach the counters whose names begin like this.
+  static var ownCounters: String { get }
+}
+
+extension SeededSimulation {
+  package static var encounters: [Encounter] { [] }
+  package static var ownCounters: String { "" }
 }
 
 /// The result of one history.
@@ -28,6 +38,8 @@ package struct SimulationOutcome<Counters: SimulationCounters>: Sendable {
   package var counters: Counters
   /// A description of all events. Empty unless `narrates` is true.
   package var story: [String]
+  /// The pairs of feature and accident that it has reached.
+  package var encounters: [Encounter] = []
 
   package init(seed: UInt64, traceHash: UInt64, violation: String?, counters: Counters, story: [String]) {
     self.seed = seed
@@ -38,7 +50,7 @@ package struct SimulationOutcome<Counters: SimulationCounters>: Sendable {
   }
 }
 
-/// Counts events, to check that all kinds happen in a series of runs. It may only have `Int` properties.
+/// Counts events, to check that all kinds happen in a series of runs. It may only have `Int`s and other counters.
 package protocol SimulationCounters: Hashable, Sendable {
   init()
 }
@@ -46,9 +58,10 @@ package protocol SimulationCounters: Hashable, Sendable {
 extension SimulationCounters {
   /// All counters with their names.
   package var all: [(name: String, value: Int)] {
-    Mirror(reflecting: self).children.compactMap { child in
-      guard let name = child.label, let value = child.value as? Int else { return nil }
-      return (name, value)
+    Mirror(reflecting: self).children.flatMap { child -> [(name: String, value: Int)] in
+      guard let name = child.label else { return [] }
+      if let value = child.value as? Int { return [(name, value)] }
+      return (child.value as? any SimulationCounters)?.all.map { ("\(name).\($0.name)", $0.value) } ?? []
     }
   }
 

@@ -19,7 +19,7 @@ package struct SimulatedFlaw<World: Sendable>: Sendable {
     fault = { _ in }
   }
 
-  init(ofMachines name: String, noticedBy: Set<String>, _ fault: @escaping @Sendable (inout World) -> Void) {
+  package init(ofMachines name: String, noticedBy: Set<String>, _ fault: @escaping @Sendable (inout World) -> Void) {
     self.name = name
     self.noticedBy = noticedBy
     self.fault = fault

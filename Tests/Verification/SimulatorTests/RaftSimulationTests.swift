@@ -5,9 +5,9 @@ private let batch = SimulationBatch<RaftSimulation>(
   variable: "RAFT_SEED", test: "quorumKeepsItsPromisesWhateverHappens", seeds: 1000)
 
 /// Broken promises of the disk. `scripts/simulate --flaws` breaks the quorum's own rules.
-private let plantedFlaws: [PlantedFlaw<RaftWorld>] = [
-  PlantedFlaw("flush does nothing", noticedBy: ["R4", "R5"]) { $0.diskFaults.insert(.flushesNothing) },
-  PlantedFlaw("a crash loses the vote", noticedBy: ["R1", "R2"]) { $0.diskFaults.insert(.forgetsVote) },
+private let plantedFlaws: [RaftFlaw] = [
+  RaftFlaw(ofMachines: "flush does nothing", noticedBy: ["R4", "R5"]) { $0.diskFaults.insert(.flushesNothing) },
+  RaftFlaw(ofMachines: "a crash loses the vote", noticedBy: ["R1", "R2"]) { $0.diskFaults.insert(.forgetsVote) },
 ]
 
 /// Goal: crashes, losses, partitions, pauses and snapshots never break the rules R1 to R16 (`RaftInvariants`). Method:
@@ -19,5 +19,4 @@ private let plantedFlaws: [PlantedFlaw<RaftWorld>] = [
 
 /// Goal: the simulation finds broken promises of the disk. Method: each flaw must break one of its invariants within 300 seeds.
 /// Without flaws, the same seeds break none (`quorumKeepsItsPromisesWhateverHappens`).
-@Test(arguments: plantedFlaws)
-func plantedQuorumFlawIsFound(_ flaw: PlantedFlaw<RaftWorld>) { batch.finds(flaw, within: 300) }
+@Test func plantedQuorumFlawIsFound() { for flaw in plantedFlaws { batch.finds(flaw, within: 300) } }

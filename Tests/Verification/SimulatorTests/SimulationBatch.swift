@@ -7,21 +7,6 @@ import Testing
   import Darwin
 #endif
 
-/// A rule that is broken on purpose in a simulation: in the core, the shell or the disk.
-struct PlantedFlaw<World: Sendable>: Sendable, CustomTestStringConvertible {
-  var name: String
-  /// The flaw must break one of these invariants first.
-  var noticedBy: [String]
-  var plant: @Sendable (inout World) -> Void
-  var testDescription: String { name }
-
-  init(_ name: String, noticedBy: [String], _ plant: @escaping @Sendable (inout World) -> Void) {
-    self.name = name
-    self.noticedBy = noticedBy
-    self.plant = plant
-  }
-}
-
 /// The tests that all simulations have in common: no seed breaks a promise, a seed always gives the same history, and
 /// flaws are found.
 struct SimulationBatch<Simulation: SeededSimulation>: Sendable {
@@ -31,8 +16,10 @@ struct SimulationBatch<Simulation: SeededSimulation>: Sendable {
   var test: String
   /// The default number of seeds. `SIMULATION_SEEDS` sets another one for all simulations.
   var seeds: UInt64
+  /// The counters that these seeds must reach. Nil for all of the simulation's own, and all its pairs.
+  var reaches: [String]?
 
-  /// Runs the seeds until one breaks a promise. With many seeds, each kind of event must have happened.
+  /// Runs the seeds until one breaks a promise. The expected kinds of events must have happened.
   func keepsItsPromises(sourceLocation: SourceLocation = #_sourceLocation) {
     if let seed = Self.number(variable) {
       let outcome = told(Simulation(seed: seed))
@@ -45,22 +32,22 @@ struct SimulationBatch<Simulation: SeededSimulation>: Sendable {
       Issue.record("SIMULATION_SEEDS must be at least 1", sourceLocation: sourceLocation)
       return
     }
-    var total = Simulation.Counters()
+    var total: [String: Int] = [:]
     for seed in 1...seeds {
       let outcome = Simulation(seed: seed).run()
-      total += outcome.counters
+      total.merge(outcome.counts, uniquingKeysWith: +)
       if outcome.violation != nil {
         Issue.record(complaint(Simulation(seed: seed)), sourceLocation: sourceLocation)
         return
       }
     }
-    print("\(Simulation.self), \(seeds) seeds: " + total.all.map { "\($0.name) \($0.value)" }.joined(separator: ", "))
-    guard seeds >= 100 else { return }
-    for (name, value) in total.all {
-      #expect(
-        value > 0, "\(name) never happened in \(seeds) seeds: make the simulation's faults more frequent",
-        sourceLocation: sourceLocation)
-    }
+    let coverage = Coverage(of: Simulation.self, counts: total)
+    print((["\(Simulation.self), \(seeds) seeds"] + coverage.lines).joined(separator: "\n  "))
+    guard seeds >= self.seeds else { return }
+    let missed = reaches?.filter { total[$0, default: 0] == 0 } ?? coverage.gaps
+    #expect(
+      missed.isEmpty, "these never happened in \(seeds) seeds: make the simulation's faults more frequent",
+      sourceLocation: sourceLocation)
   }
 
   /// Two runs of a seed have equal trace hashes and counters. Different seeds have different hashes.
@@ -80,11 +67,11 @@ struct SimulationBatch<Simulation: SeededSimulation>: Sendable {
 
   /// Within this many seeds, the flaw must break one of its invariants, and no other one before.
   func finds(
-    _ flaw: PlantedFlaw<Simulation.World>, within seeds: UInt64, sourceLocation: SourceLocation = #_sourceLocation
+    _ flaw: SimulatedFlaw<Simulation.World>, within seeds: UInt64, sourceLocation: SourceLocation = #_sourceLocation
   ) {
     for seed in 1...seeds {
       var simulation = Simulation(seed: seed)
-      flaw.plant(&simulation.world)
+      flaw.fault(&simulation.world)
       guard let violation = simulation.run().violation else { continue }
       let rule = String(violation.prefix { $0 != ":" })
       #expect(flaw.noticedBy.contains(rule), "seed \(seed): \(violation)", sourceLocation: sourceLocation)

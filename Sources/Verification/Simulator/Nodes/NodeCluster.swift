@@ -25,7 +25,14 @@ package final class NodeCluster {
   /// For the nodes that start from now on.
   var bucket: SimulatedBucket?
   let client: SimulatedProcess
-  private let narrates: Bool
+  /// What the settings of single nodes have in addition, and the nodes whose settings lack the bucket.
+  var ownSettings: [Int: [String]] = [:]
+  var nodesWithoutBucket: Set<Int> = []
+  let id: String
+  let clientHost: String
+  let narrates: Bool
+  /// If set, its lines go into another cluster's story, under this name.
+  var tellsAs: (name: String, cluster: NodeCluster)?
   /// Lines of `server.properties` for all nodes, in addition to those that identify a node.
   private let settings: String
   /// The `process.roles` of all nodes.
@@ -35,18 +42,24 @@ package final class NodeCluster {
   var founder = (isSingle: false, knowsOthers: true)
   private var channels: [Int: PeerChannel] = [:]
 
-  package init(seed: UInt64, narrates: Bool = false, settings: String = "", joiners: [String] = [], racks: Int = 0) throws {
+  package init(
+    seed: UInt64, narrates: Bool = false, settings: String = "", joiners: [String] = [], racks: Int = 0,
+    region: String? = nil, in shared: SimulatedWorld? = nil
+  ) throws {
+    id = region ?? "simulated"
+    clientHost = region.map { "\($0)-apps" } ?? "client"
     roles = Array(repeating: "broker,controller", count: Self.nodeCount) + joiners
     self.racks = racks
     nodes = roles.map { _ in nil }
-    world = SimulatedWorld(seed: seed)
+    world = shared ?? SimulatedWorld(seed: seed)
     self.narrates = narrates
     self.settings = settings
-    hosts = (1...roles.count).map { [world] in SimulatedHost("node-\($0)", in: world) }
-    client = SimulatedHost("client", in: world).start()
+    hosts = (1...roles.count).map { [world] in SimulatedHost("\(region ?? "node")-\($0)", in: world) }
+    client = SimulatedHost(clientHost, in: world).start()
   }
 
   func narrate(_ text: @autoclosure () -> String) {
+    if let tellsAs { return tellsAs.cluster.narrate("\(tellsAs.name): \(text())") }
     if narrates { story.append("\(world.time) \(text())") }
   }
 
@@ -65,30 +78,32 @@ package final class NodeCluster {
       if end != .stopped { cluster.endings.append("node-\(index + 1): \(end)") }
       cluster.nodeEnded?(index, end)
     }
-    machine.bucket = bucket
+    machine.bucket = nodesWithoutBucket.contains(index) ? nil : bucket
     let node = try Node(try configuration(index), on: machine)
     nodes[index] = node
     try node.start()
   }
 
   func configuration(_ index: Int) throws -> BrokerConfiguration {
-    let name = "node-\(index + 1)"
+    let name = hosts[index].name
+    var lines = settings.split(separator: "\n").map(String.init) + ownSettings[index, default: []]
+    if nodesWithoutBucket.contains(index) { lines.removeAll { $0.contains("remote.") } }
     let listeners = [("broker", "PLAINTEXT://\(name):9092"), ("controller", "CONTROLLER://\(name):9093")]
-    let servers = roles.indices.filter { roles[$0] != "broker" }.map { "node-\($0 + 1):9093" }
+    let servers = roles.indices.filter { roles[$0] != "broker" }.map { "\(hosts[$0].name):9093" }
     let founders = founder.isSingle ? 1 : Self.nodeCount
-    let voters = (1...founders).map { "\($0)@node-\($0):9093" }
+    let voters = (1...founders).map { "\($0)@\(hosts[$0 - 1].name):9093" }
     let hasServers = roles.count > founders && (index > 0 || founder.knowsOthers)
     return try BrokerConfiguration(
       parsing: """
         node.id=\(index + 1)
-        cluster.id=simulated
+        cluster.id=\(id)
         process.roles=\(roles[index])
         listeners=\(listeners.filter { roles[index].contains($0.0) }.map(\.1).joined(separator: ","))
         \(index < founders ? "controller.quorum.voters=" + voters.joined(separator: ",") : "")
         \(hasServers ? "controller.quorum.bootstrap.servers=" + servers.joined(separator: ",") : "")
         \(racks > 0 ? "broker.rack=rack-\(index % racks)" : "")
         log.dirs=/data
-        \(settings)
+        \(lines.joined(separator: "\n"))
         """, file: name)
   }
 

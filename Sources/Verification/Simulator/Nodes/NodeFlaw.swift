@@ -1,6 +1,6 @@
 package typealias NodeFlaw = SimulatedFlaw<NodeWorld>
 
-extension NodeSimulation: FlawedSimulation {
+extension NodeSimulation {
   package static let flaws = [
     NodeFlaw(ofMachines: "syncs do nothing", noticedBy: ["S1", "P4", "P5", "P18", "R10", "checker"]) {
       $0.disksIgnoreSyncs = true

@@ -61,7 +61,10 @@ final class NodeInvariants {
   private(set) var violation: String?
   var counters = NodeCounters()
   /// Called with the committed metadata before and after each change.
-  var imageChanged: ((_ before: MetadataImage, _ after: MetadataImage) -> Void)?
+  var imageObservers: [(_ before: MetadataImage, _ after: MetadataImage) -> Void] = []
+  var wasBroken: ((String) -> Void)?
+  /// The partitions whose committed records a rejoin has given up. From then on `RegionInvariants` checks their logs.
+  private(set) var rejoined: Set<TopicIDPartition> = []
   /// Gives the batches of a replica that are only in the bucket, and perhaps others around them.
   var offloaded: ((Node.Replica, Range<Offset>) -> [UInt8])?
   private var quorumLeaders: [LeaderEpoch: Int] = [:]
@@ -86,7 +89,9 @@ final class NodeInvariants {
   private var commits: [Int32: [(offset: Int64, state: Commit)]] = [:]
 
   func broken(_ text: @autoclosure () -> String) {
-    if violation == nil { violation = text() }
+    guard violation == nil else { return }
+    violation = text()
+    wasBroken?(text())
   }
 
   func require(_ holds: Bool, _ text: @autoclosure () -> String) {
@@ -130,8 +135,9 @@ final class NodeInvariants {
     let before = self.image
     imageEnd = end
     self.image = image
-    imageChanged?(before, image)
+    for observer in imageObservers { observer(before, image) }
     for topic in image.sortedTopics {
+      for (number, _) in image.mark(ofTopic: topic.name)?.cuts ?? [:] { rejoined.insert(TopicIDPartition(topic.id, number)) }
       for (number, partition) in topic.partitions.enumerated() {
         let id = TopicIDPartition(topic.id, PartitionID(Int32(number)))
         if before.partition(id)?.isReassigning == true, !partition.isReassigning { counters.reassignmentsEnded += 1 }
@@ -153,7 +159,7 @@ final class NodeInvariants {
   func lookAtReplicas(of node: Node, _ index: Int, life: Int) {
     var now: [TopicIDPartition: Seen] = [:]
     let before = seen[index] ?? [:]
-    for replica in node.replicas {
+    for replica in node.replicas where !rejoined.contains(replica.id) {
       var state = before[replica.id] ?? Seen(life: life)
       if state.life != life { state = Seen(life: life) }
       look(at: replica, &state, index)
@@ -170,7 +176,7 @@ final class NodeInvariants {
   func lookAtMemberships(of node: Node, _ index: Int) {
     let id = BrokerID(Int32(index + 1))
     guard node.brokerEpoch != .none, image.broker(id)?.epoch == node.brokerEpoch else { return }
-    for replica in node.replicas {
+    for replica in node.replicas where !rejoined.contains(replica.id) {
       guard let partition = image.partition(replica.id), partition.isr.contains(id) || partition.elr.contains(id),
         let known = committed[replica.id]
       else { continue }
@@ -196,8 +202,7 @@ final class NodeInvariants {
     state.checkedUpTo = min(state.checkedUpTo, end)
     if replica.log.logStartOffset > state.start {
       counters.retentions += 1
-      let start = max(committed[replica.id]?.start ?? .zero, replica.log.logStartOffset)
-      committed[replica.id, default: Committed()].start = start
+      expired(before: replica.log.logStartOffset, of: replica.id)
     }
     if isNewLeader { leads(replica, index) }
     if isNewLeader || end < state.end || state.end == .zero { checkTables(of: replica, index) }
@@ -212,6 +217,12 @@ final class NodeInvariants {
 
   private func isNewest(_ epoch: LeaderEpoch, of id: TopicIDPartition) -> Bool {
     epoch >= image.partition(id)?.leaderEpoch ?? .none
+  }
+
+  /// Retention has deleted these records somewhere, so no replica needs to have them.
+  func expired(before offset: Offset, of id: TopicIDPartition) {
+    let start = max(committed[id]?.start ?? .zero, offset)
+    committed[id, default: Committed()].start = start
   }
 
   func deleted(before offset: Offset, of name: TopicPartition) {
@@ -245,10 +256,11 @@ final class NodeInvariants {
 
   private func checkTables(of replica: Node.Replica, _ index: Int) {
     guard violation == nil, replica.name.topic == "events" else { return }
-    // Otherwise the leader could not tell followers where their logs differ, until somebody writes.
+    // Otherwise the leader could not tell followers where their logs differ, until somebody writes. A copy has its
+    // source's epochs instead.
     require(
       !replica.isLeader || !isNewest(replica.leaderEpoch, of: replica.id)
-        || replica.log.latestEpoch == replica.leaderEpoch,
+        || replica.log.latestEpoch == replica.leaderEpoch || image.mark(ofTopic: "events") != nil,
       "P11: leader \(index + 1) of \(replica.name) has not recorded its epoch \(replica.leaderEpoch)")
     var replay = LogReplay()
     read(replica, from: .zero, upTo: replica.log.logEndOffset) { header, _ in replay.add(header) }

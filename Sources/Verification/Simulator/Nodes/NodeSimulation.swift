@@ -1,10 +1,11 @@
 import Primitives
 import Records
 
-/// One history of three nodes with the shipped code and their clients, controlled by a seed. First the nodes form a
-/// cluster. Then there are faults, and no promise may be broken. Finally all faults end, and the cluster must become
-/// healthy and respond to everybody.
-package struct NodeSimulation: SeededSimulation {
+/// The preset of three nodes with their clients, and frequent faults of machines and the network.
+package struct NodeSimulation: WorldPreset {
+  package typealias Counters = WorldCounters
+  package static let ownCounters = "nodes."
+
   package let seed: UInt64
   package var world: NodeWorld
   package var narrates = false
@@ -67,93 +68,5 @@ package struct NodeSimulation: SeededSimulation {
     world.settings.append("group.consumer.session.timeout.ms=\(SimulatedConsumer.timeoutMs)")
     if draw.chance(0.4) { world.add(.startConsumer, every: any(50...500)) }
     return world
-  }
-
-  package func run() -> SimulationOutcome<NodeCounters> {
-    do {
-      let storm = try NodeStorm(world, seed: seed, narrates: narrates)
-      defer { storm.end() }
-      begin(storm)
-      if storm.invariants.violation == nil {
-        for disturbance in world.disturbances { storm.schedule(disturbance.kind, mean: disturbance.mean) }
-        storm.run(for: world.safetyPhase)
-      }
-      if storm.invariants.violation == nil { recover(storm) }
-      return SimulationOutcome(
-        seed: seed, traceHash: storm.traceHash.value, violation: storm.invariants.violation,
-        counters: storm.invariants.counters, story: storm.cluster.story)
-    } catch {
-      return SimulationOutcome(
-        seed: seed, traceHash: 0, violation: "S1: cannot start: \(error)", counters: NodeCounters(), story: [])
-    }
-  }
-
-  /// P15: starts with empty directories. The founders must run, and the topics must exist.
-  func begin(_ storm: NodeStorm) {
-    for index in storm.present { storm.start(index) }
-    let runs = storm.run(for: .seconds(20)) { storm.present.allSatisfy { storm.cluster.nodes[$0]?.isRunning == true } }
-    if runs { storm.createTopics() }
-    let isReady = runs && storm.run(for: .seconds(20)) { storm.areTopicsThere && storm.isWhole }
-    if !isReady { storm.invariants.broken("P15: the cluster did not start: \(storm.unfinished ?? ""); \(storm.state)") }
-    storm.startClients()
-  }
-
-  /// P16 to P20: without faults, the cluster becomes healthy, every producer gets its responses and can continue, and
-  /// the group reads all records.
-  func recover(_ storm: NodeStorm) {
-    storm.heal()
-    // Replicas must agree even if nobody writes any more.
-    guard storm.run(for: .seconds(30), until: { storm.producers.allSatisfy(\.isIdle) && storm.isWhole }) else {
-      return complain(storm)
-    }
-    let answers = storm.producers.map(\.answers)
-    let isWhole = storm.run(for: .seconds(30)) {
-      // Every producer must be able to continue.
-      let silent = zip(storm.producers, answers).filter { $0.0.answers == $0.1 }.map(\.0)
-      for producer in silent where producer.isIdle { producer.produce() }
-      return silent.isEmpty && storm.producers.allSatisfy(\.isIdle) && storm.isWhole
-    }
-    guard isWhole else { return complain(storm) }
-    storm.transactions?.finish()
-    storm.groups?.finish()
-    let invariants = storm.invariants
-    if world.disturbances.contains(where: { $0.kind == .reassign }) { reassign(storm) }
-    guard invariants.violation == nil else { return }
-    let hasRead = storm.run(for: .seconds(20)) {
-      let positions = storm.members.reduce(into: [Int32: Int64]()) { all, member in
-        all.merge(member.committedTo) { max($0, $1) }
-      }
-      return invariants.isReadToEnd(positions, partitions: NodeStorm.eventPartitions) && storm.isWhole
-    }
-    guard invariants.violation == nil else { return }
-    guard hasRead else {
-      return invariants.broken("G1: the group did not read everything; \(storm.unfinished ?? "whole"); \(storm.state)")
-    }
-    invariants.judge(storm.cluster.nodes.compactMap { $0 })
-  }
-
-  private func complain(_ storm: NodeStorm) {
-    guard let unfinished = storm.unfinished else {
-      return storm.invariants.broken("P17: producers got no response; \(storm.state)")
-    }
-    storm.invariants.broken("P20: unhealthy: \(unfinished); \(storm.state)")
-  }
-
-  /// P19: a reassignment that begins without faults must be completed. Then the replicas are where they should be, in
-  /// sync, and nowhere else.
-  private func reassign(_ storm: NodeStorm) {
-    let before = storm.invariants.counters.reassignments
-    for _ in 0..<50 where storm.invariants.counters.reassignments == before && storm.invariants.violation == nil {
-      storm.reassign()
-      storm.run(for: .milliseconds(100)) { storm.invariants.counters.reassignments > before }
-    }
-    guard storm.invariants.violation == nil else { return }
-    guard storm.invariants.counters.reassignments > before else {
-      return storm.invariants.broken("P19: no reassignment was accepted; \(storm.state)")
-    }
-    storm.run(for: .milliseconds(100))
-    let isDone = storm.run(for: .seconds(20)) { storm.isWhole }
-    guard storm.invariants.violation == nil, !isDone else { return }
-    storm.invariants.broken("P19: \(storm.unfinished ?? ""); \(storm.state)")
   }
 }

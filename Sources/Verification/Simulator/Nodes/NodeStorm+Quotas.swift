@@ -35,7 +35,7 @@ extension NodeStorm {
     admin[clients.anyNode].send(request, version: 1, timeout: .seconds(2)) { [weak self] result in
       guard let self, case .success(let answer) = result, answer.entries.first?.errorCode == 0 else { return }
       if let bytesPerSecond {
-        self.invariants.counters.quotasSet += 1
+        self.struck(.changeQuotas, \.quotasSet)
         self.cluster.narrate("\(name) is now \(Int(bytesPerSecond))")
       } else {
         self.invariants.counters.quotasLifted += 1

@@ -6,7 +6,11 @@ import Wire
 
 /// Random events: the actions of clients, and faults.
 extension NodeStorm {
-  func schedule(_ kind: NodeDisturbance, mean: TimeSpan) {
+  func scheduleDisturbances() {
+    for disturbance in world.disturbances { schedule(disturbance.kind, mean: disturbance.mean) }
+  }
+
+  private func schedule(_ kind: NodeDisturbance, mean: TimeSpan) {
     cluster.world.schedule(after: chance.span(in: .zero...(mean * 2))) { [weak self] in self?.disturb(kind, mean) }
   }
 
@@ -17,6 +21,7 @@ extension NodeStorm {
   private func disturb(_ kind: NodeDisturbance, _ mean: TimeSpan) {
     guard !isCalm else { return }
     schedule(kind, mean: mean)
+    guard !isQuiet || (kind.isWork && !kind.isOrder) else { return }
     let index = anyPresent()
     switch kind {
     case .produce: producers.randomElement(using: &chance)?.produce()
@@ -31,12 +36,12 @@ extension NodeStorm {
     case .cut: divide()
     case .slowLink: slowDown()
     case .reset:
-      invariants.counters.resets += 1
-      let names = cluster.hosts.map(\.name) + ["client"]
+      struck(.reset, \.resets)
+      let names = cluster.hosts.map(\.name) + [cluster.clientHost]
       cluster.world.network.reset(names[index], names[Int.random(in: names.indices, using: &chance)])
     case .pause:
       guard let process = cluster.hosts[index].process else { return }
-      invariants.counters.pauses += 1
+      struck(.pause, \.pauses)
       let span = TimeSpan.milliseconds(Int64.random(in: 50...1500, using: &chance))
       cluster.narrate("node \(index + 1) is paused for \(span)")
       process.pause(for: span)
@@ -51,6 +56,12 @@ extension NodeStorm {
     }
   }
 
+  /// Records that an accident has had its effect.
+  func struck(_ kind: NodeDisturbance, _ counter: WritableKeyPath<NodeCounters, Int>) {
+    accidents.insert(.event(kind))
+    invariants.counters[keyPath: counter] += 1
+  }
+
   func anyPresent() -> Int { present[Int.random(in: present.indices, using: &chance)] }
 
   // MARK: deaths
@@ -61,11 +72,12 @@ extension NodeStorm {
 
   private func areOthersSound(_ index: Int) -> Bool {
     settleDebts()
-    return present.allSatisfy {
-      let disk = cluster.hosts[$0].disk
-      // A disk that will fail soon also counts, because its node will end.
-      return $0 == index || debts[$0] == .none && disk.capacity == nil && !disk.failNextSync
-    }
+    return !isQuiet
+      && present.allSatisfy {
+        let disk = cluster.hosts[$0].disk
+        // A disk that will fail soon also counts, because its node will end.
+        return $0 == index || debts[$0] == .none && disk.capacity == nil && !disk.failNextSync
+      }
   }
 
   /// A killed process no longer counts when the metadata has the new one. A lost page cache no longer counts when the
@@ -101,7 +113,7 @@ extension NodeStorm {
 
   private func kill(_ index: Int, restartWithin longest: Int64 = 800) {
     guard mayDie(index) else { return }
-    invariants.counters.kills += 1
+    struck(.kill, \.kills)
     cluster.narrate("node \(index + 1) is killed")
     die(index, .killed, restartWithin: longest)
   }
@@ -109,7 +121,7 @@ extension NodeStorm {
   /// No node had a clean shutdown, but all page caches survive.
   private func killAll() {
     guard present.allSatisfy(mayDie) else { return }
-    invariants.counters.killsOfAll += 1
+    struck(.killAll, \.killsOfAll)
     cluster.narrate("all nodes are killed")
     for index in present { die(index, .killed) }
   }
@@ -123,7 +135,7 @@ extension NodeStorm {
       guard let self, !self.isCalm, self.lives[index] == life, self.mayDie(index), self.debts[index] == .none else {
         return
       }
-      self.invariants.counters.untimelyPowerLosses += 1
+      self.struck(kind, \.untimelyPowerLosses)
       self.losePower(index)
     }
   }
@@ -139,7 +151,7 @@ extension NodeStorm {
   /// Its process may have ended before.
   private func losePower(_ index: Int, restartWithin longest: Int64 = 800) {
     guard !isOnlyCopy(index) else { return }
-    invariants.counters.powerLosses += 1
+    struck(.powerLoss, \.powerLosses)
     cluster.narrate("node \(index + 1) loses power")
     cluster.hosts[index].losePower()
     die(index, .lossy, restartWithin: longest)
@@ -148,7 +160,7 @@ extension NodeStorm {
 
   private func loseDisk(_ index: Int) {
     guard mayDie(index), debts[index] == .none, !isOnlyCopy(index) else { return }
-    invariants.counters.emptyDisks += 1
+    struck(.loseDisk, \.emptyDisks)
     cluster.narrate("node \(index + 1) gets an empty disk")
     cluster.hosts[index].replaceDisk()
     die(index, .lossy)
@@ -167,7 +179,7 @@ extension NodeStorm {
       self.kill(index)
       self.after(1...1000) {
         guard !self.isCalm, self.debts[index] != .lossy, self.areOthersSound(index) else { return }
-        self.invariants.counters.accidentsInARow += 1
+        self.struck(.accidentsInARow, \.accidentsInARow)
         self.losePower(index)
       }
     }
@@ -196,7 +208,7 @@ extension NodeStorm {
     // A node's turn must not change the world.
     after(0...1) { [weak self] in
       guard let self, !self.isCalm, self.mayDie(index), self.debts[index] == .none else { return }
-      self.invariants.counters.lostJoiners += 1
+      self.struck(.powerLossOfJoiner, \.lostJoiners)
       self.cutOff(index, from: [leader])
       // While the machine still has power, it refuses connections. So the controller does not wait for the session's end.
       self.kill(index)
@@ -208,7 +220,7 @@ extension NodeStorm {
     guard mayDie(index), debts[index] == .none, let node = cluster.nodes[index], node.isRunning,
       let process = cluster.hosts[index].process
     else { return }
-    invariants.counters.stops += 1
+    struck(.stop, \.stops)
     cluster.narrate("node \(index + 1) is asked to stop")
     process.control.submit { node.stop("asked to") }
   }
@@ -221,7 +233,7 @@ extension NodeStorm {
       guard disk.capacity != nil || disk.failedSyncs > 0 else {
         return invariants.broken("S1: node \(index + 1) failed on a sound disk: \(reason)")
       }
-      invariants.counters.diskFailures += 1
+      struck(disk.capacity == nil ? .syncFailure : .diskFull, \.diskFailures)
       if debts[index] == .none { debts[index] = .killed }
     }
     restartLater(index)
@@ -254,10 +266,10 @@ extension NodeStorm {
 
   // MARK: network
 
-  private var places: [String] { cluster.hosts.map(\.name) + ["client"] }
+  private var places: [String] { cluster.hosts.map(\.name) + [cluster.clientHost] }
 
   private func divide() {
-    invariants.counters.cuts += 1
+    struck(.cut, \.cuts)
     let (lonely, all) = (anyPresent(), cluster.hosts.indices)
     let others = [Array(places.indices), Array(all), [(lonely + 1) % all.count]].randomElement(using: &chance) ?? []
     cutOff(lonely, from: others, isOneWay: chance.chance(0.3))
@@ -296,7 +308,7 @@ extension NodeStorm {
     _ from: String, _ to: String, by delay: ClosedRange<TimeSpan> = .milliseconds(50) ... .milliseconds(300),
     for span: ClosedRange<Int64> = 50...1000
   ) {
-    invariants.counters.slowLinks += 1
+    struck(.slowLink, \.slowLinks)
     cluster.world.network[from, to].delay = delay
     after(span) { [weak self] in
       guard let self else { return }
@@ -308,6 +320,13 @@ extension NodeStorm {
   func heal() {
     isCalm = true
     cluster.narrate("all faults end")
+    repair()
+    clients.isCalm = true
+    if world.disturbances.contains(where: { $0.kind == .changeQuotas }) { liftQuotas() }
+  }
+
+  /// Undoes the faults that last.
+  func repair() {
     connectAll()
     for (index, host) in cluster.hosts.enumerated() {
       host.process?.pause(for: .zero)
@@ -315,8 +334,6 @@ extension NodeStorm {
       host.disk.failNextSync = false
       start(index)
     }
-    clients.isCalm = true
-    if world.disturbances.contains(where: { $0.kind == .changeQuotas }) { liftQuotas() }
   }
 
   // MARK: the administrator
@@ -358,7 +375,7 @@ extension NodeStorm {
       guard let self, case .success(let answer) = result, answer.errorCode == 0,
         answer.responses.first?.partitions.first?.errorCode == 0
       else { return }
-      self.invariants.counters.reassignments += 1
+      self.struck(.reassign, \.reassignments)
       if target == nil { self.invariants.counters.reassignmentsCancelled += 1 }
       self.cluster.narrate("\(topic)-\(number) moves to \(target.map { "\($0)" } ?? "its previous nodes")")
     }
@@ -377,7 +394,7 @@ extension NodeStorm {
       request.topics = [topic]
       admin[clients.anyNode].send(request, version: 6, timeout: .seconds(2)) { [weak self] result in
         guard case .success(let answer) = result, answer.responses.first?.errorCode == 0 else { return }
-        self?.invariants.counters.topicsDeleted += 1
+        self?.struck(.changeTopics, \.topicsDeleted)
       }
     }
   }
@@ -395,7 +412,7 @@ extension NodeStorm {
     admin[leader].send(request, version: 2, timeout: .seconds(3)) { [weak self] result in
       guard case .success(let answer) = result, let row = answer.topics.first?.partitions.first, row.errorCode == 0
       else { return }
-      self?.invariants.counters.recordsDeleted += 1
+      self?.struck(.deleteRecords, \.recordsDeleted)
       self?.invariants.deleted(before: Offset(row.lowWatermark), of: TopicPartition("brief", PartitionID(0)))
     }
   }

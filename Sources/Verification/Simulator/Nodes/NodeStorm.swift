@@ -8,6 +8,7 @@ final class NodeStorm {
 
   static let eventPartitions: Int32 = 2
 
+  let seed: UInt64
   let world: NodeWorld
   let cluster: NodeCluster
   let invariants = NodeInvariants()
@@ -22,7 +23,21 @@ final class NodeStorm {
   var present = Array(0..<NodeCluster.nodeCount) {
     didSet { clients.brokers = present.filter { cluster.roles[$0] != "controller" } }
   }
+  var workloads: [any Workload] = []
   weak var growth: GrowthWorkload?
+  weak var bucket: BucketWorkload?
+  /// The cluster that mirrors this one.
+  private(set) var standby: NodeStorm?
+  /// The accidents that have struck.
+  var accidents: Set<Accident> = []
+  /// Whether accidents pause for a deed of the operator.
+  var isQuiet = false
+  /// The nodes that the operator has stopped.
+  var keptDown: Set<Int> = []
+  /// False while the nodes live a history that will be given up.
+  var isObserved = true
+  /// How far the operator has ever set a clock ahead. A time that a broker names may be so much too late.
+  var clockLeadMilliseconds: Int64 = 0
   var debts: [Debt]
   /// Increases with every process.
   var lives: [Int]
@@ -33,8 +48,10 @@ final class NodeStorm {
   private var progress = NodeProgress()
   private(set) var traceHash = ContentHash()
 
-  init(_ world: NodeWorld, seed: UInt64, narrates: Bool) throws {
+  init(_ world: NodeWorld, seed: UInt64, narrates: Bool, beside primary: NodeStorm? = nil) throws {
+    self.seed = seed
     var world = world
+    if world.hasSingleFounder { world.settings += FounderHistory.settings }
     // Compression would change the batches' size.
     if world.batchBytes != nil { (world.codecs, world.topicCodec) = ([], nil) }
     self.world = world
@@ -42,7 +59,7 @@ final class NodeStorm {
     chance = source.stream("chance")
     cluster = try NodeCluster(
       seed: seed, narrates: narrates, settings: world.settings.joined(separator: "\n"), joiners: world.joiners,
-      racks: world.racks)
+      racks: world.racks, region: world.region, in: primary?.cluster.world)
     debts = cluster.hosts.map { _ in .none }
     lives = cluster.hosts.map { _ in 0 }
     quorumLeaderships = cluster.hosts.map { _ in nil }
@@ -56,6 +73,15 @@ final class NodeStorm {
     }
     cluster.nodeEnded = { [unowned self] index, end in self.ended(index, end) }
     connectAll()
+    if world.clockRates != NodeWorld().clockRates { accidents.insert(.driftingClocks) }
+    guard let primary else { return }
+    primary.standby = self
+    cluster.tellsAs = (cluster.id, primary.cluster)
+    invariants.wasBroken = { [unowned primary] in primary.invariants.broken("\($0) (in the standby)") }
+  }
+
+  func stopIfBroken() throws {
+    if let text = invariants.violation { throw Violation(text: text) }
   }
 
   var now: Instant { cluster.world.time }
@@ -63,7 +89,7 @@ final class NodeStorm {
   private func turnEnded(_ index: Int, isData: Bool) {
     invariants.counters.turns += 1
     traceHash.add(UInt64(bitPattern: now.nanoseconds) &+ UInt64(index))
-    guard let node = cluster.nodes[index] else { return }
+    guard isObserved, let node = cluster.nodes[index] else { return }
     if isData {
       if node.hasLargeBatch { invariants.counters.turnsWithLargeBatch += 1 }
       let truncations = invariants.counters.truncations
@@ -87,14 +113,20 @@ final class NodeStorm {
     while invariants.violation == nil, now < end {
       if isDone() { return true }
       cluster.world.run(for: .milliseconds(10)) { invariants.violation != nil }
-      for (index, node) in cluster.nodes.enumerated() where cluster.hosts[index].process != nil {
-        if let node { invariants.lookAtMemberships(of: node, index) }
-        if let node { transactions?.look(at: node, index) }
-        if let node { groups?.look(at: node, index) }
-      }
+      lookAtNodes()
       lookForStandstill()
     }
     return invariants.violation == nil && isDone()
+  }
+
+  /// The checks that are too costly for each turn.
+  func lookAtNodes() {
+    for (index, node) in cluster.nodes.enumerated() where isObserved && cluster.hosts[index].process != nil {
+      guard let node else { continue }
+      invariants.lookAtMemberships(of: node, index)
+      for workload in workloads { workload.look(at: node, index) }
+    }
+    standby?.lookAtNodes()
   }
 
   private func lookForStandstill() {
@@ -123,6 +155,9 @@ final class NodeStorm {
 
   func end() {
     cluster.end()
+    standby?.end()
+    bucket?.end()
+    workloads = []
     transactions = nil
     groups = nil
     producers = []
@@ -132,7 +167,7 @@ final class NodeStorm {
   // MARK: the beginning
 
   func start(_ index: Int) {
-    guard cluster.hosts[index].process == nil, growth?.mayStart(index) != false else { return }
+    guard cluster.hosts[index].process == nil, !keptDown.contains(index), growth?.mayStart(index) != false else { return }
     lives[index] += 1
     let disk = cluster.hosts[index].disk
     disk.capacity = nil
@@ -148,9 +183,10 @@ final class NodeStorm {
   /// Asks one broker after another until the topics exist.
   func createTopics() {
     guard !areTopicsThere else { return }
+    let policy = world.features.contains(.compaction) ? "compact" : "delete"
     create([
       ("events", Self.eventPartitions, [("retention.ms", "-1")] + compressionType),
-      ("latest", 1, [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0.1")]),
+      ("latest", 1, [("cleanup.policy", policy), ("min.cleanable.dirty.ratio", "0.1")]),
       ("brief", 1, [("retention.bytes", "2000")]),
     ])
     if world.hasTransactions { create(TransactionWorkload.topics) }
@@ -165,21 +201,8 @@ final class NodeStorm {
   func create(
     _ topics: [(name: String, partitions: Int32, settings: [(String, String)])], _ done: @escaping () -> Void = {}
   ) {
-    var request = CreateTopicsRequest()
+    var request = CreateTopicsRequest(topics, replicas: world.hasSingleFounder ? -1 : 3)
     request.timeoutMs = 1000
-    request.topics = topics.map { name, partitions, settings in
-      var topic = CreateTopicsRequest.CreatableTopic()
-      topic.name = name
-      topic.numPartitions = partitions
-      topic.replicationFactor = world.hasSingleFounder ? -1 : 3
-      topic.configs = settings.map { name, value in
-        var setting = CreateTopicsRequest.CreatableTopicConfig()
-        setting.name = name
-        setting.value = value
-        return setting
-      }
-      return topic
-    }
     admin[clients.anyNode].send(request, version: 7, timeout: .seconds(2)) { result in
       if case .success(let response) = result, response.topics.allSatisfy({ $0.errorCode == 0 }) { done() }
     }
@@ -191,6 +214,8 @@ final class NodeStorm {
     clients.refresh()
     if world.hasTransactions { transactions = TransactionWorkload(self) }
     groups = GroupWorkload(self)
+    if let transactions { workloads.append(transactions) }
+    if let groups { workloads.append(groups) }
     producers =
       [("events", 0), ("events", 1), ("events", 1), ("latest", 0), ("brief", 0)].map {
         SimulatedProducer(clients, topic: $0.0, partition: Int32($0.1))
@@ -253,5 +278,24 @@ final class NodeStorm {
       guard let node = cluster.nodes[index], cluster.hosts[index].process != nil else { return "node \(index + 1) is down" }
       return "node \(index + 1) \(node.isRunning ? "runs" : "does not run"), \(node.quorumState)"
     }.joined(separator: "; ")
+  }
+}
+
+extension CreateTopicsRequest {
+  init(_ wanted: [(name: String, partitions: Int32, settings: [(String, String)])], replicas: Int16) {
+    self.init()
+    topics = wanted.map { name, partitions, settings in
+      var topic = CreateTopicsRequest.CreatableTopic()
+      topic.name = name
+      topic.numPartitions = partitions
+      topic.replicationFactor = replicas
+      topic.configs = settings.map { name, value in
+        var setting = CreateTopicsRequest.CreatableTopicConfig()
+        setting.name = name
+        setting.value = value
+        return setting
+      }
+      return topic
+    }
   }
 }

@@ -1,8 +1,17 @@
 import Primitives
 import Records
 
-/// The conditions and faults for three nodes. `NodeSimulation` selects them according to the seed.
+/// The conditions and faults of a cluster. A `WorldPreset` selects them according to the seed.
 package struct NodeWorld: Sendable {
+  package var features: Set<WorldFeature> = [.compaction]
+  /// What the operator does, in this order.
+  package var deeds: [Deed] = []
+  /// The standby and the link to it.
+  var mirror: RegionWorld?
+  /// The cluster's name, if there are two.
+  var region: String?
+  /// Whether it has producers, a group and the phase with faults. Otherwise only its workloads act.
+  var hasClients = true
   package var delay: ClosedRange<TimeSpan> = .microseconds(50) ... .microseconds(500)
   /// The probability that a packet is lost and must be sent again.
   package var loss = 0.0

@@ -5,7 +5,7 @@ import Wire
 /// A consumer in a group whose members share the partitions of `events`. It begins at the group's offsets, and commits
 /// its progress. Sometimes it leaves the group, or disappears without a message.
 final class SimulatedGroupMember {
-  static let group = "readers"
+  static let group = "viewers"
 
   private let clients: SimulatedClients
   private let channels: ClientChannels

@@ -5,10 +5,8 @@ import Wire
 
 /// What people do to a region with other tools than `streamsocial mirror`. Each call tries until it has worked.
 extension Region {
-  func create(topic name: String, partitions: Int32 = 1) {
-    var (request, topic) = (CreateTopicsRequest(), CreateTopicsRequest.CreatableTopic())
-    (topic.name, topic.numPartitions, topic.replicationFactor) = (name, partitions, 3)
-    request.topics = [topic]
+  func create(topic name: String, partitions: Int32 = 1, settings: [(String, String)] = []) {
+    let request = CreateTopicsRequest([(name, partitions, settings)], replicas: 3)
     insist(request, version: 7) { _ in image?.topic(named: name) != nil }
   }
 
@@ -33,8 +31,10 @@ extension Region {
     }
   }
 
-  func removeMark(of topic: String) {
-    insist(IncrementalAlterConfigsRequest(type: 2, name: topic, [(MirrorMark.setting.name, nil)]), version: 1) {
+  func removeMark(of topic: String) { set(MirrorMark.setting.name, to: nil, of: topic) }
+
+  func set(_ setting: String, to value: String?, of topic: String) {
+    insist(IncrementalAlterConfigsRequest(type: 2, name: topic, [(setting, value)]), version: 1) {
       $0.responses.first?.errorCode == 0
     }
   }
@@ -104,5 +104,33 @@ extension Region {
       }
       return Dictionary(rows) { $1 }
     }
+  }
+
+  /// Writes a few records to each partition, with new producers.
+  func write(to places: [TopicPartition], signed author: String) throws -> [RegionWriter.Acknowledgement] {
+    let writers = places.map { RegionWriter(self, $0, pause: .milliseconds(30), author: author) }
+    let hasWritten = storm.run(for: .seconds(90)) {
+      for writer in writers where writer.acknowledged.count >= 2 { writer.isStopped = true }
+      return writers.allSatisfy(\.isStopped)
+    }
+    try storm.stopIfBroken()
+    guard hasWritten else { throw Violation(text: "O1: the \(author) cannot write; \(storm.state)") }
+    return writers.flatMap(\.acknowledged)
+  }
+
+  /// What `status` learns about the bucket.
+  var bucketReports: [BucketReport] {
+    storm.clients.brokers.compactMap { ask($0, DescribeLogDirsRequest.forMirrors, version: 4)?.bucket }
+  }
+
+  /// Returns whether all brokers come to say that the backup has everything up to now.
+  func awaitBackup() -> Bool {
+    let began = storm.now
+    for _ in 0..<200 where storm.invariants.violation == nil {
+      storm.run(for: .milliseconds(200))
+      let waited = 0..<(storm.now - began).milliseconds
+      if bucketReports.count(where: { waited.contains($0.backupLag) }) == storm.clients.brokers.count { return true }
+    }
+    return false
   }
 }

@@ -10,82 +10,44 @@ import Settings
 import SimulatedMachine
 import Wire
 
-/// One of two clusters in a simulated world: three nodes with the shipped code, and a machine for their clients.
+/// A cluster as a person uses it, from a machine of their own. Each request runs the world until it has ended.
 final class Region {
-  let name: String
-  let hosts: [SimulatedHost]
+  unowned let storm: NodeStorm
   let client: SimulatedProcess
-  private(set) var nodes: [Node?] = [nil, nil, nil]
-  /// Why nodes have ended, or did not start.
-  private(set) var failures: [String] = []
-  var offsetsReplicas = 3
   /// From the operator's login.
   var hidesTransactions = false
-  /// For the nodes that start from now on.
-  var bucket: (store: SimulatedBucket, settings: String)?
-  private let world: SimulatedWorld
-  private let tell: (String) -> Void
   private var channels: [Int: PeerChannel] = [:]
 
-  init(_ name: String, in world: SimulatedWorld, tell: @escaping (String) -> Void) {
-    (self.name, self.world, self.tell) = (name, world, tell)
-    hosts = (1...3).map { SimulatedHost("\(name)-\($0)", in: world) }
-    client = SimulatedHost("\(name)-client", in: world).start()
+  /// - Parameter client: a name for the person's machine.
+  init(_ storm: NodeStorm, client: String) {
+    self.storm = storm
+    self.client = SimulatedHost("\(storm.cluster.id)-\(client)", in: storm.cluster.world).start()
   }
 
-  var isRunning: Bool { nodes.allSatisfy { $0?.isRunning == true } }
+  var cluster: NodeCluster { storm.cluster }
+  var name: String { cluster.id }
+  var hosts: [SimulatedHost] { cluster.hosts }
+  var nodes: [Node?] { cluster.nodes }
+  private var world: SimulatedWorld { cluster.world }
 
-  /// Does nothing if the node runs.
-  func start(_ index: Int) {
-    guard nodes[index] == nil else { return }
-    let host = hosts[index]
-    // A whole world runs on one thread, so the closures below are never called at the same time.
-    nonisolated(unsafe) weak let region = self
-    var machine = host.start().machine { line in
-      region?.tell("\(region?.name ?? "") \(line)")
-    } ended: { end in
-      region?.failures.append("\(region?.name ?? "")-\(index + 1): \(end)")
-    }
-    machine.bucket = bucket?.store
-    let settings = """
-      node.id=\(index + 1)
-      cluster.id=\(name)
-      listeners=PLAINTEXT://\(host.name):9092,CONTROLLER://\(host.name):9093
-      controller.quorum.voters=\((1...3).map { "\($0)@\(name)-\($0):9093" }.joined(separator: ","))
-      log.dirs=/data
-      broker.heartbeat.interval.ms=100
-      broker.session.timeout.ms=600
-      replica.lag.time.max.ms=1000
-      leader.imbalance.check.interval.seconds=1
-      offsets.topic.num.partitions=2
-      transaction.state.log.num.partitions=1
-      offsets.topic.replication.factor=\(offsetsReplicas)
-      authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
-      allow.everyone.if.no.acl.found=true
-      \(bucket?.settings ?? "")
-      """
-    do {
-      if !host.disk.exists("/data") { try host.disk.makeDirectory("/data") }
-      nodes[index] = try Node(try BrokerConfiguration(parsing: settings, file: host.name), on: machine)
-      try nodes[index]?.start()
-    } catch { failures.append("\(host.name): \(error)") }
-  }
+  var isRunning: Bool { storm.present.allSatisfy { nodes[$0]?.isRunning == true } }
+
+  /// Does nothing if the node runs, or does not belong to the cluster.
+  func start(_ index: Int) { storm.start(index) }
 
   func kill(_ index: Int, losesPower: Bool = false) {
-    tell("\(hosts[index].name) \(losesPower ? "loses its power" : "is killed")")
+    cluster.narrate("\(hosts[index].name) \(losesPower ? "loses its power" : "is killed")")
     if losesPower { hosts[index].losePower() } else { hosts[index].kill() }
-    nodes[index] = nil
+    cluster.forget(index)
   }
 
-  func killAll() { for index in hosts.indices { kill(index) } }
-
-  func end() { (nodes, channels) = ([nil, nil, nil], [:]) }
+  func killAll() { for index in storm.present { kill(index) } }
 
   // MARK: requests
 
   func makeChannel(_ index: Int) -> PeerChannel {
     PeerChannel(
-      client.data, peer: BrokerID(Int32(index + 1)), host: hosts[index].name, port: 9092, clientId: "client",
+      client.data, peer: BrokerID(Int32(index + 1)), host: hosts[index].name, port: 9092, clientId: "person",
       log: Logger(level: .error, node: 0) { _ in })
   }
 
@@ -106,7 +68,7 @@ final class Region {
     _ request: Request, version: Int16, rounds: Int = 100, _ isGood: (Request.Response) -> Bool
   ) -> Request.Response? {
     for _ in 0..<rounds {
-      for index in hosts.indices where nodes[index]?.isRunning == true {
+      for index in storm.clients.brokers where nodes[index]?.isRunning == true {
         if let response = ask(index, request, version: version), isGood(response) { return response }
       }
       world.run(for: .milliseconds(100))
@@ -116,7 +78,9 @@ final class Region {
 
   var mirrorStatus: MirrorStatus? {
     let askedAt = client.data.wallClock
-    let reports = hosts.indices.flatMap { ask($0, DescribeLogDirsRequest.forMirrors, version: 4)?.mirrors ?? [] }
+    let reports = storm.clients.brokers.flatMap {
+      ask($0, DescribeLogDirsRequest.forMirrors, version: 4)?.mirrors ?? []
+    }
     return MirrorStatus.all(reports, askedAt: askedAt).last { $0.word != .promoted }
       ?? MirrorStatus.all(reports, askedAt: askedAt).last
   }
@@ -148,10 +112,11 @@ final class Region {
     }
   }
 
-  /// For each partition, the replica that knows most to be committed.
+  /// For each partition, the replica that knows most to be committed. Compacted logs are left out, because each
+  /// cluster cleans them at its own times.
   var logs: RegionLogs {
     var logs = RegionLogs()
-    for place in clientsPlaces {
+    for place in clientsPlaces where !NodeInvariants.isCompacted(place.topic) {
       let batches =
         replicas(of: place).map(\.replica).max { $0.highWatermark < $1.highWatermark }.map(self.batches) ?? []
       logs[place] = Dictionary(batches.map { ($0.header.baseOffset, $0) }) { $1 }
@@ -160,7 +125,11 @@ final class Region {
   }
 
   /// The committed ones of both tiers.
-  func batches(of replica: Node.Replica) -> [StoredBatch] { offloadedBatches(of: replica) + replica.localBatches }
+  func batches(of replica: Node.Replica) -> [StoredBatch] {
+    guard replica.log.hasOffloadedRecords else { return replica.localBatches }
+    let offloaded = replica.log.logStartOffset..<replica.log.localStartOffset
+    return cluster.batchesInBucket(of: replica.id, in: offloaded) + replica.localBatches
+  }
 
   func replicas(of place: TopicPartition) -> [(node: Int, replica: Node.Replica)] {
     nodes.indices.compactMap { index in nodes[index]?.replicas.first { $0.name == place }.map { (index, $0) } }

@@ -11,6 +11,27 @@ extension RegionHistory {
   private var rowOfNotes: MirrorReport.Partition? { west.mirrorStatus?.partitions.first { $0.place == notes } }
   private static let idleGroup = "auditors"
 
+  /// Does what the guide says about topics that the source has deleted, created again or expired during the accidents.
+  func mendCopies() throws {
+    try pair.calmDown()
+    for topic in west.image?.topics(ofMirror: east.name) ?? []
+    where east.image?.topicID(topic.topic.name) != topic.mark.source {
+      west.delete(topic: topic.topic.name)
+    }
+    let began = pair.now
+    var troubles: [MirrorReport.Trouble] = []
+    try pair.wait(for: "a complete or stopped mirror") {
+      pair.world.run(for: .milliseconds(300))
+      troubles = west.mirrorStatus?.partitions.compactMap(\.trouble) ?? []
+      return troubles.contains { $0 != .deleted && $0 != .replaced } || mirror(in: west).completeUntil ?? 0 > began
+    }
+    try pair.require(!troubles.contains(.diverged), "M1: the mirror has diverged from a source that lost nothing")
+    if !troubles.isEmpty { try rejoin(west) }
+    try catchUp()
+    try invariants.checkCopies()
+    try invariants.checkCompactedCopy()
+  }
+
   func haveIncident() throws {
     switch pair.conditions.incident {
     case .restore: try quietly(restoreEast)
@@ -42,14 +63,20 @@ extension RegionHistory {
 
   /// The restored cluster uses its epochs and offsets again.
   private func restoreEast() throws {
-    let (backup, kept) = (try RegionBackup(of: east), clients.notes)
+    east.killAll()
+    let hosts = east.storm.present.map { east.hosts[$0] }
+    let copies = try hosts.map(DiskCopy.init)
+    let kept = clients.notes
+    east.storm.isObserved = false
     try pair.calmDown()
     clients.writeNotes(2)
     try catchUp()
     let end = west.logs[notes]?.values.map(\.header.nextOffset).max() ?? .zero
     let isNoticed = pair.random.chance(0.6)
     if !isNoticed { west.killAll() }
-    try backup.restore()
+    east.killAll()
+    for (host, copy) in zip(hosts, copies) { try copy.put(on: host) }
+    east.storm.isObserved = true
     clients.notes = kept
     for index in east.hosts.indices { east.start(index) }
     if isNoticed { try pair.wait(for: "the stop", rule: "M1") { rowOfNotes?.trouble == .diverged } }

@@ -173,7 +173,7 @@ struct RegionHistory {
     if !eastSurvives { east.killAll() }
     if west.isWhole, pair.random.chance(0.3) { west.kill(pair.any(0...2)) }
     guard let outcome = try person.complete(in: west, hasFaults: false, { Promotion(mirror(in: west)) }).outcome else {
-      throw RegionPair.Violation(text: "M7: no broker knows the promoted mirror")
+      throw Violation(text: "M7: no broker knows the promoted mirror")
     }
     pair.counters.promotions += 1
     if outcome.status.completeUntil != nil { pair.counters.reportedMoments += 1 }
@@ -272,7 +272,7 @@ struct RegionHistory {
     try pair.calmDown()
     let before = region.logs
     // This replica may sleep until its records were given up.
-    if pair.conditions.killsNodes, pair.random.chance(0.5) { region.kill(pair.any(0...2)) }
+    if pair.conditions.killsNodes, pair.random.chance(0.5) { region.kill(pair.anyNode(of: region)) }
     for discards in pair.random.chance(0.3) ? [false, true] : [true] {
       _ = try person.complete(
         in: region,

@@ -26,7 +26,8 @@ struct RegionInvariants {
   private var west: Region { pair.west }
 
   func checkCopies() throws {
-    for place in RegionPair.places {
+    for place in RegionPair.places + (0..<NodeStorm.eventPartitions).map({ TopicPartition("events", PartitionID($0)) })
+    {
       let originals = east.replicas(of: place).flatMap { east.batches(of: $0.replica) }
       let known = Dictionary(originals.map { ($0.header.baseOffset, $0) }) { $1 }
       for (node, replica) in west.replicas(of: place) {
@@ -40,6 +41,16 @@ struct RegionInvariants {
         }
       }
     }
+  }
+
+  /// Call it when the mirror is complete.
+  func checkCompactedCopy() throws {
+    try pair.calmDown()
+    let values = [east, west].map { region -> [[UInt8]?: StoredRecord] in
+      let batches = region.leader(of: TopicPartition("latest", PartitionID(0))).map { region.batches(of: $0.replica) }
+      return Dictionary((batches ?? []).flatMap { StoredRecord.all(in: $0.bytes) }.map { ($0.key, $0) }) { $1 }
+    }
+    try pair.require(values[0] == values[1], "M1: the copy of a compacted topic has other last values")
   }
 
   func checkOneWriter() throws {

@@ -5,18 +5,14 @@ import Wire
 
 /// East and west, the slow link between them, and the faults of all these.
 final class RegionPair {
-  struct Violation: Error { var text: String }
-
   let world: SimulatedWorld
-  private(set) lazy var east = Region("east", in: world) { [unowned self] in tell($0) }
-  private(set) lazy var west = Region("west", in: world) { [unowned self] in tell($0) }
+  let east: Region
+  let west: Region
   var random: RandomSource
   var counters = RegionCounters()
-  private(set) var story: [String] = []
   let conditions: RegionWorld
-  private let narrates: Bool
 
-  static let topic = "events"
+  static let topic = "clicks"
   static let group = "readers"
   /// The last one is added while the mirror runs.
   static let places = (0..<3).map { TopicPartition(topic, PartitionID($0)) }
@@ -29,10 +25,12 @@ final class RegionPair {
     AccessControlEntry(pattern, principal: "User:app", operation: .read, permission: .allow)
   }
 
-  init(_ conditions: RegionWorld, seed: UInt64, narrates: Bool) {
-    (self.conditions, self.narrates) = (conditions, narrates)
-    (world, random) = (SimulatedWorld(seed: seed), RandomSource(seed: seed).stream("faults"))
-    if conditions.incident == .deadCoordinator { east.offsetsReplicas = 1 }
+  init(_ conditions: RegionWorld, east primary: NodeStorm, west standby: NodeStorm) {
+    self.conditions = conditions
+    world = primary.cluster.world
+    random = RandomSource(seed: primary.seed).stream("faults")
+    east = Region(primary, client: "client")
+    west = Region(standby, client: "client")
     for one in east.hosts {
       for other in west.hosts {
         var way = SimulatedNetwork.Way()
@@ -42,14 +40,9 @@ final class RegionPair {
     }
   }
 
-  func tell(_ text: String) { if narrates { story.append("\(world.time) \(text)") } }
+  func tell(_ text: String) { east.cluster.narrate(text) }
   func any(_ range: ClosedRange<Int>) -> Int { Int.random(in: range, using: &random) }
-
-  func end() {
-    world.end()
-    east.end()
-    west.end()
-  }
+  func anyNode(of region: Region) -> Int { region.storm.present[any(0...region.storm.present.count - 1)] }
 
   /// Milliseconds since 1970.
   var now: Int64 { west.client.data.wallClock }
@@ -57,14 +50,14 @@ final class RegionPair {
   func other(than region: Region) -> Region { region === east ? west : east }
 
   func require(_ isTrue: Bool, _ text: @autoclosure () -> String) throws {
+    try east.storm.stopIfBroken()
     if !isTrue { throw Violation(text: text()) }
   }
 
   func wait(for what: String, rule: String = "M7", _ isDone: () -> Bool) throws {
     let deadline = world.time + .seconds(90)
     while !isDone() {
-      let failures = east.failures + west.failures
-      try require(failures.isEmpty, "S1: a node has ended: \(failures)")
+      east.storm.lookAtNodes()
       try require(world.time < deadline, "\(rule): waited in vain for \(what)")
       world.run(for: .milliseconds(30))
     }
@@ -88,9 +81,9 @@ final class RegionPair {
   /// Starts all nodes, and repairs the link.
   func heal() {
     cutLink(false)
-    for index in 0..<3 {
+    for index in east.hosts.indices {
       east.start(index)
-      west.start(index)
+      if west.hosts.indices.contains(index) { west.start(index) }
     }
   }
 
@@ -104,9 +97,9 @@ final class RegionPair {
     switch any(0...9) {
     case 0...2 where conditions.killsNodes:
       let region = random.chance(0.5) ? east : west
-      if let down = region.nodes.firstIndex(where: { $0 == nil }) { return region.start(down) }
-      guard region.isWhole, region.offsetsReplicas > 1 else { return }
-      region.kill(any(0...2), losesPower: random.chance(0.4))
+      if let down = region.storm.present.first(where: { region.nodes[$0] == nil }) { return region.start(down) }
+      guard region.isWhole, region === west || conditions.incident != .deadCoordinator else { return }
+      region.kill(anyNode(of: region), losesPower: random.chance(0.4))
       counters.kills += 1
     case 3 where conditions.cutsLink:
       cutLink(of: random.chance(0.5) ? nil : any(0...2))

@@ -1,8 +1,10 @@
 import Primitives
 
-/// One history of two clusters and a slow link that fails. West follows east, takes over by a switch or a promotion, and
-/// is then followed by east. `RegionHistory` has the steps, and `RegionInvariants` what must hold.
-package struct RegionSimulation: FlawedSimulation {
+/// The preset of two clusters that have only the clients and faults of `MirrorWorkload`.
+package struct RegionSimulation: WorldPreset {
+  package typealias Counters = WorldCounters
+  package static let ownCounters = "mirror."
+
   package let seed: UInt64
   package var world = RegionWorld()
   package var narrates = false
@@ -18,30 +20,6 @@ package struct RegionSimulation: FlawedSimulation {
     (world.killsCommands, world.hidesTransactions) = (draw.chance(0.6), draw.chance(0.2))
     if draw.chance(0.7) { world.incident = (RegionWorld.Incident.allCases + [.restore]).randomElement(using: &draw) }
     if world.incident == .stuckTransaction || world.incident == .lateWriter { world.ending = .planned }
-  }
-
-  package func run() -> SimulationOutcome<RegionCounters> {
-    let pair = RegionPair(world, seed: seed, narrates: narrates)
-    defer { pair.end() }
-    let buckets = world.localRetention.map { RegionBuckets(pair, localRetention: $0) }
-    let history = RegionHistory(pair)
-    var violation: String?
-    do {
-      try history.begin()
-      try history.follow()
-      try history.haveIncident()
-      if world.ending == .planned {
-        try history.switchOver(to: pair.west)
-      } else {
-        try history.failOver(eastSurvives: world.ending == .cutOff)
-      }
-      try history.goBack()
-      try buckets?.check()
-    } catch { violation = (error as? RegionPair.Violation)?.text ?? "S1: \(error)" }
-    var hash = ContentHash()
-    hash.add("\(pair.world.time) \(pair.counters.all)".utf8)
-    return SimulationOutcome(
-      seed: seed, traceHash: hash.value, violation: violation, counters: pair.counters, story: pair.story)
   }
 
   package static let flaws: [RegionFlaw] = [
@@ -102,6 +80,18 @@ package struct RegionSimulation: FlawedSimulation {
   @Sendable private static func calmSwitch(_ world: inout RegionWorld) {
     (world.ending, world.incident) = (.planned, nil)
     (world.killsNodes, world.killsCommands, world.cutsLink) = (false, false, false)
+  }
+}
+
+extension WorldPreset where World == RegionWorld {
+  package var conditions: NodeWorld {
+    // `Deed.goBackToCopy` takes a cluster with a bucket back to older disks.
+    let localRetention = world.incident == .restore ? nil : world.localRetention
+    var east = NodeWorld(region: "east", localRetention: localRetention, seed: seed)
+    east.features.insert(.mirror)
+    east.mirror = world
+    if world.incident == .deadCoordinator { east.settings.append("offsets.topic.replication.factor=1") }
+    return east
   }
 }
 

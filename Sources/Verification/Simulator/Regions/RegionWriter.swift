@@ -33,9 +33,11 @@ final class RegionWriter {
   private unowned let region: Region
   private let channels: [PeerChannel]
   private let pause: TimeSpan
+  private let author: String
   private var node = 0
 
-  init(_ region: Region, _ place: TopicPartition, pause: TimeSpan) {
+  init(_ region: Region, _ place: TopicPartition, pause: TimeSpan, author: String? = nil) {
+    self.author = author ?? region.name
     (self.region, self.place, self.pause) = (region, place, pause)
     channels = region.hosts.indices.map(region.makeChannel)
     write()
@@ -62,7 +64,7 @@ final class RegionWriter {
     guard !isStopped else { return }
     guard let id else { return askForID() }
     let sequence = Int32(clamping: acknowledged.count)
-    let value = "\(region.name) \(id):\(sequence)"
+    let value = "\(author) \(id):\(sequence)"
     let request = Self.request(value, to: place, by: ProducerIdentity(id, epoch: 0), sequence: sequence)
     channels[node].send(request, version: 11, timeout: .seconds(1)) { [weak self] result in
       guard let self else { return }

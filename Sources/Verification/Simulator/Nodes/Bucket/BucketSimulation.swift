@@ -1,8 +1,10 @@
 import Primitives
 
-/// One history of three nodes with a bucket that fails. It has the clients, faults and invariants of `NodeSimulation`,
-/// which here read through both tiers, and those of `BucketWorkload` and `RestoreTrial`.
-package struct BucketSimulation: FlawedSimulation {
+/// The preset of three nodes with tiers and a backup in a bucket that fails.
+package struct BucketSimulation: WorldPreset {
+  package typealias Counters = WorldCounters
+  package static let ownCounters = "bucket."
+
   package let seed: UInt64
   package var world: NodeWorld
   package var narrates = false
@@ -15,45 +17,10 @@ package struct BucketSimulation: FlawedSimulation {
     world.disturbances = world.disturbances.map { ($0.kind, $0.mean * 2) }
     world.add(.produce, every: 25)
     if !world.hasTransactions, draw.chance(0.5) { world.add(.startTransactor, every: 200) }
-    // A restore's claim is about the brokers' clocks.
-    (world.clockRates, world.wallClockSkews) = ([1000, 1000, 1000], [0, 0, 0])
+    world.features.formUnion([.tiers, .backup])
+    world.leaveOutExcludedAccidents()
     (world.codecs, world.topicCodec, world.snapshotDamage, world.safetyPhase) = ([], nil, 0, .seconds(6))
-    world.settings += [
-      "remote.log.storage.system.enable=true", "streamsocial.remote.url=http://bucket/simulated",
-      "streamsocial.remote.keys.location=/keys", "streamsocial.remote.new.topics=true",
-      "streamsocial.backup.interval.ms=300", "log.roll.ms=\(Int.random(in: 100...600, using: &draw))",
-      "log.local.retention.\(draw.chance(0.5) ? "ms" : "bytes")=\(Int.random(in: 0...600, using: &draw))",
-    ]
-  }
-
-  package func run() -> SimulationOutcome<BucketCounters> {
-    do {
-      let storm = try NodeStorm(world, seed: seed, narrates: narrates)
-      defer { storm.end() }
-      let bucket = BucketWorkload(storm, seed: seed)
-      defer { bucket.end() }
-      var base = NodeSimulation(seed: seed)
-      base.world = world
-      base.begin(storm)
-      let trial = RestoreTrial(storm, bucket, seed: seed)
-      if storm.invariants.violation == nil {
-        for disturbance in world.disturbances { storm.schedule(disturbance.kind, mean: disturbance.mean) }
-        bucket.begin()
-        storm.run(for: world.safetyPhase)
-        bucket.holdOneTopicBack()
-        trial.loseEverything()
-        bucket.heal()
-      }
-      if storm.invariants.violation == nil { base.recover(storm) }
-      if storm.invariants.violation == nil { try trial.restore() }
-      if storm.invariants.violation == nil { bucket.finish() }
-      return SimulationOutcome(
-        seed: seed, traceHash: storm.traceHash.value, violation: storm.invariants.violation, counters: bucket.counters,
-        story: storm.cluster.story)
-    } catch {
-      return SimulationOutcome(
-        seed: seed, traceHash: 0, violation: "S1: \(error)", counters: BucketCounters(), story: [])
-    }
+    world.addBucket(using: &draw)
   }
 
   package static let flaws = [
@@ -80,6 +47,24 @@ package struct BucketSimulation: FlawedSimulation {
 
   @Sendable private static func manyTransactions(_ world: inout NodeWorld) {
     world.replace(.startTransactor, every: 100)
+  }
+}
+
+extension NodeWorld {
+  func bucketSettings(backupIntervalMilliseconds: Int) -> [String] {
+    [
+      "remote.log.storage.system.enable=true", "streamsocial.remote.url=http://bucket/simulated",
+      "streamsocial.remote.keys.location=/keys", "streamsocial.remote.new.topics=\(features.contains(.tiers))",
+      "streamsocial.backup.interval.ms=\(features.contains(.backup) ? backupIntervalMilliseconds : -1)",
+    ]
+  }
+
+  mutating func addBucket(using draw: inout RandomSource) {
+    settings += bucketSettings(backupIntervalMilliseconds: 300)
+    settings += [
+      "log.roll.ms=\(Int.random(in: 100...600, using: &draw))",
+      "log.local.retention.\(draw.chance(0.5) ? "ms" : "bytes")=\(Int.random(in: 0...600, using: &draw))",
+    ]
   }
 }
 

@@ -11,9 +11,7 @@ import Wire
 /// - B2: a manifest names only objects that exist, and never gives way to an older one.
 /// - B3: a consumer gets every batch in order, is never told that its offset is out of range, and finds records by time.
 /// - B4: without faults, deleted records, deleted topics and objects that no manifest names leave the bucket.
-final class BucketWorkload {
-  static let layout = BucketLayout(cluster: "simulated")
-
+final class BucketWorkload: Workload {
   let bucket: SimulatedBucket
   var counters = BucketCounters()
   /// Objects that the bucket has acknowledged but not stored.
@@ -25,43 +23,63 @@ final class BucketWorkload {
   private var localStarts: [Int: [TopicIDPartition: Offset]] = [:]
   /// What the consumer has read of `events-0` since it last began.
   private var read: [RecordBatchHeader] = []
+  private var trial: RestoreTrial?
+  /// Increases whenever the faults end, which cancels the planned outage.
+  private var calms = 0
+  private var layout: BucketLayout { storm.cluster.layout }
   private var invariants: NodeInvariants { storm.invariants }
 
-  init(_ storm: NodeStorm, seed: UInt64) {
+  init(_ storm: NodeStorm) {
     self.storm = storm
-    random = RandomSource(seed: seed).stream("bucket faults")
+    random = RandomSource(seed: storm.seed).stream("bucket faults")
     bucket = SimulatedBucket(in: storm.cluster.world, random: random.stream("requests"))
     channels = ClientChannels(storm.cluster, clientID: "unlimited")
+    storm.bucket = self
     storm.cluster.bucket = bucket
     bucket.changed = { [unowned self] key, _ in objectChanged(key) }
     storm.invariants.offloaded = { [unowned self] replica, range in
       guard isSafe(replica) else { return [] }
-      return Self.batches(of: replica.id, in: range, bucket)
+      return self.storm.cluster.batchesInBucket(of: replica.id, in: range).flatMap(\.bytes)
     }
   }
 
   func end() { (bucket.changed, bucket.swallows, invariants.offloaded) = (nil, nil, nil) }
 
-  static func manifest(of id: TopicIDPartition, _ bucket: SimulatedBucket, _ layout: BucketLayout = layout) -> Manifest?
-  {
-    bucket.objects[layout.manifest(of: id)].flatMap { try? Manifest($0.bytes, of: id) }
+  func begin() {
+    if storm.world.hasClients, storm.world.features.contains(.backup) { trial = RestoreTrial(storm, self) }
+    goOn()
+    look()
+    if storm.world.hasClients { consume() }
   }
 
-  /// The pieces' batches, one after the other. Some may be outside of the range.
-  static func batches(of id: TopicIDPartition, in range: Range<Offset>, _ bucket: SimulatedBucket) -> [UInt8] {
-    (manifest(of: id, bucket)?.pieces(in: range) ?? []).flatMap { piece in
-      bucket.objects[layout.key(of: piece, in: id)]?.bytes.prefix(piece.recordBytes) ?? []
-    }
+  func endAccidents() throws {
+    holdOneTopicBack()
+    try trial?.loseEverything()
+    calmDown()
+  }
+
+  func conclude() throws {
+    try trial?.restore()
+    if storm.world.hasClients, invariants.violation == nil { checkDeletions() }
+  }
+
+  func count(into counters: inout WorldCounters) {
+    counters.bucket = self.counters
+    counters.bucket.lostAnswers = bucket.lostAnswers
+    counters.bucket.lateWrites = bucket.lateWrites
   }
 
   // MARK: faults
 
-  func begin() {
-    bucket.doubt = [0, 0.03, 0.1].randomElement(using: &random) ?? 0
+  /// Beside a mirror the faults are rarer, because its commands must come to an end in spite of them.
+  private var isGentle: Bool { storm.world.region != nil }
+
+  func goOn() {
+    bucket.doubt = (isGentle ? [0, 0.03] : [0, 0.03, 0.1]).randomElement(using: &random) ?? 0
     let swallows = random.chance(0.5)
     bucket.swallows = { [unowned self] key in
       // Only new records, which all replicas still have. No check can help against a loss after it.
-      guard swallows, let topic = invariants.image.topicID("events"), key.hasPrefix(Self.layout.folder(of: topic)),
+      guard swallows, let topic = invariants.image.topicID("events"), key.hasPrefix(layout.folder(of: topic)),
         let slash = key.lastIndex(of: "/"), let base = Int64(key[slash...].dropFirst().prefix(20)),
         Offset(base) >= manifests[String(key[...slash])]?.end ?? .zero, random.chance(0.1)
       else { return false }
@@ -70,32 +88,34 @@ final class BucketWorkload {
       return true
     }
     if random.chance(0.7) { toggleOutage() }
-    look()
-    consume()
   }
 
   private func toggleOutage() {
-    let span = random.span(in: .milliseconds(50) ... .milliseconds(bucket.isAway ? 1200 : 2500))
-    storm.cluster.world.schedule(after: span) { [weak self] in
-      guard let self, bucket.swallows != nil else { return }
+    let longest: (outage: Int64, pause: Int64) = isGentle ? (800, 8000) : (1200, 2500)
+    let span = random.span(in: .milliseconds(50) ... .milliseconds(bucket.isAway ? longest.outage : longest.pause))
+    storm.cluster.world.schedule(after: span) { [weak self, calmsBefore = calms] in
+      guard let self, calms == calmsBefore else { return }
       bucket.isAway.toggle()
       if bucket.isAway { counters.outages += 1 }
+      storm.accidents.insert(.bucketOutage)
       storm.cluster.narrate("the bucket is \(bucket.isAway ? "away" : "back")")
       toggleOutage()
     }
   }
 
   /// Sometimes one topic falls behind the rest of the backup, and so behind the offsets of its group.
-  func holdOneTopicBack() {
+  private func holdOneTopicBack() {
     guard random.chance(0.4), let topic = invariants.image.topicID("events") else { return }
-    bucket.refusedPrefix = Self.layout.folder(of: topic)
+    bucket.refusedPrefix = layout.folder(of: topic)
     storm.run(for: .seconds(2))
     bucket.refusedPrefix = nil
   }
 
-  func heal() {
-    (bucket.isAway, bucket.doubt, bucket.swallows) = (false, 0, nil)
-    (counters.lostAnswers, counters.lateWrites) = (bucket.lostAnswers, bucket.lateWrites)
+  func calmDown() {
+    calms += 1
+    bucket.isAway = false
+    bucket.doubt = 0
+    bucket.swallows = nil
   }
 
   // MARK: B1 and B2
@@ -106,9 +126,10 @@ final class BucketWorkload {
       let name = invariants.image.topic(topic)?.name
     else { return }
     let id = TopicIDPartition(topic, PartitionID(number))
-    let folder = Self.layout.folder(of: id)
+    guard !invariants.rejoined.contains(id) else { return }
+    let folder = layout.folder(of: id)
     if parts[4] == "manifest" {
-      let (old, new) = (manifests[folder], Self.manifest(of: id, bucket))
+      let (old, new) = (manifests[folder], storm.cluster.manifest(of: id))
       invariants.require(
         new?.writer ?? .none >= old?.writer ?? .none && new?.end ?? .none >= old?.end ?? .none,
         "B2: the manifest of \(name)-\(number) went back to epoch \(new?.writer ?? .none), end \(new?.end ?? .none)")
@@ -134,8 +155,10 @@ final class BucketWorkload {
   }
 
   private func isSafe(_ replica: Node.Replica) -> Bool {
-    guard invariants.image.topic(replica.id.topic) != nil else { return false }
-    let (folder, end) = (Self.layout.folder(of: replica.id), replica.log.localStartOffset)
+    guard invariants.image.topic(replica.id.topic) != nil, !invariants.rejoined.contains(replica.id) else {
+      return false
+    }
+    let (folder, end) = (layout.folder(of: replica.id), replica.log.localStartOffset)
     let manifest = manifests[folder]
     let lacking = manifest?.pieces(in: replica.log.logStartOffset..<end).first {
       bucket.objects[folder + $0.name] == nil
@@ -204,7 +227,7 @@ final class BucketWorkload {
 
   // MARK: B4
 
-  func finish() {
+  private func checkDeletions() {
     storm.run(for: .seconds(12)) { leftover == nil }
     if let leftover { return invariants.broken("B4: the bucket keeps \(leftover)") }
     guard let topic = invariants.image.topicID("brief") else { return }
@@ -213,16 +236,16 @@ final class BucketWorkload {
     (request.timeoutMs, request.topics) = (1000, [wanted])
     // The connection may be one that a fault has broken.
     for _ in 0..<5 where invariants.image.topic(topic) != nil {
-      storm.admin[0].send(request, version: 6, timeout: .seconds(2)) { _ in }
+      storm.admin[storm.clients.brokers[0]].send(request, version: 6, timeout: .seconds(2)) { _ in }
       storm.run(for: .seconds(2)) { invariants.image.topic(topic) == nil }
     }
-    let isGone = storm.run(for: .seconds(8)) { bucket.entries(under: Self.layout.folder(of: topic)).isEmpty }
+    let isGone = storm.run(for: .seconds(8)) { bucket.entries(under: layout.folder(of: topic)).isEmpty }
     invariants.require(isGone, "B4: the bucket keeps a deleted topic")
   }
 
   private var leftover: String? {
     for replica in storm.cluster.nodes.flatMap({ $0?.replicas ?? [] }) where replica.isLeader {
-      let folder = Self.layout.folder(of: replica.id)
+      let folder = layout.folder(of: replica.id)
       guard let pieces = manifests[folder]?.pieces else { continue }
       if pieces.first?.base ?? Offset(.max) < replica.log.logStartOffset { return "deleted records of \(replica.name)" }
       if bucket.objects.keys.count(where: { $0.hasPrefix(folder) }) > pieces.count + 1 {

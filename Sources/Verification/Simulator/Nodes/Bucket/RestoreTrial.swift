@@ -1,4 +1,5 @@
 import Broker
+import Metadata
 import Primitives
 import Records
 import SimulatedMachine
@@ -9,52 +10,65 @@ import Wire
 /// - B5: each partition has everything that was committed before the moment that the restore names, and nothing that
 ///   was not committed.
 /// - B6: every transaction has ended as it did in the old cluster, and no group is beyond the end of a log.
+/// - B9: the topics and rights are those of the moment that the restore names, or later ones.
+/// - B10: without the old settings, retention deletes nothing that the old cluster would have kept.
 final class RestoreTrial {
   private unowned let storm: NodeStorm
-  private let workload: BucketWorkload
-  private let seed: UInt64
+  private unowned let workload: BucketWorkload
   /// What was committed at some moments, the oldest first.
   private var past: [(at: Int64, logs: [TopicIDPartition: (end: Offset, latest: [[UInt8]: StoredRecord])])] = []
+  /// The topics and rights after each change.
+  private var catalogs: [(at: Int64, names: Set<String>)] = []
   private var backup: SimulatedBucket?
   private var cluster: NodeCluster?
   private var invariants: NodeInvariants { storm.invariants }
+  private var now: Int64 { storm.cluster.client.data.wallClock }
 
-  init(_ storm: NodeStorm, _ workload: BucketWorkload, seed: UInt64) {
-    (self.storm, self.workload, self.seed) = (storm, workload, seed)
+  init(_ storm: NodeStorm, _ workload: BucketWorkload) {
+    self.storm = storm
+    self.workload = workload
     remember()
+    catalogs = [(now, Self.names(in: invariants.image))]
+    invariants.imageObservers.append { [weak self] _, image in
+      guard let self, backup == nil else { return }
+      catalogs.append((now, Self.names(in: image)))
+    }
   }
 
   deinit { cluster?.end() }
 
   private func remember() {
     guard backup == nil else { return }
-    past.append((storm.cluster.client.data.wallClock, invariants.committedLogs))
+    past.append((now, invariants.committedLogs))
     storm.cluster.world.schedule(after: .milliseconds(20)) { [weak self] in self?.remember() }
   }
 
   /// The history itself goes on.
-  func loseEverything() {
-    let settings = storm.world.settings + ["log.retention.check.interval.ms=600000"]
-    cluster = try? NodeCluster(seed: seed, settings: settings.joined(separator: "\n"))
-    backup = cluster.map { SimulatedBucket(in: $0.world, random: RandomSource(seed: seed)) }
+  func loseEverything() throws {
+    var settings = storm.world.settings
+    if storm.world.deeds.contains(.loseSettings) { settings.removeAll { !$0.contains("remote.") } }
+    settings.append("log.retention.check.interval.ms=600000")
+    let cluster = try NodeCluster(
+      seed: storm.seed, settings: settings.joined(separator: "\n"), region: storm.world.region)
+    cluster.tellsAs = ("restored", storm.cluster)
+    cluster.world.run(for: storm.now - cluster.world.time)
+    backup = SimulatedBucket(in: cluster.world, random: RandomSource(seed: storm.seed))
     backup?.objects = workload.bucket.objects
-    cluster?.bucket = backup
+    cluster.bucket = backup
+    self.cluster = cluster
   }
 
   func restore() throws {
     // The bucket may have been away all the time.
-    guard let cluster, let backup, backup.objects[BucketWorkload.layout.catalog] != nil else { return }
+    guard let cluster, let backup, backup.objects[cluster.layout.catalog] != nil else { return }
     var findings: RestoreFindings?
     for (index, host) in cluster.hosts.enumerated() {
       try host.disk.makeDirectory("/data")
-      let bench = Workbench(files: host.disk, random: RandomSource(seed: seed, number: Int32(index))) {
-        cluster.client.data.wallClock
-      } sleep: { _ in
-      } tell: { _ in
+      findings = try storm.runCommand(on: host, of: cluster) { bench in
+        var restoration = Restoration(try cluster.configuration(index), backup, bench)
+        restoration.allowsLoss = !workload.swallowed.isEmpty
+        return try restoration.run()
       }
-      var restoration = Restoration(try cluster.configuration(index), backup, bench)
-      restoration.allowsLoss = !workload.swallowed.isEmpty
-      findings = try restoration.run()
     }
     for index in cluster.hosts.indices { try cluster.start(index) }
     var leaders: [Node.Replica] { cluster.nodes.flatMap { $0?.replicas ?? [] }.filter(\.isLeader) }
@@ -67,17 +81,53 @@ final class RestoreTrial {
       guard let found = findings.partitions.first(where: { $0.name == replica.name }), found.lost.isEmpty else {
         continue
       }
-      check(replica, found, backup)
+      check(replica, found, cluster)
     }
     checkOffsets(cluster, leaders)
+    checkCatalog(of: cluster, at: findings.catalogAt ?? 0)
+    if storm.world.deeds.contains(.loseSettings) { try checkRetention(in: cluster) }
   }
 
-  private func check(_ replica: Node.Replica, _ found: RestoreFindings.Partition, _ backup: SimulatedBucket) {
+  private static func names(in image: MetadataImage) -> Set<String> {
+    let topics = image.topics.values.filter { !InternalTopics.contains($0.name) }.map { "\($0.name) (\($0.id))" }
+    return Set(topics + image.security.acls.entries.values.map(\.summary))
+  }
+
+  private func checkCatalog(of cluster: NodeCluster, at moment: Int64) {
+    guard let first = catalogs.lastIndex(where: { $0.at + storm.clockLeadMilliseconds < moment }),
+      let image = cluster.nodes[0]?.metadata.image
+    else { return }
+    let restored = Self.names(in: image)
+    let lacking = catalogs[first...].reduce(catalogs[first].names) { $0.intersection($1.names) }.subtracting(restored)
+    let strange = catalogs[first...].reduce(restored) { $0.subtracting($1.names) }
+    invariants.require(
+      lacking.isEmpty && strange.isEmpty,
+      "B9: the restored cluster lacks \(lacking.sorted()), and should not have \(strange.sorted())")
+  }
+
+  /// The old brokers kept the operator's records for ever, and the default is a week.
+  private func checkRetention(in cluster: NodeCluster) throws {
+    for (index, host) in cluster.hosts.enumerated() {
+      host.wallClockSkew = 30 * 86_400_000
+      cluster.ownSettings[index] = ["log.retention.check.interval.ms=100"]
+      try cluster.start(index)
+    }
+    var memos: Node.Replica? {
+      cluster.nodes.flatMap { $0?.replicas ?? [] }.first { $0.name == Operator.memos && $0.isLeader }
+    }
+    for _ in 0..<100 where memos == nil { cluster.world.run(for: .milliseconds(200)) }
+    cluster.world.run(for: .seconds(1))
+    guard let log = memos?.log, log.logEndOffset > .zero else { return }
+    storm.accidents.insert(.deed(.loseSettings))
+    invariants.require(log.logStartOffset == .zero, "B10: retention has deleted restored records of \(Operator.memos)")
+  }
+
+  private func check(_ replica: Node.Replica, _ found: RestoreFindings.Partition, _ cluster: NodeCluster) {
     let name = replica.name
     let reader = NodeInvariants()
-    reader.offloaded = { BucketWorkload.batches(of: $0.id, in: $1, backup) }
+    reader.offloaded = { cluster.batchesInBucket(of: $0.id, in: $1).flatMap(\.bytes) }
     let restored = batches(of: replica, reader)
-    let promised = past.last { $0.at < found.completeAt ?? 0 }?.logs[replica.id]
+    let promised = past.last { $0.at + storm.clockLeadMilliseconds < found.completeAt ?? 0 }?.logs[replica.id]
     if promised != nil { workload.counters.claimsOfRestores += 1 }
     invariants.require(
       found.offsets.upperBound >= promised?.end ?? .zero && replica.log.logEndOffset >= found.offsets.upperBound,

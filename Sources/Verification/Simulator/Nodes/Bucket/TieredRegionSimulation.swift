@@ -1,8 +1,10 @@
 import Primitives
 
-/// A history of `RegionSimulation` in which both clusters keep their old records in buckets that fail. Its invariants
-/// read through both tiers, and `RegionBuckets` adds two.
-package struct TieredRegionSimulation: FlawedSimulation {
+/// The preset of two regions that keep their old records in buckets that fail.
+package struct TieredRegionSimulation: WorldPreset {
+  package typealias Counters = WorldCounters
+  package static let ownCounters = "mirror."
+
   package let seed: UInt64
   package var world: RegionWorld
   package var narrates = false
@@ -11,12 +13,6 @@ package struct TieredRegionSimulation: FlawedSimulation {
     (self.seed, world) = (seed, RegionSimulation(seed: seed).world)
     var draw = RandomSource(seed: seed).stream("tiers")
     world.localRetention = draw.chance(0.4) ? Self.untilTheEnd : draw.span(in: .zero ... .milliseconds(2500))
-  }
-
-  package func run() -> SimulationOutcome<RegionCounters> {
-    var base = RegionSimulation(seed: seed)
-    (base.world, base.narrates) = (world, narrates)
-    return base.run()
   }
 
   /// Then a cut falls into the segments, and shortens a piece.

@@ -9,7 +9,7 @@ import Records
 /// - G3: what a group coordinator has in memory equals a replay of its log, for all groups and their offsets.
 /// - G4: no two members of the group read the same partition. One that was removed may not know it yet.
 /// - G5: without faults, each partition gets an owner.
-final class GroupWorkload {
+final class GroupWorkload: Workload {
   static let group = "mixed"
   static let topics = ["brief": 1, "events": NodeStorm.eventPartitions, "latest": 1]
 

@@ -15,8 +15,6 @@ final class FounderHistory {
 
   init(_ storm: NodeStorm, _ growth: GrowthWorkload) {
     (self.storm, self.growth) = (storm, growth)
-    storm.present = [0]
-    storm.cluster.founder = (isSingle: true, knowsOthers: false)
   }
 
   private var image: MetadataImage { storm.invariants.image }

@@ -1,8 +1,10 @@
 import Primitives
 
-/// One history of a cluster whose nodes join, restart, lose their votes and leave, between four and nine in all. It has
-/// the clients, faults and invariants of `NodeSimulation`, and those of `GrowthInvariants`.
-package struct GrowthSimulation: FlawedSimulation {
+/// The preset of a cluster whose nodes join, restart, lose their votes and leave, between four and nine in all.
+package struct GrowthSimulation: WorldPreset {
+  package typealias Counters = WorldCounters
+  package static let ownCounters = "growth."
+
   package let seed: UInt64
   package var world: NodeWorld
   package var narrates = false
@@ -14,52 +16,12 @@ package struct GrowthSimulation: FlawedSimulation {
     self.seed = seed
     var draw = RandomSource(seed: seed).stream("growth")
     world = NodeSimulation(seed: seed).world
-    // The first two assume three nodes, and the others add nothing here.
-    let unused: [NodeDisturbance] = [.reassign, .powerLossOfJoiner, .changeQuotas, .startTransactor, .startConsumer]
-    world.disturbances.removeAll { unused.contains($0.kind) }
+    world.features.insert(.growth)
+    world.leaveOutExcludedAccidents()
+    world.disturbances.removeAll { [.changeQuotas, .startTransactor, .startConsumer].contains($0.kind) }
     (world.codecs, world.topicCodec, world.safetyPhase) = ([], nil, .seconds(10))
     world.disturbances = world.disturbances.map { ($0.kind, $0.mean * 2) }
-    world.add(.changeNodes, every: Int64.random(in: 100...500, using: &draw))
-    let roles = ["broker", "broker,controller", "broker,controller", "controller"]
-    // The last one joins when the faults have ended.
-    world.joiners = (0..<Int.random(in: 0...5, using: &draw)).compactMap { _ in roles.randomElement(using: &draw) }
-    world.joiners.append("broker")
-    world.racks = [0, 2, 3, 4].randomElement(using: &draw) ?? 0
-    world.settings += [
-      "streamsocial.balance.interval.ms=700", "leader.replication.throttled.rate=\(Self.throttle)",
-      "follower.replication.throttled.rate=\(Self.throttle)",
-    ]
-    world.hasSingleFounder = draw.chance(0.3)
-  }
-
-  package func run() -> SimulationOutcome<GrowthCounters> {
-    var world = world
-    if world.hasSingleFounder { world.settings += FounderHistory.settings }
-    do {
-      let storm = try NodeStorm(world, seed: seed, narrates: narrates)
-      defer { storm.end() }
-      let growth = GrowthWorkload(storm)
-      var base = NodeSimulation(seed: seed)
-      base.world = world
-      let founder = world.hasSingleFounder ? FounderHistory(storm, growth) : nil
-      base.begin(storm)
-      founder?.grow()
-      if storm.invariants.violation == nil {
-        storm.create([("spread", 6, [])])
-        for disturbance in world.disturbances { storm.schedule(disturbance.kind, mean: disturbance.mean) }
-        storm.run(for: world.safetyPhase)
-      }
-      if storm.invariants.violation == nil { growth.finish() }
-      if storm.invariants.violation == nil { base.recover(storm) }
-      growth.counters.acknowledged = storm.invariants.counters.acknowledged
-      growth.counters.emptyDisks = storm.invariants.counters.emptyDisks
-      return SimulationOutcome(
-        seed: seed, traceHash: storm.traceHash.value, violation: storm.invariants.violation, counters: growth.counters,
-        story: storm.cluster.story)
-    } catch {
-      return SimulationOutcome(
-        seed: seed, traceHash: 0, violation: "S1: cannot start: \(error)", counters: GrowthCounters(), story: [])
-    }
+    world.addGrowth(using: &draw)
   }
 
   package static let flaws = [
@@ -85,6 +47,22 @@ package struct GrowthSimulation: FlawedSimulation {
   ]
 }
 
+extension NodeWorld {
+  mutating func addGrowth(using draw: inout RandomSource) {
+    add(.changeNodes, every: Int64.random(in: 100...500, using: &draw))
+    let roles = ["broker", "broker,controller", "broker,controller", "controller"]
+    // The last one joins when the faults have ended.
+    joiners = (0..<Int.random(in: 0...5, using: &draw)).compactMap { _ in roles.randomElement(using: &draw) }
+    joiners.append("broker")
+    racks = [0, 2, 3, 4].randomElement(using: &draw) ?? 0
+    settings += [
+      "streamsocial.balance.interval.ms=700", "leader.replication.throttled.rate=\(GrowthSimulation.throttle)",
+      "follower.replication.throttled.rate=\(GrowthSimulation.throttle)",
+    ]
+    hasSingleFounder = draw.chance(0.3)
+  }
+}
+
 /// Counts events, to check that all kinds happen in a series of runs.
 package struct GrowthCounters: SimulationCounters {
   package var joins = 0
@@ -97,8 +75,6 @@ package struct GrowthCounters: SimulationCounters {
   package var votersRemoved = 0
   package var restarts = 0
   package var moves = 0
-  package var acknowledged = 0
-  package var emptyDisks = 0
   package var growthsFromOne = 0
   package var interruptedPlans = 0
   package var toleratedKills = 0

@@ -4,7 +4,7 @@ import Settings
 import Wire
 
 /// An administrator who adds, restarts and removes nodes and changes the voters, whatever else is going on.
-final class GrowthWorkload {
+final class GrowthWorkload: Workload {
   private unowned let storm: NodeStorm
   var counters = GrowthCounters()
   private var checks = GrowthInvariants()
@@ -18,12 +18,23 @@ final class GrowthWorkload {
   init(_ storm: NodeStorm) {
     self.storm = storm
     storm.growth = self
-    storm.invariants.imageChanged = { [weak self] before, after in
+    if storm.world.hasSingleFounder {
+      storm.present = [0]
+      storm.cluster.founder = (isSingle: true, knowsOthers: false)
+    }
+    storm.invariants.imageObservers.append { [weak self] before, after in
       guard let self else { return }
       if let broken = self.checks.look(from: before, to: after) { self.storm.invariants.broken(broken) }
       self.counters.moves = self.checks.moves
     }
   }
+
+  func begin() {
+    if storm.world.hasSingleFounder { FounderHistory(storm, self).grow() }
+    storm.create([("spread", 6, [])])
+  }
+
+  func count(into counters: inout WorldCounters) { counters.growth = self.counters }
 
   private var image: MetadataImage { storm.invariants.image }
   var voters: [BrokerID] { storm.cluster.nodes.first { $0?.isActiveController == true }??.voters ?? [] }
@@ -156,16 +167,21 @@ final class GrowthWorkload {
 
   // MARK: the end
 
-  /// Ends the faults, and checks that the cluster comes to rest. Then one more broker joins.
-  func finish() {
-    storm.heal()
+  func calmDown() {
     // Orders that are on their way may still be carried out.
     storm.run(for: .seconds(4))
     if let index = lost, !image.isRetiring(id(index)) {
       lost = nil
       storm.start(index)
     }
-    guard comesToRest() else { return }
+    _ = comesToRest()
+  }
+
+  /// Ends the faults, and checks that the cluster comes to rest. Then one more broker joins.
+  func recover() {
+    storm.heal()
+    calmDown()
+    guard storm.invariants.violation == nil else { return }
     let last = storm.cluster.hosts.count - 1
     var copying: Instant?
     // A connection may still lead to a process that has ended.

@@ -8,7 +8,7 @@ import Wire
 /// - T3: without faults, the last stable offset of every partition reaches its high watermark, even if the producers
 ///   are gone. Then new producers can commit.
 /// - T5: what a transaction coordinator has in memory equals a replay of its log.
-final class TransactionWorkload {
+final class TransactionWorkload: Workload {
   static let topics: [(name: String, partitions: Int32, settings: [(String, String)])] = [
     (TransactionHistory.plain, 2, [("retention.ms", "-1")]),
     (TransactionHistory.compacted, 1, [("cleanup.policy", "compact"), ("delete.retention.ms", "1000")]),

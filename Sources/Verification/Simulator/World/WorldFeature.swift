@@ -1,0 +1,37 @@
+/// A part of the product that a history may use. Its clients and invariants are a `Workload`.
+package enum WorldFeature: Sendable, CaseIterable {
+  case tiers, backup, mirror, growth, transactions, compaction, rights, groups
+
+  /// The share of the seeds that use it. The costly ones are rarer.
+  var probability: Double {
+    switch self {
+    case .mirror, .growth: 0.25
+    default: 0.45
+    }
+  }
+
+  /// Whether it has done its work in a history. Only then has it met the history's accidents.
+  func hasWorked(_ counters: WorldCounters) -> Bool {
+    switch self {
+    case .tiers: counters.bucket.offloads > 0
+    case .backup: counters.bucket.claimsOfRestores > 0
+    case .mirror: counters.mirror.copiedBatches > 0
+    case .growth: counters.growth.moves > 0
+    case .transactions: counters.nodes.transactionsCommitted > 0
+    case .compaction: counters.nodes.compactions > 0
+    case .rights: counters.rights.refusedWrites > 0
+    case .groups: counters.nodes.partitionsAssigned > 0
+    }
+  }
+
+  /// The lines of `server.properties` that turn it off. Empty if no line does.
+  var offSettings: [String] {
+    switch self {
+    case .tiers: ["log.local.retention.ms=-2", "log.local.retention.bytes=-2"]
+    case .backup: ["streamsocial.backup.interval.ms=-1"]
+    case .growth: ["streamsocial.balance=false"]
+    case .compaction: ["log.cleaner.min.compaction.lag.ms=86400000"]
+    default: []
+    }
+  }
+}

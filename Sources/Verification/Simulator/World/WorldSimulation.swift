@@ -1,0 +1,79 @@
+import Primitives
+
+/// A simulation of whole nodes. All of them run a `WorldHistory`, and differ only in what a seed may choose.
+package protocol WorldPreset: FlawedSimulation where Counters == WorldCounters {
+  var conditions: NodeWorld { get }
+}
+
+extension WorldPreset {
+  package func run() -> SimulationOutcome<WorldCounters> {
+    do {
+      return try WorldHistory(conditions, seed: seed, narrates: narrates).run()
+    } catch {
+      return SimulationOutcome(
+        seed: seed, traceHash: 0, violation: "S1: cannot start: \(error)", counters: WorldCounters(), story: [])
+    }
+  }
+}
+
+extension WorldPreset where World == NodeWorld {
+  package var conditions: NodeWorld { world }
+}
+
+/// The whole world: a seed chooses any features and, independently of them, any accidents and deeds.
+package struct WorldSimulation: WorldPreset {
+  package typealias Counters = WorldCounters
+
+  package let seed: UInt64
+  package var world: NodeWorld
+  package var narrates = false
+
+  package static let encounters = Encounter.all
+
+  package init(seed: UInt64) {
+    self.seed = seed
+    world = NodeSimulation(seed: seed).world
+    world.disturbances = world.disturbances.filter { !$0.kind.isWork }.map { ($0.kind, $0.mean * 2) }
+    world.add(.produce, every: 25)
+    world.safetyPhase = .seconds(6)
+    // Each choice has a stream of its own, so a new feature or deed changes no other choice.
+    func isChosen(_ name: String, _ probability: Double) -> Bool {
+      var draw = RandomSource(seed: seed).stream("uses \(name)")
+      return draw.chance(probability)
+    }
+    world.features = Set(WorldFeature.allCases.filter { isChosen("\($0)", $0.probability) })
+    world.deeds = Deed.allCases.filter { isChosen("\($0)", 0.2) }
+  }
+
+  /// Adds what the features need, and leaves out what they exclude.
+  package var conditions: NodeWorld {
+    var world = world
+    var draw = RandomSource(seed: seed).stream("features")
+    world.deeds.shuffle(using: &draw)
+    world.settings.append("log.retention.ms=-1")
+    if world.features.contains(.transactions) { world.add(.startTransactor, every: 200) }
+    if world.features.contains(.groups) { world.add(.startConsumer, every: 300) }
+    if world.features.contains(.rights) { world.settings += RightsWorkload.settings }
+    if world.features.contains(.growth) { world.addGrowth(using: &draw) }
+    if world.hasBucket { world.addBucket(using: &draw) }
+    if world.features.contains(.mirror) { world.addMirror(seed: seed) }
+    world.leaveOutExcludedAccidents()
+    return world
+  }
+
+  package static let flaws: [NodeFlaw] = []
+}
+
+extension NodeWorld {
+  var hasBucket: Bool { features.contains(.tiers) || features.contains(.backup) }
+
+  mutating func leaveOutExcludedAccidents() {
+    let excluded = Encounter.all.filter { features.contains($0.feature) && $0.exclusion != nil }.map(\.accident)
+    disturbances.removeAll { excluded.contains(.event($0.kind)) }
+    deeds.removeAll { excluded.contains(.deed($0)) }
+    if excluded.contains(.driftingClocks) {
+      clockRates = NodeWorld().clockRates
+      wallClockSkews = NodeWorld().wallClockSkews
+    }
+  }
+}

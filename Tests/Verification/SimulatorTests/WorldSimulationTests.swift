@@ -1,0 +1,31 @@
+import Simulator
+import Testing
+
+private let batch = SimulationBatch<WorldSimulation>(
+  variable: "WORLD_SEED", test: "featuresKeepTheirPromisesTogether", seeds: 8,
+  reaches: ["nodes.transactionsCommitted", "bucket.offloads", "rights.refusedWrites"])
+
+/// Goal: no mix of features, accidents and an operator's deeds breaks a promise. Method: random histories.
+/// `scripts/check-release` runs enough of them to reach every pair.
+@Test func featuresKeepTheirPromisesTogether() { batch.keepsItsPromises() }
+
+@Test func seedsChooseEveryDeedWithEveryFeature() {
+  let worlds = (1...300).map { WorldSimulation(seed: $0).world }
+  for feature in WorldFeature.allCases {
+    let deeds = worlds.filter { $0.features.contains(feature) }.flatMap(\.deeds)
+    #expect(Set(deeds) == Set(Deed.allCases), "\(feature)")
+  }
+}
+
+@Test func whatWasNeverReachedIsNamedUnlessItIsExcluded() {
+  let names = WorldSimulation.encounters.map(\.description) + WorldCounters().all.map(\.name)
+  var counts = Dictionary(uniqueKeysWithValues: names.map { ($0, 1) })
+  counts["backup × goBackToCopy"] = nil
+  counts["growth × reassign"] = nil
+  counts["bucket.lateWrites"] = 0
+  let coverage = Coverage(of: WorldSimulation.self, counts: counts)
+  #expect(coverage.gaps == ["backup × goBackToCopy", "bucket.lateWrites"])
+  #expect(coverage.exclusions.contains { $0.hasPrefix("growth × reassign: ") })
+  #expect(Coverage(of: BucketSimulation.self, counts: counts).gaps == ["bucket.lateWrites"])
+  #expect(Coverage(of: GrowthSimulation.self, counts: counts).gaps.isEmpty)
+}
