@@ -281,7 +281,7 @@ let host: [Target] = part(
     library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
     library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
-    library("WebClient", ["CCurl", "Libc"], settings: testable),
+    library("WebClient", ["CCurl", "Libc", "Primitives"], settings: testable),
     library(
       "S3", ["Libc", "Machine", "Primitives", "Records", "Settings", "Signatures", "WebClient"], settings: testable),
     library("IdentityProviders", ["WebClient", "WebTokens", "JSON", "Primitives", "Libc"]),

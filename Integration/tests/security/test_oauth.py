@@ -252,6 +252,56 @@ def test_commands_log_in_and_have_the_rights_of_their_token(node, provider, tmp_
     assert wrong.code != 0 and "invalid_client" in wrong.error and "guessed" not in wrong.error
 
 
+def test_no_token_has_the_name_of_a_node(provider, tmp_path):
+    login = 'ScramLoginModule required username="node" password="secret" user_node="secret";'
+    lines = [
+        "listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,NODES:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+        "listener.name.controller.sasl.enabled.mechanisms=SCRAM-SHA-512",
+        f"listener.name.controller.scram-sha-512.sasl.jaas.config={login}",
+        "super.users=User:ANONYMOUS;User:node;User:admin;system:admin",
+    ]
+    with Node(tmp_path, f"{provider.url}/keys", *lines).running() as node:
+        verdicts = {user: verdict(node, message(provider.token(user))) for user in ("admin", "node", "ANONYMOUS")}
+    assert verdicts == {"admin": "served", "node": "invalid", "ANONYMOUS": "invalid"}
+    assert "system:admin in super.users matches nobody" in node.log.read_text()
+
+
+def test_rights_apply_to_a_name_with_colons(node, provider, tmp_path):
+    user, token, file = "system:serviceaccount:social:orders", tmp_path / "token", tmp_path / "client.properties"
+    token.write_text(provider.token(user))
+    lines = ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=OAUTHBEARER"]
+    file.write_text("\n".join([*lines, f"sasl.oauthbearer.token.endpoint.url={token.as_uri()}"]))
+
+    def sees_topic():
+        return "colons" in ok(PROGRAM, "topics", "list", "-b", node.servers, "--command-config", file).text
+
+    ok(PROGRAM, "topics", "create", "colons", "-b", node.open_servers)
+    entry = [user, "describe", "--topic", "colons", "-b", node.open_servers]
+    ok(PROGRAM, "acls", "allow", *entry)
+    until(sees_topic, 30, "the right applies")
+    ok(PROGRAM, "acls", "deny", *entry, "--host", "::ffff:127.0.0.1")
+    until(lambda: not sees_topic(), 30, "the denial applies")
+
+
+def test_an_entry_that_never_applies_is_refused(node):
+    entries = [[user, "read", "--topic", "t"] for user in ("", "User:", "user:ada", "Group:staff", "ada ", "system:*")]
+    entries += [["ada", "read", "--topic", "t", "--host", host] for host in ("localhost", "10.0.0.0/8", "0.0.0.0")]
+    entries += [["ada", "read", "--topic", topic] for topic in ("a,b", "*-logs")]
+    for entry in [*entries, ["ada", "write", "--cluster"]]:
+        ended = run(PROGRAM, "acls", "deny", *entry, "-b", node.open_servers)
+        assert ended.code == 2 and "would never apply" in ended.error, entry
+
+
+def test_a_stored_entry_that_never_applies_is_named_and_can_be_removed(node):
+    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": node.open_servers})
+    entry = confluent_kafka.admin.AclBinding("topic", "t", "literal", "system:old", "::1", "write", "deny")
+    admin.create_acls([entry])[entry].result(60)
+    where = ["-b", node.open_servers]
+    until(lambda: "system:old" in ok(PROGRAM, "acls", "list", *where).error, 30, "the list warns")
+    removal = ok(PROGRAM, "acls", "remove", "system:old", "write", "--topic", "t", "--host", "::1", *where)
+    assert "removed: system:old" in removal.text
+
+
 def test_librdkafka_outlives_its_tokens(node, provider):
     producer = confluent_kafka.Producer({
         "bootstrap.servers": node.servers, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanisms": "OAUTHBEARER",

@@ -2,6 +2,7 @@
 #pragma once
 #include <curl/curl.h>
 #include <dlfcn.h>
+#include <string.h>
 
 typedef struct {
   CURLcode (*_Nonnull global_init)(long);
@@ -14,7 +15,27 @@ typedef struct {
   const char *_Nonnull (*_Nonnull easy_strerror)(CURLcode);
   struct curl_slist *_Nullable (*_Nonnull slist_append)(struct curl_slist *_Nullable, const char *_Nonnull);
   void (*_Nonnull slist_free_all)(struct curl_slist *_Nullable);
+  char *_Nonnull (*_Nonnull version)(void);
+  // Functions of the OpenSSL that libcurl itself has loaded. They may be called only if `has_openssl` is set.
+  int has_openssl;
+  void *_Nullable (*_Nonnull X509_STORE_new)(void);
+  void (*_Nonnull X509_STORE_free)(void *_Nonnull);
+  int (*_Nonnull X509_STORE_load_locations)(void *_Nonnull, const char *_Nullable, const char *_Nullable);
+  int (*_Nonnull X509_STORE_set_flags)(void *_Nonnull, unsigned long);
+  long (*_Nonnull SSL_CTX_ctrl)(void *_Nonnull, int, long, void *_Nonnull);
 } ccurl;
+
+// X509_V_FLAG_PARTIAL_CHAIN and SSL_CTRL_SET_VERIFY_CERT_STORE, which are a part of OpenSSL's binary interface.
+static const unsigned long ccurl_partial_chain = 0x80000;
+static const int ccurl_set_verify_store = 106;
+
+static inline int ccurl_find_openssl(ccurl *_Nonnull curl, void *_Nonnull library) {
+#define FIND(name) (*(void **)&curl->name = dlsym(library, #name))
+  // A TLS library that is built in, but not in use, stands in parentheses.
+  return strstr(curl->version(), " OpenSSL/") && FIND(X509_STORE_new) && FIND(X509_STORE_free) &&
+         FIND(X509_STORE_load_locations) && FIND(X509_STORE_set_flags) && FIND(SSL_CTX_ctrl);
+#undef FIND
+}
 
 // Fills in the functions and initializes the library. Returns NULL, or why that failed.
 static inline const char *_Nullable ccurl_load(ccurl *_Nonnull curl) {
@@ -36,8 +57,10 @@ static inline const char *_Nullable ccurl_load(ccurl *_Nonnull curl) {
   FIND(easy_strerror);
   FIND(slist_append);
   FIND(slist_free_all);
+  FIND(version);
 #undef FIND
   CURLcode code = curl->global_init(CURL_GLOBAL_DEFAULT);
+  curl->has_openssl = ccurl_find_openssl(curl, library);
   return code == CURLE_OK ? NULL : curl->easy_strerror(code);
 }
 
@@ -67,4 +90,20 @@ static inline long ccurl_status(const ccurl *_Nonnull curl, CURL *_Nonnull handl
   long status = 0;
   curl->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
   return status;
+}
+
+// The errno of a connection that has failed.
+static inline int ccurl_system_error(const ccurl *_Nonnull curl, CURL *_Nonnull handle) {
+  long code = 0;
+  curl->easy_getinfo(handle, CURLINFO_OS_ERRNO, &code);
+  return (int)code;
+}
+
+// The file or the folder with the system's authorities. NULL if there is none, or libcurl is too old to tell.
+static inline const char *_Nullable ccurl_authorities(const ccurl *_Nonnull curl, CURL *_Nonnull handle, _Bool folder) {
+  char *path = NULL;
+#if LIBCURL_VERSION_NUM >= 0x075400
+  curl->easy_getinfo(handle, folder ? CURLINFO_CAPATH : CURLINFO_CAINFO, &path);
+#endif
+  return path;
 }

@@ -18,9 +18,12 @@ package final class WebConnections: Sendable {
   }
 
   private let idle = Mutex<[Handle]>([])
+  let authorities: SharedAuthorities?
 
   /// This does not load libcurl yet.
-  package init() {}
+  ///
+  /// - Parameter sharingAuthorities: makes new connections cheap. All requests must then have the same `authorities`.
+  package init(sharingAuthorities: Bool = false) { authorities = sharingAuthorities ? SharedAuthorities() : nil }
 
   func take() throws(WebRequest.Failure) -> Handle {
     if let handle = idle.withLock({ $0.popLast() }) { return handle }

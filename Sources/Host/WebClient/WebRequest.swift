@@ -21,6 +21,8 @@ package struct WebRequest: Sendable {
     package var reason: String
     package var isTimeout = false
     package var isRefusal = false
+    /// The `errno` of a connection that could not be made, or 0.
+    package var systemError: Int32 = 0
   }
 
   var url: String
@@ -69,13 +71,15 @@ package struct WebRequest: Sendable {
     var received = Received(bytesMax: answerBytesMax)
     received.answer.body.reserveCapacity(answerBytesExpected)
     let parts = BodyParts(bodyParts)
-    defer { withExtendedLifetime(parts) {} }
+    let isEncrypted = url.prefix(6).lowercased() == "https:"
+    let trusted = isEncrypted ? connections.authorities?.store(of: authorities, for: handle) : nil
+    defer { withExtendedLifetime((parts, trusted)) {} }
     var message = [CChar](repeating: 0, count: Int(CURL_ERROR_SIZE))
     let code = (body ?? []).withUnsafeBytes { body in
       withUnsafeMutablePointer(to: &received) { received in
         message.withUnsafeMutableBufferPointer { message in
           let codes =
-            setUpTransport(handle) + parts.setUp(handle) + setUpMessage(handle, list, body)
+            setUpTransport(handle, trusted) + parts.setUp(handle) + setUpMessage(handle, list, body)
             + Self.receive(handle, received, message.baseAddress)
           return codes.first { $0 != CURLE_OK } ?? curl.easy_perform(handle.pointer)
         }
@@ -90,12 +94,14 @@ package struct WebRequest: Sendable {
     guard received.answer.status >= 200 else {
       throw Failure(
         reason: words ?? "no answer", isTimeout: code == CURLE_OPERATION_TIMEDOUT,
-        isRefusal: code == CURLE_COULDNT_CONNECT)
+        isRefusal: code == CURLE_COULDNT_CONNECT,
+        systemError: code == CURLE_COULDNT_CONNECT ? ccurl_system_error(handle.curl, handle.pointer) : 0)
     }
     return received.answer
   }
 
-  private func setUpTransport(_ handle: WebConnections.Handle) -> [CURLcode] {
+  private func setUpTransport(_ handle: WebConnections.Handle, _ trusted: SharedAuthorities.Store?) -> [CURLcode] {
+    let sharing = trusted?.setUp(handle)
     let (curl, handle) = (handle.curl, handle.pointer)
     let milliseconds = Int(min(patience / .milliseconds(1), Double(Int32.max)))
     var codes = [
@@ -111,6 +117,7 @@ package struct WebRequest: Sendable {
       ccurl_set_number(curl, handle, CURLOPT_NOSIGNAL, 1),
     ]
     if !usesProxies { codes.append(ccurl_set_text(curl, handle, CURLOPT_PROXY, "")) }
+    if let sharing { return codes + sharing }
     if let authorities {
       codes.append(ccurl_set_text(curl, handle, CURLOPT_CAINFO, authorities))
       codes.append(ccurl_set_pointer(curl, handle, CURLOPT_CAPATH, nil))

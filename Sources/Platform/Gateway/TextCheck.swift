@@ -25,6 +25,7 @@ public struct TextWebhook: Sendable {
 
   struct Trouble: Error, Equatable {
     var reason: String
+    var kind = WebhookAbsence.Failure.other
   }
 
   /// For each event, nil or its refusal. Blocks.
@@ -39,9 +40,13 @@ public struct TextWebhook: Sendable {
     request.answerBytesMax = 4 << 20
     let answer: WebRequest.Answer
     do throws(WebRequest.Failure) { answer = try request.send(over: connections) } catch {
-      throw Trouble(reason: error.isTimeout ? "it did not answer within \(timeoutMilliseconds) ms" : error.reason)
+      if error.isTimeout { throw Trouble(reason: "it did not answer within \(timeoutMilliseconds) ms", kind: .timeout) }
+      throw Trouble(reason: error.reason, kind: error.systemError == ECONNREFUSED ? .unreachable : .other)
     }
-    guard answer.status == 200 else { throw Trouble(reason: "it answers with \(answer.status)") }
+    guard answer.status == 200 else {
+      let kinds: [Int: WebhookAbsence.Failure] = [413: .overloaded, 429: .overloaded, 504: .timeout]
+      throw Trouble(reason: "it answers with \(answer.status)", kind: kinds[answer.status] ?? .other)
+    }
     if let reason = answer.interruption { throw Trouble(reason: reason) }
     return try Self.refusals(in: answer.body, count: events.count)
   }
@@ -63,20 +68,26 @@ public struct TextWebhook: Sendable {
 /// a slow webhook holds up no reads and no other events.
 final class TextCheck: @unchecked Sendable {
   private static let mostCalls = 256
-  private static let complainingNanoseconds: Int64 = 10_000_000_000
+  private static let complainingMilliseconds: Int64 = 10_000
 
   private let loop: EventLoop
   private let webhook: TextWebhook
-  private let connections = WebConnections()
+  private let connections = WebConnections(sharingAuthorities: true)
   private let say: @Sendable (String) -> Void
   private var calls: [Int: (Result<[Refusal?], TextWebhook.Trouble>) -> Void] = [:]
+  /// Nil if texts are refused after every failure.
+  private var absence: WebhookAbsence?
   private var serial = 0
-  private var complainedAt: Int64?
+  /// When the log last told of published texts (true), and of refused ones.
+  private var complainedAt: [Bool: Int64] = [:]
+
+  private var now: Int64 { MonotonicClock.nanoseconds / 1_000_000 }
 
   init(_ loop: EventLoop, _ webhook: TextWebhook, say: @escaping @Sendable (String) -> Void) {
     self.loop = loop
     self.webhook = webhook
     self.say = say
+    absence = webhook.publishesWhenAway ? WebhookAbsence(timeout: Int64(webhook.timeoutMilliseconds)) : nil
   }
 
   func check(_ batch: Batch, then done: @escaping (Batch) -> Void) {
@@ -95,28 +106,42 @@ final class TextCheck: @unchecked Sendable {
       return finish(
         numbers.map { _ in .busy("too many texts are waiting for their check; send this again after a second") })
     }
+    let call = absence?.beginCall(texts: numbers.count, at: now)
+    if absence != nil, call == nil { return finish(numbers.map { _ in Self.unchecked }) }
+    let events = numbers.prefix(call?.texts ?? numbers.count).map(batch.value)
+    let unasked = [Refusal?](repeating: Self.unchecked, count: numbers.count - events.count)
     serial += 1
-    calls[serial] = { [self] in finish(refusals(after: $0, count: numbers.count)) }
-    WorkerThread.start { [self, serial, events = numbers.map(batch.value)] in
+    calls[serial] = { [self] in finish(refusals(after: $0, of: call, count: events.count) + unasked) }
+    WorkerThread.start { [self, serial] in
       let result = Result { () throws(TextWebhook.Trouble) in try webhook.ask(about: events, over: connections) }
       loop.submit { [self] in calls.removeValue(forKey: serial)?(result) }
     }
   }
 
-  private func refusals(after result: Result<[Refusal?], TextWebhook.Trouble>, count: Int) -> [Refusal?] {
+  private func refusals(
+    after result: Result<[Refusal?], TextWebhook.Trouble>, of call: WebhookAbsence.Call?, count: Int
+  ) -> [Refusal?] {
     switch result {
-    case .success(let refusals): return refusals
+    case .success(let refusals):
+      absence?.noteAnswer()
+      return refusals
     case .failure(let trouble):
-      let now = MonotonicClock.nanoseconds
-      if complainedAt.map({ now - $0 >= Self.complainingNanoseconds }) ?? true {
-        complainedAt = now
-        say(
-          "texts are \(webhook.publishesWhenAway ? "published unchecked" : "refused"), because --check-url fails: \(trouble.reason)"
-        )
-      }
-      var refusal = Refusal(503, "unchecked", "the text cannot be checked now, and was not stored; send it again later")
-      refusal.retryAfterSeconds = 1
-      return Array(repeating: webhook.publishesWhenAway ? nil : refusal, count: count)
+      let publishes = call.flatMap { absence?.note(trouble.kind, of: $0, at: now) } ?? false
+      complain(of: trouble, publishes: publishes)
+      return Array(repeating: publishes ? nil : Self.unchecked, count: count)
     }
+  }
+
+  private func complain(of trouble: TextWebhook.Trouble, publishes: Bool) {
+    if let last = complainedAt[publishes], now - last < Self.complainingMilliseconds { return }
+    complainedAt[publishes] = now
+    let cause = publishes == webhook.publishesWhenAway ? "fails" : "may be overloaded"
+    say("texts are \(publishes ? "published unchecked" : "refused"), because --check-url \(cause): \(trouble.reason)")
+  }
+
+  private static var unchecked: Refusal {
+    var refusal = Refusal(503, "unchecked", "the text cannot be checked now, and was not stored; send it again later")
+    refusal.retryAfterSeconds = 1
+    return refusal
   }
 }

@@ -65,12 +65,31 @@ enum Acls {
     guard !patterns.isEmpty else {
       throw usage("the entry needs a resource: add --topic NAME, --group NAME, --transactional-id NAME or --cluster")
     }
-    let name = arguments.positionals[0]
-    let principal = name.contains(":") ? name : "User:\(name)"
+    let principal = AclCheck.principal(named: arguments.positionals[0])
+    let address = InternetAddress(arguments[host])?.description ?? arguments[host]
     return patterns.flatMap { pattern in
       wanted.map {
         AccessControlEntry(
-          pattern, principal: principal, host: arguments[host], operation: $0, permission: permission)
+          pattern, principal: principal, host: address, operation: $0, permission: permission)
+      }
+    }
+  }
+
+  private static func refuseIdle(_ entries: [AccessControlEntry], _ arguments: Arguments) throws {
+    let denial = AclCheck.idleDenial(in: entries).map {
+      "a \(word($0.pattern.type)) has no operation “\(word($0.operation))”; deny another one, or “all”"
+    }
+    let problems = [AclCheck.doubt(about: arguments.positionals[0]), denial] + entries.map(AclCheck.problem)
+    guard let problem = problems.compactMap(\.self).first else { return }
+    throw UsageError("nothing was added, because the entry would never apply: \(problem)", path: arguments.path)
+  }
+
+  /// The entry, and its forms with the user and the host exactly as they were typed. Other programs store those.
+  private static func forms(of entry: AccessControlEntry, _ arguments: Arguments) -> [AccessControlEntry] {
+    Set([entry.principal, arguments.positionals[0]]).filter { $0.contains(":") }.sorted().flatMap { principal in
+      Set([entry.host, arguments[host]]).sorted().map {
+        AccessControlEntry(
+          entry.pattern, principal: principal, host: $0, operation: entry.operation, permission: entry.permission)
       }
     }
   }
@@ -96,6 +115,7 @@ enum Acls {
       examples: examples
     ) { arguments in
       let entries = try entries(arguments, permission)
+      try refuseIdle(entries, arguments)
       let admin = try await SharedOptions.connect(arguments)
       try await SharedOptions.changing("nothing was added", by: admin, arguments, shownBy: "acls list") {
         () throws(BrokerError) in
@@ -113,7 +133,7 @@ enum Acls {
       Example("streamsocial acls remove ada write --topic posts", "undoes `acls allow ada write --topic posts`")
     ]
   ) { arguments in
-    let filters = try entries(arguments, .any).map { AccessControlFilter($0) }
+    let filters = try entries(arguments, .any).flatMap { forms(of: $0, arguments) }.map { AccessControlFilter($0) }
     let admin = try await SharedOptions.connect(arguments)
     let removed = try await SharedOptions.changing("nothing was removed", by: admin, arguments, shownBy: "acls list") {
       () throws(BrokerError) in
@@ -131,6 +151,10 @@ enum Acls {
     examples: [Example("streamsocial acls list", "one line for each entry")]
   ) { arguments in
     let entries = try await SharedOptions.connect(arguments).acls(timeout: SharedOptions.patience(arguments))
+    for entry in entries {
+      guard let problem = AclCheck.problem(of: entry) else { continue }
+      Terminal.printError("warning: “\(sentence(entry))” never applies: \(problem). Remove it, and add it again")
+    }
     if arguments[SharedOptions.output] == "json" {
       Terminal.print(JSON.array(entries.map(json)).text())
       return .success

@@ -19,6 +19,9 @@ extension StatedSettings {
         .superUsers, "super.users=\(names) must name principals between semicolons, e.g. User:admin;User:CN=node1")
       return nil
     }
+    for principal in superUsers where principal.type != Principal.userType {
+      warn(.superUsers, "\(principal) in super.users matches nobody; a user's name must follow `User:`")
+    }
     return Authorizer(
       superUsers: Set(superUsers), allowsEveryoneWithoutAcl: value(.allowEveryoneIfNoACLFound)?.flag == true)
   }

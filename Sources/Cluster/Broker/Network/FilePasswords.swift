@@ -62,7 +62,7 @@ extension BrokerConfiguration {
     }
   }
 
-  private func loginModules(of listener: Endpoint) -> [LoginModule] {
+  func loginModules(of listener: Endpoint) -> [LoginModule] {
     guard listener.securityProtocol.usesSASL else { return [] }
     return mechanisms(of: listener).filter { $0 != .oauthBearer }.compactMap { loginModule($0, of: listener) }
   }

@@ -111,7 +111,7 @@ struct BrokerUsers: SaslCredentials {
 
   func owner(ofToken token: String) throws(SaslError) -> (user: String, expires: Int64) {
     guard let tokens = login.tokens else { throw .invalidToken("there are no keys") }
-    return try tokens.owner(of: token, at: wallClock, nodes: nodes)
+    return try tokens.owner(of: token, at: wallClock)
   }
 
   var decoyKey: [UInt8] { login.decoyKey }

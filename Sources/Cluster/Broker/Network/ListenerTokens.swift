@@ -7,8 +7,8 @@ import WebTokens
 struct ListenerTokens {
   let supply: any KeySupply
   private var rules = BrokerTokenRules()
-  /// Whether nodes log in to this listener with tokens. Otherwise the provider could make a client count as a node.
-  private let isForNodes: Bool
+  /// The users whose tokens are refused. Nil if nodes log in to this listener with tokens.
+  private let nodes: NodeUsers?
 
   init(_ listener: Endpoint, _ configuration: BrokerConfiguration, log: Logger) throws(ConfigurationError) {
     func value(_ setting: Setting) -> SettingValue? { configuration.value(setting, of: listener, for: .oauthBearer) }
@@ -18,8 +18,9 @@ struct ListenerTokens {
     rules.userClaim = text(.saslOAuthBearerSubClaimName) ?? rules.userClaim
     rules.scopeClaim = text(.saslOAuthBearerScopeClaimName) ?? rules.scopeClaim
     rules.clockSkewSeconds = Double(value(.saslOAuthBearerClockSkewSeconds)?.number ?? 0)
-    isForNodes =
+    let isForNodes =
       configuration.nodeMechanism(on: listener).flatMap(configuration.string) == SaslMechanism.oauthBearer.name
+    nodes = isForNodes ? nil : NodeUsers(configuration, besides: listener)
     let (url, providers) = (text(.saslOAuthBearerJWKSEndpointURL) ?? "", try configuration.loginProviders.required())
     do throws(LoginTrouble) {
       supply = try providers.keys(
@@ -38,14 +39,14 @@ struct ListenerTokens {
   }
 
   /// Times are milliseconds since 1970.
-  func owner(of token: String, at now: Int64, nodes: NodeNames?) throws(SaslError) -> (user: String, expires: Int64) {
+  func owner(of token: String, at now: Int64) throws(SaslError) -> (user: String, expires: Int64) {
     let login: (user: String, expires: Double)
     do { login = try rules.login(with: token, keys: supply.keys, now: Double(now) / 1000) } catch {
       if error == .signature { supply.noteUnknownKey() }
       throw .invalidToken("\(error.rawValue)\(advice(error))")
     }
-    guard isForNodes || nodes?.node(of: Principal(user: login.user)) == nil else {
-      throw .invalidToken("its user has the name of a node")
+    guard nodes?.contains(login.user) != true else {
+      throw .invalidToken("its user has the name of a node; see docs/guides/oauth.md#names-of-nodes")
     }
     return (login.user, Int64(min(login.expires, Double(Int32.max) * 100) * 1000))
   }
