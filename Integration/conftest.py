@@ -23,6 +23,7 @@ pytest_plugins = ["plugins.order", "plugins.skips", "plugins.summary"]
 
 def pytest_addoption(parser):
     parser.addoption("--engine", choices=["embedded", "kafka"], default="embedded", help="whose brokers to test")
+    parser.addoption("--store", choices=["seaweedfs", "minio"], default="seaweedfs", help="the store of test_bucket.py")
     parser.addoption("--port", type=int, help="where the search for free ports begins")
     parser.addoption("--built", action="store_true", help="the programs that are not shipped are built already")
     parser.addoption("--keep", action="store_true", help="leave data directories in .build/integration")
@@ -32,6 +33,9 @@ def pytest_configure(config):
     # If a run is ended with SIGTERM, as by `timeout`, its clusters must also end.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     Ports.search_from = config.getoption("--port") or Ports.search_from
+    # No broker of a test may take on the cloud identity of the machine.
+    for name in [name for name in os.environ if name.startswith("AWS_")]:
+        del os.environ[name]
 
 
 def pytest_report_header(config):

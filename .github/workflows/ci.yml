@@ -27,7 +27,7 @@ jobs:
           mkdir "$KAFKA_HOME"
           curl -fsSL https://archive.apache.org/dist/kafka/4.3.1/kafka_2.13-4.3.1.tgz | tar -xz --strip-components 1 -C "$KAFKA_HOME"
       - uses: azure/setup-helm@v4
-      - uses: mamba-org/setup-micromamba@v2 # scripts/setup installs SeaweedFS with it
+      - uses: mamba-org/setup-micromamba@v2 # scripts/setup installs SeaweedFS and MinIO with it
         with:
           init-shell: none
       - run: .ci/run

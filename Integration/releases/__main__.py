@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 from support.ports import Ports
 
-from . import command_line, outputs, stored, two_regions
+from . import command_line, outputs, stored, stored_bucket, two_regions
 from .build import Build
 
 RECORDED = pathlib.Path(__file__).resolve().parent.parent / "recorded"
@@ -62,6 +62,8 @@ def main() -> None:
             stored.record(fresh(), folder / "data.tar.xz")
         if fresh().has_command("mirror") and is_missing("two-regions.tar.xz"):
             two_regions.record(programs, fresh().directory.parent, folder / "two-regions.tar.xz")
+        if fresh().has_command("restore") and is_missing("bucket.tar.xz"):
+            stored_bucket.record(programs, fresh().directory.parent, folder / "bucket.tar.xz")
         if is_missing("outputs.txt"):
             # What only one of two runs shows is chance, and no promise.
             lines = steady_outputs(fresh()) & steady_outputs(fresh()) | outputs.demo(fresh()) & outputs.demo(fresh())

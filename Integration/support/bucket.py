@@ -1,5 +1,6 @@
-"""A real SeaweedFS on loopback, and buckets in it."""
+"""A real SeaweedFS or MinIO on loopback, and buckets in it."""
 
+import base64
 import contextlib
 import itertools
 import json
@@ -11,12 +12,15 @@ import urllib.parse
 from collections.abc import Iterator
 
 from .paths import ROOT
-from .ports import Ports
+from .ports import Ports, free_port
 from .processes import Family
 from .waiting import until
 
 PROGRAM = ROOT / ".build" / "seaweedfs" / "bin" / "weed"
 MISSING = "SeaweedFS is not installed; `scripts/setup --bucket` installs it with micromamba"
+MINIO = ROOT / ".build" / "minio" / "bin" / "minio"
+MINIO_MISSING = MISSING.replace("SeaweedFS", "MinIO")
+KMS_KEY = "key-of-the-tests"
 KEY_ID, SECRET = "test", "a-secret-of-the-tests"
 CURL = ["curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "300"]
 CURL += ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{KEY_ID}:{SECRET}"]
@@ -81,27 +85,49 @@ def seaweedfs() -> Iterator[Iterator[Bucket]]:
             words += [f"-{part}.port={port}", f"-{part}.port.grpc={port + 1}"]
         variables = {"HOME": name, "TMPDIR": name, "AWS_EC2_METADATA_DISABLED": "true", **Family().mark}
 
-        def buckets() -> Iterator[Bucket]:
-            for number in itertools.count(1):
-                bucket = Bucket(ports.first, f"bucket-{number}", folder)
-
-                def takes_objects(bucket: Bucket = bucket) -> bool:
-                    assert server.poll() is None, (folder / "log").read_text()[-2000:]
-                    bucket.ask("PUT")
-                    # After its start, the second write waits for about 15 seconds.
-                    steps = (("PUT", b"1"), ("PUT", b"2"), ("DELETE", None))
-                    return all(bucket.ask(method, "/first", body) is not None for method, body in steps)
-
-                until(takes_objects, 120, "SeaweedFS stores an object", every=0.2)
-                yield bucket
-
-        with open(folder / "log", "w") as log:
-            server = subprocess.Popen(words, cwd=folder, env=variables, stdout=log, stderr=log)
         try:
-            yield buckets()
+            with serving(words, variables, folder, ports.first) as buckets:
+                yield buckets
         finally:
-            server.kill()
-            server.wait()
             for port in range(ports.first + 1, ports.first + 8, 2):
                 for socket in pathlib.Path("/tmp").glob(f"seaweedfs-*-grpc-{port}.sock"):
                     socket.unlink()
+
+
+@contextlib.contextmanager
+def minio() -> Iterator[Iterator[Bucket]]:
+    """Yields a source of new buckets. It starts much faster than SeaweedFS."""
+    with tempfile.TemporaryDirectory(prefix="minio-") as name:
+        port = free_port()
+        words = [str(MINIO), "server", "--quiet", "--address", f"127.0.0.1:{port}", f"{name}/data"]
+        variables = {"HOME": name, "MINIO_ROOT_USER": KEY_ID, "MINIO_ROOT_PASSWORD": SECRET, **Family().mark}
+        variables |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "on"}
+        variables["MINIO_KMS_SECRET_KEY"] = f"{KMS_KEY}:{base64.b64encode(bytes(32)).decode()}"
+        with serving(words, variables, pathlib.Path(name), port) as buckets:
+            yield buckets
+
+
+STORES = {"seaweedfs": seaweedfs, "minio": minio}
+
+
+@contextlib.contextmanager
+def serving(words: list[str], variables: dict[str, str], folder: pathlib.Path, port: int) -> Iterator[Iterator[Bucket]]:
+    def create(number: int) -> Bucket:
+        bucket = Bucket(port, f"bucket-{number}", folder)
+        until(lambda: takes_objects(bucket), 120, "the store takes an object", every=0.2)
+        return bucket
+
+    def takes_objects(bucket: Bucket) -> bool:
+        assert server.poll() is None, (folder / "log").read_text()[-2000:]
+        bucket.ask("PUT")
+        # After the start of SeaweedFS, the second write waits for about 15 seconds.
+        steps = (("PUT", b"1"), ("PUT", b"2"), ("DELETE", None))
+        return all(bucket.ask(method, "/first", body) is not None for method, body in steps)
+
+    with open(folder / "log", "w") as log:
+        server = subprocess.Popen(words, cwd=folder, env=variables, stdout=log, stderr=log)
+    try:
+        yield map(create, itertools.count(1))
+    finally:
+        server.kill()
+        server.wait()

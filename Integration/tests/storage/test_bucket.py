@@ -1,4 +1,4 @@
-"""Old records in a real SeaweedFS: clients notice nothing, deletions reach it, its failures lose nothing, and a cluster
+"""Old records in a real store: clients notice nothing, deletions reach it, its failures lose nothing, and a cluster
 comes back from it."""
 
 import json
@@ -39,8 +39,8 @@ EARLIEST, LARGEST_TIME, EARLIEST_LOCAL, LATEST_TIERED = -2, -3, -4, -5
 
 
 @pytest.fixture(scope="module")
-def buckets():
-    with store.seaweedfs() as buckets:
+def buckets(pytestconfig):
+    with store.STORES[pytestconfig.getoption("--store")]() as buckets:
         yield buckets
 
 
