@@ -283,7 +283,8 @@ let host: [Target] = part(
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
     library("WebClient", ["CCurl", "Libc", "Primitives"], settings: testable),
     library(
-      "S3", ["Libc", "Machine", "Primitives", "Records", "Settings", "Signatures", "WebClient"], settings: testable),
+      "S3", ["JSON", "Libc", "Machine", "Primitives", "Records", "Settings", "Signatures", "WebClient"],
+      settings: testable),
     library("IdentityProviders", ["WebClient", "WebTokens", "JSON", "Primitives", "Libc"]),
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),

@@ -453,7 +453,11 @@ groups:
           description: 'Check the link. If the source is gone: streamsocial mirror promote {{ $labels.mirror }}'
 
       - alert: BucketFailing
-        expr: sum(streamsocial_bucket_problems{job="kafka"}) > 0
+        # The second part finds brokers without the bucket.
+        expr: >-
+          sum(streamsocial_bucket_problems{job="kafka"}) > 0
+          or count(kafka_server_replicamanager_atminisrpartitioncount{job="kafka"})
+            > count(streamsocial_bucket_problems{job="kafka"})
         for: 30s
         labels: {severity: warn}
         annotations:

@@ -858,6 +858,21 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="BucketFailing",alertstate="firing"})'
         exp_samples: []
 
+  - name: One broker lacks the bucket for a minute
+    interval: 5s
+    input_series:
+      - {series: 'kafka_server_replicamanager_atminisrpartitioncount{job="kafka",instance="127.0.0.1:9404"}', values: '0x18'}
+      - {series: 'kafka_server_replicamanager_atminisrpartitioncount{job="kafka",instance="127.0.0.1:9405"}', values: '0x18'}
+      - {series: 'streamsocial_bucket_problems{job="kafka",instance="127.0.0.1:9404"}', values: '0x18'}
+      - {series: 'streamsocial_bucket_problems{job="kafka",instance="127.0.0.1:9405"}', values: '_x12 0x6'}
+    promql_expr_test:
+      - eval_time: 50s
+        expr: 'count by (severity) (ALERTS{alertname="BucketFailing",alertstate="firing"})'
+        exp_samples: [{labels: '{severity="warn"}', value: 1}]
+      - eval_time: 75s
+        expr: 'count by (severity) (ALERTS{alertname="BucketFailing",alertstate="firing"})'
+        exp_samples: []
+
   # One consumer stands still from 30 to 60 s.
   - name: The results of a consumer are stale
     interval: 5s

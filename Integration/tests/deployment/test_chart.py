@@ -91,6 +91,14 @@ def test_each_broker_has_its_own_address_outside():
     assert service["spec"]["selector"]["statefulset.kubernetes.io/pod-name"] == "kafka-3"
 
 
+@pytest.mark.parametrize(("given", "used"), [("", "kafka"), ("backup", "backup")])
+def test_the_brokers_account_may_read_their_racks(given, used):
+    objects = render(EVERYTHING, f"brokers.serviceAccountName={given}")
+    assert pods(objects)["StatefulSet", "kafka"]["spec"]["serviceAccountName"] == used
+    assert objects["ClusterRoleBinding", "streamsocial.social.kafka"]["subjects"][0]["name"] == used
+    assert (("ServiceAccount", "kafka") in objects) == (not given)
+
+
 def test_settings_keep_their_values():
     settings = {"log.retention.bytes": 10_000_000_000, "super.users": "User:ada", "a.rule": "\\1\n$x", "a.flag": False}
     files = render(EVERYTHING, in_json={"brokers.settings": settings})["ConfigMap", "kafka"]["data"]

@@ -6,6 +6,12 @@ public protocol ObjectStore: AnyObject, Sendable {
   func perform(_ request: ObjectRequest) -> Result<ObjectAnswer, ObjectFailure>
   /// Calls `done` once, later and on any thread.
   func send(_ request: ObjectRequest, _ done: @escaping @Sendable (Result<ObjectAnswer, ObjectFailure>) -> Void)
+  /// Whether the store's answers show that it keeps replaced and deleted objects as old versions.
+  var keepsVersions: Bool { get }
+}
+
+extension ObjectStore {
+  public var keepsVersions: Bool { false }
 }
 
 public enum ObjectRequest: Sendable {
@@ -54,8 +60,15 @@ public struct ObjectFailure: Error, Equatable, Sendable, CustomStringConvertible
   public let kind: Kind
   /// What is wrong, for an operator. It has no secrets.
   public let description: String
+  /// Whether the store is unavailable until somebody changes something, so that waiting alone does not help.
+  public private(set) var isRefusal = false
 
   public init(_ kind: Kind, _ description: String) { (self.kind, self.description) = (kind, description) }
+
+  public init(refusal description: String) {
+    self.init(.unavailable, description)
+    isRefusal = true
+  }
 
   /// Whether the object itself is at fault, so that another attempt would fail, too.
   public var isLasting: Bool { kind == .missing || kind == .damaged }

@@ -48,7 +48,12 @@ extension PartitionLog {
       var isDue = end <= localStartOffset || (config.localRetentionBytes >= 0 && size >= config.localRetentionBytes)
       if isLast { isDue = false }
       if !isDue, config.localRetentionMs >= 0 {
-        let newest = try segment.largestTimestamp()
+        var newest = try segment.largestTimestamp()
+        // A timestamp in the future would keep all later segments, too. Such a segment ages from its end.
+        if newest > now, !isLast { newest = segments[index + 1].created }
+        if newest > now, isLast, now.subtracting(clamping: segment.created) > config.localRetentionMs {
+          try roll(at: end, now: now)
+        }
         isDue = now.subtracting(clamping: newest >= 0 ? newest : segment.created) > config.localRetentionMs
       }
       guard isDue else { break }

@@ -1,13 +1,9 @@
-import Machine
 import Primitives
 import Signatures
 
 /// Signs requests with AWS Signature Version 4.
 struct RequestSigner {
-  let id: String
-  let secret: String
-  /// Only temporary keys have one.
-  var token: String?
+  let keys: AccessKeys
 
   /// The headers with those that prove who sends the request.
   ///
@@ -20,16 +16,18 @@ struct RequestSigner {
   ) -> [String: String] {
     let time = Timestamp.wholeSeconds(milliseconds: now).filter { $0 != "-" && $0 != ":" }
     var headers = headers
-    (headers["x-amz-date"], headers["x-amz-security-token"]) = (time, token)
+    headers["x-amz-date"] = time
+    headers["x-amz-security-token"] = keys.token
     let sorted = headers.sorted { $0.key < $1.key }
     let names = sorted.map(\.key).joined(separator: ";")
     let lines = sorted.map { "\($0.key):\($0.value)\n" }.joined()
     let request = [method, path, query, lines, names, headers["x-amz-content-sha256"] ?? ""].joined(separator: "\n")
     let scope = [String(time.prefix(8)), region, "s3", "aws4_request"]
-    let key = scope.reduce(Array("AWS4\(secret)".utf8)) { HashFunction.sha256.hmac(Array($1.utf8), key: $0) }
+    let key = scope.reduce(Array("AWS4\(keys.secret)".utf8)) { HashFunction.sha256.hmac(Array($1.utf8), key: $0) }
     let text = ["AWS4-HMAC-SHA256", time, scope.joined(separator: "/"), Self.sha256(Array(request.utf8))]
     let signature = Signature.of(Array(text.joined(separator: "\n").utf8), key: key)
-    headers["authorization"] = "\(text[0]) Credential=\(id)/\(text[2]), SignedHeaders=\(names), Signature=\(signature)"
+    headers["authorization"] =
+      "\(text[0]) Credential=\(keys.id)/\(text[2]), SignedHeaders=\(names), Signature=\(signature)"
     return headers
   }
 
@@ -49,27 +47,4 @@ struct RequestSigner {
   }
 
   private static func digits(_ byte: UInt8) -> String { (byte < 16 ? "0" : "") + String(byte, radix: 16) }
-}
-
-extension RequestSigner {
-  /// Reads a file like AWS's `credentials`, or one that sets AWS's variables. Of several profiles, `default` counts.
-  init(keys text: String, file: String) throws(ObjectFailure) {
-    var profiles: [Substring: [String: String]] = [:]
-    var profile: Substring = "default"
-    for line in text.split(whereSeparator: \.isNewline) {
-      let words = line.split { $0.isWhitespace || $0 == "\"" || $0 == "'" }.prefix { !$0.hasPrefix("#") }
-      let entry = words.drop { $0 == "export" }.joined()
-      if entry.hasPrefix("["), entry.hasSuffix("]") { profile = entry.dropFirst().dropLast() }
-      let parts = entry.split(separator: "=", maxSplits: 1)
-      if parts.count == 2 { profiles[profile, default: [:]][parts[0].lowercased()] = String(parts[1]) }
-    }
-    guard let values = profiles.count == 1 ? profiles.first?.value : profiles["default"],
-      let id = values["aws_access_key_id"], let secret = values["aws_secret_access_key"]
-    else {
-      let place = profiles.count > 1 ? " under [default]" : ""
-      throw ObjectFailure(
-        .unavailable, "\(file) needs the lines aws_access_key_id=… and aws_secret_access_key=…\(place)")
-    }
-    self.init(id: id, secret: secret, token: values["aws_session_token"])
-  }
 }

@@ -13,6 +13,9 @@ extension Setting {
     "streamsocial.remote.addressing", .oneOf(["path", "host"]), nil)
   public static let streamsocialRemoteCacheBytes = Setting(
     "streamsocial.remote.cache.bytes", .long(from: 8 << 20), "134217728")
+  public static let streamsocialRemoteEncryption = Setting(
+    "streamsocial.remote.encryption", .oneOf(["AES256", "aws:kms", "aws:kms:dsse"]), nil)
+  public static let streamsocialRemoteKMSKeyID = Setting("streamsocial.remote.kms.key.id", .string, nil)
   public static let streamsocialRemoteKeysLocation = Setting("streamsocial.remote.keys.location", .string, nil)
   public static let streamsocialRemoteNewTopics = Setting("streamsocial.remote.new.topics", .boolean, "false")
   public static let streamsocialRemoteRegion = Setting("streamsocial.remote.region", .string, nil)
@@ -24,7 +27,8 @@ extension Setting {
     remoteLogStorageSystemEnable, remoteLogManagerCopyMaxBytesPerSecond, remoteLogManagerFetchMaxBytesPerSecond,
     streamsocialBackupIntervalMs, streamsocialRemoteAddressing, streamsocialRemoteCacheBytes,
     streamsocialRemoteKeysLocation, streamsocialRemoteNewTopics, streamsocialRemoteRegion,
-    streamsocialRemoteTruststoreLocation, streamsocialRemoteURL,
+    streamsocialRemoteTruststoreLocation, streamsocialRemoteURL, streamsocialRemoteEncryption,
+    streamsocialRemoteKMSKeyID,
   ]
 
   /// The ids of the last deleted topics. The controller writes it for all brokers. Only these topics are deleted in
@@ -47,7 +51,11 @@ package struct BucketSettings: Equatable, Sendable {
   /// The beginning of all keys. It is empty, or ends with a slash.
   package let prefix: String
   package let region: String
-  package let keysFile: String
+  /// Nil if AWS's variables say where the keys come from.
+  package let keysFile: String?
+  /// How the store is asked to encrypt new objects, and with which of its keys. Nil for the bucket's defaults.
+  package let encryption: String?
+  package let kmsKeyID: String?
   /// A file with trusted certificates. Nil for those of the system.
   package let authorities: String?
 
@@ -94,13 +102,17 @@ package struct BucketSettings: Equatable, Sendable {
       throw Problem(
         setting: .streamsocialRemoteRegion, description: "a region's name has only letters, digits and dashes")
     }
-    guard let keys = text(.streamsocialRemoteKeysLocation) else {
+    keysFile = text(.streamsocialRemoteKeysLocation)
+    authorities = text(.streamsocialRemoteTruststoreLocation)
+    encryption = text(.streamsocialRemoteEncryption)
+    kmsKeyID = text(.streamsocialRemoteKMSKeyID)
+    guard let kmsKeyID else { return }
+    guard encryption?.hasPrefix("aws:kms") == true, isPlain(kmsKeyID[...], "-_.:/") else {
       throw Problem(
-        setting: .streamsocialRemoteKeysLocation,
-        description: "\(Setting.streamsocialRemoteKeysLocation) is missing; name a file with the lines "
-          + "aws_access_key_id=… and aws_secret_access_key=…")
+        setting: .streamsocialRemoteKMSKeyID,
+        description: "\(Setting.streamsocialRemoteKMSKeyID) must be a key's id, alias or ARN, and needs "
+          + "\(Setting.streamsocialRemoteEncryption)=aws:kms")
     }
-    (keysFile, authorities) = (keys, text(.streamsocialRemoteTruststoreLocation))
   }
 }
 

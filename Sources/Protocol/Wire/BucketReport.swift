@@ -15,6 +15,12 @@ package struct BucketReport: WireStruct {
 
   package init() {}
 
+  /// Nil from brokers of release 0.4.
+  package var store: StoreReport? {
+    get { (laterFields[0] as [StoreReport]).first }
+    set { laterFields[0] = newValue.map { [$0] } ?? [StoreReport]() }
+  }
+
   package mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int64(&storedBytes)
     try c.int64(&pendingRecords)

@@ -24,3 +24,19 @@ import Testing
     #expect(reopened.producers.producer(ProducerID(7))?.lastSequence == 4, "seed \(seed)")
   }
 }
+
+@Test func aSegmentWithATimestampInTheFutureAgesFromItsEnd() throws {
+  var config = LogConfig()
+  config.isTiered = true
+  config.localRetentionMs = 1000
+  let log = try openLog(MemoryFileSystem(), config)
+  func ends(after milliseconds: Int64) throws -> [Offset] {
+    try log.offloadableEnds(now: start + milliseconds, highWatermark: log.logEndOffset, mayRoll: true)
+  }
+  try log.add(try makeBatch(timestamp: start + 3_000_000))
+  #expect(try ends(after: 2000) == [])
+  try log.add(try makeBatch(timestamp: start + 2500), now: start + 2500)
+  #expect(try ends(after: 3000) == [])
+  #expect(try ends(after: 3001) == [Offset(1)])
+  #expect(try ends(after: 3501) == [Offset(1), Offset(2)])
+}

@@ -7,7 +7,8 @@ import Testing
 
 /// The keys, the time and the signatures are the examples in S3's documentation of Signature Version 4.
 @Suite struct SigningTests {
-  private let signer = RequestSigner(id: "AKIAIOSFODNN7EXAMPLE", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY")
+  private let signer = RequestSigner(
+    keys: AccessKeys(id: "AKIAIOSFODNN7EXAMPLE", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"))
 
   private func signed(
     _ signer: RequestSigner, path: String, query: [String: String] = [:], headers: [String: String] = [:]
@@ -32,17 +33,19 @@ import Testing
   @Test(arguments: [
     "[other]\naws_access_key_id = no\n[default]\r\naws_access_key_id = id\r\naws_secret_access_key = a/b=\r\naws_session_token=t",
     "export AWS_ACCESS_KEY_ID=\"id\" # ours\nAWS_SECRET_ACCESS_KEY='a/b='\nAWS_SESSION_TOKEN=t\n",
+    #"{"Version": 1, "AccessKeyId": "id", "SecretAccessKey": "a/b=", "SessionToken": "t"}"#,
+    #"credential_process = echo '{"AccessKeyId": "id", "SecretAccessKey": "a/b=", "SessionToken": "t"}'"#,
   ])
   func temporaryKeysAreReadAndSigned(_ file: String) throws {
-    let signer = try RequestSigner(keys: file, file: "keys")
-    #expect(signer.id == "id" && signer.secret == "a/b=")
+    let signer = try RequestSigner(keys: source(file: file).fetch(trusting: nil))
+    #expect(signer.keys.id == "id" && signer.keys.secret == "a/b=")
     let headers = signed(signer, path: "/")
     #expect(headers["x-amz-security-token"] == "t")
     #expect(headers["authorization"]?.contains("x-amz-date;x-amz-security-token,") == true)
   }
 
   @Test func aWrongFileIsNotQuoted() {
-    let failure = #expect(throws: ObjectFailure.self) { try RequestSigner(keys: "id:hunter2", file: "keys") }
+    let failure = #expect(throws: ObjectFailure.self) { try source(file: "id:hunter2") }
     #expect(failure?.description.contains("hunter2") == false)
   }
 }
@@ -65,6 +68,34 @@ import Testing
       let failure = answer.failure(of: "key", isConditional: isConditional)
       #expect(failure?.kind == kind && failure?.description.contains("hunter2") == false, "\(status) \(code)")
     }
+  }
+
+  @Test func onlyABusyStoreIsWorthWaitingFor() {
+    func isRefusal(_ status: Int, _ code: String) -> Bool? {
+      reply(status, "<Code>\(code)</Code>").failure(of: "key", isConditional: false)?.isRefusal
+    }
+    for (status, code) in [(503, "SlowDown"), (429, ""), (400, "RequestTimeout"), (404, "")] {
+      #expect(isRefusal(status, code) == false, "\(status)")
+    }
+    for (status, code) in [(403, "AccessDenied"), (404, "NoSuchBucket"), (301, ""), (501, "NotImplemented")] {
+      #expect(isRefusal(status, code) == true, "\(status)")
+    }
+  }
+
+  @Test func anArchivedObjectIsNeitherThereNorLost() {
+    func head(_ headers: [String: String]) -> ObjectFailure? {
+      S3Reply(answer: .init(status: 200, headers: headers)).failure(of: "key", isConditional: false, isHead: true)
+    }
+    let read = reply(403, "<Code>InvalidObjectState</Code><StorageClass>DEEP_ARCHIVE</StorageClass>")
+    for failure in [
+      head(["x-amz-storage-class": "DEEP_ARCHIVE"]), head(["x-amz-archive-status": "DEEP_ARCHIVE_ACCESS"]),
+      read.failure(of: "key", isConditional: false),
+    ] {
+      #expect(failure?.isLasting == false)
+      #expect(failure?.description.contains("storage class DEEP_ARCHIVE") == true)
+    }
+    #expect(head(["x-amz-storage-class": "GLACIER_IR"]) == nil)
+    #expect(head(["x-amz-storage-class": "GLACIER", "x-amz-restore": #"ongoing-request="false""#]) == nil)
   }
 
   @Test func aListingNamesItsNextPage() throws {

@@ -38,6 +38,8 @@ brokers:
   env: []
   volumes: []
   volumeMounts: []
+  # An existing account for the brokers, for example one with a cloud identity for the bucket.
+  serviceAccountName: ""
 
 # Spreads the brokers over the values of this label of Kubernetes' machines, and each partition over these racks.
 racks:

@@ -1,3 +1,4 @@
+import Machine
 import MirrorLinks
 import Partitions
 import Primitives
@@ -10,6 +11,7 @@ final class LogsHandler {
   private let mirrors: Mirrors
   /// Nil without a bucket.
   weak var backup: BackupRounds?
+  var store: (objects: any ObjectStore, address: String)?
 
   init(_ partitions: HostedPartitions, _ logDirectory: String, _ mirrors: Mirrors) {
     self.mirrors = mirrors
@@ -17,9 +19,18 @@ final class LogsHandler {
     self.logDirectory = logDirectory
   }
 
+  private var bucketReport: BucketReport? {
+    guard var report = backup?.status, let store else { return nil }
+    var facts = StoreReport()
+    facts.address = store.address
+    facts.keepsVersions = store.objects.keepsVersions
+    report.store = facts
+    return report
+  }
+
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
     if request.wantsMirrors {
-      return context.reply(of: (mirrors.reports, backup?.status)) { mirrors, bucket in
+      return context.reply(of: (mirrors.reports, bucketReport)) { mirrors, bucket in
         var response = DescribeLogDirsResponse(mirrors: mirrors)
         response.bucket = bucket
         return response

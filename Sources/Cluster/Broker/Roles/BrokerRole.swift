@@ -54,6 +54,7 @@ final class BrokerRole: @unchecked Sendable {
       directory, partitions, calls, leaders, network, random: random, secrets: machine.secrets)
     self.handlers = handlers
     handlers.logs.backup = backup
+    handlers.logs.store = machine.bucket.map { ($0, configuration.bucket?.url ?? "") }
     server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
     // A long poll would otherwise stay until its time is up.
     server.sessionEnded = { [largeBatches = handlers.largeBatches] session in

@@ -15,6 +15,8 @@ public struct BucketView: Codable, Sendable, Equatable {
   /// The first few things that keep failing, and the number of all.
   public var problems: [String] = []
   public var problemCount = 0
+  /// True if the store keeps deleted objects as old versions. Absent if no broker has seen that.
+  public var keepsVersions: Bool?
 
   /// What is wrong, as a part of a sentence. Nil if all is well.
   var problem: String? {
@@ -31,25 +33,31 @@ public struct BucketView: Codable, Sendable, Equatable {
     let size = storedBytes.map { "\(Phrase.bytes(Double($0))) of records" } ?? "the size is unknown"
     let least = storedBytes == nil ? "at least " : ""
     let backup = backupLagMilliseconds.map { "the backup is \(least)\(Phrase.time(Double($0))) behind" }
-    return "Bucket: \(size); \(backup ?? "there is no backup")"
+    let versions = keepsVersions == true ? "; the store keeps deleted records as old versions" : ""
+    return "Bucket: \(size); \(backup ?? "there is no backup")\(versions)"
   }
 }
 
 extension BucketView {
   /// Nil if there are no reports.
   ///
-  /// - Parameter areAll: whether every partition's leader has sent one.
-  init?(_ reports: [BucketReport], areAll: Bool) {
+  /// - Parameters:
+  ///   - answers: by broker. One without a bucket has no report.
+  ///   - areAll: whether every partition's leader has answered.
+  init?(_ answers: [Int32: BucketReport?], areAll: Bool) {
+    let reports = answers.values.compactMap(\.self)
     guard !reports.isEmpty else { return nil }
     let lag = reports.map(\.backupLag).filter { $0 >= 0 }.max()
-    let isKnown = areAll && reports.allSatisfy { $0.storedBytes >= 0 }
+    let mismatches = BucketMismatches(answers).sentences
+    let isKnown = areAll && mismatches.isEmpty && reports.allSatisfy { $0.storedBytes >= 0 }
     self.init(
       storedBytes: isKnown ? reports.reduce(Int64(0)) { $0.adding(clamping: $1.storedBytes) } : nil,
       pendingRecords: reports.reduce(0) { $0.adding(clamping: $1.pendingRecords) },
       pendingDeletions: reports.reduce(0) { $0 + Int($1.pendingDeletions) }, backupLagMilliseconds: lag,
       backupIntervalMilliseconds: lag == nil ? nil : reports.map(\.backupInterval).max(),
-      problems: Array(reports.flatMap(\.problems).sorted().prefix(10)),
-      problemCount: reports.reduce(0) { $0 + Int($1.problemCount) })
+      problems: mismatches + Array(reports.flatMap(\.problems).sorted().prefix(10)),
+      problemCount: reports.reduce(mismatches.count) { $0 + Int($1.problemCount) })
+    if reports.contains(where: { $0.store?.keepsVersions == true }) { keepsVersions = true }
   }
 }
 

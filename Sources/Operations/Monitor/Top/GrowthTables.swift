@@ -113,7 +113,7 @@ extension StatusReport {
       let members: JSON = [
         "stored_bytes": bucket.storedBytes.json, "pending_records": bucket.pendingRecords.json,
         "pending_deletions": bucket.pendingDeletions.json, "backup_lag_ms": bucket.backupLagMilliseconds.json,
-        "problems": bucket.problems.json,
+        "problems": bucket.problems.json, "keeps_versions": (bucket.keepsVersions ?? false).json,
       ]
       return ("bucket", members)
     }

@@ -10,6 +10,9 @@ metadata:
     {{- merge $own .Values.pods.annotations | toYaml | nindent 4 }}
 spec:
   {{- include "streamsocial.pod" . | nindent 2 }}
+  {{- if or .Values.racks.enabled .Values.brokers.serviceAccountName }}
+  serviceAccountName: {{ .Values.brokers.serviceAccountName | default (include "streamsocial.name" .) | quote }}
+  {{- end }}
   affinity:
     podAntiAffinity:
       {{- if .Values.brokers.onePerMachine }}
@@ -26,7 +29,6 @@ spec:
       maxSkew: 1
       whenUnsatisfiable: DoNotSchedule
       labelSelector: {matchLabels: {{ $labels }}}
-  serviceAccountName: {{ include "streamsocial.name" . }}
   initContainers:
     - name: find-rack
       {{- include "streamsocial.container" . | nindent 6 }}

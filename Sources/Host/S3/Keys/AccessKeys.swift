@@ -1,0 +1,54 @@
+import JSON
+import Libc
+import Machine
+
+/// The keys with which requests are signed.
+struct AccessKeys: Hashable {
+  var id: String
+  var secret: String
+  /// Only temporary keys have one.
+  var token: String?
+  /// Seconds since 1970. Nil if their source has named no end.
+  var expiresAt: Int64?
+}
+
+extension AccessKeys {
+  /// Reads the JSON of a credential process, or of a container's endpoint.
+  init(json text: String, from source: String) throws(ObjectFailure) {
+    let json = try? JSON(parsing: text)
+    try self.init(from: source) { json?[$0]?.string }
+  }
+
+  /// Takes the fields by AWS's names. Errors quote none of them.
+  init(from source: String, field: (String) -> String?) throws(ObjectFailure) {
+    self.init(id: field("AccessKeyId") ?? "", secret: field("SecretAccessKey") ?? "")
+    token = [field("SessionToken"), field("Token")].compactMap(\.self).first { !$0.isEmpty }
+    let fitsHeaders = (id + (token ?? "")).utf8.allSatisfy { $0 > 0x20 }
+    guard !id.isEmpty, !secret.isEmpty, fitsHeaders else {
+      throw ObjectFailure(refusal: "\(source) gives no valid AccessKeyId and SecretAccessKey")
+    }
+    guard let end = field("Expiration") else { return }
+    guard let seconds = Self.seconds(of: end) else {
+      throw ObjectFailure(refusal: "\(source) gives an Expiration that is not like 2030-01-31T12:00:00Z")
+    }
+    expiresAt = seconds
+  }
+
+  /// Reads a time of RFC 3339. Without a zone it is in UTC.
+  private static func seconds(of text: String) -> Int64? {
+    let numbers = text.prefix(19).split { !$0.isNumber }.compactMap { Int16($0) }.map { Int32($0) }
+    guard numbers.count == 6 else { return nil }
+    var parts = tm()
+    parts.tm_year = numbers[0] - 1900
+    parts.tm_mon = numbers[1] - 1
+    parts.tm_mday = numbers[2]
+    parts.tm_hour = numbers[3]
+    parts.tm_min = numbers[4]
+    parts.tm_sec = numbers[5]
+    let local = Int64(timegm(&parts))
+    let zone = String(text.dropFirst(19).drop { $0 == "." || $0.isNumber }).filter { $0 != ":" }
+    if ["", "Z", "z"].contains(zone) { return local }
+    guard zone.count == 5, let offset = Int64(zone) else { return nil }
+    return local - offset / 100 * 3600 - offset % 100 * 60
+  }
+}
