@@ -40,9 +40,11 @@ package struct UserRecords {
   /// Each is a JSON object.
   package var values: [[UInt8]] { records.compactMap(\.record.value).map { Self.sanction(in: $0) ?? $0 } }
 
-  /// A moderator's decision as the user's stream tells it.
+  /// A moderator's decision or a lock, as the user's stream tells it.
   private static func sanction(in value: [UInt8]) -> [UInt8]? {
-    guard let event = try? Event(json: value), let target = event.sanction?.target else { return nil }
+    guard let event = try? Event(json: value) else { return nil }
+    if event.type == .lock { return event.clientJSON }
+    guard let target = event.sanction?.target else { return nil }
     let subject = target.post.map { ("post_id", $0.description.json) } ?? ("target_id", target.user.json)
     return Array(
       JSON.object([("id", event.id.description.json), ("type", event.type.rawValue.json), subject]).text().utf8)

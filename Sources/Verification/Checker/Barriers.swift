@@ -43,6 +43,11 @@ struct Barriers {
     blocks.contains { $0.user == user && $0.target == target && $0.since < stamp && stamp < $0.until ?? .max }
   }
 
+  /// Whether a block between the two holds, or has held at some time after this one.
+  func wereBlocked(_ one: CheckedUser, _ other: CheckedUser, after stamp: Int64) -> Bool {
+    blocks.contains { Set([$0.user, $0.target]) == [one, other] && stamp < $0.until ?? .max }
+  }
+
   func wasDeleted(_ post: String, of author: CheckedUser, before stamp: Int64 = .max) -> Bool {
     deletions.contains { $0.user == author && $0.arrival < stamp && ($0.type == "account_deleted" || $0.about == post) }
   }

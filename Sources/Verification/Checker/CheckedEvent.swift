@@ -39,6 +39,7 @@ struct CheckedEvent {
   var about = ""
   var other = CheckedUser()
   var text = ""
+  var repliers = ""
   var attachments: String?
   var isImported = false
   var appID: String?
@@ -50,11 +51,11 @@ struct CheckedEvent {
 
   /// Unix milliseconds, from the id.
   var time: Int64 { Self.time(of: id) }
-  var stamp: Int64 { min(time, arrival) }
+  var stamp: Int64 { !isImported && (type == "lock" || type == "remove_follower") ? arrival : min(time, arrival) }
   /// The post, comment or share that it creates, as `about` names it.
   var post: String { user.digits + id }
   /// The post or user that it is about, as tables name it.
-  var target: String { about.isEmpty ? "\(other)" : about }
+  var target: String { about.isEmpty ? "\(type == "lock" || type == "unlock" ? user : other)" : about }
 
   static func time(of id: some StringProtocol) -> Int64 { Int64(id.prefix(12), radix: 16) ?? 0 }
 
@@ -68,6 +69,10 @@ struct CheckedEvent {
       ("user-actions", ["report", "dismiss"], ["user_id", "reason"]),
       ("user-actions", ["follow", "unfollow", "mute", "unmute", "block", "unblock"], ["user_id", "target_id"]),
       ("user-actions", ["account_deleted", "profile", "mark_read"], ["user_id"]),
+      ("user-actions", ["lock", "unlock"], ["user_id"]),
+      ("user-actions", ["accept_follower", "remove_follower"], ["user_id", "target_id"]),
+      ("user-actions", ["mute_thread", "unmute_thread"], ["user_id", "post_id"]),
+      ("user-actions", ["limit_replies"], ["user_id", "post_id", "repliers"]),
       ("content-interactions", ["view"], ["user_id", "post_id", "millis"]),
       ("content-interactions", ["click", "save"], ["user_id", "post_id"]),
       ("content-interactions", ["react"], ["user_id", "post_id", "reaction"]),
@@ -90,7 +95,7 @@ struct CheckedEvent {
     if need.fields.contains("text"), case .json(let json) = fields["attachments"] { attachments = json }
     for field in need.fields { guard take(field, fields[field]) else { return nil } }
     if !takeModeration(fields) { return nil }
-    if ["delete", "edit"].contains(type), other != user { return nil }
+    if ["delete", "edit", "limit_replies"].contains(type), other != user { return nil }
     if ["post", "comment", "share", "edit", "profile"].contains(type), !Self.isPublic(fields["visibility"]) {
       return nil
     }
@@ -114,6 +119,9 @@ struct CheckedEvent {
       else { return false }
       (about, other) = (author.digits + id, author)
       return true
+    case ("repliers", .text(let name)):
+      repliers = name
+      return ["everybody", "followers", "followed", "nobody"].contains(name)
     case ("text", nil): return isAttached && type != "edit"
     case (_, .text(let words)) where field != "millis":
       if field == "text" { text = words }

@@ -53,6 +53,11 @@ public struct Expected {
 
   /// Adds the next record of the log. `fields` is nil if its value is not a JSON object of at most 64 KiB.
   public mutating func read(offset: Int64, timestamp: Int64, fields: [String: Value]?) {
+    var fields = fields
+    if let stored = fields, stored["type"] == .text("suspend"), stored["means"] == .text("lock") {
+      fields?["type"] = .text("lock")
+      fields?["user_id"] = stored["target_id"]
+    }
     guard let fields, case .text(let name) = fields["id"], let id = CheckedEvent.digits(name),
       case .text(let type) = fields["type"], Self.isTypeName(type)
     else {
@@ -80,7 +85,7 @@ public struct Expected {
 
   /// The types that a sink uses besides `account_deleted`, if not all. It does not remember the ids of others.
   private static let used: [String: Set<String>] = [
-    "search-index": ["post", "comment", "edit", "delete"],
+    "search-index": ["lock", "post", "comment", "edit", "delete"],
     "notifications": ["post", "comment", "edit", "delete", "like", "unlike", "share", "unshare", "follow", "unfollow"],
     "recommendations": ["comment", "share", "like", "follow"],
   ]
@@ -131,13 +136,14 @@ public struct Expected {
     let own: [String: Set<String>] =
       switch sink {
       case "search-index": ["doc": docs(history)]
-      case "timeline": timeline(history)
+      case "timeline": timeline(history).merging(audiences) { $0.union($1) }
       case "notifications": notifications(history)
       case "analytics": analytics(history)
       case "recommendations": ["taste": tastes]
       default: [:]
       }
-    let ended = ["timeline", "notifications"].contains(sink) ? history.endedRows : []
+    var ended = ["timeline", "notifications"].contains(sink) ? history.endedRows : []
+    if sink == "search-index" { ended = everLocked }
     return own.merging(["amend": history.amendedRows, "ended": ended.union(history.attachedRows), "gone": Set(gone.map { "\($0)" })]) { $1 }
   }
 

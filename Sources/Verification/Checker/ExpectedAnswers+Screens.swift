@@ -8,7 +8,8 @@ extension ExpectedAnswers {
   /// A post's line, or that of its placeholder. Nil if it has neither.
   private func entry(_ event: CheckedEvent) -> String? {
     if isShown(event) { return line(event) }
-    guard event.type == "comment", !hides(event.user), !hides(event.other) else { return nil }
+    let isHidden = [event.user, event.other].contains { hidesReplies(to: $0, around: event) }
+    guard event.type == "comment", !isHidden else { return nil }
     return comments(on: event).contains { entry($0) != nil } ? "\(event.id)|placeholder" : nil
   }
 

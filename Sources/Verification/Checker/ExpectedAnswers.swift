@@ -12,6 +12,9 @@ public struct ExpectedAnswers {
   private let hiding: [CheckedEvent]
   /// All posts and comments, also deleted ones, the newest first.
   let written: [CheckedEvent]
+  let writtenByName: [String: CheckedEvent]
+  let locks: [CheckedEvent]
+  let limits: [CheckedEvent]
   /// The events that were not undone, the newest first.
   let lasting: [CheckedEvent]
   /// The newest event of each bond that holds.
@@ -30,6 +33,9 @@ public struct ExpectedAnswers {
     sanctions = Sanctions(living)
     hiding = logs.flatMap(\.hides)
     written = logs.flatMap(\.events).filter { ["post", "comment"].contains($0.type) }.sorted { $0.id > $1.id }
+    writtenByName = Dictionary(written.map { ($0.post, $0) }) { $1 }
+    locks = logs.flatMap(\.locks)
+    limits = logs.flatMap(\.limits)
     lasting = living.filter(outcomes.lasts).sorted { $0.id > $1.id }
     for event in lasting.reversed() {
       if let bond = Outcomes.bond(of: event) { bonds[bond] = event }
@@ -50,7 +56,7 @@ public struct ExpectedAnswers {
     bonds.values.contains { $0.type == type && $0.user == user && $0.other == other }
   }
 
-  private func areBlocked(_ one: CheckedUser, _ other: CheckedUser) -> Bool {
+  func areBlocked(_ one: CheckedUser, _ other: CheckedUser) -> Bool {
     has(one, "block", other) || has(other, "block", one)
   }
 
@@ -74,9 +80,7 @@ public struct ExpectedAnswers {
 
   /// The authors of the post above a comment, and of the highest known post of its thread.
   func keepers(of comment: CheckedEvent) -> [CheckedUser] {
-    var highest = comment
-    while let parent = written.first(where: { $0.post == highest.about }), parent.type == "comment" { highest = parent }
-    return [comment.other, highest.other]
+    [comment.other, top(of: comment).owner]
   }
 
   /// Whether a post, comment, share, like or follow exists for anybody.
@@ -85,16 +89,17 @@ public struct ExpectedAnswers {
     guard event.type == "comment" else { return true }
     let keepers = keepers(of: event)
     if hiding.contains(where: { $0.about == event.post && keepers.contains($0.user) }) { return false }
+    if !wasInvited(event) || keepers.contains(where: { areBlocked($0, event.user) }) { return false }
     return ![event.stamp, outcomes.edited(event).stamp ?? event.stamp].contains { stamp in
-      barriers.wereBlocked(event.user, event.other, at: stamp) || barriers.hadBlocked(keepers[1], event.user, at: stamp)
+      keepers.contains { barriers.wereBlocked(event.user, $0, at: stamp) }
     }
   }
 
   /// For a post, comment or share that exists.
   func shows(_ event: CheckedEvent) -> Bool {
-    if hides(event.user) || !counts(event) { return false }
+    if hides(event.user) || !counts(event) || !isInAudience(of: event) { return false }
     switch event.type {
-    case "comment": return event.user == viewer || !hides(event.other)
+    case "comment": return event.user == viewer || !hidesReplies(to: event.other, around: event)
     case "share": return post(event.about).map(shows) == true
     default: return true
     }
@@ -150,7 +155,8 @@ public struct ExpectedAnswers {
   public func isAbsent(_ user: String) -> Bool { isAbsent(Self.user(user)) }
 
   public var following: [String] {
-    follows.filter { $0.user == viewer && !hides($0.other) && !isAbsent($0.other) }.map { "\($0.other)" }.sorted()
+    grantedFollows.filter { $0.user == viewer && !hides($0.other) && !isAbsent($0.other) }.map { "\($0.other)" }
+      .sorted()
   }
 
   /// The users whom the viewer has muted or blocked.
@@ -160,8 +166,10 @@ public struct ExpectedAnswers {
   }
 
   public func followers(of name: String) -> [String] {
-    if hides(user: name) || isAbsent(name) { return [] }
-    return follows.filter { $0.other == Self.user(name) && !hides($0.user) && counts($0) }.map { "\($0.user)" }
+    if hides(user: name) || isAbsent(name) || !reads(name) { return [] }
+    let listsAll = isLocked(name) && Self.user(name) == viewer
+    let all = grantedFollows.filter { $0.other == Self.user(name) }
+    return all.filter { listsAll || !hides($0.user) && counts($0) }.map { "\($0.user)" }
   }
 
   /// The name, the handle, and the numbers of posts, followers and followed users.
@@ -170,8 +178,8 @@ public struct ExpectedAnswers {
     if gone.contains(user) || sanctions.isSuspended(user) && user != viewer { return [] }
     if has(user, "block", viewer) { return has(viewer, "block", user) ? ["||0|0|0"] : [] }
     let posts = lasting.count { $0.type == "post" && $0.user == user && !sanctions.isTakenDown($0.post) }
-    let followers = follows.count { $0.other == user && counts($0) }
-    let following = follows.count { $0.user == user && !isAbsent($0.other) }
+    let followers = grantedFollows.count { $0.other == user && counts($0) }
+    let following = grantedFollows.count { $0.user == user && !isAbsent($0.other) }
     return ["\(part("name", of: user))|\(handle(of: user))|\(posts)|\(followers)|\(following)"]
   }
 
@@ -205,15 +213,17 @@ public struct ExpectedAnswers {
     var groups: [String: [String]] = [:]
     for event in lasting where ["like", "comment", "share", "follow"].contains(event.type) && event.other == viewer {
       guard event.user != viewer, !hides(event.user), counts(event),
-        event.type == "follow" || post(event.about).map(sanctions.hide) == false
+        event.type == "follow" || post(event.about).map(shows) == true && !hasMutedThread(of: event)
       else { continue }
-      let group = "\(event.type)|\(event.about.suffix(32))"
+      let kind = event.type == "follow" && isLocked(viewer) ? "follow_request" : event.type
+      let group = "\(kind)|\(event.about.suffix(32))"
       if groups[group]?.contains("\(event.user)") != true { groups[group, default: []].append("\(event.user)") }
     }
     for event in lasting
     where ["post", "comment"].contains(event.type) && event.user != viewer && event.other != viewer {
       let versions = [event] + (outcomes.amendments[event.post]?.edits ?? [])
       guard let first = Array(versions.reversed().prefix(while: mentionsViewer)).last, shows(event),
+        !hasMutedThread(of: event),
         !barriers.wereBlocked(event.user, viewer, at: first.stamp)
       else { continue }
       groups["mention|\(event.id)"] = ["\(event.user)"]

@@ -58,7 +58,8 @@ public struct ExpectedStream {
     let hasText = event.about.isEmpty ? texts.values.contains(event.other) : texts[event.about] != nil
     if hasText || event.user == answers.viewer || event.other == answers.viewer { return isCertain ? .must : .may }
     let isFollowed = answers.follows.contains { $0.user == answers.viewer && $0.other == event.other }
-    return wasResumed || !answers.hides(event.other) && (!isHome || isFollowed) ? .may : .mustNot
+    let isOpen = event.about.isEmpty || answers.isInAudience(of: event)
+    return wasResumed || isOpen && !answers.hides(event.other) && (!isHome || isFollowed) ? .may : .mustNot
   }
 
   /// Whether reads show what the event has made.
@@ -80,7 +81,15 @@ public struct ExpectedStream {
     let viewer = answers.viewer
     if event.user == viewer { return true }
     if answers.hides(event.user) || answers.hides(event.other) { return false }
-    if ["like", "follow", "share", "comment"].contains(event.type), event.other == viewer { return true }
+    if !event.about.isEmpty, !answers.isInAudience(of: event) { return false }
+    let isFollowed = answers.follows.contains { $0.user == viewer && $0.other == event.user }
+    if isHome, ["like", "share", "comment"].contains(event.type), answers.hasMutedThread(of: event) {
+      return event.type == "share" && isFollowed
+    }
+    if ["like", "follow", "share", "comment", "accept_follower"].contains(event.type), event.other == viewer {
+      return true
+    }
+    if event.type == "lock" || event.type == "unlock" { return !isHome || isFollowed }
     guard ["post", "comment", "edit", "delete", "share", "unshare", "profile", "account_deleted"].contains(event.type)
     else { return false }
     if !isHome { return true }
@@ -88,6 +97,6 @@ public struct ExpectedStream {
     if event.type == "edit", let post = answers.post(event.about), post.type == "comment", post.other != viewer {
       return false
     }
-    return event.type != "comment" && answers.follows.contains { $0.user == viewer && $0.other == event.user }
+    return event.type != "comment" && isFollowed
   }
 }

@@ -20,16 +20,19 @@ struct Outcomes {
     var attachments: String? { attaching?.attachments }
   }
 
-  private static let kinds = ["like": 1, "follow": 2, "mute": 3, "share": 5, "block": 6, "hide": 8]
+  private static let kinds = [
+    "like": 1, "follow": 2, "mute": 3, "share": 5, "block": 6, "hide": 8, "lock": 9, "accept_follower": 10,
+    "mute_thread": 11,
+  ]
 
   /// The newest end of each bond, as its stamp and offset.
-  private var ends: [Bond: (Int64, Int64)] = [:]
+  private(set) var ends: [Bond: (Int64, Int64)] = [:]
   /// By post.
   private(set) var amendments: [String: Amendment] = [:]
 
   init(_ events: [CheckedEvent]) {
     for event in events {
-      if event.type.hasPrefix("un"), let kind = Self.kinds[String(event.type.dropFirst(2))] {
+      if let kind = Self.kind(endedBy: event.type) {
         let bond = Bond(user: event.user, kind: kind, target: event.target)
         if ends[bond]?.0 ?? .min <= event.stamp { ends[bond] = (event.stamp, event.offset) }
       }
@@ -42,6 +45,16 @@ struct Outcomes {
       }
       amendments[event.about] = amendment
     }
+  }
+
+  private static func kind(endedBy type: String) -> Int? {
+    if type == "remove_follower" { return kinds["accept_follower"] }
+    return type.hasPrefix("un") ? kinds[String(type.dropFirst(2))] : nil
+  }
+
+  /// The name of a user's bond that events of this type begin.
+  static func bond(_ user: CheckedUser, _ type: String, _ target: String) -> Bond {
+    Bond(user: user, kind: kinds[type] ?? 0, target: target)
   }
 
   /// The bond that an event begins. Nil for other events.

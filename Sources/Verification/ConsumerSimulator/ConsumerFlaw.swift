@@ -4,7 +4,17 @@ import Sinks
 package typealias ConsumerFlaw = SimulatedFlaw<ConsumerWorld>
 
 private func answerFlaw(_ name: String) -> ConsumerFlaw {
-  ConsumerFlaw(name, noticedBy: ["C6", "C7"]) { $0.checksAnswers = true }
+  ConsumerFlaw(name, noticedBy: ["C6", "C7"]) {
+    $0.checksAnswers = true
+    $0.hasPrivacy = false
+  }
+}
+
+private func privacyFlaw(_ name: String) -> ConsumerFlaw {
+  ConsumerFlaw(name, noticedBy: ["C6", "C7", "C8"]) {
+    $0.checksAnswers = true
+    $0.hasPrivacy = true
+  }
 }
 
 extension ConsumerSimulation: FlawedSimulation {
@@ -19,6 +29,35 @@ extension ConsumerSimulation: FlawedSimulation {
     ConsumerFlaw("events are counted when they arrive", noticedBy: ["C3"]) { $0.sink = .analytics },
     ConsumerFlaw("a late event undoes a newer one", noticedBy: ["C3"]) { $0.sink = .timeline },
     ConsumerFlaw("a deletion that comes first is forgotten", noticedBy: ["C3"]) { $0.sink = .searchIndex },
+    privacyFlaw("an old id undoes a lock or a removal"),
+    privacyFlaw("an open stream misses the removal of its viewer"),
+    privacyFlaw("a reply from before a block stays"),
+    privacyFlaw("an acceptance outlasts an unfollow"),
+    privacyFlaw("a block only pauses an acceptance"),
+    privacyFlaw("a request is enough to read"),
+    privacyFlaw("a declined request still waits"),
+    privacyFlaw("an uninvited reply is shown"),
+    privacyFlaw("a read without a viewer gets private posts"),
+    privacyFlaw("a muted thread notifies"),
+    privacyFlaw("a reply below a missing post is public"),
+    privacyFlaw("a reply has the audience of its own author"),
+    privacyFlaw("a share publishes a private post"),
+    privacyFlaw("a private account's shares are public"),
+    privacyFlaw("a block hides others' replies from a thread's owner"),
+    privacyFlaw("an owner cannot find a suspended or muted follower"),
+    privacyFlaw("streams tell what happens in private threads"),
+    privacyFlaw("a suspended user may write"),
+    privacyFlaw("a blocked user may reply further down"),
+    privacyFlaw("strangers may write in a private thread"),
+    privacyFlaw("a limit refuses no reply"),
+    privacyFlaw("the threads of a deleted private account open"),
+    privacyFlaw("the rules end at some depth"),
+    privacyFlaw("counts include uninvited replies"),
+    privacyFlaw("a search is ahead of a lock"),
+    privacyFlaw("strangers get a private account's followers"),
+    privacyFlaw("recommendations tell whom a private account follows"),
+    privacyFlaw("a hidden or private post notifies"),
+    privacyFlaw("streams know only the stored locks"),
     answerFlaw("a block holds in one direction"),
     answerFlaw("a deleted post takes comments"),
     answerFlaw("a reaction across a block counts"),

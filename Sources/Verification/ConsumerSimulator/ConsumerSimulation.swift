@@ -15,6 +15,7 @@ import Sinks
 ///
 /// - C6: every page equals the checker's. With lagging consumers, none shows what an applied block or deletion hides.
 /// - C7: a stream sends exactly what its user may see, with the present content, or else a gap.
+/// - C8: a gateway refuses exactly the events that the results forbid.
 package struct ConsumerSimulation: SeededSimulation {
   package let seed: UInt64
   package var world: ConsumerWorld
@@ -24,6 +25,7 @@ package struct ConsumerSimulation: SeededSimulation {
     self.seed = seed
     world = ConsumerWorld(sink: Sink.allCases[Int(seed % UInt64(Sink.allCases.count))])
     world.checksAnswers = seed % 6 == 5
+    world.hasPrivacy = seed % 12 == 11
   }
 
   package func run() -> SimulationOutcome<ConsumerCounters> {
@@ -43,7 +45,7 @@ package struct ConsumerSimulation: SeededSimulation {
     var history: AnswerHistory?
     var violation: String?
     do {
-      history = try AnswerHistory(seed: seed, usesDatabase: world.usesDatabase)
+      history = try AnswerHistory(seed: seed, usesDatabase: world.usesDatabase, hasPrivacy: world.hasPrivacy)
       try history?.run()
     } catch { violation = (error as? Broken)?.promise ?? "C1: \(error)" }
     let story = history?.story ?? []

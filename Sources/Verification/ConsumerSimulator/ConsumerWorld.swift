@@ -13,6 +13,8 @@ package struct ConsumerWorld: Sendable {
   package var usesDatabase = false
   /// Whether the history checks pages and streams, and not one sink's tables.
   package var checksAnswers = false
+  /// Whether the people of such a history also lock their accounts, limit replies and mute threads.
+  package var hasPrivacy = false
 }
 
 /// Counts events, to check that all kinds happen in a series of runs.

@@ -59,7 +59,7 @@ struct Crowd {
     let age = event.isImported ? 400 * 86_400_000 + random.next() % 180_000 : random.next() % 240_000
     event.id = EventID(milliseconds: (now + 90_000 - Int64(age)) / 60_000 * 60_000, using: &random)
     // Only the author changes a post, and nobody follows themselves.
-    if event.type == .delete || event.type == .edit { event.user = event.other ?? event.user }
+    if [.delete, .edit, .limitReplies].contains(event.type) { event.user = event.other ?? event.user }
     if let ruling = event.ruling { event.user = ruling.target.user }
     while event.about == nil, event.ruling == nil, event.other == event.user { event.user = pick(Self.users) }
     if event.topic == .systemEvents { event.user = .nobody }
@@ -95,7 +95,12 @@ struct Crowd {
     case 79..<84:
       .profile([pick([.name, .picture, .bio]): pick(["Ada", ""]), .handle: pick(["ada", "ADA", "grace", ""])])
     case 84: random.chance(0.3) ? .deleteAccount : .unmute(user)
-    case 85..<92: .view(post, milliseconds: 5)
+    case 85..<89:
+      pick([
+        .lock, .lock, .unlock, .acceptFollower(user), .removeFollower(user), .muteThread(post), .unmuteThread(post),
+        .limitReplies(post, .nobody), .limitReplies(post, .followers),
+      ])
+    case 89..<92: .view(post, milliseconds: 5)
     case 92..<94: .click(post)
     case 94: .save(post)
     case 95..<97: .react(post, "heart")
@@ -118,7 +123,7 @@ struct Crowd {
     var event = valid
     event.isImported = false
     var partition = Self.partition(event)
-    var value = event.json
+    var value = event.clientJSON
     var time = timestamp
     func replace(_ old: String, with new: String) {
       value = Array(String(decoding: value, as: UTF8.self).replacing(old, with: new).utf8)

@@ -48,7 +48,7 @@ import Visibility
 }
 
 /// Runs statements on the timeline's results.
-private func change(_ world: World, _ sql: String) throws {
+func change(_ world: World, _ sql: String) throws {
   if let database = world.database {
     return try database.pool.connect().execute(
       "SET search_path = \(database.generations(of: .timeline)[0].schema); \(sql)")

@@ -1,8 +1,10 @@
 import Checker
+import CheckerInput
 import Feeds
 import Primitives
 import Sinks
 import Social
+import Visibility
 
 /// People write, consumers lag, devices come and go, and their gateway restarts. The pages and streams are compared
 /// with the checker's all the time.
@@ -14,7 +16,7 @@ final class AnswerHistory {
   private var ring = EventRing(partitions: SimulatedDevice.numbers.count)
   private(set) var story: [String] = []
 
-  init(seed: UInt64, usesDatabase: Bool) throws {
+  init(seed: UInt64, usesDatabase: Bool, hasPrivacy: Bool) throws {
     let results = try LaggingResults(usesDatabase: usesDatabase)
     self.results = results
     devices = [
@@ -22,7 +24,8 @@ final class AnswerHistory {
       SimulatedDevice(3, isHome: false, results),
     ]
     random = RandomSource(seed: seed).stream("answers")
-    people = Neighbours(seed: seed)
+    people = Neighbours(seed: seed, hasPrivacy: hasPrivacy)
+    for device in devices { device.hasRestrictions = hasPrivacy }
   }
 
   private func pick<Element>(_ list: [Element]) -> Element { list[Int(random.next() % UInt64(list.count))] }
@@ -32,7 +35,7 @@ final class AnswerHistory {
     startGateway()
     for device in devices { try device.connect(to: &ring) }
     for _ in 0..<140 {
-      write()
+      try write()
       try results.advance(pick(LaggingResults.sinks), pick(LaggingResults.partitions), by: pick([1, 2, 8]))
       try stream()
       if random.chance(0.05) { try readPages(as: pick([1, 2, 3, 4]), isCurrent: false) }
@@ -52,13 +55,24 @@ final class AnswerHistory {
     for device in devices { device.leave() }
   }
 
-  private func write() {
+  private func write() throws {
     let event = people.act()
     let partition = PartitionName(.userActions, event.partition(MemoryLog.counts))
     let value = Array(event.json.dropLast()) + Array(",\"\(SimulatedDevice.secretField)\":1}".utf8)
     let record = results.append(value, at: people.now, to: partition)
     ring.append(SimulatedDevice.entry(record, partition), now: people.now)
-    story.append("\(partition)@\(record.offset) " + String(decoding: event.json, as: UTF8.self))
+    story.append("\(partition)@\(record.offset) " + String(decoding: event.clientJSON, as: UTF8.self))
+    if people.hasPrivacy { try checkRefusal(of: event) }
+  }
+
+  /// The event is in the log whatever a gateway says, because other programs can write there, too.
+  private func checkRefusal(of event: Event) throws {
+    let fields = RecordFields.of(event.clientJSON) ?? [:]
+    guard let isForbidden = results.applied.refuses(event.type.rawValue, fields) else { return }
+    let objection = try results.reader.facts(forWriting: [event]).objection(to: event)
+    guard isForbidden != (objection != nil) else { return }
+    let outcome = objection.map { "refused as \($0)" } ?? "accepted"
+    throw Broken(promise: "C8: the \(event.type.rawValue) \(event.id) of \(event.user) is \(outcome)")
   }
 
   private func stream() throws {
@@ -76,5 +90,6 @@ final class AnswerHistory {
     let expected = results.applied.asked(by: viewer?.description)
     let check = PageCheck(feeds: results.reader.feeds, expected: expected, viewer: viewer, limit: pick([2, 5, 50]))
     try check.run(about: pick(Neighbours.users), threads: (0..<3).map { _ in pick(people.posts) }, isCurrent: isCurrent)
+    if people.hasPrivacy { try check.checkPrivacy(wholeLog: results.whole) }
   }
 }

@@ -17,7 +17,13 @@ struct Neighbours {
   private var threads = Threads()
   private var sanctioned: [Bond.Target] = []
 
-  init(seed: UInt64) { random = RandomSource(seed: seed).stream("neighbours") }
+  /// Whether they also lock their accounts, limit replies and mute threads.
+  let hasPrivacy: Bool
+
+  init(seed: UInt64, hasPrivacy: Bool) {
+    self.hasPrivacy = hasPrivacy
+    random = RandomSource(seed: seed).stream("neighbours")
+  }
 
   private mutating func pick<Element>(_ list: [Element]) -> Element { list[Int(random.next() % UInt64(list.count))] }
 
@@ -47,6 +53,7 @@ struct Neighbours {
     if posts.isEmpty { return (user, .post(text: text)) }
     let post = pick(Array(posts.suffix(6)))
     let block = pick(Array(blocks.suffix(3)))
+    if hasPrivacy, random.chance(0.5) { return privacy(of: user, post, text: text) }
     if random.chance(0.2) { return moderation(by: user, of: other, post) }
     switch random.next() % 100 {
     case 0..<10: return (user, .post(text: text))
@@ -66,6 +73,27 @@ struct Neighbours {
     case 88..<94: return (block.user, .unblock(block.target))
     case 94 where random.chance(0.5): return (5, .deleteAccount)
     default: return (user, .profile([.name: "name \(count)", .handle: pick(["ada", "ADA", "grace"])]))
+    }
+  }
+
+  /// Only two users lock their accounts, so that requests and answers often meet.
+  private mutating func privacy(of user: UserID, _ post: PostID, text: String) -> (UserID, Event.Action) {
+    let owner: UserID = pick([1, 1, 5])
+    let guest: UserID = pick([2, 3])
+    let top = random.chance(0.9) ? threads.top(of: post) : post
+    switch random.next() % 40 {
+    case 0..<4: return (owner, .lock)
+    case 4: return (owner, .unlock)
+    case 5..<11: return (guest, .follow(owner))
+    case 11..<13: return (guest, .unfollow(owner))
+    case 13..<19: return (owner, .acceptFollower(guest))
+    case 19..<21: return (owner, .removeFollower(guest))
+    case 21..<23: return (top.author, .limitReplies(top, pick(Repliers.allCases)))
+    case 23..<25: return (post.author, .muteThread(top))
+    case 25: return (post.author, .unmuteThread(top))
+    case 26..<29: return (owner, .post(text: text))
+    case 29 where count > 80: return (5, .deleteAccount)
+    default: return (pick([user, guest]), .comment(posts.last ?? post, text: text))
     }
   }
 

@@ -33,6 +33,23 @@ struct PageCheck {
     try checkInbox(of: viewer, isCurrent: isCurrent)
   }
 
+  /// What only private accounts can get wrong. The search index may be anywhere in `wholeLog`.
+  func checkPrivacy(wholeLog: ExpectedAnswers) throws {
+    let found = try all { try feeds.search(Neighbours.word, as: viewer, limit: 50, before: $0) }.map(\.post.id.digits)
+    let early = found.filter { wholeLog.wasNeverPublic($0) && expected.text(of: $0) == nil }
+    try compare("private posts in a search", early, [])
+    guard let viewer else { return }
+    let requests = try all { try feeds.requests(to: viewer, limit: limit, before: $0) }
+    try compare("the requests", requests.map(\.description), expected.requests)
+    let followers = try all { try feeds.followers(of: viewer, as: viewer, limit: limit, before: $0) }
+    try compare("the own followers", followers.map(\.description), expected.followers(of: "\(viewer)"))
+    let telling = try feeds.recommendations(for: viewer).filter { one in
+      if case .followedBy(let friend) = one.reason, !expected.reads("\(friend)") { return true }
+      return expected.isLocked("\(one.user)")
+    }
+    try compare("recommendations that tell of private accounts", telling.map(\.user.description), [])
+  }
+
   private func checkProfile(of user: UserID) throws {
     let lines = try feeds.profile(of: user, as: viewer).map { profile -> [String] in
       let parts = profile.person.parts
@@ -86,9 +103,14 @@ struct PageCheck {
     try compare("hidden people in the inbox", names.filter { expected.hides(user: $0) }, [])
     let misread = notices.filter { $0.isUnread != ($0.newest.milliseconds > expected.readMark) }
     try compare("notifications with a wrong mark", misread.map(\.newest.description), [])
+    let quoting = notices.filter { [.like, .comment, .share, .mention].contains($0.kind) }
+    let texts = quoting.map { ($0.comment ?? $0.post).flatMap { expected.text(of: $0.id.digits) } ?? "" }
+    try compare("the texts in the inbox", quoting.map { $0.text ?? "" }, texts)
     let mentions = notices.filter { $0.kind == .mention }.compactMap(\.post)
     try compare("hidden posts in the inbox", mentions.filter(isForbidden).map(\.description), [])
-    let lines = notices.map { "\($0.kind)|\($0.post?.id.digits ?? "")|\($0.people)|\($0.names.map(\.description))" }
+    let lines = notices.map {
+      "\($0.kind.rawValue)|\($0.post?.id.digits ?? "")|\($0.people)|\($0.names.map(\.description))"
+    }
     if isCurrent { try compare("the inbox", lines.sorted(), expected.notifications) }
   }
 

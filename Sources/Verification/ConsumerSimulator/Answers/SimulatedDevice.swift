@@ -12,6 +12,8 @@ final class SimulatedDevice {
   /// A field outside the catalogue, which all records have.
   static let secretField = "client_ip"
 
+  /// Whether anybody may have a lock or a limit on replies.
+  var hasRestrictions = false
   private let user: UserID
   private let isHome: Bool
   private let results: LaggingResults
@@ -40,6 +42,7 @@ final class SimulatedDevice {
     let id = lastID.map { StreamID.split($0, Self.numbers).id }
     let listener = Listener(filter, Self.numbers, at: position, after: id)
     listener.reviews = Reviews(MemoryLog.counts)
+    listener.reviews?.mayHaveRestrictions = { [hasRestrictions] in hasRestrictions }
     expected.wasResumed = id != nil
     self.listener = listener
     if listener.enter(ring) { return }

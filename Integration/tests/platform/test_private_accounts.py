@@ -1,0 +1,111 @@
+"""Private accounts and the defences of a thread's author, through the API."""
+
+import json
+
+import pytest
+
+from support.waiting import until
+from test_gateway import Gateway, Stream
+from test_platform import Consumer
+
+
+@pytest.fixture(scope="module")
+def consumers(cluster, scratch):
+    running = {group: Consumer(group, cluster, scratch) for group in ("timeline", "search-index")}
+    yield running
+    for consumer in running.values():
+        assert consumer.end() == 0, consumer.text()
+
+
+@pytest.fixture(scope="module")
+def gateway(cluster, scratch, consumers):
+    gateway = Gateway(cluster.bootstrap, scratch, "--create-topics")
+    gateway.wait_for_consumers("users/1", "search")
+    yield gateway
+    assert gateway.end() == 0, gateway.log.read_text()
+
+
+def offer(gateway, kind, user, status=200, **fields):
+    return gateway.post({"type": kind, "user_id": user, **fields}, status=status)
+
+
+def send(gateway, kind, user, **fields):
+    """Returns the id of the new post, if any, when the timeline has the event."""
+    kept = offer(gateway, kind, user, **fields)
+    until(lambda: gateway.get(f"/v1/users/1?after={kept['at']}")["behind_ms"] == 0, 60, "the timeline has it")
+    return kept.get("post_id")
+
+
+def texts_until(stream, last):
+    texts = []
+    while last not in texts:
+        texts.append(stream.next()[1].get("event", {}).get("text"))
+    return [text for text in texts if text]
+
+
+def test_a_follower_asks_is_accepted_and_is_removed(gateway):
+    send(gateway, "lock", 7)
+    diary = send(gateway, "post", 7, text="diary")
+    send(gateway, "follow", 8, target_id=7)
+    profile = gateway.get("/v1/users/7?as=8")["user"]
+    assert profile["locked"] and profile["requested"] and not profile["followed"]
+    assert gateway.get("/v1/users/7/requests")["requests"] == [8]
+    assert offer(gateway, "like", 8, 403, post_id=diary)["error"]["code"] == "private"
+
+    send(gateway, "accept_follower", 7, target_id=8)
+    assert gateway.get(f"/v1/posts/{diary}?as=8")["post"]["private"]
+    reply = send(gateway, "comment", 8, post_id=diary, text="well said")
+    gateway.get(f"/v1/posts/{reply}", status=404)
+
+    send(gateway, "remove_follower", 7, target_id=8)
+    gateway.get(f"/v1/posts/{diary}?as=8", status=404)
+    assert gateway.get("/v1/users/7/requests")["requests"] == []
+
+
+def test_a_lock_holds_while_the_timeline_is_down(gateway, consumers):
+    # These users share a partition, so their events keep their order.
+    owner, friend, stranger = 30, 33, 36
+    send(gateway, "follow", friend, target_id=owner)
+    streams = {user: Stream(gateway, f"/v1/stream?as={user}") for user in (friend, stranger)}
+    assert consumers["timeline"].end() == 0
+    try:
+        offer(gateway, "lock", owner)
+        offer(gateway, "accept_follower", owner, target_id=friend)
+        offer(gateway, "post", owner, text="plums for friends")
+        offer(gateway, "post", stranger, text="plums for all")
+        assert texts_until(streams[friend], "plums for all") == ["plums for friends", "plums for all"]
+        assert texts_until(streams[stranger], "plums for all") == ["plums for all"]
+        found = until(lambda: gateway.ask("GET", "/v1/search?q=plums")[2]["posts"], 60, "the index has both posts")
+        assert [one["text"] for one in found] == ["plums for all"]
+    finally:
+        consumers["timeline"].start()
+        send(gateway, "unlock", owner)
+
+
+def test_an_author_limits_replies_and_mutes_the_thread(gateway):
+    first = send(gateway, "post", 11, text="a question")
+    reply = send(gateway, "comment", 12, post_id=first, text="an answer")
+    offer(gateway, "limit_replies", 11, post_id=first, repliers="followed")
+    assert offer(gateway, "comment", 13, 403, post_id=reply, text="me too")["error"]["code"] == "replies_limited"
+    offer(gateway, "follow", 11, target_id=13)
+    offer(gateway, "comment", 13, post_id=reply, text="me too")
+
+    assert offer(gateway, "mute_thread", 11, 400, post_id=reply)["error"]["field"] == "post_id"
+    send(gateway, "mute_thread", 11, post_id=first)
+    shown = gateway.get(f"/v1/posts/{first}?as=11")["post"]
+    assert shown["repliers"] == "followed" and shown["thread_muted"]
+
+
+def test_a_placeholder_brings_no_profile(gateway):
+    send(gateway, "profile", 22, name="A Shy Person")
+    first = send(gateway, "post", 21, text="who else?")
+    reply = send(gateway, "comment", 22, post_id=first, text="I do")
+    send(gateway, "comment", 23, post_id=reply, text="sorry")
+    send(gateway, "delete", 22, post_id=reply)
+    thread = gateway.get(f"/v1/posts/{first}/thread")
+    assert thread["replies"][0]["placeholder"] and "Shy" not in json.dumps(thread)
+
+
+def test_a_wish_that_would_be_ignored_is_refused(gateway):
+    assert offer(gateway, "profile", 25, 400, name="Diary", locked=True)["error"]["field"] == "locked"
+    assert offer(gateway, "post", 25, 400, text="soon", scheduled_at="2099-01-01")["error"]["field"] == "scheduled_at"

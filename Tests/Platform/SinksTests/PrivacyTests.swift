@@ -1,0 +1,129 @@
+import Database
+import Feeds
+import Postgres
+import Sinks
+import Social
+import Testing
+import Visibility
+
+private let (owner, friend, stranger): (UserID, UserID, UserID) = (1, 2, 3)
+
+extension World {
+  /// The owner's account is private, and the friend is its only follower.
+  fileprivate func lockWithFriend() throws {
+    try add(owner, .lock)
+    try add(friend, .follow(owner))
+    try add(owner, .acceptFollower(friend))
+  }
+
+  fileprivate func refusal(_ user: UserID, _ action: Event.Action) throws -> WriteFacts.Objection? {
+    let event = event(user, action)
+    return try reader.facts(forWriting: [event]).objection(to: event)
+  }
+
+  /// Returns the last of so many replies, each to the one before.
+  fileprivate func chain(below post: PostID, by user: UserID, depth: Int) throws -> PostID {
+    var events: [Event] = []
+    for _ in 0..<depth { events.append(event(user, .comment(events.last?.postID ?? post, text: "more"))) }
+    try send(together: events)
+    return events.last?.postID ?? post
+  }
+}
+
+@Test(arguments: Store.allCases) func onlyAcceptedFollowersReadAPrivateAccount(_ store: Store) throws {
+  let world = try World(store)
+  try world.lockWithFriend()
+  try world.add(stranger, .follow(owner))
+  let post = try world.add(owner, .post(text: "diary @3"))
+  try world.add(friend, .comment(post, text: "dear diary"))
+  #expect(try world.search("diary", as: friend) == ["dear diary", "diary @3"])
+  #expect(try world.search("diary", as: stranger) + world.search("diary") + world.timeline(stranger) == [])
+  #expect(try world.inbox(stranger) == [])
+  #expect(try world.reader.feeds.requests(to: owner, limit: 9).items == [stranger])
+  #expect(try world.refusal(stranger, .like(post)) == .privateThread)
+
+  try world.add(owner, .deleteAccount)
+  #expect(try world.search("diary") == [], "the replies stay private")
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func theOwnerOfAThreadHasASayAtAnyDepth(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(owner, .post(text: "a long talk"))
+  let last = try world.chain(below: post, by: friend, depth: 210)
+  let reply = try world.add(stranger, .comment(last, text: "unwanted"))
+  #expect(try world.reader.feeds.wholeThread(.id(reply), limit: 1)?.above.first?.post == post)
+  #expect(try world.refusal(owner, .hide(reply)) == nil)
+
+  try world.add(stranger, .block(owner))
+  #expect(try world.search("unwanted") == [])
+  #expect(try world.refusal(stranger, .comment(last, text: "again")) == .blocked)
+
+  try world.add(owner, .limitReplies(post, .nobody))
+  #expect(try world.refusal(friend, .comment(last, text: "again")) == .repliesLimited)
+
+  try world.add(owner, .lock)
+  #expect(try world.post(last) == nil)
+}
+
+@Test func aLockHoldsAtOnceForRepliesWhoseChecksWereCleared() throws {
+  let world = try World(.files)
+  let reply = try world.chain(below: world.add(owner, .post(text: "a")), by: friend, depth: 2)
+  let checks = ClearedChecks().access(at: 0, repeatsChecks: false)
+  func isShown() throws -> Bool { try FeedReader(world.reader, cleared: checks).post(.id(reply), as: stranger) != nil }
+  #expect(try isShown() && isShown())
+  try world.add(owner, .lock)
+  #expect(try !isShown())
+}
+
+@Test func privateThreadsMakeNoTrend() throws {
+  let world = try World(.files)
+  let post = try world.add(owner, .post(text: "a"))
+  for guest in users(10...15) { try world.add(guest, .comment(post, text: "#party")) }
+  #expect(try world.reader.feeds.trends(minutes: 5, now: world.now, limit: 5).map(\.tag) == ["party"])
+  try world.add(owner, .lock)
+  #expect(try world.reader.feeds.trends(minutes: 5, now: world.now, limit: 5) == [])
+}
+
+@Test(arguments: Store.allCases) func resultsWithoutTheTablesOfPrivateAccountsGetThem(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(owner, .post(text: "a"))
+  try change(world, "DROP TABLE reply_limit; DROP INDEX bond_lock; DROP INDEX bond_accepted; DROP INDEX ended_accepted")
+  #expect(try world.post(post)?.text == "a")
+  try world.add(owner, .limitReplies(post, .followers))
+  #expect(try world.post(post)?.repliers == .followers)
+  #expect(try world.differences() == [])
+}
+
+@Test func theFirstLockSealsItsFilesAgainstEarlierReleases() throws {
+  let world = try World(.files)
+  func readLikeRelease4(_ sink: String, _ sql: String) -> Bool {
+    (try? Connection(path: "\(world.folder.path)/\(sink)/user-actions-1.1.db", .read).execute(sql)) != nil
+  }
+  let reads = [
+    ("timeline", "SELECT app_id FROM post"), ("timeline", "SELECT about FROM stub"),
+    ("search-index", "SELECT about FROM doc"),
+  ]
+  #expect(reads.allSatisfy(readLikeRelease4))
+  try world.add(owner, .lock)
+  #expect(!reads.contains(where: readLikeRelease4))
+}
+
+@Test func theFirstLockSealsTheDatabaseAgainstEarlierReleases() throws {
+  let world = try World(.database)
+  let database = try #require(world.database)
+  let catalog = try database.generations(of: .timeline)[0].schema.replacing("timeline_1", with: "platform")
+  let usable = "SELECT 1 FROM \(catalog).generation WHERE sink = 'timeline' AND (ready IS NOT NULL OR version = 5)"
+  #expect(try database.pool.connect().run(usable).count == 1)
+  try world.add(owner, .lock)
+  #expect(try database.pool.connect().run(usable).count == 0)
+  #expect(try database.generations(of: .timeline).inUse.map(\.isReady) == [true])
+}
+
+@Test func theRecordOfALockIsASuspensionWithoutItsNewField() throws {
+  let lock = Event(id: EventID(atLeast: 1), user: owner, .lock)
+  #expect(try [Event(json: lock.json), Event(json: lock.clientJSON)] == [lock, lock])
+  let withoutField = String(decoding: lock.json, as: UTF8.self).replacing("means", with: "unknown")
+  let understood = try Event(json: Array(withoutField.utf8))
+  #expect(understood.type == .suspend && understood.user == owner)
+}
