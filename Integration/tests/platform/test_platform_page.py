@@ -21,7 +21,7 @@ from test_platform import Consumer
 pytestmark = pytest.mark.long
 
 WEB = ROOT / "Sources" / "Platform" / "Gateway" / "Web"
-MOST_BYTES = 85_000
+MOST_BYTES = 100_000
 
 
 @pytest.fixture(scope="module")
@@ -256,7 +256,7 @@ def test_a_token_opens_the_page_of_its_user(cluster, browser, scratch):
     try:
         command = [PROGRAM, "token", "--user", "738", "--data-dir", scratch]
         token = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
-        with browser.page(f"http://127.0.0.1:{guarded.port}/?token={token}", problems_allowed=True) as page:
+        with browser.page(f"http://127.0.0.1:{guarded.port}/?token={token}") as page:
             expect(page.locator("#me")).to_have_value("738")
             expect(page.locator("#trouble")).to_be_hidden()
     finally:
@@ -493,3 +493,79 @@ def test_it_works_by_keyboard(browser, gateway, address):
         for control in page.locator("button:visible, input:visible, textarea:visible").all():
             named = control.evaluate("one => one.ariaLabel || one.textContent.trim() || one.labels?.[0]?.textContent")
             assert named, control.evaluate("one => one.outerHTML")
+
+
+def confirm(page, verb):
+    page.locator("#view").get_by_role("button", name=verb).click()
+    page.locator("dialog").get_by_role("button", name=verb).click()
+
+
+@pytest.mark.parametrize("size, owner, fan", [("wide", 801, 802), ("narrow", 803, 804)])
+def test_a_private_account_accepts_and_removes_a_follower(browser, gateway, address, size, owner, fan):
+    send(gateway, post(owner, "Only for friends"))
+    with browser.page(f"{address}#/user/{owner}", size=size) as page:
+        act_as(page, owner)
+        confirm(page, "Make private")
+        expect(page.locator("#view .by")).to_contain_text("followers only")
+        screenshot(page, f"platform-private-{size}")
+        act_as(page, fan)
+        expect(page.get_by_text("No posts to show.")).to_be_visible()
+        page.get_by_role("button", name="Ask to follow").click()
+        act_as(page, owner)
+        page.goto(f"{address}#/inbox")
+        page.get_by_role("link", name="Answer").click()
+        accept = page.get_by_role("button", name="Accept", exact=True)
+        expect(accept).to_be_visible()
+        screenshot(page, f"platform-requests-{size}")
+        assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+        accept.click()
+        until(lambda: gateway.get(f"/v1/users/{fan}/timeline")["posts"], 60, "the follower gets the post")
+        page.goto(f"{address}#/user/{owner}/followers")
+        page.get_by_role("button", name="Remove").click()
+        until(lambda: not gateway.get(f"/v1/users/{fan}/timeline")["posts"], 60, "the follower loses it")
+
+
+def test_an_author_limits_replies_and_mutes_a_thread(browser, gateway, address):
+    first = send(gateway, post(805, "No advice, please"))
+    with browser.page(f"{address}#/post/{first}", size="narrow") as page:
+        act_as(page, 805)
+        page.get_by_label("Who can reply").select_option("followers")
+        page.get_by_role("button", name="Mute this thread").click()
+        until(lambda: gateway.get(f"/v1/posts/{first}?as=805")["post"].get("thread_muted"), 60, "it is muted")
+        screenshot(page, "platform-thread-controls")
+        act_as(page, 806)
+        expect(page.locator(".controls > span")).to_have_text("The author's followers can reply.")
+
+
+def test_a_moderator_reads_what_was_reported_and_the_user_is_told_why(browser, gateway, address):
+    threat = send(gateway, post(807, "I know where you live"))
+    send(gateway, {"type": "report", "user_id": 808, "post_id": threat, "reason": "a threat"})
+    send(gateway, {"type": "edit", "user_id": 807, "post_id": threat, "text": "Have a lovely day"})
+    send(gateway, {"type": "block", "user_id": 807, "target_id": 7})
+    with browser.page(f"{address}#/moderation") as page:
+        case = page.locator("#view .case", has_text="a lovely day")
+        expect(case.locator("blockquote")).to_contain_text("I know where you live")
+        case.get_by_role("link", name="post").click()
+        expect(page.locator(".thread .words")).to_have_text("Have a lovely day")
+        page.go_back()
+        case.get_by_role("button", name="Suspend").click()
+        page.get_by_label("Reason").fill("the third time")
+        page.get_by_label("What the user is told").fill("Threats break rule 1.")
+        page.get_by_label("Days").fill("3")
+        screenshot(page, "platform-evidence")
+        page.locator("dialog").get_by_role("button", name="Suspend").click()
+        act_as(page, 807)
+        page.goto(f"{address}#/inbox")
+        expect(page.locator("#view li")).to_contain_text(re.compile("suspended your account until.*break rule 1"))
+        expect(page.locator("#view")).not_to_contain_text("the third time")
+
+
+def test_a_user_takes_a_copy_and_deletes_the_account(browser, gateway, address):
+    send(gateway, post(809, "My last words here"))
+    with browser.page(f"{address}#/user/809", problems_allowed=True) as page:
+        act_as(page, 809)
+        with page.expect_download() as download:
+            page.get_by_role("link", name="Download your data").click()
+        assert "My last words here" in download.value.path().read_text()
+        confirm(page, "Delete account")
+        expect(page.get_by_text("There is no such user.")).to_be_visible()

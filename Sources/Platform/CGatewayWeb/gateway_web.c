@@ -10,6 +10,9 @@
 typedef const unsigned char text[];
 
 static const struct gateway_web_file files[] = {
+    {"/account.js", "text/javascript; charset=utf-8", (text){
+#embed "../Gateway/Web/account.js" suffix(, 0)
+    }},
     {"/api.js", "text/javascript; charset=utf-8", (text){
 #embed "../Gateway/Web/api.js" suffix(, 0)
     }},
@@ -57,6 +60,9 @@ static const struct gateway_web_file files[] = {
     }},
     {"/reasons.js", "text/javascript; charset=utf-8", (text){
 #embed "../Gateway/Web/reasons.js" suffix(, 0)
+    }},
+    {"/threads.js", "text/javascript; charset=utf-8", (text){
+#embed "../Gateway/Web/threads.js" suffix(, 0)
     }},
 };
 

@@ -81,8 +81,12 @@ async function refresh(after = "") {
     const [place, begun] = [wanted, performance.now()];
     wanted = null;
     try {
-      if (!isRoleKnown) await learnRole();
-      isRoleKnown = true;
+      if (!isRoleKnown) {
+        await learnRole();
+        isRoleKnown = true;
+        if (role.user && role.user !== me()) return actAs(role.user);
+        listen();
+      }
       element("moderate").hidden = !role.isModerator;
       await mine.refresh(place);
       if (reading === mine) await discover(mine.composer && mine.count() === 0);
@@ -269,5 +273,4 @@ setInterval(() => {
 }, 15_000);
 showWaiting();
 open();
-listen();
 drain();

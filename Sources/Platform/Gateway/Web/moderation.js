@@ -4,10 +4,11 @@ import { count, make, when } from "./dom.js";
 import { bioOf, face, handle, pathOf, person } from "./names.js";
 import { card, lines } from "./pages.js";
 import { fold, pictures } from "./posts.js";
-import { withReason } from "./reasons.js";
+import { duration, withReason } from "./reasons.js";
 
 /** @typedef {import("./names.js").User} User */
-/** @typedef {{ id: string, time: number, user_id: User, reason: string }} Statement */
+/** @typedef {{ id: string, time: number, user_id: User | null, reason: string | null }} Statement */
+/** @typedef {{ time: number, content: Record<string, unknown> }} Evidence */
 /**
  * @typedef {object} Subject
  * @property {User} target_id
@@ -17,6 +18,8 @@ import { withReason } from "./reasons.js";
  * @property {string | null} [text]
  * @property {unknown} [attachments]
  * @property {number} [edited]
+ * @property {boolean} [deleted]
+ * @property {Evidence[]} [evidence]
  */
 
 /** @type {Record<string, string>} */
@@ -26,17 +29,31 @@ const DID = { take_down: "took this down", restore: "restored this", suspend: "s
 const named = ({ post_id: post, target_id: user }) => (post ? { post_id: post } : { target_id: String(user) });
 
 /** @param {Statement} statement @param {string} verb */
-const said = ({ user_id: user, reason, time }, verb) => make("small", {}, person(user), ` ${verb} `, when(time), ": ", make("bdi", {}, reason));
+const said = ({ user_id: user, reason, time }, verb) =>
+  make("small", {}, user === null ? "A deleted account" : person(user), ` ${verb} `, when(time), reason && [": ", make("bdi", {}, reason)]);
+
+/**
+ * What a post or a profile said when it was reported. Null if the post still says the same.
+ * @param {Evidence} evidence @param {Subject} subject
+ */
+function asReported({ time, content }, subject) {
+  const { text, attachments = null, name, handle: shortName, picture, bio } = content;
+  if (subject.post_id && text === subject.text && JSON.stringify(attachments) === JSON.stringify(subject.attachments ?? null)) return null;
+  const words = make("p", { class: "words", dir: "auto" }, [text, name, shortName, picture, bio].filter(Boolean).join("\n"));
+  const images = make("div", { class: "images" }, pictures({ attachments }));
+  return make("blockquote", {}, make("small", {}, "As reported ", when(time)), words, fold(words, words.textContent), images);
+}
 
 /** @param {Subject} subject @param {unknown[]} notes @param {unknown[]} buttons */
 function item(subject, notes, buttons) {
   const { target_id: user, post_id: post, text, edited, attachments } = subject;
-  const isShown = post && text !== null && !subject.taken_down && !subject.suspended;
-  const kind = isShown ? make("a", { class: "time", href: `#/post/${pathOf(post)}` }, "post") : post ? "post" : "account";
+  const href = `#/${post ? "post" : "user"}/${pathOf(post ?? user)}?moderate`;
+  const kind = make("a", { class: "time", href: subject.deleted ? null : href }, post ? "post" : "account");
+  const evidence = (subject.evidence ?? []).map((one) => asReported(one, subject));
   const by = make("p", { class: "by" }, person(user), handle(user), make("span", {}, kind, edited ? ", edited " : "", edited ? when(edited) : ""));
   const content = (post ? (text ?? "This post was deleted.") : bioOf(user)) ?? "";
   const words = make("p", { class: "words", dir: "auto" }, content);
-  const body = make("div", {}, by, words, fold(words, content), make("div", { class: "images" }, pictures({ attachments })), notes, make("div", { class: "buttons" }, buttons));
+  const body = make("div", {}, by, words, fold(words, content), make("div", { class: "images" }, pictures({ attachments })), evidence, notes, make("div", { class: "buttons" }, buttons));
   return make("li", { class: "case" }, face(user), body);
 }
 
@@ -44,14 +61,21 @@ function item(subject, notes, buttons) {
 function waiting(entry) {
   const { people, reports, post_id: post, target_id: user } = entry;
   const others = people > reports.length && make("small", {}, `and ${count(people - reports.length, "other")}`);
-  const buttons = [withReason("dismiss", named(entry)), post && withReason("take_down", named(entry)), withReason("suspend", { target_id: String(user) })];
-  return item(entry, [...reports.map((report) => said(report, "reported this")), others], buttons);
+  const removals = post && !entry.deleted ? [withReason("take_down", named(entry)), withReason("erase", named(entry))] : [];
+  const buttons = [withReason("dismiss", named(entry)), ...removals, withReason("suspend", { target_id: String(user) })];
+  const notes = reports.map((report) => {
+    const note = said(report, "reported this");
+    if (report.user_id !== null) note.append(withReason("dismiss_sender", { reporter_id: String(report.user_id) }));
+    return note;
+  });
+  return item(entry, [...notes, others], buttons);
 }
 
-/** @param {Subject & Statement & { type: string }} entry */
+/** @param {Subject & Statement & { type: string, until?: number, erase?: boolean, reporter_id?: User }} entry */
 function decided(entry) {
   const undo = entry.type === "take_down" && entry.taken_down ? "restore" : entry.type === "suspend" && entry.suspended ? "unsuspend" : null;
-  return item(entry, [said(entry, DID[entry.type])], [undo && withReason(undo, named(entry))]);
+  const verb = entry.reporter_id ? "dismissed all reports by this user" : DID[entry.type] + duration(entry);
+  return item(entry, [said(entry, verb)], [undo && !entry.deleted && withReason(undo, named(entry))]);
 }
 
 export function moderation() {

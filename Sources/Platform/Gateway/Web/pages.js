@@ -8,6 +8,8 @@ import { me } from "./me.js";
 import { face, pathOf, person } from "./names.js";
 import { send } from "./outbox.js";
 import { searchFor, showPosts } from "./posts.js";
+import { decisionNotice } from "./reasons.js";
+import { threadControls } from "./threads.js";
 
 const postID = (post) => post.post_id;
 
@@ -59,18 +61,23 @@ export function search(_, parameters) {
   return page;
 }
 
-export function post([id]) {
+/** Who reads a post or a profile. Links from the moderators' page ask for what blocks and sanctions hide. */
+export const viewer = (parameters) => ({ as: me(), moderate: parameters.has("moderate") });
+
+export function post([id], parameters) {
+  const controls = threadControls();
   const thread = make("div", { class: "posts thread" });
   const figures = make("p", { class: "counts" });
   let shown;
   const comments = paged({
-    path: `posts/${pathOf(id)}/thread`, parameters: { as: me() }, key: postID, list: make("div", { class: "posts comments" }), draw: showPosts, empty: "No comments yet.", older: "Older comments",
+    path: `posts/${pathOf(id)}/thread`, parameters: viewer(parameters), key: postID, list: make("div", { class: "posts comments" }), draw: showPosts, empty: "No comments yet.", older: "Older comments",
     items(answer) {
       // The address may have a share, or an imported post's own id.
       id = answer.post.post_id;
       if (!shown && !answer.post.placeholder) send({ type: "view", user_id: me(), post_id: id, millis: 0 });
       shown = answer.post;
       const all = [...answer.above, answer.post];
+      controls.update(all[0]);
       const keeper = String(all[0].user_id);
       showPosts(thread, all.map((one) => ({ ...one, keeper })));
       return answer.replies.map((one) => ({ ...one, keeper }));
@@ -97,8 +104,8 @@ export function post([id]) {
     try {
       await comments.refresh(after);
       below.hidden = false;
-      figures.hidden = write.hidden = Boolean(shown.placeholder);
-      if (shown.placeholder) return;
+      figures.hidden = write.hidden = Boolean(shown.placeholder) || parameters.has("moderate");
+      if (write.hidden) return;
       const { views } = await ask(query(`posts/${pathOf(id)}/views`, { as: me(), after }));
       const likes = make("a", { href: `#/likes/${pathOf(id)}` }, count(shown.likes, "like"));
       const fresh = make("p", {}, likes, make("span", {}, `${count(views, "view")} in 7 days`));
@@ -110,7 +117,7 @@ export function post([id]) {
       below.hidden = true;
     }
   }
-  below.append(figures, write, ...comments.elements);
+  below.append(figures, controls, write, ...comments.elements);
   return { title: "Post", elements: [thread, below], refresh };
 }
 
@@ -119,7 +126,7 @@ export function lines(path, name, key, empty, line) {
   return paged({ path, items: (answer) => answer[name], key, list: make("ul", { class: "rows" }), draw: (list, items) => show(list, items, JSON.stringify, line), empty });
 }
 
-const did = { like: "liked", comment: "commented on", share: "shared", mention: "mentioned you in", follow: "followed you" };
+const did = { like: "liked", comment: "commented on", share: "shared", mention: "mentioned you in", follow: "followed you", follow_request: "asked to follow you" };
 const inboxPath = () => `users/${pathOf(me())}/notifications`;
 const noticeKey = ({ kind, post_id: id, time }) => `${time} ${kind} ${id}`;
 
@@ -140,10 +147,13 @@ export function inbox() {
       fresh.add(noticeKey(notice));
       newest = Math.max(newest, time);
     }
+    const badge = fresh.has(noticeKey(notice)) && make("span", { class: "badge" }, "new");
+    const decision = decisionNotice(notice);
+    if (decision) return make("li", {}, make("div", {}, decision, make("small", {}, when(time))), badge);
     const who = [person(names[0]), people > 1 && ` and ${count(people - 1, "other")}`];
     const what = id ? [` ${did[kind]} `, make("a", { href: `#/post/${pathOf(id)}` }, kind === "mention" ? "a post" : "your post")] : ` ${did[kind]}`;
     const body = make("div", {}, who, what, text ? make("p", { class: "excerpt", dir: "auto" }, text) : null, make("small", {}, when(time)));
-    return make("li", {}, face(names[0]), body, fresh.has(noticeKey(notice)) && make("span", { class: "badge" }, "new"));
+    return make("li", {}, face(names[0]), body, kind === "follow_request" && make("a", { href: "#/people" }, "Answer"), badge);
   });
   async function refresh(after) {
     await notices.refresh(after);

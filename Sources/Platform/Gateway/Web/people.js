@@ -1,12 +1,13 @@
 // The pages about people: a profile, its followers, who liked a post, and whom to follow.
 
+import { accountButtons, followerButton, requests } from "./account.js";
 import { ask, query } from "./api.js";
 import { count, make, show } from "./dom.js";
 import { paged } from "./lists.js";
 import { act, isDone, me } from "./me.js";
 import { face, handle, lookOf, nameOf, pathOf, person, remember } from "./names.js";
 import { send } from "./outbox.js";
-import { card, lines, posts } from "./pages.js";
+import { card, lines, posts, viewer } from "./pages.js";
 import { role, withReason } from "./reasons.js";
 
 /** @typedef {import("./names.js").User} User */
@@ -26,8 +27,9 @@ function bond(kind, user, told = false) {
   };
   button.update = (/** @type {boolean} */ isTold) => {
     const holds = isDone(kind, user, (told = isTold));
-    button.textContent = VERBS[kind][holds ? 1 : 0];
-    button.setAttribute("aria-label", `${VERBS[kind][holds ? 2 : 0]} ${nameOf(user)}`);
+    const verbs = button.needsConsent ? ["Ask to follow", "Requested", "Withdraw your request to"] : VERBS[kind];
+    button.textContent = verbs[holds ? 1 : 0];
+    button.setAttribute("aria-label", `${verbs[holds ? 2 : 0]} ${nameOf(user)}`);
   };
   button.update(told);
   return button;
@@ -53,21 +55,26 @@ function profileForm(profile) {
   return details;
 }
 
-/** @param {string[]} parts the user's id, and perhaps `followers` */
-export function user([id = "", part]) {
+/**
+ * @param {string[]} parts the user's id, and perhaps `followers`
+ * @param {URLSearchParams} parameters
+ */
+export function user([id = "", part], parameters) {
   const path = `users/${pathOf(id)}`;
   const isMe = id === me();
   const buttons = isMe ? [] : [bond("follow", id), bond("mute", id), bond("block", id)];
   const about = make("div");
   const does = make("div", { class: "buttons" }, buttons);
   const head = make("section", { class: "card profile" }, about, does);
-  const below = part === "followers" ? users("Followers", path, "followers", "No followers yet.") : posts(`${path}/posts`, { as: me() }, "No posts to show.");
+  const account = accountButtons();
+  const remover = (/** @type {User} */ follower) => isMe && followerButton("remove_follower", "Remove", follower);
+  const below = part === "followers" ? users("Followers", path, "followers", "No followers to show.", remover) : posts(`${path}/posts`, viewer(parameters), "No posts to show.");
   const lists = make("div", { class: "posts" }, below.elements);
   let look = "";
 
   /** @param {string} after */
   async function refresh(after) {
-    const answer = await ask(query(path, { as: me(), after })).catch((/** @type {{ status: number }} */ problem) => {
+    const answer = await ask(query(path, { ...viewer(parameters), after })).catch((/** @type {{ status: number }} */ problem) => {
       if (problem.status !== 404 && problem.status !== 400) throw problem;
     });
     does.hidden = lists.hidden = !answer;
@@ -77,8 +84,10 @@ export function user([id = "", part]) {
     }
     const profile = answer.user;
     remember([{ user_id: id, name: profile.name, handle: profile.handle, picture: profile.picture }]);
-    [profile.followed, profile.muted, profile.blocked].forEach((told, index) => buttons[index]?.update(told));
-    if (isMe && !does.firstChild) does.append(profileForm(profile));
+    if (!isMe) buttons[0].needsConsent = profile.locked && !profile.followed;
+    account.update(Boolean(profile.locked));
+    [profile.followed || Boolean(profile.requested), profile.muted, profile.blocked].forEach((told, index) => buttons[index]?.update(told));
+    if (isMe && !does.firstChild) does.append(profileForm(profile), account);
     if (!isMe && does.children.length === buttons.length) {
       does.append(withReason("report", { target_id: id }), role.isModerator ? withReason("suspend", { target_id: id }) : "");
     }
@@ -86,21 +95,26 @@ export function user([id = "", part]) {
       document.title = `${nameOf(id)} · StreamSocial`;
       const counts = make("p", { class: "counts" }, make("a", { href: `#/user/${pathOf(id)}` }, count(profile.posts, "post")), make("a", { href: `#/user/${pathOf(id)}/followers` }, count(profile.followers, "follower")), `${profile.following.toLocaleString("en")} following`);
       about.replaceChildren(face(id), make("h2", {}, make("bdi", {}, nameOf(id))), handle(id) ?? "", make("p", { class: "bio", dir: "auto" }, profile.bio), counts);
-      if (profile.suspended) about.append(make("p", { class: "waiting" }, "Your account is suspended. Nobody sees you or your posts."));
+      if (profile.locked) about.append(make("p", { class: "private" }, "This account is private. Only accepted followers see its posts."));
+      const suspension = isMe ? "Your account is suspended. Nobody sees you or your posts." : "This account is suspended.";
+      if (profile.suspended) about.append(make("p", { class: "waiting" }, suspension));
     }
     await below.refresh(after);
   }
   return { title: "Profile", elements: [head, lists], refresh };
 }
 
-/** @param {HTMLElement} list @param {User[]} all */
-const showUsers = (list, all) => show(list, all, (/** @type {User} */ id) => id + lookOf(id), (/** @type {User} */ id) => row(id, handle(id)));
+/** @param {HTMLElement} list @param {User[]} all @param {(id: User) => unknown} [button] */
+const showUsers = (list, all, button) => show(list, all, (/** @type {User} */ id) => id + lookOf(id), (/** @type {User} */ id) => row(id, handle(id), button?.(id)));
 
-/** @param {string} title @param {string} path @param {string} name the list's name in addresses and answers @param {string} empty */
-function users(title, path, name, empty) {
+/**
+ * @param {string} title @param {string} path @param {string} name the list's name in addresses and answers
+ * @param {string} empty @param {(id: User) => unknown} [button]
+ */
+function users(title, path, name, empty, button) {
   return card(title, paged({
     path: `${path}/${name}`, parameters: { as: me() }, items: (answer) => /** @type {User[]} */ (answer[name]), key: String,
-    list: make("ul", { class: "rows" }), empty, draw: showUsers,
+    list: make("ul", { class: "rows" }), empty, draw: (list, all) => showUsers(list, all, button),
   }));
 }
 
@@ -193,7 +207,7 @@ function hidden(kind, title) {
 }
 
 export function people() {
-  const parts = [finder(), hidden("mute", "Muted"), hidden("block", "Blocked"), hiddenReplies(), suggested()];
+  const parts = [finder(), requests(), hidden("mute", "Muted"), hidden("block", "Blocked"), hiddenReplies(), suggested()];
   const refresh = (/** @type {string} */ after) => Promise.all(parts.map((part) => part.refresh(after)));
   return { title: "Who to follow", elements: parts.flatMap((part) => part.elements), refresh };
 }

@@ -68,6 +68,8 @@ function editor(post, close) {
   return make("form", { class: "editor", onsubmit }, field, make("div", {}, make("button", { type: "button", onclick: close }, "Cancel"), make("button", { class: "primary" }, "Save")));
 }
 
+const marks = (post) => [post.edited && "edited", post.private && "followers only", post.taken_down && "taken down", post.suspended && "suspended"].filter(Boolean).join(" · ");
+
 /** One post. `update` takes its newest data. */
 export function card(first) {
   const { post_id: id } = first;
@@ -116,7 +118,7 @@ export function card(first) {
   /** Elements are replaced only after a change, so that a selection and the focus stay. */
   function draw(post) {
     const sharer = post.shared_by && String(post.shared_by) !== author && post.shared_by;
-    const now = JSON.stringify([post.text, post.entities, post.edited, post.attachments, sharer, lookOf(author)]);
+    const now = JSON.stringify([post.text, post.entities, post.edited, post.attachments, marks(post), sharer, lookOf(author)]);
     if (now === look) return;
     look = now;
     element.setAttribute("aria-label", `Post by ${nameOf(author)}`);
@@ -124,7 +126,7 @@ export function card(first) {
     const answered = post.about && [make("a", { href: `#/post/${pathOf(post.about)}` }, "a comment on a post"), " by ", person(authorOf(post.about))];
     above.replaceChildren(...(sharer ? [person(sharer), " shared this"] : (answered ?? [])));
     above.hidden = !above.firstChild;
-    by.replaceChildren(person(author), handle(author) ?? "", make("a", { class: "time", href: address }, when(post.time)), post.edited ? "edited" : "");
+    by.replaceChildren(person(author), handle(author) ?? "", make("a", { class: "time", href: address }, when(post.time)), marks(post));
     text.replaceChildren(...words(post));
     unfold.replaceChildren(fold(text, post.text));
     images.replaceChildren(...pictures(post));

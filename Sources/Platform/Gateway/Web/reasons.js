@@ -2,10 +2,11 @@
 
 import { ask } from "./api.js";
 import { make, say } from "./dom.js";
+import { now } from "./ids.js";
 import { me } from "./me.js";
 import { send } from "./outbox.js";
 
-/** @typedef {{ post_id: string } | { target_id: string }} Subject */
+/** @typedef {{ post_id: string } | { target_id: string } | { reporter_id: string }} Subject */
 
 /** The words on each button, what the dialog explains, and what is announced afterwards. */
 const WORDS = {
@@ -15,12 +16,41 @@ const WORDS = {
   suspend: ["Suspend", "Nobody will see this user, who can no longer post.", "Suspended"],
   unsuspend: ["End the suspension", "The user and all their posts will return.", "No longer suspended"],
   dismiss: ["Dismiss", "The reports are closed, and nothing is hidden.", "Dismissed"],
+  dismiss_sender: ["Dismiss all of theirs", "All open reports by this user are closed, and nothing is hidden.", "Dismissed"],
+  erase: ["Erase", "This post will be removed for good. Nobody can restore it.", "Erased"],
 };
 
-export const role = { isModerator: false };
+/**
+ * The buttons that are not named like their events.
+ * @type {Record<string, object>}
+ */
+const EVENTS = { dismiss_sender: { type: "dismiss" }, erase: { type: "take_down", erase: true } };
+const TELLS_THE_USER = ["take_down", "erase", "restore", "suspend", "unsuspend"];
+const DAY = 86_400_000;
+
+/** What the token says. Without a user, the page can act as anybody. */
+export const role = { isModerator: false, user: "" };
 
 export async function learnRole() {
-  role.isModerator = (await ask("me")).moderator;
+  const answer = await ask("me");
+  role.isModerator = answer.moderator;
+  role.user = String(answer.user_id ?? "");
+}
+
+/**
+ * A button that explains its effect in a dialog, and acts when the user confirms it.
+ * @param {string} verb @param {string} effect @param {unknown[]} fields @param {() => void} onsubmit
+ */
+export function withDialog(verb, effect, fields, onsubmit) {
+  function open() {
+    const cancel = make("button", { type: "button", onclick: () => dialog.close() }, "Cancel");
+    const buttons = make("div", { class: "buttons" }, cancel, make("button", { class: "primary" }, verb));
+    const form = make("form", { method: "dialog", onsubmit }, make("h2", {}, verb), make("p", {}, effect), fields, buttons);
+    const dialog = make("dialog", { class: "card", "aria-label": verb, onclose: () => dialog.remove() }, form);
+    document.body.append(dialog);
+    dialog.showModal();
+  }
+  return make("button", { type: "button", onclick: open }, verb);
 }
 
 /**
@@ -29,21 +59,43 @@ export async function learnRole() {
  */
 export function withReason(type, subject) {
   const [verb, effect, done] = WORDS[type];
-  function open() {
-    const field = make("textarea", { rows: 3, dir: "auto", maxlength: 500, required: true });
-    const cancel = make("button", { type: "button", onclick: () => dialog.close() }, "Cancel");
-    const buttons = make("div", { class: "buttons" }, cancel, make("button", { class: "primary" }, verb));
-    const form = make("form", { method: "dialog" }, make("h2", {}, verb), make("p", {}, effect), make("label", {}, "Reason", field), buttons);
-    const dialog = make("dialog", { class: "card", "aria-label": verb, onclose: () => dialog.remove() }, form);
-    form.onsubmit = () => {
-      send({ type, user_id: me(), ...subject, reason: field.value });
-      button.textContent = done;
-      button.disabled = true;
-      say(done);
-    };
-    document.body.append(dialog);
-    dialog.showModal();
-  }
-  const button = make("button", { type: "button", onclick: open }, verb);
+  const reason = make("textarea", { rows: 3, dir: "auto", maxlength: 500, required: true });
+  const statement = make("textarea", { rows: 2, dir: "auto", maxlength: 500 });
+  const days = make("input", { type: "number", min: 1, max: 3650 });
+  const fields = [
+    make("label", {}, "Reason, for moderators", reason),
+    TELLS_THE_USER.includes(type) && make("label", {}, "What the user is told", statement),
+    type === "suspend" && make("label", {}, "Days, or empty for no end ", days),
+  ];
+  const button = withDialog(verb, effect, fields, () => {
+    const until = days.value ? Math.round(now() + days.valueAsNumber * DAY) : undefined;
+    send({ type, ...EVENTS[type], user_id: me(), ...subject, reason: reason.value, statement: statement.value.trim() || undefined, until });
+    button.textContent = done;
+    button.disabled = true;
+    say(done);
+  });
   return button;
+}
+
+/** @type {Record<string, string>} */
+const TOLD = {
+  take_down: "Moderators took down one of your posts",
+  restore: "Moderators restored one of your posts",
+  suspend: "Moderators suspended your account",
+  unsuspend: "Your suspension has ended",
+};
+
+/** @param {{ until?: number, erase?: boolean }} decision */
+export function duration({ until, erase }) {
+  if (erase) return " for good";
+  return until ? ` until ${new Date(until).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" })}` : "";
+}
+
+/**
+ * The words of a notification about a decision. Null for any other.
+ * @param {{ kind: string, statement?: string | null, until?: number, erase?: boolean }} notice
+ */
+export function decisionNotice(notice) {
+  if (!TOLD[notice.kind]) return null;
+  return [make("b", {}, TOLD[notice.kind], duration(notice)), make("p", { class: "words", dir: "auto" }, notice.statement)];
 }
