@@ -13,6 +13,7 @@ from support import bucket as store
 from support.commands import ok, run
 from support.nodes import Nodes
 from support.paths import PROGRAM
+from support.postgres import Machine
 from support.regions import write
 from support.store_front import Reply, front
 from support.transactions import read_committed
@@ -23,8 +24,9 @@ pytestmark = [
     pytest.mark.embedded_only,
     pytest.mark.skipif(not store.MINIO.exists(), reason=f"skipped: {store.MINIO_MISSING}"),
 ]
-QUICK = ["streamsocial.backup.interval.ms=1000", "log.retention.check.interval.ms=300"]
-QUICK += ["offsets.topic.num.partitions=1", "streamsocial.remote.new.topics=true", "log.local.retention.ms=100"]
+QUICK_BACKUP = ["streamsocial.backup.interval.ms=1000", "log.retention.check.interval.ms=300"]
+QUICK_BACKUP += ["offsets.topic.num.partitions=1"]
+QUICK = [*QUICK_BACKUP, "streamsocial.remote.new.topics=true", "log.local.retention.ms=100"]
 
 
 @pytest.fixture(scope="module")
@@ -148,6 +150,19 @@ def test_an_archived_object_stops_a_restore_and_is_not_given_up(bucket, start_cl
         ended = run(PROGRAM, "restore", "--allow-loss", "--data-dir", cluster.directory)
     assert ended.code != 0 and "storage class GLACIER" in ended.error, ended.error
     assert bucket.holders(b"first")
+
+
+def test_an_erasure_names_a_bucket_that_keeps_versions(bucket, start_cluster):
+    enable = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+    assert bucket.ask("PUT", "?versioning=", enable) is not None
+    cluster = start_cluster(brokers=1, platform=True, properties=bucket.properties() + QUICK_BACKUP)
+    machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
+    post = machine.gateway.post({"type": "post", "user_id": 1, "text": "regretted"})["post_id"]
+    machine.gateway.post({"type": "delete", "user_id": 1, "post_id": post})
+    machine.verify()
+    said = cluster.command("erase", "--now", "--data-dir", cluster.directory).stdout
+    assert f"except in the old versions that the store keeps at {bucket.url}/" in said
+    assert until(lambda: cluster.status().get("bucket"), 60, "the broker reports")["keeps_versions"]
 
 
 class KeyService:

@@ -21,6 +21,18 @@ package struct Eraser: Sendable {
     package var isStandby = false
     /// The last reports of the brokers that have a bucket, also in mirrors. Empty unless something is erased.
     package var buckets: [BucketReport] = []
+
+    /// The addresses of the buckets in which the erased records stay as old versions.
+    package var bucketsWithVersions: [String] {
+      Set(buckets.compactMap(\.store).filter(\.keepsVersions).map(\.address)).sorted()
+    }
+
+    /// What must follow the words "is erased". Empty if they hold without exception.
+    package var exception: String {
+      if bucketsWithVersions.isEmpty { return "" }
+      return ", except in the old versions that the store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
+        + "Delete those in the store; see docs/reference/stores.md#versions-and-archives"
+    }
   }
 
   private let options: EraserOptions
@@ -137,7 +149,8 @@ package struct Eraser: Sendable {
       do {
         let report = try run(progress: { _ in })
         switch report.outcome {
-        case .erased(let until): tell("everything that was deleted before \(EraserOptions.text(time: until)) is erased")
+        case .erased(let until):
+          tell("everything that was deleted before \(EraserOptions.text(time: until)) is erased\(report.exception)")
         case .waiting(let until):
           if !report.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
         }

@@ -97,7 +97,7 @@ enum EraseCommand {
     switch (report.outcome, report.isStandby) {
     case (.erased(let until), false):
       "Records blanked: \(Text.grouped(report.blankedRecords))\n"
-        + "Everything that was deleted before \(EraserOptions.text(time: until)) is erased."
+        + "Everything that was deleted before \(EraserOptions.text(time: until)) is erased\(report.exception)."
     case (.erased(let until), true):
       "This region stands by. What was deleted before \(EraserOptions.text(time: until)) is erased from its results.\n"
         + "To erase newer deletions, run this command at the source, and then here."
@@ -116,7 +116,7 @@ enum EraseCommand {
     }
     return [
       "erased_until": erased.json, "next_step": due.json, "blanked_records": report.blankedRecords.json,
-      "standby": report.isStandby.json,
+      "standby": report.isStandby.json, "buckets_with_old_versions": report.bucketsWithVersions.json,
     ]
   }
 }
