@@ -108,7 +108,8 @@ extension PartitionReplica {
     if answer.logStartOffset > log.logStartOffset, answer.logStartOffset <= log.logEndOffset {
       do { try log.advanceLogStart(to: answer.logStartOffset) } catch { return fail(error, into: &effects) }
     }
-    let known = max(min(answer.highWatermark, log.logEndOffset), log.logStartOffset)
+    var known = max(min(answer.highWatermark, log.logEndOffset), log.logStartOffset)
+    if flaw("a follower counts its whole log as committed") { known = log.logEndOffset }
     guard known > highWatermark else { return }
     highWatermark = known
     effects.append(.highWatermarkAdvanced(known))

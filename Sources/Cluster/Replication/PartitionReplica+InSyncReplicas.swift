@@ -11,9 +11,11 @@ extension PartitionReplica {
   /// Proposes to add a follower to the ISR. It must have everything below the high watermark. This may lag after an
   /// election, so the follower also needs everything that was in the log when this epoch began.
   mutating func expandISR(with id: BrokerID, at now: Instant, into effects: inout [ReplicationEffect]) {
+    var needed = highWatermark
+    if flaw("a follower joins the ISR without the committed records") { needed = .zero }
     guard case .leader(let leader) = role, leader.pending == nil, !leader.isr.contains(id),
       leader.recoveryState == .recovered, let follower = leader.followers.first(where: { $0.id == id }),
-      follower.logEndOffset >= highWatermark, follower.logEndOffset >= leader.epochStartOffset, isEligible(follower),
+      follower.logEndOffset >= needed, follower.logEndOffset >= leader.epochStartOffset, isEligible(follower),
       // As leader, it would bring deleted records back.
       max(.zero, follower.logStartOffset) >= leader.promisedStart ?? .zero
     else { return }

@@ -76,10 +76,12 @@ extension PartitionReplica {
     if isMirror, lastFetchedEpoch > log.latestEpoch ?? .none {
       // A mirror's leader has no epoch of its own, so a follower may know a newer one.
       if let latest = log.latestEpoch {
-        return .diverging(epoch: latest, endOffset: end, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
+        return .diverging(
+          epoch: latest, endOffset: end, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
       }
     } else if lastFetchedEpoch != .none {
-      guard let known = log.endOffset(for: lastFetchedEpoch) else { return .error(.offsetOutOfRange) }
+      guard var known = log.endOffset(for: lastFetchedEpoch) else { return .error(.offsetOutOfRange) }
+      if flaw("a leader compares only the length of a follower's log") { known = (lastFetchedEpoch, end) }
       if known.epoch < lastFetchedEpoch || known.offset < fetchOffset {
         return .diverging(
           epoch: known.epoch, endOffset: known.offset, highWatermark: highWatermark,
@@ -155,12 +157,16 @@ extension PartitionReplica {
 
   /// Nil if the high watermark stays where it is.
   private func nextHighWatermark(at now: Instant, logEnd: Offset) -> Offset? {
-    guard logEnd > highWatermark, case .leader(let leader) = role, leader.isr.count >= effectiveMinInSyncReplicas else {
+    var least = effectiveMinInSyncReplicas
+    if flaw("records commit with too few in-sync replicas") { least = 1 }
+    guard logEnd > highWatermark, case .leader(let leader) = role, leader.isr.count >= least else {
       return nil
     }
     var candidate = min(logEnd, unsyncedFrom ?? logEnd)
     guard candidate > highWatermark else { return nil }
     for follower in leader.followers where follower.logEndOffset < candidate {
+      if flaw("the high watermark does not wait for the last follower"), follower.id == leader.isr.last { continue }
+      if flaw("the high watermark does not wait for a joining follower"), !leader.isr.contains(follower.id) { continue }
       if leader.isInMaximalISR(follower.id)
         || (isEligible(follower)
           && follower.isCaughtUp(leaderEnd: logEnd, now: now, lagMax: configuration.replicaLagTimeMax))
