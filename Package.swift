@@ -261,7 +261,7 @@ let verification: [Target] = part(
     library(
       "Simulator",
       [
-        "ClusterQueries",
+        "ClusterQueries", "ClusterErasure", "Erasure", "Sinks", "Social",
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
         "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy", "Tiering",
       ]),

@@ -105,7 +105,8 @@ package final class ClusterSite: ErasureSite {
     invariant(offsets.values.allSatisfy { $0 >= 0 }, "a negative offset would delete a whole partition: \(offsets)")
     try host.checkStop()
     // The events leave a backup at once. So it must have their history first.
-    let needsBackup = offsets.keys.contains { if case .events = $0 { true } else { false } }
+    var needsBackup = offsets.keys.contains { if case .events = $0 { true } else { false } }
+    if flaw("events are deleted before the backup has their history") { needsBackup = false }
     if needsBackup {
       try waitForBuckets("has the history") { report, waited in report.backupLag < waited }
     }
@@ -121,6 +122,7 @@ package final class ClusterSite: ErasureSite {
       let (metadata, sizes) = try holder.ask(about: .topics(names)) { ($0.metadata, $0.reports.replicaSizes()) }
       for place in metadata.allPartitions {
         for broker in metadata[place]?.replicaNodes ?? [] {
+          if flaw("a silent replica counts as erased"), sizes[place]?[broker] == nil { continue }
           // A replica whose broker does not answer may have any size.
           let size = sizes[place]?[broker] ?? .max
           largest[place] = max(size, largest[place] ?? 0)
@@ -139,7 +141,8 @@ package final class ClusterSite: ErasureSite {
 
   @discardableResult
   private func waitForDeletedObjects() throws -> [BucketReport] {
-    try waitForBuckets("has deleted the old records") { report, _ in report.pendingDeletions == 0 }
+    if flaw("an erasure does not wait for the bucket") { return [] }
+    return try waitForBuckets("has deleted the old records") { report, _ in report.pendingDeletions == 0 }
   }
 
   /// Waits until `isDone` accepts the report of each broker here and in the mirrors, and returns those reports.

@@ -44,7 +44,8 @@ package final class KnownMirrors {
     let id = try source.metadata(of: []).id
     let settings = try settingsOfSource()
     let noted = settings.keys.filter { $0.hasPrefix(Self.prefix) }.map { String($0.dropFirst(Self.prefix.count)) }
-    let required = named + noted.sorted()
+    var required = named + noted.sorted()
+    if flaw("an eraser overlooks the notes of mirrors") { required = named }
     // After a switch, the former source follows this cluster. After a promotion, it may be gone for ever.
     let former = MirrorDefinition.all(in: settings).filter { !$0.state.isCopying }.map(\.servers)
     var mirrorsByID: [String: ErasedCluster] = [:]

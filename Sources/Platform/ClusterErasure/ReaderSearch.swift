@@ -11,7 +11,8 @@ struct ReaderSearch {
   func groups(in cluster: ErasedCluster, except ignored: [String]) throws -> [LogReader] {
     try cluster.ask(about: .allTopics) { access in
       // A transaction may be aborted, so the offsets from before it count.
-      let groups = try access.coordinators.groups(requiresStable: false) { !ignored.contains($0) }
+      var groups = try access.coordinators.groups(requiresStable: false) { !ignored.contains($0) }
+      if flaw("an eraser overlooks groups without members") { groups.removeAll { !$0.hasMembers } }
       return try groups.map { group in
         var positions = try group.requireOffsets()
         // A member may read a partition before it has committed an offset.

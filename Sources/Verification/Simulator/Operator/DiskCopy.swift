@@ -4,9 +4,9 @@ import SimulatedMachine
 /// A snapshot of a stopped node's files. Nothing in it shows that it is a copy.
 struct DiskCopy {
   /// A directory has no bytes, and comes before its files.
-  private typealias Entry = (path: String, bytes: [UInt8]?)
+  typealias Entry = (path: String, bytes: [UInt8]?)
 
-  private let entries: [Entry]
+  let entries: [Entry]
 
   init(of host: SimulatedHost) throws { entries = try Self.entries(at: "/data", on: host.disk) }
 

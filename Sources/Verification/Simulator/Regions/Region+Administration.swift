@@ -80,11 +80,11 @@ extension Region {
     return insist(request, version: 3, rounds: rounds) { $0.errorCode == 0 }.map { Int($0.nodeId) - 1 }
   }
 
-  /// Commits offsets in the partitions of `RegionPair.topic`. Returns whether that was acknowledged.
+  /// Commits offsets in the partitions of one topic. Returns whether that was acknowledged.
   @discardableResult
   func commit(_ offsets: [TopicPartition: Int64], of group: String, rounds: Int = 100) -> Bool {
     var (request, topic) = (OffsetCommitRequest(), OffsetCommitRequest.OffsetCommitRequestTopic())
-    topic.name = RegionPair.topic
+    topic.name = offsets.keys.first?.topic ?? RegionPair.topic
     topic.partitions = offsets.sorted { $0.key < $1.key }.map { place, offset in
       var row = OffsetCommitRequest.OffsetCommitRequestPartition()
       (row.partitionIndex, row.committedOffset) = (place.partition.rawValue, offset)

@@ -7,6 +7,8 @@ import Broker
 protocol Workload: AnyObject {
   /// The cluster runs, and has had no accident yet.
   func begin() throws
+  /// Does work that blocks, such as a command, when the accidents have begun.
+  func work() throws
   /// Checks a running node, every ten milliseconds.
   func look(at node: Node, _ index: Int)
   /// Ends its own faults and orders, because the operator is about to do a `Deed`.
@@ -26,6 +28,7 @@ protocol Workload: AnyObject {
 
 extension Workload {
   func begin() {}
+  func work() {}
   func look(at node: Node, _ index: Int) {}
   func calmDown() {}
   func goOn() {}
@@ -48,6 +51,7 @@ package struct WorldCounters: SimulationCounters {
   package var bucket = BucketCounters()
   package var mirror = RegionCounters()
   package var rights = RightsCounters()
+  package var eraser = EraserCounters()
 
   package init() {}
 }

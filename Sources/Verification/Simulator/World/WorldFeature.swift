@@ -1,11 +1,11 @@
 /// A part of the product that a history may use. Its clients and invariants are a `Workload`.
 package enum WorldFeature: Sendable, CaseIterable {
-  case tiers, backup, mirror, growth, transactions, compaction, rights, groups
+  case tiers, backup, mirror, growth, transactions, compaction, rights, groups, erasure
 
   /// The share of the seeds that use it. The costly ones are rarer.
   var probability: Double {
     switch self {
-    case .mirror, .growth: 0.25
+    case .mirror, .growth, .erasure: 0.25
     default: 0.45
     }
   }
@@ -21,6 +21,7 @@ package enum WorldFeature: Sendable, CaseIterable {
     case .compaction: counters.nodes.compactions > 0
     case .rights: counters.rights.refusedWrites > 0
     case .groups: counters.nodes.partitionsAssigned > 0
+    case .erasure: counters.eraser.erasures > 0
     }
   }
 

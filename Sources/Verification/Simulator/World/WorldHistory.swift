@@ -14,6 +14,7 @@ struct WorldHistory {
     if world.features.contains(.growth) { storm.workloads.append(GrowthWorkload(storm)) }
     if let person { storm.workloads.append(person) }
     if world.features.contains(.rights) { storm.workloads.append(RightsWorkload(storm)) }
+    if world.features.contains(.erasure) { storm.workloads.append(ErasureWorkload(storm)) }
     if world.hasBucket { storm.workloads.append(BucketWorkload(storm)) }
     if let mirror = world.mirror { storm.workloads.append(try MirrorWorkload(storm, mirror)) }
   }
@@ -51,6 +52,7 @@ struct WorldHistory {
   private func haveAccidents() throws {
     storm.scheduleDisturbances()
     storm.standby?.scheduleDisturbances()
+    try tellWorkloads { try $0.work() }
     let stretch = TimeSpan(nanoseconds: world.safetyPhase.nanoseconds / Int64(world.deeds.count + 1))
     storm.run(for: stretch)
     for deed in world.deeds {

@@ -61,7 +61,7 @@ package struct WorldSimulation: WorldPreset {
     return world
   }
 
-  package static let flaws: [NodeFlaw] = []
+  package static let flaws: [NodeFlaw] = ErasureWorkload.flaws
 }
 
 extension NodeWorld {
