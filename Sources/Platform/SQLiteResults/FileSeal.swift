@@ -21,12 +21,20 @@ enum FileSeal {
     Table(sink: .searchIndex, name: "doc", renamed: "about", columns: "place, offset, user, id, about, text, terms"),
   ]
 
+  /// Release 0.4 names this index when it loads a viewer. Under another name, it can begin no user's stream.
+  private static let viewerIndex = "barrier_blocker"
+
   /// Call it in the transaction that stores a lock. It does nothing to a sealed file.
   static func apply(to connection: Connection, of sink: Sink) throws(DatabaseError) {
     for table in tables where table.sink == sink {
       let count = "SELECT count(*) FROM pragma_table_info('\(table.name)') WHERE name = '\(table.renamed)'"
       guard try connection.integer(count) == 1 else { continue }
       try connection.execute("ALTER TABLE \(table.name) RENAME \(table.renamed) TO sealed_\(table.renamed)")
+    }
+    let index = "SELECT sql FROM sqlite_schema WHERE name = '\(viewerIndex)'"
+    for definition in try connection.prepare(index).all({ $0.text(0) }) {
+      try connection.execute("DROP INDEX \(viewerIndex)")
+      try connection.execute(definition.replacing(viewerIndex, with: "sealed_" + viewerIndex))
     }
   }
 

@@ -102,6 +102,7 @@ extension World {
   }
   let reads = [
     ("timeline", "SELECT app_id FROM post"), ("timeline", "SELECT about FROM stub"),
+    ("timeline", "SELECT user FROM barrier INDEXED BY barrier_blocker WHERE kind = 3"),
     ("search-index", "SELECT about FROM doc"),
   ]
   #expect(reads.allSatisfy(readLikeRelease4))

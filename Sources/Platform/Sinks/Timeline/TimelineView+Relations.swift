@@ -16,7 +16,7 @@ final class RelationRows {
 
   private static let ofTarget = blocks(
     bonds: "bond INDEXED BY bond_blocker WHERE target = ?1 AND kind = \(bond: .block)",
-    barriers: "barrier INDEXED BY barrier_blocker WHERE target = ?1")
+    barriers: "barrier WHERE target = ?1")
   private static let ofPair = blocks(
     bonds: "bond WHERE user = ?1 AND target = ?2 AND kind = \(bond: .block)",
     barriers: "barrier WHERE user = ?1 AND target = ?2")
