@@ -14,6 +14,7 @@ final class SimulatedConnection: Connection {
 
   let loop: SimulatedLoop
   let peer: String
+  let peerName: String
   private(set) var descriptor = -1
   private(set) var isClosed = false
   private weak var owner: (any ConnectionOwner)?
@@ -56,7 +57,8 @@ final class SimulatedConnection: Connection {
 
   init(on loop: SimulatedLoop, to peer: String) {
     self.loop = loop
-    self.peer = peer
+    self.peer = loop.world.network.address(of: peer)
+    peerName = peer
     own = loop.process?.host.name ?? ""
   }
 
@@ -162,8 +164,8 @@ final class SimulatedConnection: Connection {
   /// something.
   func reset() {
     if loop.life.isAlive { hearOfReset() } else { release() }
-    guard let other, loop.world.network.isOpen(from: own, to: peer) else { return }
-    _ = loop.world.network.carry(from: own, to: peer, notBefore: lastArrival) { other.hearOfReset() }
+    guard let other, loop.world.network.isOpen(from: own, to: peerName) else { return }
+    _ = loop.world.network.carry(from: own, to: peerName, notBefore: lastArrival) { other.hearOfReset() }
   }
 
   private func hearOfReset() {
@@ -233,10 +235,10 @@ final class SimulatedConnection: Connection {
   private func transmit(_ packet: Packet) {
     guard loop.life.isAlive else { return }
     let network = loop.world.network
-    guard held.isEmpty, network.isOpen(from: own, to: peer) else {
+    guard held.isEmpty, network.isOpen(from: own, to: peerName) else {
       held.append(packet)
       if held.count == 1 {
-        network.whenOpen(from: own, to: peer) { [self] in
+        network.whenOpen(from: own, to: peerName) { [self] in
           let packets = held
           held = []
           for packet in packets { carry(packet) }
@@ -250,12 +252,12 @@ final class SimulatedConnection: Connection {
   private func carry(_ packet: Packet) {
     let network = loop.world.network
     // Packets arrive in order, whatever their delays are.
-    lastArrival = network.carry(from: own, to: peer, notBefore: lastArrival) { [weak other] in
+    lastArrival = network.carry(from: own, to: peerName, notBefore: lastArrival) { [weak other] in
       if let other, !other.isClosed, other.loop.life.isAlive {
         other.loop.arrived { other.take(packet) }
-      } else if case .bytes = packet, network.isOpen(from: self.peer, to: self.own) {
+      } else if case .bytes = packet, network.isOpen(from: self.peerName, to: self.own) {
         // The process at the other end is gone, so its machine resets the connection.
-        _ = network.carry(from: self.peer, to: self.own) { self.hearOfReset() }
+        _ = network.carry(from: self.peerName, to: self.own) { self.hearOfReset() }
       }
     }
   }

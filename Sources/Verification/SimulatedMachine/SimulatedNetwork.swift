@@ -23,6 +23,9 @@ public final class SimulatedNetwork {
 
   unowned let world: SimulatedWorld
   var hosts: [String: SimulatedHost] = [:]
+  /// Whether a process sees its peers' numeric addresses instead of their names. A broker with an authorizer can
+  /// forward a client's request only then; otherwise the client must find the controller's node.
+  public var showsAddresses = false
   private var ways: [Ends: Way] = [:]
   /// How long it takes until a lost packet is sent again.
   private static let retransmission = TimeSpan.milliseconds(200)
@@ -44,7 +47,7 @@ public final class SimulatedNetwork {
 
   /// Breaks all connections between two hosts, for both ends.
   public func reset(_ one: String, _ other: String) {
-    for connection in hosts[one]?.process?.openConnections ?? [] where connection.peer == other { connection.reset() }
+    for connection in hosts[one]?.process?.openConnections ?? [] where connection.peerName == other { connection.reset() }
   }
 
   // MARK: for loops and connections
@@ -57,6 +60,10 @@ public final class SimulatedNetwork {
     delay = max(delay, earliest - world.now)
     world.schedule(after: delay, arrive)
     return world.now + delay
+  }
+
+  func address(of name: String) -> String {
+    showsAddresses ? "192.0.2.\(hosts.keys.count { $0 <= name })" : name
   }
 
   func isOpen(from: String, to: String) -> Bool {

@@ -73,6 +73,7 @@ final class NodeStorm {
     }
     cluster.nodeEnded = { [unowned self] index, end in self.ended(index, end) }
     connectAll()
+    if world.showsAddresses { cluster.world.network.showsAddresses = true }
     if world.clockRates != NodeWorld().clockRates { accidents.insert(.driftingClocks) }
     guard let primary else { return }
     primary.standby = self

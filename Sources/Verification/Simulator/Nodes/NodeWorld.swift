@@ -12,6 +12,8 @@ package struct NodeWorld: Sendable {
   var region: String?
   /// Whether it has producers, a group and the phase with faults. Otherwise only its workloads act.
   var hasClients = true
+  /// See `SimulatedNetwork.showsAddresses`.
+  var showsAddresses = false
   package var delay: ClosedRange<TimeSpan> = .microseconds(50) ... .microseconds(500)
   /// The probability that a packet is lost and must be sent again.
   package var loss = 0.0

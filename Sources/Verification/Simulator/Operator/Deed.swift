@@ -11,6 +11,8 @@ package enum Deed: Sendable, CaseIterable {
   case turnFeaturesOffAndOn
   /// Runs `log download`, does without the bucket for a while, and then takes it again.
   case leaveBucketAndReturn
+  /// Deletes the manifest of a topic that is not tiered.
+  case deleteManifest
   /// Sets one machine's clock forward or back, and later corrects it.
   case setClockWrong
   /// Begins a drill without `--copy` while the cluster runs, on a machine whose clock is ahead.

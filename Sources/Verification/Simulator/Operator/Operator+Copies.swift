@@ -1,6 +1,8 @@
 import Broker
 import Primitives
+import Settings
 import SimulatedMachine
+import Wire
 
 /// The deeds after which two clusters claim to be the same one.
 extension Operator {
@@ -20,6 +22,7 @@ extension Operator {
   func startCopyBeside() throws {
     let twin = try copyDirectories()
     try start(storm.present)
+    if random.chance(0.7) { storm.run(for: .seconds(2)) }
     abandoned += try twin.live()
     try write()
     try keepThisHistory()
@@ -30,9 +33,22 @@ extension Operator {
     return try Twin(of: storm, seed: random.next())
   }
 
+  /// Claims the bucket if `status` says that it belongs to another history.
   private func keepThisHistory() throws {
     region.create(topic: "orders-\(abandoned.count)")
-    storm.run(for: .seconds(2))
+    guard let bucket = storm.bucket else { return }
+    // Without a backup, the brokers look at the bucket's owner only every ten seconds.
+    storm.run(for: .seconds(storm.world.features.contains(.backup) ? 2 : 11))
+    try checkRecords()
+    for _ in 0..<20 {
+      guard let choice = region.bucketReports.compactMap(\.fork?.choice).max() else { return }
+      cluster.narrate("the operator claims the bucket")
+      bucket.areManifestsReplaced = true
+      let claim = IncrementalAlterConfigsRequest(type: 4, name: "", [("streamsocial.remote.choice", "\(choice)")])
+      region.insist(claim, version: 1) { $0.responses.first?.errorCode == 0 }
+      storm.run(for: .seconds(2))
+    }
+    throw Violation(text: "O1: the bucket stays with the other history after its claim")
   }
 
   func restoreOverRunningCluster() throws {

@@ -1,7 +1,7 @@
 import Broker
 import Primitives
 
-/// The deeds that change settings and clocks.
+/// The deeds that change settings, the bucket and clocks.
 extension Operator {
   var offSettings: [String] { WorldFeature.allCases.filter(storm.world.features.contains).flatMap(\.offSettings) }
 
@@ -29,13 +29,36 @@ extension Operator {
         _ = try Node.download(cluster.configuration(index), from: bucket, bench)
       }
     }
+    try start(storm.present)
+    storm.run(for: .seconds(1))
+    if let replica = cluster.nodes.flatMap({ $0?.replicas ?? [] }).first(where: \.log.hasOffloadedRecords) {
+      throw Violation(text: "O4: the downloaded records of \(replica.name) have left a disk again")
+    }
+    stop(storm.present)
     cluster.nodesWithoutBucket = Set(cluster.hosts.indices)
     try start(storm.present)
     try write()
     try lookAway()
     stop(storm.present)
     cluster.nodesWithoutBucket = []
+    for index in storm.clients.brokers {
+      try Node.undoDownload(cluster.configuration(index), cluster.hosts[index].disk)
+    }
     try start(storm.present)
+  }
+
+  func deleteManifest() throws {
+    try awaitBackup()
+    guard let bucket = cluster.bucket, let id = region.leader(of: Self.drafts)?.replica.id else { return }
+    stop(storm.present, patience: .zero)
+    // Requests may still be on their way to the bucket.
+    storm.run(for: .seconds(1))
+    let keys = (cluster.manifest(of: id)?.pieces ?? []).map { cluster.layout.key(of: $0, in: id) }
+    storm.bucket?.areManifestsReplaced = true
+    _ = bucket.perform(.delete(cluster.layout.manifest(of: id)))
+    try start(storm.present)
+    try awaitBackup()
+    storm.invariants.require(keys.allSatisfy { bucket.objects[$0] != nil }, "O5: objects of a lost manifest are gone")
   }
 
   func setClockWrong() throws {

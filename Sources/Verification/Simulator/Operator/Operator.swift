@@ -5,8 +5,11 @@ import Wire
 /// The person who does the `Deed`s of a history, and writes records of their own before and after each.
 ///
 /// - O1: after each deed, the cluster becomes healthy, takes writes, and its backup becomes current.
-/// - O2: each of the operator's acknowledged records is at its offset, and the logs have none of a `Twin`.
+/// - O2: each of the operator's acknowledged records is at its offset, and the logs have none of a `Twin`. With a
+///   bucket, no producer gets an id that a twin has given out.
 /// - O3: a restore does not take over the objects of a cluster that runs.
+/// - O4: downloaded records stay on the disks.
+/// - O5: the objects of a lost manifest stay in the bucket.
 final class Operator: Workload {
   /// A topic with the brokers' defaults, and one that is never tiered.
   static let memos = TopicPartition("memos", PartitionID(0))
@@ -42,6 +45,7 @@ final class Operator: Workload {
     try write()
     try awaitBackup()
     try checkRecords()
+    storm.bucket?.areManifestsReplaced = false
     storm.accidents.insert(.deed(deed))
     letAccidentsHappen()
   }
@@ -55,9 +59,12 @@ final class Operator: Workload {
     case .giveOneNodeOtherSettings where !offSettings.isEmpty: return giveOneNodeOtherSettings
     case .turnFeaturesOffAndOn where !offSettings.isEmpty: return { try self.turnOffAndOn(self.storm.present) }
     case .leaveBucketAndReturn where storm.world.hasBucket: return leaveBucketAndReturn
+    case .deleteManifest where storm.world.features.contains(.backup): return deleteManifest
     case .setClockWrong: return setClockWrong
     case .restoreOverRunningCluster where storm.world.features.contains(.backup): return restoreOverRunningCluster
-    case .giveOneNodeOtherSettings, .turnFeaturesOffAndOn, .leaveBucketAndReturn, .restoreOverRunningCluster: return nil
+    case .giveOneNodeOtherSettings, .turnFeaturesOffAndOn, .leaveBucketAndReturn, .deleteManifest,
+      .restoreOverRunningCluster:
+      return nil
     // These change how the workloads' commands are run.
     case .loseSettings, .interruptCommands: return nil
     }
@@ -99,13 +106,17 @@ final class Operator: Workload {
 
   func write() throws { written += try region.write(to: [Self.memos, Self.drafts], signed: "operator") }
 
-  private func checkRecords() throws {
+  func checkRecords() throws {
     let logs = region.logs
     if let lost = written.first(where: { !$0.isAmong(logs) }) {
       throw Violation(text: "O2: \(lost.place) lacks the acknowledged record at \(lost.offset)")
     }
     if let foreign = abandoned.first(where: { $0.isAmong(logs) }) {
       throw Violation(text: "O2: \(foreign.place) has a record of another history at \(foreign.offset)")
+    }
+    let producers = Set(logs.values.flatMap(\.values).map(\.header.producerID))
+    if storm.world.hasBucket, let record = abandoned.first(where: { producers.contains($0.producer) }) {
+      throw Violation(text: "O2: two histories have given out the producer id \(record.producer)")
     }
   }
 

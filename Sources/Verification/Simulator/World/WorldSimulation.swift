@@ -35,6 +35,7 @@ package struct WorldSimulation: WorldPreset {
     world = NodeSimulation(seed: seed).world
     world.disturbances = world.disturbances.filter { !$0.kind.isWork }.map { ($0.kind, $0.mean * 2) }
     world.add(.produce, every: 25)
+    world.showsAddresses = true
     world.safetyPhase = .seconds(6)
     // Each choice has a stream of its own, so a new feature or deed changes no other choice.
     func isChosen(_ name: String, _ probability: Double) -> Bool {
@@ -61,7 +62,30 @@ package struct WorldSimulation: WorldPreset {
     return world
   }
 
-  package static let flaws: [NodeFlaw] = ErasureWorkload.flaws
+  package static let flaws = bucketFlaws + ErasureWorkload.flaws
+
+  private static let bucketFlaws = [
+    NodeFlaw("a copy takes the bucket for its own", noticedBy: mixedHistories, only(.goBackToCopy)),
+    NodeFlaw("a copy gives out producer ids again", noticedBy: ["O2"], only(.goBackToCopy)),
+    NodeFlaw("equal epochs count as equal records", noticedBy: mixedHistories, only(.goBackToCopy)),
+    NodeFlaw("a longer catalog counts as newer", noticedBy: ["B9"], only(.goBackToCopy)),
+    NodeFlaw("a restore forgets the old defaults", noticedBy: ["B10"], only(.loseSettings)),
+    NodeFlaw("downloaded records leave the disk again", noticedBy: ["O4"], only(.leaveBucketAndReturn)),
+    NodeFlaw("unexplained objects are deleted", noticedBy: ["O5"], only(.deleteManifest)),
+  ]
+
+  /// The invariants that notice another history's records, or a backup that they have halted.
+  private static let mixedHistories: Set = ["O1", "O2", "P4", "P5", "P11", "P14", "P18", "B1", "B2", "B3", "B5"]
+
+  /// A short history with a bucket, one deed, and no accident of a machine.
+  private static func only(_ deed: Deed) -> @Sendable (inout NodeWorld) -> Void {
+    { world in
+      world.features = [.tiers, .backup]
+      world.deeds = [deed]
+      world.disturbances.removeAll { $0.kind != .produce }
+      world.safetyPhase = .seconds(3)
+    }
+  }
 }
 
 extension NodeWorld {

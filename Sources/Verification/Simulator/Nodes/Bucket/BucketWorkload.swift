@@ -16,6 +16,8 @@ final class BucketWorkload: Workload {
   var counters = BucketCounters()
   /// Objects that the bucket has acknowledged but not stored.
   private(set) var swallowed: Set<String> = []
+  /// Whether the operator is replacing manifests, so that they may go back.
+  var areManifestsReplaced = false
   private unowned let storm: NodeStorm
   private var random: RandomSource
   private let channels: ClientChannels
@@ -131,7 +133,8 @@ final class BucketWorkload: Workload {
     if parts[4] == "manifest" {
       let (old, new) = (manifests[folder], storm.cluster.manifest(of: id))
       invariants.require(
-        new?.writer ?? .none >= old?.writer ?? .none && new?.end ?? .none >= old?.end ?? .none,
+        areManifestsReplaced
+          || (new?.writer ?? .none >= old?.writer ?? .none && new?.end ?? .none >= old?.end ?? .none),
         "B2: the manifest of \(name)-\(number) went back to epoch \(new?.writer ?? .none), end \(new?.end ?? .none)")
       manifests[folder] = new
       counters.manifests += 1
@@ -228,7 +231,9 @@ final class BucketWorkload: Workload {
   // MARK: B4
 
   private func checkDeletions() {
-    storm.run(for: .seconds(12)) { leftover == nil }
+    // Without a backup, the brokers look at the bucket only about once a minute.
+    let delay = TimeSpan.seconds(storm.world.features.contains(.backup) ? 0 : 120)
+    storm.run(for: delay + .seconds(12)) { leftover == nil }
     if let leftover { return invariants.broken("B4: the bucket keeps \(leftover)") }
     guard let topic = invariants.image.topicID("brief") else { return }
     var (request, wanted) = (DeleteTopicsRequest(), DeleteTopicsRequest.DeleteTopicState())
@@ -239,7 +244,7 @@ final class BucketWorkload: Workload {
       storm.admin[storm.clients.brokers[0]].send(request, version: 6, timeout: .seconds(2)) { _ in }
       storm.run(for: .seconds(2)) { invariants.image.topic(topic) == nil }
     }
-    let isGone = storm.run(for: .seconds(8)) { bucket.entries(under: layout.folder(of: topic)).isEmpty }
+    let isGone = storm.run(for: delay + .seconds(8)) { bucket.entries(under: layout.folder(of: topic)).isEmpty }
     invariants.require(isGone, "B4: the bucket keeps a deleted topic")
   }
 
@@ -248,7 +253,9 @@ final class BucketWorkload: Workload {
       let folder = layout.folder(of: replica.id)
       guard let pieces = manifests[folder]?.pieces else { continue }
       if pieces.first?.base ?? Offset(.max) < replica.log.logStartOffset { return "deleted records of \(replica.name)" }
-      if bucket.objects.keys.count(where: { $0.hasPrefix(folder) }) > pieces.count + 1 {
+      let named = Set((pieces + (manifests[folder]?.setAside ?? [])).map { folder + $0.name })
+      let keys = bucket.objects.keys.filter { $0.hasPrefix(folder) && !$0.hasPrefix(folder + "manifest") }
+      if !named.isSuperset(of: keys) {
         return "orphans of \(replica.name)"
       }
     }
