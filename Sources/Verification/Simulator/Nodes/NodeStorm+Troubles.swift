@@ -247,6 +247,7 @@ extension NodeStorm {
     }
     guard let path = snapshots.randomElement(using: &chance) else { return }
     invariants.counters.damagedSnapshots += 1
+    accidents.insert(.damagedSnapshot)
     if chance.chance(0.5) {
       try? disk.unlink(path)
     } else {

@@ -7,10 +7,12 @@ package enum Accident: Hashable, Sendable, CustomStringConvertible {
   case linkOutage
   /// Each machine's clocks have their own speed and error, all the time.
   case driftingClocks
+  /// A starting node finds a snapshot of its producers missing or damaged.
+  case damagedSnapshot
 
   static let all: [Accident] =
     NodeDisturbance.allCases.filter { !$0.isWork }.map(event) + Deed.allCases.map(deed)
-    + [.bucketOutage, .linkOutage, .driftingClocks]
+    + [.bucketOutage, .linkOutage, .driftingClocks, .damagedSnapshot]
 
   package var description: String {
     switch self {
@@ -19,6 +21,7 @@ package enum Accident: Hashable, Sendable, CustomStringConvertible {
     case .bucketOutage: "bucketOutage"
     case .linkOutage: "linkOutage"
     case .driftingClocks: "driftingClocks"
+    case .damagedSnapshot: "damagedSnapshot"
     }
   }
 }
@@ -46,6 +49,8 @@ package struct Encounter: Hashable, Sendable, CustomStringConvertible {
     case (.growth, .event(.powerLossOfJoiner)): "the accident is staged for exactly three nodes"
     case (.backup, .driftingClocks), (.mirror, .driftingClocks):
       "its claims name a time of the brokers' clocks, so it meets setClockWrong instead"
+    case (.tiers, .damagedSnapshot):
+      "a known fault: the replica forgets the producers' batches that are only in the bucket (P14)"
     default: nil
     }
   }
