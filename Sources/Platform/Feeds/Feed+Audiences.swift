@@ -22,6 +22,7 @@ extension Feed {
         locked.insert(post.post.author)
       }
     }
+    if let user = viewer.user, owners.contains(user) { audiences.isLocked[user] = viewer.isLocked }
     if let first = posts.first ?? nil { audiences.isLocked[first.post.author] = first.isAuthorLocked }
     let unknown = owners.filter { around.locks[$0] == nil && audiences.isLocked[$0] == nil }
     for (owner, lock) in try view.locks(of: Array(unknown)) { audiences.isLocked[owner] = lock.holds }

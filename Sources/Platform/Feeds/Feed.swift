@@ -19,22 +19,26 @@ struct Feed {
     return try show(ids.map { posts[$0] })
   }
 
-  func show(_ posts: [PostFacts?]) throws(DatabaseError) -> [VisiblePost?] {
+  /// `counting` are comments of which the caller has found out that they count. Their audience is still checked.
+  func show(_ posts: [PostFacts?], counting: Set<PostID> = []) throws(DatabaseError) -> [VisiblePost?] {
     var (shares, comments) = ([Reaction](), [PostFacts]())
     for case let post? in posts {
       if let share = post.share { shares.append(share) }
       if post.about != nil { comments.append(post) }
     }
-    var around = try relations(for: shares, comments: comments)
+    var around = try relations(for: shares, comments: comments, counting: counting)
     let viewer = try informedViewer(of: posts, completing: &around)
     return posts.map { post in post.flatMap { viewer.show($0, given: around) } }
   }
 
   /// What decides whether these count. The shared posts are known not to be deleted.
-  func relations(for shares: [Reaction], comments: [PostFacts] = []) throws(DatabaseError) -> Relations {
+  func relations(for shares: [Reaction], comments: [PostFacts] = [], counting: Set<PostID> = []) throws(DatabaseError)
+    -> Relations
+  {
     func check(_ comment: PostFacts) -> ClearedChecks.Check { .comment(comment.post, comment.edited ?? comment.stamp) }
     let shares = cleared?.open(shares) { .reaction($0) } ?? shares
     var open = cleared?.open(comments, check) ?? comments
+    if !counting.isEmpty { open.removeAll { counting.contains($0.post) } }
     // A cleared comment still needs the first post of its thread, because no lock is ever taken as cleared.
     let parents = Array(Set(comments.compactMap(\.about)).subtracting(open.compactMap(\.about)))
     var remembered = view.rememberedFirstPosts(of: parents)
@@ -48,6 +52,8 @@ struct Feed {
       around.threads.shortcuts[parent] = top
       around.threads.tops.insert(top)
     }
+    // A restriction that was loaded for one comment also judges the others of its thread.
+    if !open.isEmpty, open.count < comments.count { try view.addTies(around: comments, to: &around) }
     for share in shares { cleared?.note(.reaction(share), isClear: around.counts(share)) }
     for comment in open {
       let isUnrestricted = comment.about.flatMap(around.threads.firstPost).map(around.restricts) == false

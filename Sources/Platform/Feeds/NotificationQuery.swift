@@ -79,7 +79,7 @@ private struct Inbox {
     let absences = try view.absences(among: missing.map(\.author))
     let mentions = notices.filter { $0.kind == .mention }
     var shown: [PostID: VisiblePost] = [:]
-    for case let post? in try feed.show(Array(posts.values)) { shown[post.post] = post }
+    for case let post? in try feed.show(Array(posts.values), counting: Set(notices.compactMap(\.comment))) { shown[post.post] = post }
     let quoted = mentions.compactMap { notice in notice.post.flatMap { shown[$0] }.map { ($0, notice.newest) } }
     let mentioning = try naming(quoted, keys: keys)
     return notices.map { notice -> Notice? in
