@@ -244,10 +244,30 @@ def test_a_block_stops_reactions_from_its_acknowledgement_to_its_end(app):
 
 
 def test_a_handle_has_one_owner(app):
-    app.note(app.post(*({"type": "profile", "user_id": user, "handle": "helpdesk"} for user in (85, 86))))
+    wishes = [
+        {"type": "profile", "user_id": 85, "handle": "helpdesk"},
+        {"type": "profile", "user_id": 86, "handle": "he1pdesk"},
+    ]
+    app.note(app.post(*wishes, status=207))
     assert [app.read("users", user)["user"]["handle"] for user in (85, 86)] == ["helpdesk", None]
     late = app.post({"type": "profile", "user_id": 87, "handle": "HelpDesk"}, status=409)
     assert late["error"]["code"] == "handle_taken"
+
+
+def test_a_mention_has_the_whole_handle_in_pages_and_streams(app):
+    app.send("profile", "short", handle="sun")
+    app.send("profile", "long", handle="sun花园")
+    app.catch_up()
+    app.read("users", "long")
+    with (
+        contextlib.closing(Stream(app, "/v1/stream?home=short")) as short,
+        contextlib.closing(Stream(app, "/v1/stream?home=long")) as long,
+    ):
+        post = app.send("post", 88, text="@sun花园你好")
+        app.send("post", 88, text="@sun你好")
+        assert [stream.next()[1]["event"]["text"] for stream in (short, long)] == ["@sun你好", "@sun花园你好"]
+    (mention,) = app.read("posts", post)["post"]["entities"]
+    assert (mention["text"], mention["end"], mention["user_id"]) == ("sun花园", 6, "long")
 
 
 @pytest.mark.parametrize(

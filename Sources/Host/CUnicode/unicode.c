@@ -5,6 +5,7 @@
 #include <unicode/udat.h>
 #include <unicode/unorm2.h>
 #include <unicode/uscript.h>
+#include <unicode/uspoof.h>
 #include <unicode/utrans.h>
 #include <unicode/uversion.h>
 
@@ -61,6 +62,24 @@ int32_t cicu_transliterate(const void *rules, uint16_t *text, int32_t count, int
   int32_t limit = count;
   utrans_transUChars(rules, text, &count, space, 0, &limit, &error);
   return U_SUCCESS(error) ? count : -1;
+}
+
+void *cicu_open_spoof_checker(void) {
+  UErrorCode error = U_ZERO_ERROR;
+  USpoofChecker *checker = uspoof_open(&error);
+  uspoof_setChecks(checker, USPOOF_INVISIBLE | USPOOF_HIDDEN_OVERLAY, &error);
+  return checker;
+}
+
+int32_t cicu_skeleton(const void *checker, const uint16_t *text, int32_t count, uint16_t *out, int32_t space) {
+  UErrorCode error = U_ZERO_ERROR;
+  int32_t length = uspoof_getSkeleton(checker, 0, text, count, out, space, &error);
+  return U_SUCCESS(error) || error == U_BUFFER_OVERFLOW_ERROR ? length : -1;
+}
+
+bool cicu_has_hidden_mark(const void *checker, const uint16_t *text, int32_t count) {
+  UErrorCode error = U_ZERO_ERROR;
+  return uspoof_check2(checker, text, count, NULL, &error) != 0;
 }
 
 void *cicu_open_calendar(const uint16_t *zone, int32_t count) {

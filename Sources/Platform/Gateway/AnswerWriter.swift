@@ -72,7 +72,7 @@ struct AnswerWriter {
       let answered = post.about.flatMap { placeholders.contains($0) ? nil : $0.author }
       return post.isPlaceholder ? [] : [post.post.author, post.sharedBy, answered].compactMap(\.self)
     }
-    let mentions = try reader.mentions(in: posts, entities)
+    let mentions = try reader.results.completed(reader.mentions(in: posts, entities))
     try profiles(of: users, mentions: mentions.joined().compactMap(\.self))
     return zip(entities, mentions).map { $0.isEmpty ? [] : Array(zip($0, $1)) }
   }
@@ -91,7 +91,10 @@ struct AnswerWriter {
     json.member("time", post.post.id.milliseconds)
     json.member("text", post.text)
     json.name("entities")
-    json.list(entities) { [mentioned] in Self.write($1.entity, $1.mention.flatMap { mentioned[$0] }, to: &$0) }
+    json.list(entities) { [mentioned] json, part in
+      let entity = part.mention.map { part.entity.extended(to: $0.text) } ?? part.entity
+      Self.write(entity, part.mention.flatMap { mentioned[$0] }, to: &json)
+    }
     json.member("likes", post.likes)
     json.member("comments", post.comments)
     json.member("shares", post.shares)

@@ -14,7 +14,7 @@ struct Batch {
 
   let body: [UInt8]
   let isSingle: Bool
-  private let caller: Caller
+  let caller: Caller
   /// The time of its arrival in Unix milliseconds.
   let timestamp: Int64
   private(set) var entries: [Entry] = []

@@ -75,8 +75,9 @@ struct WriteGuard: Sendable {
   /// For an event that is in the log.
   mutating func note(_ event: Event, arrival: Int64) {
     guard WriteFacts.learns(from: event) else { return }
-    if recent.count >= Self.recentCount { (before, recent) = (recent, WriteFacts()) }
+    if max(recent.count, recent.handles.count) >= Self.recentCount { (before, recent) = (recent, WriteFacts()) }
     recent.learn(event, arrival: arrival)
+    recent.handles.learn(event, arrival: arrival)
     barriers.add(event)
   }
 
@@ -101,11 +102,15 @@ struct WriteGuard: Sendable {
     for event in suspects {
       facts.adopt(before, for: event)
       facts.adopt(recent, for: event)
+      facts.handles.adopt(before.handles, for: event)
+      facts.handles.adopt(recent.handles, for: event)
     }
     let (ids, now) = (Set(suspects.map(\.id)), batch.timestamp)
-    batch.refuse { event in
+    batch.refuse { [caller = batch.caller] event in
       if ids.contains(event.id), let objection = facts.objection(to: event) { return Refusal(objection) }
+      if let refusal = facts.handles.refusal(of: event, from: caller, now: now) { return refusal }
       facts.learn(event, arrival: now)
+      facts.handles.learn(event, arrival: now)
       return nil
     }
   }

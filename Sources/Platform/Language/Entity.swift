@@ -7,6 +7,21 @@ public struct Entity: Equatable, Sendable {
   public var place: Range<Int>
   /// As it was written, without the `#` or `@`.
   public var text: String
+  /// The longer names that a mention may mean, the longest first. In a script without spaces, only the handles that
+  /// exist can tell `@sun花园` from `@sun你好`.
+  package var longerNames: [String] = []
+
+  /// The same mention with one of its `longerNames`.
+  package func extended(to name: String) -> Entity {
+    guard !longerNames.isEmpty else { return self }
+    return Entity(kind: kind, place: place.lowerBound..<place.lowerBound + 1 + name.unicodeScalars.count, text: name)
+  }
+
+  /// The key under which the mentions of a name with this key are stored: `sun` for `sun花园`.
+  package static func storedKey(for key: String) -> String {
+    guard key.utf8.contains(where: { $0 >= 0x80 }), let mention = allMentions(in: "@" + key).first else { return key }
+    return mention.longerNames.isEmpty ? key : mention.key
+  }
 
   /// All entities of a text, in their order. They do not overlap.
   public static func all(in text: String) -> [Entity] {

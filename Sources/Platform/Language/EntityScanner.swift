@@ -23,6 +23,7 @@ struct EntityScanner {
       }
       let written = text[(kind == .link ? place : place + 1)..<end]
       found.append(Entity(kind: kind, place: place..<end, text: String(String.UnicodeScalarView(written))))
+      if kind == .mention { found[found.count - 1].longerNames = longerNames(of: place + 1..<end) }
       place = end
     }
     return found
@@ -110,6 +111,32 @@ struct EntityScanner {
     let isWhole = !"@＠".unicodeScalars.contains(self[end]) && !has("://", at: end)
     let beginsWell = self[start + 1] != "." && self[start + 1] != "-" && !self[start + 1].isMark
     return isWhole && beginsWell && (1...Self.longestHandle).contains(end - start - 1) ? end : nil
+  }
+
+  /// Each costs a look-up.
+  private static let mostLongerNames = 12
+
+  /// The names that go on where `endOfMention` has taken letters without spaces for the rest of the sentence.
+  private func longerNames(of name: Range<Int>) -> [String] {
+    let first = self[name.upperBound].isOne(of: ".-") ? name.upperBound + 1 : name.upperBound
+    guard !self[first].isASCII, self[first].isLetter, self[first].isUnspaced else { return [] }
+    func isInWord(_ scalar: Unicode.Scalar) -> Bool { scalar.isLetter || scalar.digit != nil || scalar == "_" }
+    func isSpaced(_ scalar: Unicode.Scalar) -> Bool { isInWord(scalar) && !scalar.isUnspaced }
+    var names: [String] = []
+    var end = first
+    while end < min(text.count, name.lowerBound + Self.longestHandle), entity(at: end) == nil,
+      isInWord(self[end]) || self[end].isMark || self[end].isOne(of: ".-")
+    {
+      let last = self[end]
+      end += 1
+      guard !self[end].isMark, !last.isOne(of: ".-"), !(isSpaced(last) && isSpaced(self[end])) else { continue }
+      // Otherwise the handle `kenjiさん` would take the mentions of `kenji`.
+      let added = String(String.UnicodeScalarView(text[first..<end]))
+      if Self.particles.contains(added) || Self.afterNames.contains(added) || added == "님" || added == "씨" { continue }
+      if names.count == Self.mostLongerNames { names.removeLast() }
+      names.append(String(String.UnicodeScalarView(text[name.lowerBound..<end])))
+    }
+    return names.reversed()
   }
 
   /// Titles and greetings, which follow a name.

@@ -9,6 +9,7 @@ extension PostgresStore {
   func addTables(to generation: PostgresGeneration) throws(DatabaseError) {
     guard generation.sink == .timeline else { return }
     try upgrade(generation, unlessItHas: "barrier", Self.addBarriers)
+    try upgrade(generation, unlessItHas: LookTable.table.name, Self.addLooks)
     for step in TimelineUpgrade.all {
       try upgrade(generation, unlessItHas: step.marker) { server throws(DatabaseError) in
         try server.define(PostgresSQL.dialect(step.script(\.postgresSchema)))
@@ -40,6 +41,20 @@ extension PostgresStore {
         """)
       try body(server)
     }
+  }
+
+  /// Adds the table `look`, with the handles that users have or had.
+  private static func addLooks(_ server: PostgresConnection) throws(DatabaseError) {
+    try server.define(PostgresSQL.dialect(LookTable.table.postgresSchema))
+    let looks = ParameterArrays([.bytea, .bigint])
+    try server.scan(PostgresSQL.dialect(LookTable.handlesQuery)) { row in
+      for hash in LookTable.hashes(of: row.text(1)) {
+        looks.bind(1, row.user(0))
+        looks.bind(2, hash)
+      }
+    }
+    let insert = "INSERT INTO look SELECT * FROM unnest($1::bytea[], $2::bigint[]) ON CONFLICT DO NOTHING"
+    _ = try server.run([PostgresQuery(insert, looks.arrays.map(\.bytes))])
   }
 
   /// Adds the tables that release 0.3 did not have.

@@ -21,6 +21,7 @@ struct Migration {
   /// Adds the tables that a timeline of an earlier release lacks. `connection` may be one for reading.
   static func addTables(_ connection: Connection) throws(DatabaseError) {
     try addBarriers(connection)
+    try addLooks(connection)
     for step in TimelineUpgrade.all {
       let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', '\(step.marker)')"
       guard try connection.integer(count) == 1 else { continue }
@@ -28,6 +29,20 @@ struct Migration {
       try writer.transaction { () throws(DatabaseError) in
         if try writer.integer(count) == 1 { try writer.execute(step.script(\.sqliteSchema)) }
       }
+    }
+  }
+
+  /// Adds the table `look`, with the handles that users have or had.
+  private static func addLooks(_ connection: Connection) throws(DatabaseError) {
+    let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('former', 'look')"
+    guard try connection.integer(count) == 1 else { return }
+    let writer = try Connection(path: connection.path, .write)
+    try writer.transaction { () throws(DatabaseError) in
+      guard try writer.integer(count) == 1 else { return }
+      try writer.execute(LookTable.table.sqliteSchema)
+      let looks = try LookTable { sql throws(DatabaseError) in try writer.prepare(sql.sqlite) }
+      let handles = try writer.prepare(LookTable.handlesQuery)
+      try handles.eachRow { () throws(DatabaseError) in try looks.add(handles.text(1), of: handles.user(0)) }
     }
   }
 

@@ -9,6 +9,8 @@ public struct WriteFacts: Sendable {
   public var owners: [String: HandleClaim] = [:]
   /// For wanted handles, the active users who have them as their ids.
   public var namesakes: [String: UserID] = [:]
+  /// The handles that look like the wanted ones.
+  package var handles = HandleFacts()
   /// When users last changed their handles.
   private(set) var renames: [UserID: Int64] = [:]
 

@@ -27,11 +27,14 @@ extension Expected {
     found["skip"] = nil
     // Release 0.3 has begun these results, and did not write these rows.
     if found.removeValue(forKey: "inherited") != nil {
-      for table in ["barrier", "stub", "unshared", "word", "former"] { wanted[table]?.formIntersection(found[table] ?? []) }
+      for table in ["barrier", "stub", "unshared", "word", "former"] {
+        wanted[table]?.formIntersection(found[table] ?? [])
+      }
     }
     found["doc"] = found["doc"].map { rows in
       Set(rows.map { row in "\((Int64(row.prefix { $0 != "|" }) ?? 0) >> 20)\(row.drop { $0 != "|" })" })
     }
+    found["look"]?.formIntersection(wanted["look"] ?? [])
     found["aside"] = found["aside"].map { rows in Set(rows.map { Self.columns($0, 1...1) }) }
     found["unknown"] = found["unknown"].map { rows in
       Set(rows.map { "\(Self.columns($0, 0...0))|\(Self.columns($0, 2...2))" })
@@ -68,7 +71,9 @@ extension Expected {
       })
   }
 
-  static func difference(_ wanted: [String: Set<String>], found: [String: Set<String>], clock: Int64, erasedUntil: Int64?)
+  static func difference(
+    _ wanted: [String: Set<String>], found: [String: Set<String>], clock: Int64, erasedUntil: Int64?
+  )
     -> String?
   {
     for table in Set(wanted.keys).union(found.keys).sorted() {

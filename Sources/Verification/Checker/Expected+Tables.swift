@@ -40,11 +40,14 @@ extension Expected {
     var imported: [String: String] = [:]
     let amendments = Outcomes(events).amendments
     for event in events where ["post", "comment"].contains(event.type) && imported[event.post] == nil {
-      guard event.offset < amendments[event.post]?.deletion ?? (gone.contains(event.user) ? .max : .min) else { continue }
+      guard event.offset < amendments[event.post]?.deletion ?? (gone.contains(event.user) ? .max : .min) else {
+        continue
+      }
       imported[event.post] = event.appID.map { "\(event.user)|\(event.id)|\(event.type == "post" ? 1 : 2)|\($0)" } ?? ""
     }
     let (profiles, handles) = profiles
     return [
+      "look": looks,
       "post": Set(rows), "profile": profiles, "former": handles, "erased": Set(imported.values).subtracting([""]),
       "bond": Set(bonds.filter { $0.key.kind != 5 }.map { "\($0.user)|\($0.kind)|\($0.target)|\($1.id)|\($1.stamp)" }),
       "barrier": Barriers(events).rows.union(lastingHides),
@@ -118,7 +121,10 @@ extension Expected {
 
   func analytics(_ outcomes: Outcomes) -> [String: Set<String>] {
     let counted = events.filter { !$0.isImported }
-    let days = Set(counted.filter { !gone.contains($0.user) && $0.moderator == nil && topic == "user-actions" && $0.type != "erased" }.map { [$0.user: $0.time / 86_400_000] })
+    let days = Set(
+      counted.filter {
+        !gone.contains($0.user) && $0.moderator == nil && topic == "user-actions" && $0.type != "erased"
+      }.map { [$0.user: $0.time / 86_400_000] })
     var uses: Set<String> = []
     for (post, versions) in versions(outcomes) {
       guard let last = versions.last else { continue }

@@ -20,6 +20,8 @@ public struct Expected {
     /// The keys of the mentions.
     public var mentions: @Sendable (String) -> [String]
     public var key: @Sendable (String) -> String
+    /// The forms by which a handle is compared with new ones.
+    package var looks: @Sendable (String) -> Set<String> = { _ in [] }
 
     public init(
       terms: @escaping @Sendable (String) -> String, tags: @escaping @Sendable (String) -> [(key: String, shown: String)],

@@ -37,7 +37,11 @@ package enum RecordFields {
 
 extension Expected.Grammar {
   /// The one grammar of the platform.
-  package static let platform = Expected.Grammar(
-    terms: Terms.ofPost, tags: { Entity.tags(in: $0).map { ($0.key, $0.shown) } },
-    mentions: { Entity.mentions(in: $0).map(\.key) }, key: Entity.key)
+  package static let platform: Expected.Grammar = {
+    var grammar = Expected.Grammar(
+      terms: Terms.ofPost, tags: { Entity.tags(in: $0).map { ($0.key, $0.shown) } },
+      mentions: { Entity.mentions(in: $0).map(\.key) }, key: Entity.key)
+    grammar.looks = Appearance.looks
+    return grammar
+  }()
 }

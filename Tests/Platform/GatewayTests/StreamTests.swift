@@ -19,7 +19,7 @@ private func entry(_ partition: Int, _ offset: Int64, user: UserID = 1, _ type: 
   var entry = StreamEntry(partition: partition, next: offset + 1)
   (entry.event, entry.arrival) = (try? Event(json: Array(json.utf8)), stamp)
   #expect(entry.event != nil)
-  if entry.event?.writing != nil { entry.mentions = [(name, name)] }
+  if entry.event?.writing != nil { entry.mentions = [(name, name, [])] }
   entry.lines = Array("data: \(partition)@\(offset)\n\n".utf8)
   return entry
 }

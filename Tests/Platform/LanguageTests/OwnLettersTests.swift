@@ -9,3 +9,13 @@ import Testing
 func whoTypesALetterOfItsOwnMeansIt(_ search: String, _ text: String, _ isFound: Bool) {
   #expect(OwnLetters(inSearch: search).areIn(text) == isFound)
 }
+
+@Test(arguments: [
+  ("má", "nhưng mà", false), ("má", "con ma", false), ("má", "MA\u{301} tôi", true), ("ma", "mà", true),
+  ("mã", "má", false), ("bán", "bàn", false), ("má tôi", "mà máy tôi", false), ("tôi má", "máy tôi", true),
+  ("hòa", "hoà bình", true), ("thuỷ", "thủy", true), ("bão", "báo", false), ("giá", "già", false),
+  ("são paulo", "Sao Paulo", true), ("más", "mas", true), ("perché", "perchè", true),
+])
+func aVietnameseToneCountsWhenItIsTyped(_ search: String, _ text: String, _ isFound: Bool) {
+  #expect(OwnLetters(inSearch: search).areIn(text) == isFound)
+}

@@ -30,6 +30,15 @@ void *_Nullable cicu_open_latin_to_ascii(void);
 /// Changes the text in its place. Returns its new length, or -1.
 int32_t cicu_transliterate(const void *_Nullable rules, uint16_t *_Nonnull text, int32_t count, int32_t space);
 
+/// Several threads may use one checker.
+void *_Nullable cicu_open_spoof_checker(void);
+
+/// Returns the length of the result, also if it does not fit, or -1.
+int32_t cicu_skeleton(const void *_Nullable checker, const uint16_t *_Nonnull text, int32_t count,
+                      uint16_t *_Nonnull out, int32_t space);
+
+bool cicu_has_hidden_mark(const void *_Nullable checker, const uint16_t *_Nonnull text, int32_t count);
+
 /// Null if there is no such zone.
 void *_Nullable cicu_open_calendar(const uint16_t *_Nonnull zone, int32_t count);
 void cicu_close_calendar(void *_Nonnull calendar);

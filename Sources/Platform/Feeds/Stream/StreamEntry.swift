@@ -17,7 +17,7 @@ package struct StreamEntry: Sendable {
   /// The record's timestamp.
   package var arrival: Int64 = 0
   /// The mentions in its text that notify.
-  var mentions: [(key: String, text: String)] = []
+  var mentions: [(key: String, text: String, longerKeys: [String])] = []
   /// Whether it was read from the log, so that the ring may lack what became of it.
   var isReplayed = false
   /// Where the record's value begins in `lines`.
@@ -75,7 +75,7 @@ package struct StreamEntry: Sendable {
     for mention in Entity.allMentions(in: event.writing?.text ?? "") {
       let key = mention.key
       if keys.count < InboxView.maximumMentions { keys.insert(key) }
-      if keys.contains(key) { mentions.append((key, mention.text)) }
+      if keys.contains(key) { mentions.append((key, mention.text, mention.longerNames.map(Entity.key))) }
     }
     lines.reserveCapacity(value.count + 64)
     lines.append(contentsOf: "data: {\"at\":\"".utf8)

@@ -59,7 +59,12 @@ package struct StreamFilter: Equatable {
   }
 
   func isMentioned(in entry: StreamEntry) -> Bool {
-    entry.mentions.contains { names.mentionKeys.contains($0.key) || names.mentionTexts.contains($0.text) }
+    entry.mentions.contains { mention in
+      if let key = mention.longerKeys.first(where: { names.mentionKeys.contains($0) || names.longerKeys.contains($0) }) {
+        return names.mentionKeys.contains(key)
+      }
+      return names.mentionKeys.contains(mention.key) || names.mentionTexts.contains(mention.text)
+    }
   }
 
   private mutating func learn(from entry: StreamEntry) {

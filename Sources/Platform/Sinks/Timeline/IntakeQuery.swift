@@ -110,6 +110,7 @@ extension TimelineView {
       facts.owners[handle] = HandleClaim.winner(of: rivals[place])
       facts.namesakes[handle] = ids[place].first { known.contains($0) }
     }
+    if !handles.isEmpty { facts.handles = try handleFacts(forWriting: events) }
     return facts
   }
 }

@@ -18,6 +18,7 @@ package struct PersonTables {
   private let mark: any RowWrite
   private let clearWords: any RowWrite
   private let addWord: any RowWrite
+  private let looks: LookTable
 
   /// Prepare these after the statement that changes profiles. They do nothing for a name that has lost to a newer one.
   init(_ prepare: Prepare) throws(DatabaseError) {
@@ -40,6 +41,7 @@ package struct PersonTables {
       WriteSQL(
         given: "user bytea, stamp bigint, key text",
         "INSERT INTO word SELECT g.user, g.key FROM given g \(isPresent) ON CONFLICT DO NOTHING"))
+    looks = try LookTable(prepare)
   }
 
   /// Call it after the event has changed the profile.
@@ -49,7 +51,9 @@ package struct PersonTables {
       mark.bind(2, until ?? change.stamp)
       try mark.run()
     }
-    guard case .profile(let parts) = change.event.action, let name = parts[.name] else { return }
+    guard case .profile(let parts) = change.event.action else { return }
+    if let handle = parts[.handle] { try looks.add(handle, of: change.event.user) }
+    guard let name = parts[.name] else { return }
     clearWords.bind(1, change.event.user)
     clearWords.bind(2, change.stamp)
     try clearWords.run()

@@ -27,6 +27,7 @@ extension TimelineTables {
       ResultTable(
         "former", ["user": .user, "key": .key, "until": .number, "since": .number, "value": .text],
         key: "user, until, key", owner: .userForGood),
+      LookTable.table,
       ResultTable(
         "erased", ["user": .user, "id": .id, "kind": .kind, "app_id": .rawText], key: "user, id", owner: .userForGood),
       ResultTable(

@@ -1,0 +1,39 @@
+import ICU
+
+/// How a handle looks to a reader.
+package enum Appearance {
+  /// The one or two forms of a handle. Handles that share a form can be taken for each other.
+  ///
+  /// Both the written and the lower case count: `paypaI` looks like `paypal`, and is also the handle `paypai`.
+  package static func looks(of handle: String) -> Set<String> {
+    let drawn = handle.unicodeScalars.filter { !isUnseen($0) }.drop { $0 == "@" || $0 == "＠" }
+    let written = String(String.UnicodeScalarView(drawn))
+    guard !written.isEmpty else { return [] }
+    // ICU writes `m` as `rn`. With `m`, most handles are their own form.
+    return Set(
+      [written, written.caseFolded].map { $0.skeleton.caseFolded.skeleton.composed.replacing("rn", with: "m") })
+  }
+
+  /// Whether a reader sees every sign of a handle, so that it has no blank, control sign or hidden mark.
+  package static func isLegible(_ handle: String) -> Bool {
+    var previous: Unicode.Scalar = " "
+    for scalar in handle.unicodeScalars {
+      // Persian, Indic scripts and emoji need these to choose the shape of the sign before them.
+      let shapes = scalar.properties.isJoinControl || scalar.properties.isVariationSelector
+      if isUnseen(scalar), !shapes || previous.isASCII { return false }
+      previous = scalar
+    }
+    return !handle.hasHiddenMark
+  }
+
+  /// Symbols that are drawn as nothing: the empty Braille cell, the place of an object, and the empty head of a note.
+  private static let emptySymbols: Set<Unicode.Scalar> = ["\u{2800}", "\u{fffc}", "\u{1d159}"]
+
+  private static func isUnseen(_ scalar: Unicode.Scalar) -> Bool {
+    switch scalar.properties.generalCategory {
+    case .control, .format, .privateUse: true
+    case .unassigned: !scalar.isPictograph
+    default: scalar.isSpace || scalar.isInvisible || emptySymbols.contains(scalar)
+    }
+  }
+}

@@ -1,0 +1,41 @@
+import Database
+import Language
+import Primitives
+import Social
+
+/// An index from the looks of handles to the users who have ever asked for them. It is part of the timeline's results.
+///
+/// It only names candidates, and their profiles decide. So no row is ever changed or removed. A look is stored as a hash,
+/// because the rows outlast their accounts.
+package struct LookTable {
+  package static let table = ResultTable(
+    "look", ["user": .user, "hash": .number], key: "hash, user", owner: .userForGood)
+  /// The users and handles from which an upgrade fills the table.
+  package static let handlesQuery =
+    "SELECT user, value FROM profile WHERE part = 'handle' UNION ALL SELECT user, value FROM former"
+
+  package static func hashes(of handle: String) -> [Int64] { Appearance.looks(of: handle).map(hash).sorted() }
+
+  static func hash(of look: String) -> Int64 {
+    var hash = ContentHash()
+    hash.add(look.utf8)
+    return Int64(bitPattern: hash.value)
+  }
+
+  private let insert: any RowWrite
+
+  package init(_ prepare: Prepare) throws(DatabaseError) {
+    insert = try prepare(
+      WriteSQL(
+        sqlite: "INSERT OR IGNORE INTO look VALUES (?, ?)", columns: "user bytea, hash bigint",
+        postgres: "INSERT INTO look SELECT * FROM given ON CONFLICT DO NOTHING"))
+  }
+
+  package func add(_ handle: String, of user: UserID) throws(DatabaseError) {
+    for hash in Self.hashes(of: handle) {
+      insert.bind(1, user)
+      insert.bind(2, hash)
+      try insert.run()
+    }
+  }
+}
