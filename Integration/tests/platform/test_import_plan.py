@@ -21,3 +21,9 @@ def test_a_dry_run_asks_and_then_prints_what_the_manual_shows(tmp_path):
     shown = dry_run(answer["option"], answer["value"]).stdout
     assert shown[shown.index("Samples") :] in (ROOT / "docs/guides/import.md").read_text()
     assert list(tmp_path.iterdir()) == []
+
+    table = tmp_path / "columns.csv"
+    dry_run("--write-columns", table)
+    table.write_text(table.read_text().replace("review,?,", "review,,0"))
+    assert "cannot write" in dry_run("--write-columns", table).stderr
+    assert dry_run("--columns", table).stdout == shown

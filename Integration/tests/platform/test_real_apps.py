@@ -350,11 +350,12 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
     assert [one["kind"] for one in app.read("users", "old17", "notifications")["notifications"]] == ["comment"]
 
 
-def test_a_private_users_posts_stay_out_in_any_order_of_files(app, tmp_path):
+def test_a_private_users_posts_stay_private_in_any_order_of_files(app, tmp_path):
     (tmp_path / "posts.csv").write_text("id,user_id,text,created_at\nshy-1,shy,unseen,2021-03-05\n")
     (tmp_path / "users.csv").write_text("id,is_private\nshy,true\n")
     ended = app.command("import", tmp_path / "posts.csv", tmp_path / "users.csv")
-    assert ended.returncode == 1 and ended.stderr.decode().count("deleted or private") == 2
+    assert ended.returncode == 0
+    assert app.texts("users", "shy", "posts", **{"as": "shy"}) == ["unseen"]
     assert app.texts("users", "shy", "posts") == []
 
 

@@ -4,7 +4,7 @@ import Social
 enum Column: Int, CaseIterable {
   case type, id, user, follower, post, comment, parent, shared, target, text, time, date
   case name, handle, picture, bio, attachments, title, path
-  case visibility, privacy, deleted, withdrawn, isPublic, state
+  case visibility, privacy, deleted, isPrivate, withdrawn, isPublic, state
 
   /// Whether it says who may see a row.
   var isMark: Bool { rawValue >= Column.visibility.rawValue }
@@ -67,9 +67,10 @@ enum Column: Int, CaseIterable {
     case .visibility: ["visibility", "audience"]
     case .privacy: ["privacy"]
     case .deleted: ["deleted_at", "discarded_at", "is_deleted", "deleted"]
+    case .isPrivate: ["is_private", "private", "protected"]
     case .withdrawn:
       [
-        "is_private", "private", "protected", "is_draft", "draft", "post_password", "removed", "is_removed",
+        "is_draft", "draft", "post_password", "removed", "is_removed",
         "removed_at", "hidden", "is_hidden", "banned", "is_banned", "suspended", "is_suspended", "suspended_at",
       ]
     case .isPublic: ["is_public", "public", "is_published", "published", "publish_at", "publish_date"]
@@ -96,7 +97,7 @@ public struct ColumnNames: Sendable {
   /// Lets an app's own name mean what a usual one means, or nothing with `ignore`. False if that is no usual name.
   public mutating func add(_ own: String, meaning usual: String) -> Bool {
     byName[Self.plain(own)] = Self.usual[usual]
-    if usual == "ignore" { ignored.insert(Self.plain(own)) }
+    if usual == "ignore" { ignored.insert(Self.plain(own)) } else { ignored.remove(Self.plain(own)) }
     return self[own] != nil || usual == "ignore"
   }
 

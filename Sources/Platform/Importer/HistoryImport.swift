@@ -22,6 +22,8 @@ public final class HistoryImport {
     /// The number of events that are left out, because their account or post was deleted on the platform.
     package var outdated = 0
 
+    mutating func add(_ new: [Event]) { events += new.map { ($0, $0.json) } }
+
     mutating func reject(_ file: ImportFile, line: Int, _ mistake: Mistake) {
       rejections.append(
         Rejection(file: file.source.name, line: line, reason: mistake.reason, isHidden: mistake.isHidden))
@@ -38,6 +40,7 @@ public final class HistoryImport {
 
   public private(set) var plan = ImportPlan()
   private let ledger: Ledger
+  private var edits: LaterEdits?
   private var steps: [Step] = []
 
   /// Reads all sources. `ledger` is the file that remembers the app's ids.
@@ -47,21 +50,28 @@ public final class HistoryImport {
         description: "there is no time zone \(Mistake.quoted(options.zone)). Use a name such as Europe/Berlin")
     }
     ledger = try Self.explainingErrors {
-      try Ledger(LedgerFile(path: path, isCopy: options.isDryRun), eachDeletion: options.eachDeletion)
+      try Ledger(LedgerFile(path: path, isCopy: options.isDryRun), options)
     }
     try Self.explainingErrors {
       try ledger.file.transaction {
-        if try !ledger.knows("imported"), try ledger.inherit(options.eachImportedPost) {
-          plan.notes.append(
-            "The platform has posts of earlier imports, which \(path) does not know. So this import may not take back "
-              + "all that is hidden now, and leaves out users without such posts unless a file has their rows. If you have "
-              + "the import.db of the earlier imports, put it there, and run the command again")
-        }
+        try ledger.hiddenUsers.catchUp()
+        if try !ledger.knows(Ledger.tellsLog) { try takeOverLedger(at: path, options) }
         let files = try survey(sources, options, times)
         if plan.questions.isEmpty { try prepareSteps(files, options) }
         return plan.questions.isEmpty
       }
     }
+  }
+
+  /// Prepares a new ledger, or one of an earlier release.
+  private func takeOverLedger(at path: String, _ options: ImportOptions) throws {
+    try ledger.note(Ledger.tellsLog)
+    try ledger.privateUsers.adoptLeftOut(options.names)
+    guard try ledger.inherit(from: options.platform) else { return }
+    plan.notes.append(
+      "The platform has posts of earlier imports, which \(path) does not know. So this import may not take back "
+        + "all that is hidden now, and leaves out users without such posts unless a file has their rows. If you have "
+        + "the import.db of the earlier imports, put it there, and run the command again")
   }
 
   /// The next events. Nil after the last.
@@ -71,6 +81,8 @@ public final class HistoryImport {
     try Self.explainingErrors {
       try ledger.file.transaction {
         if try !step(&output) { steps.removeFirst() }
+        output.add(try edits?.take() ?? [])
+        output.add(try output.events.compactMap { try ledger.privateUsers.consent(to: $0.event) })
         let count = output.events.count
         try output.events.removeAll { try ledger.deletions.outdate($0.event) }
         output.outdated = count - output.events.count
@@ -85,15 +97,20 @@ public final class HistoryImport {
     var files: [ImportFile] = []
     for source in sources {
       do {
-        guard let file = try ImportFile(source, options, times) else {
+        guard let file = try ImportFile(source, options.meanings.applied(to: options, for: source.name), times) else {
           plan.emptyFiles.append(source.name)
           continue
         }
         try file.survey(into: &plan, ledger, among: names)
         files.append(file)
-      } catch let mistake as Mistake { plan.questions.append(.init(file: source.name, text: mistake.reason)) }
+      } catch let mistake as Mistake {
+        plan.questions.append(.init(file: source.name, text: mistake.reason))
+        plan.meanings.add(header: mistake.header, of: source.name, options)
+      }
     }
     plan.questions += files.compactMap { $0.questionAboutUserID(among: files) }
+    for (file, summary) in zip(files, plan.files) { plan.meanings.add(file.columns, summary, plan.questions) }
+    plan.notes += options.meanings.notes(onUnusedIn: files)
     let ruled = Set(files.flatMap(\.columns.ruled).map(\.key))
     for rule in options.publicValues where !ruled.contains(rule.column) {
       plan.notes.append("--public: no file has a column \(Mistake.quoted(rule.column))")
@@ -104,35 +121,42 @@ public final class HistoryImport {
 
   private func prepareSteps(_ files: [ImportFile], _ options: ImportOptions) throws {
     let undone = try UndoneBonds(ledger.file)
+    let edits = try LaterEdits(ledger, options.platform)
+    self.edits = edits
+    // A user's events stay in their order. So all that hides comes first, and a lock ends last.
+    addStep(writing: ledger.privateUsers.nextLocks)
     if try ledger.knows("imported") {
-      let withdrawal = try Withdrawal(ledger, now: options.now)
+      let withdrawal = try Withdrawal(ledger, options)
       for file in files where file.hasMarks {
         addStep(reading: file, namesMistakes: false) { row, _, output in
           guard let event = try withdrawal.undo(row, in: file), try !undone.add(event) else { return }
-          output.events.append((event, event.json))
+          output.add([event])
         }
       }
-      steps.append { output in
-        output.events = try withdrawal.nextDeletions().map { ($0, $0.json) }
-        return !output.events.isEmpty
-      }
-      steps.append { output in
-        output.events = try withdrawal.suspensions.next().map { ($0, $0.json) }
-        return !output.events.isEmpty
-      }
+      addStep(writing: withdrawal.nextDeletions)
     }
-    let conversion = try Conversion(files, ledger, undone, now: options.now)
+    addStep(writing: ledger.hiddenUsers.nextEvents)
+    let conversion = try Conversion(files, ledger, undone, edits, now: options.now)
     for (number, file) in files.enumerated() {
       addStep(reading: file, namesMistakes: true) { try conversion.convert($0, file: number, line: $1, into: &$2) }
     }
     steps.append { try conversion.convertWaiting(into: &$0) }
+    addStep(writing: undone.next)
+    addStep(writing: ledger.privateUsers.nextUnlocks)
     steps.append { output in
-      output.events = try undone.next().map { ($0, $0.json) }
-      return !output.events.isEmpty
+      if let note = try edits.noteOnMissingRows() { output.notes.append(note) }
+      return false
     }
     try ledger.note("imported")
-    for rule in options.publicValues {
+    for rule in files.flatMap(\.columns.options.publicValues) {
       for value in rule.values { try ledger.note(Withdrawal.fact(thatIsPublic: value, in: rule.column)) }
+    }
+  }
+
+  private func addStep(writing next: @escaping () throws -> [Event]) {
+    steps.append { output in
+      output.add(try next())
+      return !output.events.isEmpty
     }
   }
 

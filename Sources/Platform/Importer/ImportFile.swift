@@ -12,6 +12,8 @@ final class ImportFile {
   private(set) var namesPosts = false
   /// Whether one of them has no `parent_id`. Otherwise those on a post have the post there.
   private(set) var omitsParents = false
+  /// Whether a row without attachments means that its post has none. JSON leaves empty members out.
+  private(set) var statesAttachments = false
   private var secondUserID: FileColumn?
 
   /// Nil if the file is empty.
@@ -29,6 +31,7 @@ final class ImportFile {
     isJSON = reader.evidence.isJSON
     // An object that lacks a member has `NULL` there. That is known only once another object has had the member.
     if isJSON, !columns.ruled.isEmpty { (survey, reader) = try read(ledger) }
+    statesAttachments = isJSON || columns.all.contains { $0.place?.column == .attachments }
     secondUserID = survey.secondUserID
     times.settleOrder()
     layout.nulls = reader.evidence.nulls.isEmpty ? reader.evidence.nullsInWords : reader.evidence.nulls
@@ -57,7 +60,7 @@ final class ImportFile {
       answers: [
         .init(option: "column", value: "\(column.name)=user_id", meaning: "other rows name users by \(column.name)"),
         .init(option: "column", value: "\(column.name)=ignore", meaning: "they name them by id"),
-      ])
+      ], column: column.name)
   }
 
   private func read(_ ledger: Ledger) throws -> (FileSurvey, RowReader) {
@@ -84,20 +87,37 @@ final class ImportFile {
     if row.type == .comment, row[.post] != nil {
       (namesPosts, omitsParents) = (true, omitsParents || row[.parent] == nil)
     }
+    try learnPrivacy(from: row, fields, ledger.privateUsers)
     if let mark = row.mark {
       hasMarks = true
       if let (id, kind) = try Draft.ownID(of: row) { try ledger.hide(id, kind) }
-      if row.type == .profile { try ledger.hide(Draft.actor(of: row), by: mark.column.key) }
-      if let user = row.user(describedBy: mark.column) { try ledger.hide(user, by: mark.column.key) }
-    } else {
+      if row.type == .profile { try ledger.hiddenUsers.hide(Draft.actor(of: row), by: mark) }
+      if let user = row.user(describedBy: mark.column) { try ledger.hiddenUsers.hide(user, by: mark) }
+    } else if row.type?.publishes == true {
       for field in fields where field.column.person != nil && field.column.canMark {
-        if let user = row.user(describedBy: field.column) { try ledger.show(user) { $0 == field.column.key } }
+        if let user = row.user(describedBy: field.column) {
+          try ledger.hiddenUsers.show(user) { $0 == field.column.key }
+        }
       }
     }
     guard row.type == .profile, let user = try? Draft.actor(of: row) else { return }
     if let handle = row[.handle] { try ledger.add(handle: handle, of: user, isDeleted: row.mark?.weight == .deleted) }
     try ProfileParts.note(row, of: user, in: ledger.file)
-    if row.mark == nil { try ledger.show(user) { key in fields.contains { $0.column.key == key } } }
+    if row.mark == nil { try ledger.hiddenUsers.show(user) { key in fields.contains { $0.column.key == key } } }
+  }
+
+  private func learnPrivacy(from row: Row, _ fields: [Field], _ users: PrivateUsers) throws {
+    guard let type = row.type, type.publishes else { return }
+    func user(of column: FileColumn) throws(Mistake) -> UserID? {
+      type == .profile ? try Draft.actor(of: row) : row.user(describedBy: column)
+    }
+    for lock in row.locks {
+      if let user = try user(of: lock.column) { try users.lock(user, by: lock.column) }
+    }
+    for field in fields where field.column.canMark || field.column.isIgnored {
+      guard !field.isNested, let user = try? user(of: field.column), try users.has(user) else { continue }
+      if Mark(field, of: type) == nil { try users.unlock(user, by: field.column) }
+    }
   }
 
   /// Unix milliseconds. Nil if the row has no time.

@@ -40,10 +40,8 @@ public struct ImportOptions: Sendable {
   public var isDryRun = false
   /// Unix milliseconds. Later times are rejected.
   public var now: Int64
-  /// Calls its argument with every account and post that was deleted on the platform. Their words must not come back.
-  package var eachDeletion: @Sendable ((Bond.Target) -> Void) -> Void = { _ in }
-  /// Calls its argument with every post and comment on the platform that has an id of the app.
-  package var eachImportedPost: @Sendable ((PostID) -> Void) -> Void = { _ in }
+  package var platform = PlatformState()
+  package var meanings = ColumnMeanings()
   private(set) var publicValues: [PublicValues] = []
 
   public init(now: Int64) { self.now = now }

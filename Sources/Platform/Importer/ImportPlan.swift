@@ -15,6 +15,8 @@ public struct ImportPlan: Sendable {
     public var text: String
     /// None if the file itself must be corrected.
     public var answers: [Answer] = []
+    /// The column that it is about.
+    var column: String?
   }
 
   public struct Answer: Sendable {
@@ -28,4 +30,5 @@ public struct ImportPlan: Sendable {
   public var questions: [Question] = []
   /// What people should know about how the files are read.
   public var notes: [String] = []
+  package var meanings = ColumnMeanings()
 }

@@ -7,6 +7,8 @@ struct Mistake: Error, Equatable {
   var isHidden: Bool
   /// The field `type` of a broken line, if that can be read.
   var typeName: String?
+  /// The likely names of the columns, for a file in which no header is understood.
+  var header: [String] = []
 
   init(_ reason: String, isHidden: Bool = false) { (self.reason, self.isHidden) = (reason, isHidden) }
 
@@ -20,6 +22,8 @@ struct Row {
   var type: EventType?
   /// Why it may not be shown to everybody.
   var mark: Mark?
+  /// The marks that make an account private. They keep no row out.
+  var locks: [Mark] = []
   private var fields = [String?](repeating: nil, count: Column.visibility.rawValue)
   private var ranks = SIMD32<UInt8>(repeating: .max)
   /// A bit for each column that the line has, even if it is empty.

@@ -13,6 +13,8 @@ public struct Ruling: Sendable, Equatable {
   }
 
   public static let maximumReasonBytes = 2000
+  /// The moderator of an import's decisions.
+  public static let importer = UserID("streamsocial import") ?? .nobody
 
   public var kind: Kind
   public var target: Bond.Target

@@ -31,6 +31,14 @@ final class Bench {
 
   func run(files: KeyValuePairs<String, String>) throws -> [Event] { try run(files.map { ($0, Array($1.utf8)) }) }
 
+  /// Lets the platform have these events of earlier imports.
+  func store(_ events: [Event]) {
+    options.platform.eachRuling = { take in events.filter { $0.ruling != nil }.forEach(take) }
+    options.platform.eachLock = { take in
+      for event in events where event.type == .lock { take((event.user, event.id)) }
+    }
+  }
+
   /// Adds the `--public` that the first question offers.
   func acceptOffer() {
     let parts = (answers.first ?? "no=offer").components(separatedBy: "=")
@@ -39,6 +47,7 @@ final class Bench {
 }
 
 extension [Event] {
+  var types: [EventType] { map(\.type) }
   var texts: [String] { compactMap { $0.writing?.text } }
 }
 

@@ -64,7 +64,7 @@ func aHarmlessColumnIsNamedAndStopsNothing(_ column: String, _ first: String, _ 
   let files: KeyValuePairs = ["users.csv": "id,person_id,banned\n1,7,t", "posts.csv": posts("lang", ["en"])]
   #expect(try bench.run(files: files).isEmpty && bench.answers == ["person_id=user_id", "person_id=ignore"])
   _ = bench.options.names.add("person_id", meaning: "user_id")
-  #expect(try bench.run(files: files).isEmpty && bench.answers.isEmpty && bench.rejections.count == 2)
+  #expect(try bench.run(files: files).types == [.profile, .suspend] && bench.rejections.count == 1)
 }
 
 @Test(arguments: ["published_at", "published", "publish_at", "published_on", "visible_from"])
@@ -131,16 +131,17 @@ func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
   for order in [rows, rows.reversed()] {
     for start in order.indices {
       let file = (order[start...] + order[..<start]).joined(separator: "\n")
-      #expect(try Bench().run(file, as: "history.jsonl").map(\.action) == [.block(2)])
+      #expect(
+        try Bench().run(file, as: "history.jsonl").map(\.type.rawValue).sorted() == ["block", "profile", "suspend"])
     }
   }
 }
 
 @Test func aUserStaysHiddenUntilTheSameColumnSaysOtherwise() throws {
   let (bench, file) = (Bench(), posts("lang", ["en"]))
-  _ = try bench.run("id,is_private\n7,t", as: "users.csv")
+  bench.store(try bench.run("id,banned\n7,t", as: "users.csv"))
   #expect(try bench.run(files: ["profiles.csv": "id,bio\n7,rain", "posts.csv": file]).isEmpty)
-  #expect(try bench.run(files: ["users.csv": "id,is_private\n7,f", "posts.csv": file]).texts == ["p1"])
+  #expect(try bench.run(files: ["users.csv": "id,banned\n7,f", "posts.csv": file]).texts == ["p1"])
 }
 
 @Test func anUnreadableUserStopsTheImport() throws {
@@ -158,8 +159,8 @@ func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
   _ = try bench.run("user_id,post_id,deleted\n8,1,f\n8,1,t\n9,1,t", as: "likes.csv")
   #expect(bench.log.map(\.action) == [.like(ids[0]), .unlike(ids[0])] && bench.log.map(\.user) == [8, 9])
   #expect(try bench.run("id,user_id,deleted\n31,7,t", as: "profiles.csv").isEmpty)
-  let banned = try bench.run("id,banned\n7,t\n9,t", as: "users.csv")
-  #expect(banned.map(\.type) == [.suspend] && banned.first?.user == 7, "nothing of 9 was ever published")
+  let banned = try bench.run("id,banned\n7,t", as: "users.csv")
+  #expect(banned.map(\.type) == [.suspend] && banned.first?.user == 7)
   #expect(try bench.run("id,banned\n7,t", as: "users.csv") == banned, "a copy undoes no moderator's decision")
   let lifted = try bench.run("id,banned\n7,f", as: "users.csv").filter { $0.ruling != nil }
   #expect(lifted.map(\.type) == [.unsuspend] && lifted[0].id > banned[0].id)
@@ -205,7 +206,7 @@ func aDownvoteIsNoLike(_ column: String, _ up: String, _ down: String) throws {
   let files: KeyValuePairs = ["users.csv": "id,type,banned\n7,member,t\n8,Admin,f", "posts.csv": posts("lang", ["en"])]
   #expect(try bench.run(files: files).isEmpty && bench.answers == ["users.csv=user"])
   bench.options.types.single["users.csv"] = .profile
-  #expect(try bench.run(files: files).map(\.user) == [8])
+  #expect(try bench.run(files: files).filter { $0.type != .profile }.types == [.suspend])
 }
 
 @Test(arguments: [("kind", "like", "angry"), ("type", "1", "2"), ("action", "like", "confused")])
@@ -220,13 +221,14 @@ func aGivenTypeMakesNoOtherReactionALike(_ column: String, _ like: String, _ oth
   #expect(try bench.run(files: files).map(\.user).sorted() == [7, 8, 9])
 }
 
-@Test func anAuthorWhoHasBecomePrivateIsOnlySuspended() throws {
+@Test func anAuthorWhoHasBecomePrivateIsLocked() throws {
   let bench = Bench()
   func run(isPrivate: Bool) throws -> Set<EventType> {
     let post = #"{"id":1,"user":{"id":7,"protected":\#(isPrivate)},"text":"a","date":"2021-04-01"}"#
     return Set(try bench.run(files: ["posts.jsonl": post, "follows.csv": "user_id,target_id\n7,8"]).map(\.type))
   }
-  #expect(try [false, true, false].map(run) == [[.post, .follow], [.suspend], [.unsuspend, .post, .follow]])
+  #expect(
+    try [false, true, false].map(run) == [[.post, .follow], [.lock, .post, .follow], [.unlock, .post, .follow]])
 }
 
 @Test func blocksAreNotTakenForUsers() throws {
@@ -250,6 +252,7 @@ func aGivenTypeMakesNoOtherReactionALike(_ column: String, _ like: String, _ oth
   let bench = Bench()
   _ = try bench.run("user_id,target_id\n7,8", as: "follows.csv")
   let users = "id,handle,deleted,created_at\n7,leaver,t,03/04/2021\n9,stranger,t,03/04/2021"
-  #expect(try bench.run(users, as: "users.csv").map(\.action) == [.deleteAccount])
+  #expect(
+    try bench.run(users, as: "users.csv").types == [.accountDeleted, .suspend] && bench.log.map(\.user) == [7, 9])
   #expect(try !LedgerFile(path: bench.path, isCopy: false).has("SELECT 1 FROM user WHERE handle NOT LIKE '~%'"))
 }

@@ -197,8 +197,8 @@ func aWrongFileNamesTheCause(_ text: String, _ cause: String) throws {
   let bench = Bench()
   #expect(try bench.run("user_id,bio\n7,rain", as: "profiles.csv").map(\.action) == [.profile([.bio: "rain"])])
   #expect(try bench.run(clean, as: "user.csv").isEmpty && bench.rejections.count == 2)
-  let files = [("users.csv", "id,name,is_private\n7,Seven,true"), ("posts.csv", clean)]
-  #expect(try Bench().run(files.map { ($0, Array($1.utf8)) }).map(\.appID) == ["1"])
+  let files = [("users.csv", "id,name,banned\n7,Seven,true"), ("posts.csv", clean)]
+  #expect(try Bench().run(files.map { ($0, Array($1.utf8)) }).compactMap(\.appID) == ["1"])
 }
 
 @Test func onlyBlanksAreTrimmed() throws {
@@ -231,13 +231,18 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
     "id,user_id,text,created_at,parent_id,\(column)\n1,7,a,2021-04-01,0,\(hidden)\n2,7,b,2021-04-01,0,\(shown)"
   #expect(try Bench().run(posts).map(\.action) == [.post(text: "b")])
   let files = [("users.csv", "id,\(column)\n7,\(hidden)"), ("posts.csv", clean)]
-  #expect(try Bench().run(files.map { ($0, Array($1.utf8)) }).map(\.appID) == ["1"])
+  let bench = Bench()
+  let ids = try bench.run(files.map { ($0, Array($1.utf8)) }).compactMap(\.appID)
+  let isPrivate = ["protected", "is_public", "is_private"].contains(column) || hidden == "friends"
+  #expect(bench.log.first?.user == 7 && bench.log.first?.type == (isPrivate ? .lock : .suspend))
+  #expect(ids == (isPrivate ? ["1", "2"] : ["1"]))
 }
 
 @Test func aUsersLastPostIsNoState() throws {
   let users = #"{"id":7,"is_private":true,"privacy":{"a":1}}\#n{"id":"ada","status":{"text":"hi"},"audience":[]}"#
   let files = [("users.jsonl", users), ("posts.csv", clean)]
-  #expect(try Bench().run(files.map { ($0, Array($1.utf8)) }).map(\.user) == [UserID("ada"), UserID("ada")])
+  let events = try Bench().run(files.map { ($0, Array($1.utf8)) })
+  #expect(events.filter { $0.type == .lock }.map(\.user) == [7] && events.texts.count == 2)
 }
 
 @Test func rowsMayNameTheirUsersInOtherWays() throws {
@@ -336,14 +341,15 @@ func monthsMayHaveOtherLanguages(_ time: String) throws {
     #"{"id":\#($0),"author":\#($1),"text":"a","createdAt":{"_seconds":1617321600}}"#
   }
   let events = try bench.run(rows.joined(separator: "\n"), as: "posts.jsonl")
-  #expect(events.map(\.user) == [580, 580, 580] && events[0].id.milliseconds == 1_617_321_600_000)
+  #expect(bench.log.map(\.user) == [581, 582, 580, 580, 580, 581, 582] && bench.log.types.prefix(2) == [.lock, .lock])
+  #expect(events.last?.id.milliseconds == 1_617_321_600_000)
 }
 
 @Test func whatWasDeletedOnThePlatformDoesNotComeBack() throws {
   let bench = Bench()
   let posts = "id,author,text,created_at\n1,7,regretted,2021-04-01\n2,7,living,2021-04-02\n3,leaver,left,2021-04-03"
   let deleted = try #require(try bench.run(posts).first).postID
-  bench.options.eachDeletion = { take in [Bond.Target.post(deleted), .user(8)].forEach(take) }
+  bench.options.platform.eachDeletion = { take in [Bond.Target.post(deleted), .user(8)].forEach(take) }
   let events = try bench.run(files: [
     "users.csv": "id,handle\n8,leaver", "posts.csv": posts.replacing("\n3,", with: "\n4,"),
   ])

@@ -29,7 +29,7 @@ import Testing
 @Test func withoutItsLedgerAnImportStillTakesBackPostsAndTheirAuthors() throws {
   let stored = try Bench().run(posts("removed", ["f", "f", "f"])).map(\.postID)
   let bench = Bench()
-  bench.options.eachImportedPost = { stored.forEach($0) }
+  bench.options.platform.eachImportedPost = { stored.forEach($0) }
   #expect(try bench.run(posts("removed", ["f", "t"])).map(\.action) == [.post(text: "p1"), .delete(stored[1])])
   #expect(bench.plan.notes.contains { $0.contains("import.db") })
   _ = try bench.run(posts("removed", ["f", "t", "t", "t"]))
@@ -39,9 +39,11 @@ import Testing
 }
 
 @Test func withoutItsLedgerAnImportPublishesNoUserThatMayHaveBeenHidden() throws {
-  let stored = try Bench().run(files: ["users.csv": "id,banned\n8,t", "posts.csv": posts("lang", ["en"])]).map(\.postID)
+  let stored = try Bench().run(files: ["users.csv": "id,banned\n8,t", "posts.csv": posts("lang", ["en"])]).filter {
+    $0.type == .post
+  }.map(\.postID)
   let (bench, later) = (Bench(), "id,user_id,text,date\n2,7,known,2021-05-01\n3,8,unknown,2021-05-02")
-  bench.options.eachImportedPost = { stored.forEach($0) }
+  bench.options.platform.eachImportedPost = { stored.forEach($0) }
   for _ in 0..<2 { #expect(try bench.run(later).texts == ["known"]) }
   #expect(try bench.run(files: ["users.csv": "id,banned\n8,f", "posts.csv": later]).texts == ["known", "unknown"])
 }
@@ -49,7 +51,7 @@ import Testing
 @Test func withoutItsLedgerAnImportPublishesNoFollowerOfAnUnknownUser() throws {
   let stored = try Bench().run(posts("lang", ["en"])).map(\.postID)
   let (bench, follows) = (Bench(), "user_id,target_id\n7,8")
-  bench.options.eachImportedPost = { stored.forEach($0) }
+  bench.options.platform.eachImportedPost = { stored.forEach($0) }
   #expect(try bench.run(files: ["follows.csv": follows, "likes.csv": "user_id,post_id\n7,1"]).isEmpty)
   #expect(bench.rejections.count == 2 && bench.rejections.allSatisfy { $0.contains("import.db") })
   #expect(try bench.run(files: ["users.csv": "id,banned\n8,f", "follows.csv": follows]).map(\.type) == [.follow])
@@ -80,7 +82,7 @@ import Testing
 @Test func aRowAboutAnotherTableStillHidesItsAuthor() throws {
   let bench = Bench()
   bench.options.takeOnly(["Post"], of: "comment:post_type")
-  let comment = #"{"id":1,"author":{"id":7,"is_private":true},"post_id":1,"post_type":"Photo","date":"2021-04-01"}"#
-  #expect(try bench.run(files: ["comments.jsonl": comment, "posts.csv": posts("lang", ["en"])]).isEmpty)
+  let comment = #"{"id":1,"author":{"id":7,"banned":true},"post_id":1,"post_type":"Photo","date":"2021-04-01"}"#
+  #expect(try bench.run(files: ["comments.jsonl": comment, "posts.csv": posts("lang", ["en"])]).types == [.suspend])
   #expect(bench.plan.questions.isEmpty)
 }

@@ -16,15 +16,20 @@ final class Conversion {
   private let waiting: WaitingRows
   private let profiles: ProfileParts
   private let undone: UndoneBonds
+  private let edits: LaterEdits
   private let now: Int64
-  /// Whether the ledger that knew the hidden users of earlier imports is lost.
+  /// Whether the ledger of earlier imports is lost. Up to release 0.4, nothing else knew the hidden users.
   private let lacksHiddenUsers: Bool
   private var round = Round.files
   /// Nil until it is needed.
   private var idsOverlap: Bool?
 
-  init(_ files: [ImportFile], _ ledger: Ledger, _ undone: UndoneBonds, now: Int64) throws {
-    (self.files, self.ledger, self.undone, self.now) = (files, ledger, undone, now)
+  init(_ files: [ImportFile], _ ledger: Ledger, _ undone: UndoneBonds, _ edits: LaterEdits, now: Int64) throws {
+    self.files = files
+    self.ledger = ledger
+    self.undone = undone
+    self.edits = edits
+    self.now = now
     waiting = try WaitingRows(ledger.file)
     lacksHiddenUsers = try ledger.knows("inherited")
     profiles = try ProfileParts(ledger)
@@ -51,6 +56,7 @@ final class Conversion {
     var row = written
     do {
       if round == .files { try ledger.replaceHandles(in: &row) }
+      if let event = try reservation(row, in: file) { output.add([event]) }
       let draft = try publicDraft(row, in: file)
       let id = try id(of: draft, row, in: file)
       var about: PostID?
@@ -61,6 +67,16 @@ final class Conversion {
           output.notes.append(
             "\(file.source.name): line \(line): no file has the comment \(Mistake.quoted(reference.id)), so this reply stands below its post"
           )
+        }
+        if let parent = about, draft.type == .comment,
+          try ledger.privateUsers.wouldPublish(replyBy: draft.user, to: parent)
+        {
+          // A later row may still show that the thread is private.
+          guard round.rawValue < Round.otherTable.rawValue else {
+            throw Mistake(
+              "the user is private, and everybody could read this reply below a public post", isHidden: true)
+          }
+          about = nil
         }
         if about == nil {
           guard round != .rejection else {
@@ -74,7 +90,10 @@ final class Conversion {
           return try waiting.add(row, file: number, line: line, awaiting: reference.id)
         }
       }
-      if let accepted = try accept(draft, row, id: id, about: about) { output.events.append(accepted) }
+      guard let (event, value) = try accept(draft, row, id: id, about: about) else { return }
+      output.events.append((event, value))
+      try ledger.privateUsers.noteWriting(event)
+      if draft.own != nil || draft.isUnnamed { try edits.note(event, statesAttachments: file.statesAttachments) }
     } catch var mistake as Mistake {
       // A comment on nothing is rather a post with a wrong --type.
       if let (id, kind) = try? Draft.ownID(of: row), kind == .post || row[.post] ?? row[.parent] != nil {
@@ -92,18 +111,30 @@ final class Conversion {
     }
   }
 
+  /// The event that keeps the handle of a user who may be banned or private, and whose row is left out.
+  private func reservation(_ row: Row, in file: ImportFile) throws -> Event? {
+    guard row.type == .profile, let mark = row.mark, mark.weight < .hidden, mark.isAboutStanding,
+      let handle = row[.handle], let draft = try? Draft(row, in: file), let id = try? id(of: draft, row, in: file),
+      try ledger.hiddenUsers.weight(of: draft.user) != .deleted
+    else { return nil }
+    try ledger.noteMember(draft.user)
+    return try? Event(json: Event.imported(id, draft.user, .profile([.handle: handle])).json)
+  }
+
   /// Throws if the app had hidden the row.
   private func publicDraft(_ row: Row, in file: ImportFile) throws -> Draft {
     if let mark = row.mark, row.type != .profile || mark.weight == .doubtful { throw mark.mistake }
     let draft = try Draft(row, in: file)
     guard draft.type.publishes else { return draft }
-    if try ledger.column(hiding: draft.user) != nil {
-      throw Mistake("the user is marked as deleted or private, and left out", isHidden: true)
+    if try ledger.hiddenUsers.has(draft.user) {
+      // The suspension hides a banned user's profile.
+      if draft.type == .profile, try ledger.hiddenUsers.weight(of: draft.user) == .hidden { return draft }
+      throw Mistake("the user is marked as deleted, banned or hidden, so this is left out", isHidden: true)
     }
     if draft.type != .profile { try requireKnown(draft.user, "this user") }
     if draft.type == .follow, let target = draft.target.flatMap({ UserID($0) }) {
-      if try ledger.column(hiding: target) != nil {
-        throw Mistake("the followed user is marked as deleted or private, and left out", isHidden: true)
+      if try ledger.hiddenUsers.has(target) {
+        throw Mistake("the followed user is marked as deleted, banned or hidden, so this is left out", isHidden: true)
       }
       try requireKnown(target, "the followed user")
     }
@@ -184,7 +215,13 @@ final class Conversion {
     if let (id, kind) = draft.own { try remember(id, kind, as: event.postID) }
     if let alias = draft.alias, let about { try remember(alias, .post, as: about) }
     if draft.isUnnamed {
-      event.id = try UnnamedPosts(file: ledger.file).findOrAdd(event.postID, row).id
+      let unnamed = UnnamedPosts(file: ledger.file)
+      if draft.type != .share, let rival = try unnamed.rival(of: event.postID, row), try edits.lacksRow(rival) {
+        throw Mistake(
+          "an earlier import has another text of this user at this time, which stays. "
+            + "If this is its new text, send an edit of the post \(rival). If it is another post, give it an id")
+      }
+      event.id = try unnamed.findOrAdd(event.postID, row).id
       guard event.id.milliseconds == id.milliseconds else { throw Mistake("it " + Self.hasOtherTime) }
     }
     if draft.own != nil || draft.isUnnamed, try ledger.isDeleted(event.postID) {

@@ -173,8 +173,7 @@ struct Draft {
 
   /// `post` is what `about` stands for.
   func event(_ id: EventID, about post: PostID?) throws(Mistake) -> Event {
-    var event = Event(id: id, user: user, try action(about: post))
-    event.isImported = true
+    var event = Event.imported(id, user, try action(about: post))
     event.appID = own?.id
     if event.writing != nil { event.attachments = row[.attachments].map { Array($0.utf8) } }
     return event

@@ -1,25 +1,27 @@
 import Database
 import Social
 
-/// Remembers from one import to the next which post each of the app's ids stands for, which user each handle, and who
-/// is hidden. All is on disk, so the memory does not grow with the import.
+/// Remembers from one import to the next which post each of the app's ids stands for, and which user each handle. All
+/// is on disk, so the memory does not grow with the import.
 final class Ledger {
   /// Posts and comments often come from two tables, whose ids overlap.
   enum Kind: Int64 { case post, comment }
 
   let file: LedgerFile
   let deletions: PlatformDeletions
+  let hiddenUsers: HiddenUsers
+  let privateUsers: PrivateUsers
   /// Most imports hide nothing, and then need no look-ups.
-  private var hasHiddenUsers: Bool
   private var hasHiddenPosts = false
   private var hasDeletedPosts: Bool
   /// They spare most events a write.
   private var recentMembers: Set<UserID> = []
 
-  init(_ file: LedgerFile, eachDeletion: ((Bond.Target) -> Void) -> Void) throws {
+  init(_ file: LedgerFile, _ options: ImportOptions) throws {
     self.file = file
-    deletions = try PlatformDeletions(file, each: eachDeletion)
-    hasHiddenUsers = try file.has("SELECT 1 FROM hidden_user")
+    deletions = try PlatformDeletions(file, each: options.platform.eachDeletion)
+    hiddenUsers = try HiddenUsers(file, options)
+    privateUsers = try PrivateUsers(file, options.platform)
     hasDeletedPosts = try file.has("SELECT 1 FROM deleted")
   }
 
@@ -41,19 +43,23 @@ final class Ledger {
     return file.changes > 0 ? post : try self.post(appID, kind) ?? post
   }
 
-  /// For a new ledger: takes over the posts that earlier imports have stored with another. Returns whether there are any.
-  func inherit(_ each: ((PostID) -> Void) -> Void) throws -> Bool {
-    var (hasAny, failure): (Bool, (any Error)?) = (false, nil)
-    each { post in
-      hasAny = true
-      do {
-        try UnnamedPosts(file: file).add(post)
-        try noteMember(post.author)
-      } catch { failure = error }
+  /// The fact that an import has used the ledger which tells the log about all hidden users. Those up to release 0.4
+  /// did not.
+  static let tellsLog = "tells the log"
+
+  /// Takes over the posts that earlier imports have stored with another ledger. Returns whether there are any.
+  func inherit(from platform: PlatformState) throws -> Bool {
+    var stored = 0
+    platform.eachImportedPost { _ in stored += 1 }
+    let known = try file.run("SELECT count(*) FROM post").flatMap { Int($0) } ?? 0
+    guard stored > known else { return false }
+    try PlatformState.forAll(platform.eachImportedPost) { post in
+      try UnnamedPosts(file: file).add(post)
+      try noteMember(post.author)
     }
-    if let failure { throw failure }
-    for fact in hasAny ? ["imported", "inherited"] : [] { try note(fact) }
-    return hasAny
+    try note("imported")
+    try note("inherited")
+    return true
   }
 
   /// Notes an id that the app has, although its row was not imported, or not yet.
@@ -130,26 +136,9 @@ final class Ledger {
     if recentMembers.insert(user).inserted { try file.run("INSERT OR IGNORE INTO member VALUES (?)", user.description) }
   }
 
-  func hide(_ user: UserID, by column: String) throws {
-    hasHiddenUsers = true
-    try file.run("INSERT OR REPLACE INTO hidden_user VALUES (?, ?)", user.description, column)
-    try file.run("INSERT OR IGNORE INTO newly_hidden VALUES (?)", user.description)
-  }
-
-  /// Ends what an earlier import has said, but only for a row that has the column that said it.
-  func show(_ user: UserID, ifRowHas hasColumn: (String) -> Bool) throws {
-    guard let column = try column(hiding: user), hasColumn(column) else { return }
-    try file.run("DELETE FROM hidden_user WHERE id = ? AND id NOT IN newly_hidden", user.description)
-  }
-
-  /// Whether something of the user is published, or this import has the user's row.
+  /// Whether something of the user is published, this import has the user's row, or the account is private.
   func isKnown(_ user: UserID) throws -> Bool {
-    try file.has(
-      "SELECT 1 FROM member WHERE id = ?1 UNION ALL SELECT 1 FROM newly_described WHERE user = ?1", user.description)
-  }
-
-  /// Nil if the user is not hidden.
-  func column(hiding user: UserID) throws -> String? {
-    hasHiddenUsers ? try file.run("SELECT cause FROM hidden_user WHERE id = ?", user.description) : nil
+    let sql: StaticString = "SELECT 1 FROM member WHERE id = ?1 UNION ALL SELECT 1 FROM newly_described WHERE user = ?1"
+    return try file.has(sql, user.description) || privateUsers.has(user)
   }
 }

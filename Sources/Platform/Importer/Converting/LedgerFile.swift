@@ -20,6 +20,9 @@ final class LedgerFile {
     "described": "row TEXT PRIMARY KEY, parts INTEGER NOT NULL",
     "hidden_user": "id TEXT PRIMARY KEY, cause TEXT NOT NULL",
     "suspension": "id TEXT PRIMARY KEY, event TEXT NOT NULL",
+    "private_user": "id TEXT PRIMARY KEY, lock TEXT NOT NULL",
+    "private_post": "id TEXT PRIMARY KEY, owner TEXT NOT NULL",
+    "content": "app_id TEXT, id TEXT, hash INTEGER NOT NULL, PRIMARY KEY (app_id, id)",
     "fact": "text TEXT PRIMARY KEY",
   ]
 
@@ -34,7 +37,8 @@ final class LedgerFile {
       CREATE TEMP TABLE gone(id TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TEMP TABLE gone_post(id TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TEMP TABLE newly_described(user TEXT PRIMARY KEY, parts INTEGER NOT NULL) WITHOUT ROWID;
-      CREATE TEMP TABLE newly_hidden(id TEXT PRIMARY KEY) WITHOUT ROWID
+      CREATE TEMP TABLE seen_post(id TEXT PRIMARY KEY) WITHOUT ROWID;
+      CREATE TEMP TABLE newly_hidden(id TEXT PRIMARY KEY, weight INTEGER NOT NULL) WITHOUT ROWID
       """)
     let hasOriginal = isCopy && access(path, F_OK) == 0
     if hasOriginal { try run("ATTACH ? AS original", path) }

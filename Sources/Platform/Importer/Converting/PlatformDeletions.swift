@@ -9,16 +9,12 @@ struct PlatformDeletions {
   /// `each` calls its argument with every deletion.
   init(_ file: LedgerFile, each: ((Bond.Target) -> Void) throws -> Void) throws {
     self.file = file
-    var failure: (any Error)?
-    try each { target in
-      do {
-        switch target {
-        case .user(let user): try file.run("INSERT OR IGNORE INTO gone VALUES (?)", user.description)
-        case .post(let post): try file.run("INSERT OR IGNORE INTO gone_post VALUES (?)", post.description)
-        }
-      } catch { failure = error }
+    try PlatformState.forAll(each) { target in
+      switch target {
+      case .user(let user): try file.run("INSERT OR IGNORE INTO gone VALUES (?)", user.description)
+      case .post(let post): try file.run("INSERT OR IGNORE INTO gone_post VALUES (?)", post.description)
+      }
     }
-    if let failure { throw failure }
     (hasAccounts, hasPosts) = (try file.has("SELECT 1 FROM gone"), try file.has("SELECT 1 FROM gone_post"))
   }
 

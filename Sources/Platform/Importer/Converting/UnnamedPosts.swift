@@ -18,6 +18,14 @@ struct UnnamedPosts {
   /// Whether `add` has noted it.
   func has(_ post: PostID) throws -> Bool { try self.post(post.description) != nil }
 
+  /// For a row that is new: a known post of the same user at the same time of day, which it may be an edit of.
+  func rival(of hashed: PostID, _ row: Row) throws -> PostID? {
+    guard hashed.id.milliseconds % 86_400_000 != 0, Draft.time(of: row)?.count(where: \.isNumber) ?? 0 > 8,
+      let last = try post("\(hashed.id.milliseconds)"), last.author == hashed.author
+    else { return nil }
+    return try find(hashed.id, row) == nil ? last : nil
+  }
+
   /// Posts with the same time get ascending ids, and so keep the order of the file.
   func findOrAdd(_ hashed: PostID, _ row: Row) throws -> PostID {
     if let known = try find(hashed.id, row) { return known }

@@ -6,12 +6,13 @@ import Social
 final class Withdrawal {
   private let ledger: Ledger
   private let now: Int64
-  let suspensions: Suspensions
+  private let platform: PlatformState
   private var hasCollected = false
 
-  init(_ ledger: Ledger, now: Int64) throws {
-    (self.ledger, self.now) = (ledger, now)
-    suspensions = try Suspensions(ledger, now: now)
+  init(_ ledger: Ledger, _ options: ImportOptions) throws {
+    self.ledger = ledger
+    now = options.now
+    platform = options.platform
     try ledger.file.run("CREATE TEMP TABLE leaving_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try ledger.file.run("CREATE TEMP TABLE leaving_post(id TEXT PRIMARY KEY) WITHOUT ROWID")
   }
@@ -26,7 +27,7 @@ final class Withdrawal {
     if file.columns.reference(describedBy: mark.column, type) != nil { return nil }
     if mark.column.person != nil {
       // It says something about an account, and nothing about this row.
-      if let user = written.user(describedBy: mark.column) { try suspensions.note(user) }
+      if let user = written.user(describedBy: mark.column) { try ledger.hiddenUsers.confirm(user) }
       return nil
     }
     var row = written
@@ -58,7 +59,8 @@ final class Withdrawal {
   private func inherited(_ draft: Draft?, _ row: Row, in file: ImportFile) throws -> PostID? {
     guard let draft, let (id, kind) = draft.own else { return nil }
     let post = PostID(author: draft.user, id: draft.id(at: try file.time(of: row)))
-    return try UnnamedPosts(file: ledger.file).has(post) ? ledger.add(id, kind, as: post) : nil
+    let isStored = try UnnamedPosts(file: ledger.file).has(post) || !platform.contents([post]).isEmpty
+    return try isStored ? ledger.add(id, kind, as: post) : nil
   }
 
   /// A deletion is for ever. So a mistyped `--public`, or one that selects another part of a file, must cause none.
@@ -78,11 +80,13 @@ final class Withdrawal {
     case .follow: return draft.target.flatMap { UserID($0) }.flatMap { $0 == draft.user ? nil : .unfollow($0) }
     case .profile:
       guard mark.weight == .deleted else {
-        try suspensions.note(draft.user)
+        try ledger.hiddenUsers.confirm(draft.user)
         return nil
       }
       try ledger.file.run("INSERT OR IGNORE INTO leaving_user VALUES (?)", draft.user.description)
-      return try ledger.file.has("SELECT 1 FROM member WHERE id = ?", draft.user.description) ? .deleteAccount : nil
+      if try ledger.file.has("SELECT 1 FROM member WHERE id = ?", draft.user.description) { return .deleteAccount }
+      try ledger.hiddenUsers.confirm(draft.user)
+      return nil
     default: return nil
     }
   }
@@ -113,8 +117,6 @@ final class Withdrawal {
   }
 
   private func event(_ action: Event.Action, by user: UserID, undoing id: EventID, at time: Int64) -> Event {
-    var event = Event(id: EventID(milliseconds: time, random: (id.bits.high, ~id.bits.low)), user: user, action)
-    event.isImported = true
-    return event
+    .imported(EventID(milliseconds: time, random: (id.bits.high, ~id.bits.low)), user, action)
   }
 }

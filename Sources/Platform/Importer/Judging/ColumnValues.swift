@@ -74,7 +74,7 @@ struct ColumnValues {
     return values.first { meaning($0) == type } ?? values.first { meaning($0) == nil } ?? type.rowName
   }
 
-  private var isFlag: Bool {
+  var isFlag: Bool {
     setValues.allSatisfy { Vocabulary.isTrue($0) || $0.lowercased() == "x" || Vocabulary.looksLikeTime($0) }
   }
 

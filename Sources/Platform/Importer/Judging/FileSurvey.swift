@@ -94,6 +94,9 @@ struct FileSurvey {
       guard fate.isUsed else { return (column.name, nil) }
       if column.hasGivenTime { return (column.name, "created_at, and hides rows") }
       let meaning = column.place(for: columns.usualType)?.column
+      if meaning == .isPrivate, column.rules.isEmpty, column.person != nil || columns.usualType == .profile {
+        return (column.name, "makes accounts private")
+      }
       return (column.name, meaning?.isMark ?? true ? "hides rows" : meaning == .text ? "text" : meaning?.names[0])
     }
     return ImportPlan.File(name: name, format: format, rows: sortedTables.map { ($0.rowName, $1.rows) }, columns: uses)
@@ -179,16 +182,25 @@ struct FileSurvey {
       (offers, danger) = ([[value]], "\(Mistake.quoted(id.name)) is not always a \(meant.rowName)")
     }
     guard !offers.isEmpty else { return nil }
-    let choices = offers.map {
+    var choices = offers.map {
       ImportPlan.Answer(
         option: "public", value: "\(type.rowName):\(column.name)=\($0.joined(separator: ","))",
         meaning: values.count(of: $0, rows: table.publicRows) == 0
           ? "none of these rows is to be imported" : "only rows with these values are to be imported")
     }
+    if type == .profile || column.person != nil, values.isFlag,
+      ColumnName(column.name).sense(of: column, type) != .shows
+    {
+      choices += [
+        .init(option: "column", value: "\(column.name)=is_private", meaning: "it marks private accounts"),
+        .init(option: "column", value: "\(column.name)=banned", meaning: "it marks banned users"),
+      ]
+    }
     return ImportPlan.Question(
       file: name,
       text:
         "\(Mistake.quoted(column.name)) may mean that \(danger). Its values: \(values.summary(rows: table.publicRows))",
-      answers: choices + [.init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing")])
+      answers: choices + [.init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing")],
+      column: column.name)
   }
 }

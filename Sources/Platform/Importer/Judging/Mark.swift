@@ -2,13 +2,15 @@ import Social
 
 /// The reason why a row may not be shown to everybody.
 struct Mark {
-  enum Weight: Comparable {
+  enum Weight: Int64, Comparable {
     /// The value may also mean public. That keeps a row out, but is not enough to delete what was imported.
     case doubtful
     /// `--public` does not name the value.
     case unlisted
     case hidden
     case deleted
+
+    static func < (a: Weight, b: Weight) -> Bool { a.rawValue < b.rawValue }
   }
 
   let weight: Weight
@@ -41,7 +43,7 @@ struct Mark {
     guard !value.isEmpty, let meaning = column.place?.column else { return nil }
     let word = value.lowercased()
     switch meaning {
-    case .deleted, .withdrawn:
+    case .deleted, .isPrivate, .withdrawn:
       guard !Vocabulary.isFalse(value) else { return nil }
       // Some apps have the start of Unix time or the end of all time for “never”.
       let isTime = value.count(where: \.isNumber) >= 6 && !value.hasPrefix("1970-01-01") && !value.hasPrefix("9999")
@@ -61,6 +63,23 @@ struct Mark {
       return type == .profile || Vocabulary.shownStates.has(word) ? nil : .doubtful
     default: return nil
     }
+  }
+
+  /// Whether it only says that an account is for its followers. `type` is that of the row.
+  func locksAccount(in type: EventType) -> Bool {
+    guard weight == .hidden, type == .profile || column.person != nil, let place = column.place else { return false }
+    switch place.column {
+    case .isPrivate: return true
+    case .isPublic: return place.column.names[place.rank].hasSuffix("public")
+    case .visibility, .privacy, .state: return value.lowercased().prefixMatch(of: /private|follower|friend/) != nil
+    default: return false
+    }
+  }
+
+  /// Whether it is a flag or a state of a user. Another value may select a part of the file, such as one customer's users.
+  var isAboutStanding: Bool {
+    if column.isWellKnown { return column.place?.column != .deleted }
+    return Vocabulary.isTrue(value) || Vocabulary.isFalse(value) || Vocabulary.looksLikeTime(value)
   }
 
   /// Whether an import without `--public` would take the value for public, and ask nothing.
@@ -91,7 +110,8 @@ struct Mark {
       )
     case .unlisted: return Mistake("\(column.name) is \(shown), which --public does not name", isHidden: true)
     case .hidden where column.place?.column == .visibility:
-      return Mistake("visibility: \(shown) is not possible, because everybody can read all posts", isHidden: true)
+      return Mistake(
+        "visibility: \(shown) is not possible, because only a whole account can be private", isHidden: true)
     case .hidden, .deleted:
       return Mistake("it is marked as deleted, private or not published: \(column.name) is \(shown)", isHidden: true)
     }

@@ -14,6 +14,8 @@ struct CSVRows: RowSplitter {
   private var columns: [FileColumn] = []
   /// The first line that looks like a header, but names no user.
   private var headerWithoutUser: (line: Int, names: [String])?
+  /// The first of the lines with the most fields.
+  private var widest: [String] = []
   private var line = 1
   private var isSkipping = false
   private var firstLineInWindows1252: Int?
@@ -63,6 +65,12 @@ struct CSVRows: RowSplitter {
   // MARK: - The header
 
   private var missingHeader: Mistake {
+    var mistake = adviceOnHeader
+    mistake.header = headerWithoutUser?.names ?? widest
+    return mistake
+  }
+
+  private var adviceOnHeader: Mistake {
     guard let (line, names) = headerWithoutUser else {
       return Mistake(
         "it is neither JSON lines nor CSV with a header. A header has names such as: type, id, user_id, post_id, target_id, "
@@ -79,6 +87,7 @@ struct CSVRows: RowSplitter {
     for separator in Self.separators {
       guard case .whole(let cells, _) = CSVRecord.read(text, separator: separator, .csv, isEnd: true) else { continue }
       let names = cells.map { Row.trimmed(String(validating: $0.bytes, as: UTF8.self) ?? String(latin1: $0.bytes)) }
+      if names.count(where: { !$0.isEmpty }) > max(1, widest.count) { widest = names.filter { !$0.isEmpty } }
       let places = names.compactMap { known.options.names[$0] }
       let hasUser = places.contains { [.id, .user, .follower, .handle].contains($0.column) }
       if !hasUser, !places.isEmpty, names.count > 1, headerWithoutUser == nil { headerWithoutUser = (line, names) }

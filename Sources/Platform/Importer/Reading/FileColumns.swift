@@ -162,23 +162,29 @@ final class FileColumns {
       if place.column.isMark || field.column.isTimeOfPublication && Vocabulary.isFalse(field.value) { continue }
       row.set(place, to: field.value)
     }
-    if let type = row.type { row.mark = mark(in: fields, of: type) }
+    if let type = row.type { row.mark = mark(in: fields, of: type, locks: &row.locks) }
     guard hasNested, row.mark == nil else { return row }
     // An object `user` does no harm beside a `user_id`, and a user's `status` may be the last post.
     for field in fields where field.isNested {
       guard let meaning = field.column.place?.column, ![.state, .title, .path].contains(meaning) else { continue }
       guard meaning.isMark || row[meaning] == nil else { continue }
+      // A mistake would lose the lock.
+      if let lock = row.locks.first {
+        if row.type != .profile { row.mark = lock }
+        return row
+      }
       throw Mistake("\(Mistake.quoted(field.column.name)) must be a string or a number")
     }
     return row
   }
 
   /// The weightiest of the row's marks. Of a row about another table, only what it says about its author counts.
-  private func mark(in fields: [Field], of type: EventType) -> Mark? {
+  private func mark(in fields: [Field], of type: EventType, locks: inout [Mark]) -> Mark? {
     var weightiest: Mark?
     var (ofAnotherTable, ofPerson): (Mark?, Mark?)
     func judge(_ field: Field) {
       guard let mark = Mark(field, of: type) else { return field.column.noteShown(field) }
+      if mark.locksAccount(in: type) { return locks.append(mark) }
       if mark.weight == .unlisted, reference(describedBy: mark.column, type) != nil { ofAnotherTable = mark }
       if mark.column.person != nil { ofPerson = mark }
       if weightiest.map({ $0.weight < mark.weight }) ?? true { weightiest = mark }
@@ -202,7 +208,7 @@ final class FileColumns {
       field.column.person ?? outer.flatMap { [.user, .follower, .target].contains($0.column) ? $0.column : nil }
     func place(of name: String, _ path: String) -> (column: Column, rank: Int)? {
       guard let outer, [.user, .follower, .target].contains(outer.column), !options.names.isIgnored(path),
-        let inner = options.names[name]
+        let inner = options.names[name] ?? options.names[path].flatMap({ $0.column.isMark ? $0 : nil })
       else { return nil }
       if inner.column == .id, inner.rank == 0 { return outer }
       return inner.column.isMark && inner.column != .state ? inner : nil

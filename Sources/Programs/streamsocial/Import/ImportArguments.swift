@@ -23,8 +23,10 @@ enum ImportArguments {
     "public", "[TYPE:]NAME=VALUES",
     help: "Take only rows with one of these values in this column, as in visibility=0,1; NULL is no value, and * is any"
   )
+  private static let columns = Option.text(
+    "columns", "FILE", kind: .path, help: "The columns' meanings: a file from --write-columns, with your corrections")
 
-  static let specs = [type.spec, column.spec, open.spec, format.spec, header.spec, dates.spec, zone.spec]
+  static let specs = [columns.spec, type.spec, column.spec, open.spec, format.spec, header.spec, dates.spec, zone.spec]
 
   static func options(_ arguments: Arguments) throws -> ImportOptions {
     var options = ImportOptions(now: WallClock.milliseconds)
@@ -49,7 +51,16 @@ enum ImportArguments {
           "--column \(pair): after = must stand one of the fields that --help lists, or ignore", path: arguments.path)
       }
     }
+    if !arguments[columns].isEmpty {
+      let input = try ImportInput(arguments[columns])
+      options.meanings = try ColumnMeanings(table: ImportSource(name: input.name) { try input.piece(at: $0) })
+    }
     return options
+  }
+
+  /// The files to import. `*.csv` may also match the file with the meanings.
+  static func files(_ arguments: Arguments) -> [String] {
+    arguments.positionals.filter { $0.trimmingPrefix("./") != arguments[columns].trimmingPrefix("./") }
   }
 
   /// A file may be named without its folder.

@@ -4,15 +4,18 @@ import Consumers
 import Importer
 import JSON
 import KafkaClient
+import Libc
 import Primitives
 import Sinks
 import Social
-import Synchronization
 
 /// `streamsocial import`: loads an app's past into the platform.
 enum ImportCommand {
   private static let dryRun = Option.flag(
     "dry-run", help: "Show how the files are read and what would be stored; needs no cluster")
+  private static let writeColumns = Option.text(
+    "write-columns", "FILE", kind: .path,
+    help: "With --dry-run: write the columns' meanings to this new file, for --columns")
   private static let noWait = Option.flag(
     "no-wait", help: "Write at full speed, and end before the events are searchable")
 
@@ -21,8 +24,8 @@ enum ImportCommand {
     discussion: """
       Each row has a type, and these fields or columns. Usual other names work, too, such as author_id or content.
 
-        user      id, name, handle, picture, bio
-        post      id, user_id, title, text, created_at, attachments
+        user      id, name, handle, picture, bio, is_private, banned, deleted
+        post      id, user_id, title, text, created_at, attachments, hidden, deleted
         comment   id, user_id, post_id, parent_id, text, created_at
         like      user_id, post_id or comment_id, created_at
         follow    user_id, target_id, created_at
@@ -30,17 +33,19 @@ enum ImportCommand {
       Shares, mutes and blocks work like likes and follows. The ids are the app's own, and rows may have any order.
       All files are read first. If a column or a file's name may mean "hidden", nothing is stored until you explain it.
       Hidden rows are left out. If an earlier import has published them, they are deleted, which cannot be undone.
-      A user who is now private or banned is only suspended.
+      Private users get locked accounts, and banned ones are suspended. A changed text becomes an edit.
 
       DIR/platform/import.db remembers the ids for later imports. You can repeat an import, also after an interruption:
       nothing counts twice. It causes no notifications or trends. Exit code 1: lines were left out, or nothing was stored.
       """,
     positionals: [Positional("FILE", help: "JSON lines or CSV; - for standard input", kind: .path, repeats: true)],
-    options: [dryRun.spec] + ImportArguments.specs + [
+    options: [dryRun.spec, writeColumns.spec] + ImportArguments.specs + [
       noWait.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec,
     ] + SharedOptions.platform,
     examples: [
       Example("streamsocial import users.csv posts.csv --dry-run", "look first"),
+      Example("streamsocial import *.csv --dry-run --write-columns columns.csv", "get the columns' meanings"),
+      Example("streamsocial import *.csv --columns columns.csv", "give them back, corrected"),
       Example("streamsocial import history.jsonl", "one file with rows of all types"),
       Example("streamsocial import users.csv posts.csv likes.csv", "a file for each table"),
       Example("streamsocial import export.csv --type post --dates dmy --time-zone Europe/Berlin", "from a spreadsheet"),
@@ -48,21 +53,13 @@ enum ImportCommand {
   ) { arguments in
     var options = try ImportArguments.options(arguments)
     options.isDryRun = arguments[dryRun]
-    let unreadable = Mutex<String?>(nil)
-    if let results = try? SharedOptions.results(arguments) {
-      options.eachDeletion = { take in
-        do {
-          try SocialReader(results).reduceBarriers(into: ()) { _, user, target in
-            if target.user == user { take(target) }
-          }
-        } catch {
-          unreadable.withLock { $0 = "\(error)" }
-        }
-      }
-      // A first import also works while the results cannot be read.
-      options.eachImportedPost = { try? SocialReader(results).eachImportedPost($0) }
+    let table = arguments[writeColumns]
+    guard table.isEmpty || options.isDryRun else {
+      throw UsageError("--write-columns needs --dry-run", path: arguments.path)
     }
-    let inputs = try arguments.positionals.map { try ImportInput($0) }
+    let target = (try? SharedOptions.results(arguments)).map(ImportTarget.init)
+    if let target { options.platform = target.state }
+    let inputs = try ImportArguments.files(arguments).map { try ImportInput($0) }
     let report = ImportReport()
     defer { report.clearProgress() }
     // A missing cluster shows before the long reading of the files.
@@ -72,13 +69,14 @@ enum ImportCommand {
     let ledger = directory + "/import.db"
     let isRepeated = LocalFiles.read(ledger, lastBytes: 1) != nil
     let history = try survey(inputs, ledger: ledger, options, report)
-    if isRepeated, !options.isDryRun, let reason = unreadable.withLock({ $0 }) {
+    if isRepeated, !options.isDryRun, let reason = target?.failure {
       throw ClusterError(
         .environment,
         "the platform's results cannot be read (\(reason)), so this import could bring back what users have deleted. "
           + "Nothing was stored. Run the command again when the platform answers")
     }
     let plan = history.plan
+    if !table.isEmpty { try write(plan.meanings.table, toNewFile: table) }
     var lines = options.isDryRun ? plan.files.flatMap { $0.lines + [""] } : []
     if !plan.questions.isEmpty {
       run = nil
@@ -97,7 +95,21 @@ enum ImportCommand {
     }
     for line in plan.questions.flatMap(\.lines) + plan.emptyFiles.map({ "\($0): it is empty" }) { report.say(line) }
     if !plan.questions.isEmpty { report.say("Nothing was stored. Settle the points above, and run the command again.") }
+    if !table.isEmpty {
+      report.say(
+        "Correct “meaning” and “public” in \(table). Then replace --write-columns with: --columns \(Shell.word(table))")
+    }
     return report.rejected == 0 && plan.questions.isEmpty && plan.emptyFiles.isEmpty ? .success : .failure
+  }
+
+  /// An existing file may have the user's corrections, or be a part of the export.
+  private static func write(_ text: String, toNewFile path: String) throws(ClusterError) {
+    var failure: ClusterError {
+      ClusterError(.system, "cannot write \(path): \(errorText()). Give --write-columns another name")
+    }
+    guard let file = fopen(path, "wx") else { throw failure }
+    defer { fclose(file) }
+    guard fwrite(text, 1, text.utf8.count, file) == text.utf8.count, fflush(file) == 0 else { throw failure }
   }
 
   private static func connect(_ arguments: Arguments, _ report: ImportReport) async throws -> ImportRun {
@@ -133,7 +145,8 @@ enum ImportCommand {
     }
     var lines = report.sampleLines
     if !lines.isEmpty {
-      lines = ["Samples. Check their texts and times (--time-zone); a later import cannot change them:"] + lines + [""]
+      lines =
+        ["Samples. Check their texts and times (--time-zone); a later import cannot change a time:"] + lines + [""]
     }
     lines.append("Events to store: \(report.eventCounts)")
     return lines + report.rejectionLines + ["Nothing was stored. To import, run the command without --dry-run."]

@@ -1,0 +1,58 @@
+"""An import carries private accounts, bans and edits into the log, so it needs no memory of its own for them."""
+
+import json
+
+import pytest
+
+from support.gateway import GatewayClient
+from support.waiting import until
+
+pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
+
+USERS = "id,handle,is_private,banned\n1,diary,t,f\n2,spam,f,t\n3,friend,f,f\n"
+POSTS = "id,user_id,text,created_at\n"
+
+
+def test_imports_without_their_ledger_publish_nothing_and_undo_nobody(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1, platform=True)
+    gateway = GatewayClient(cluster.ports.gateway)
+
+    def settle():
+        for answer in gateway.post(*({"type": "post", "user_id": user, "text": "so far"} for user in (90, 91, 92))):
+            path = f"/v1/posts/{answer['post_id']}"
+            until(lambda path=path: gateway.ask("GET", path)[0] == 200, 60, "the timeline has the whole log")
+
+    def load(**tables):
+        for file in (cluster.directory / "platform").glob("import.db*"):
+            file.unlink()
+        for name, text in tables.items():
+            (tmp_path / f"{name}.csv").write_text(text)
+        files = [tmp_path / f"{name}.csv" for name in tables]
+        ended = cluster.command("import", *files, "--data-dir", cluster.directory, "-o", "json", expected=range(2))
+        settle()
+        return json.loads(ended.stdout)["types"]
+
+    def texts(author, viewer):
+        return [post["text"] for post in gateway.get(f"/v1/users/{author}/posts?as={viewer}")["posts"]]
+
+    follows = "user_id,target_id\n3,1\n"
+    load(users=USERS, follows=follows)
+    comments = "id,post_id,user_id,text,created_at\n20,10,5,from a former follower,2021-03-06\n"
+    load(posts=POSTS + "10,1,door code,2021-03-05\n11,2,watches,2021-03-05\n", comments=comments)
+    assert (texts(1, 3), texts(1, 4), texts(2, 4)) == (["door code"], [], [])
+    assert len(gateway.get("/v1/posts/10?as=1")["comments"]) == 1
+    gateway.post({"type": "post", "user_id": 2, "text": "back"}, status=403)
+    for handle in ("diary", "spam"):
+        gateway.post({"type": "profile", "user_id": 4, "handle": handle}, status=409)
+
+    gateway.post({"type": "remove_follower", "user_id": 1, "target_id": 3})
+    gateway.post({"type": "unsuspend", "user_id": 9, "target_id": 2, "reason": "appeal"})
+    settle()
+    assert "suspend" not in load(users=USERS, follows=follows, posts=POSTS + "10,1,ring the bell,2021-03-05\n")
+    assert (texts(1, 1), texts(1, 3)) == (["ring the bell"], [])
+    gateway.post({"type": "post", "user_id": 2, "text": "back"})
+
+    gateway.post({"type": "edit", "user_id": 1, "post_id": 10, "text": "my own words"})
+    load(users="id,is_private\n1,f\n", posts=POSTS + "10,1,knock,2021-03-05\n")
+    assert texts(1, 4) == ["my own words"]
+    cluster.command("verify", "--data-dir", cluster.directory)

@@ -1,0 +1,94 @@
+import Social
+
+/// What the columns of an import's files mean. A dry run writes them to a table, which the user corrects and gives back.
+///
+/// A line does for one file what `--column` and `--public` do for all.
+package struct ColumnMeanings: Sendable {
+  struct Entry: Sendable {
+    /// Empty for all files.
+    var file: String
+    var column: String
+    /// One of the usual names, `ignore`, `?`, or nothing.
+    var meaning: String
+    /// The values of the rows to import. None if the column selects no rows.
+    var publicValues: [String] = []
+    /// The rows for which these values hold. Nil for all.
+    var type: EventType?
+    var remark = ""
+
+    /// Whether the meaning is another than the name has by itself.
+    var renames: Bool { !["", "?"].contains(meaning) && ColumnNames.plain(meaning) != ColumnNames.plain(column) }
+  }
+
+  var entries: [Entry] = []
+
+  package init() {}
+
+  // MARK: - Using them
+
+  func applied(to general: ImportOptions, for file: String) -> ImportOptions {
+    var options = general
+    for entry in places(for: file).map({ entries[$0] }) {
+      if entry.renames { _ = options.names.add(entry.column, meaning: entry.meaning) }
+      guard !entry.publicValues.isEmpty else { continue }
+      options.takeOnly(entry.publicValues, of: (entry.type.map { $0.rowName + ":" } ?? "") + entry.column)
+    }
+    return options
+  }
+
+  /// Names the corrections that had no effect, which may be mistyped.
+  func notes(onUnusedIn files: [ImportFile]) -> [String] {
+    var unused = Set(entries.indices.filter { entries[$0].renames || !entries[$0].publicValues.isEmpty })
+    for file in files {
+      let keys = Set(file.columns.all.map(\.key))
+      unused.subtract(places(for: file.source.name).filter { keys.contains(ColumnNames.plain(entries[$0].column)) })
+    }
+    return unused.sorted().map { entries[$0] }.map {
+      "--columns: this import has no \($0.file.isEmpty ? "file" : $0.file) with a column \(Mistake.quoted($0.column))"
+    }
+  }
+
+  /// The entries for a file, the general ones first. The next export may be in another folder.
+  private func places(for file: String) -> [Int] {
+    func base(_ path: String) -> String? { path.split(separator: "/").last?.lowercased() }
+    var own = entries.indices.filter { entries[$0].file == file }
+    if own.isEmpty { own = entries.indices.filter { base(entries[$0].file) == base(file) } }
+    return entries.indices.filter { entries[$0].file.isEmpty } + own
+  }
+
+  // MARK: - Collecting them
+
+  mutating func add(_ columns: FileColumns, _ summary: ImportPlan.File, _ questions: [ImportPlan.Question]) {
+    let uses = Dictionary(summary.columns.map { ($0.name, $0.use) }) { first, _ in first }
+    for column in columns.all {
+      let question = questions.first { $0.file == summary.name && $0.column == column.name }
+      var entry = Entry(
+        file: summary.name, column: column.name, meaning: columns.options.names.meaning(of: column.name))
+      guard !column.isInner || entry.renames || question != nil || !column.rules.isEmpty else { continue }
+      entry.remark = question?.text ?? uses[column.name].flatMap(\.self) ?? "not imported"
+      if question != nil { entry.meaning = "?" }
+      if column.rules.isEmpty { entries.append(entry) }
+      for rule in column.rules {
+        entry.publicValues = rule.values
+        entry.type = rule.type
+        entries.append(entry)
+      }
+    }
+  }
+
+  /// Adds the columns of a file that cannot be read before they are explained.
+  mutating func add(header: [String], of file: String, _ options: ImportOptions) {
+    let names = options.meanings.applied(to: options, for: file).names
+    for column in header where !column.isEmpty {
+      let meaning = names.meaning(of: column)
+      entries.append(Entry(file: file, column: column, meaning: meaning.isEmpty ? "?" : meaning))
+    }
+  }
+}
+
+extension ColumnNames {
+  /// The usual name for a column, or `ignore`. Empty if it is unknown.
+  fileprivate func meaning(of name: String) -> String {
+    isIgnored(name) ? "ignore" : self[name].map { $0.column.names[$0.rank] } ?? ""
+  }
+}

@@ -1,0 +1,91 @@
+import Primitives
+import Social
+
+/// Finds the posts and comments that have another text or other attachments than in an earlier import.
+///
+/// It compares with the platform, because the ledger may be old, and with a hash in the ledger, because the platform may
+/// be behind. An edit has its post's time. So the later import wins, and an edit on the platform wins over all of them.
+final class LaterEdits {
+  private struct Candidate {
+    var post: Event
+    /// Whether the row's file has attachments at all. Otherwise those on the platform stay.
+    var statesAttachments: Bool
+    var differsFromLedger: Bool
+  }
+
+  private let file: LedgerFile
+  private let platform: PlatformState
+  private let isRepeated: Bool
+  private var candidates: [Candidate] = []
+
+  init(_ ledger: Ledger, _ platform: PlatformState) throws {
+    self.platform = platform
+    file = ledger.file
+    isRepeated = try ledger.knows("imported")
+  }
+
+  /// Call it for each post and comment that is written.
+  func note(_ post: Event, statesAttachments: Bool) throws {
+    let id = post.postID.description
+    if isRepeated { try file.run("INSERT OR IGNORE INTO seen_post VALUES (?)", id) }
+    // Of two rows with one id, the first counts.
+    guard let appID = post.appID, !isRepeated || file.changes > 0 else { return }
+    let hash = Int64(bitPattern: Self.hash(of: post))
+    try file.run("INSERT OR IGNORE INTO content VALUES (?, ?, ?)", appID, id, number: hash)
+    guard isRepeated else { return }
+    try file.run("UPDATE content SET hash = ?3 WHERE app_id = ?1 AND id = ?2 AND hash <> ?3", appID, id, number: hash)
+    candidates.append(Candidate(post: post, statesAttachments: statesAttachments, differsFromLedger: file.changes > 0))
+  }
+
+  /// The edits for the posts that were noted since the last call.
+  func take() throws -> [Event] {
+    guard !candidates.isEmpty else { return [] }
+    defer { candidates = [] }
+    let stored = try platform.contents(candidates.map(\.post.postID))
+    return candidates.compactMap { Self.edit(for: $0, stored: stored[$0.post.postID]) }
+  }
+
+  private static func edit(for candidate: Candidate, stored: PlatformState.Content?) -> Event? {
+    let post = candidate.post
+    guard let text = post.writing?.text, stored?.edited ?? 0 <= post.id.milliseconds else { return nil }
+    let attachments = post.attachments ?? Array("null".utf8)
+    var differs = candidate.differsFromLedger
+    // PostgreSQL cannot store a zero byte, so such a text never comes back as it was.
+    if let stored, stored.text != text, !text.utf8.contains(0) { differs = true }
+    if let stored, candidate.statesAttachments, Array((stored.attachments ?? "null").utf8) != attachments {
+      differs = true
+    }
+    guard differs else { return nil }
+    let id = EventID(milliseconds: post.id.milliseconds, random: (0, hash(of: post) ^ post.id.bits.low))
+    var edit = Event.imported(id, post.user, .edit(post.postID, text: text))
+    if candidate.statesAttachments { edit.attachments = attachments }
+    return edit
+  }
+
+  private static func hash(of post: Event) -> UInt64 {
+    var hash = ContentHash()
+    hash.add((post.writing?.text ?? "").utf8)
+    hash.add(0xff)
+    hash.add(post.attachments ?? [])
+    return hash.value
+  }
+
+  /// Whether a post of an earlier import has had no row in this one so far.
+  func lacksRow(_ post: PostID) throws -> Bool {
+    try isRepeated && !file.has("SELECT 1 FROM seen_post WHERE id = ?", post.description)
+  }
+
+  /// Tells of the posts that an export with posts no longer has. Call it after the last row.
+  func noteOnMissingRows() throws -> String? {
+    guard try file.has("SELECT 1 FROM seen_post") else { return nil }
+    // A post's id is its author, a dash and 36 characters.
+    let sql: StaticString = """
+      SELECT count(DISTINCT id) || ', such as “' || min(app_id) || '”' FROM post
+      WHERE id NOT IN seen_post AND id NOT IN deleted AND id NOT IN gone_post AND substr(id, 1, length(id) - 37) NOT IN gone
+        AND NOT EXISTS (SELECT 1 FROM rejected r WHERE r.app_id = post.app_id AND r.kind = post.kind)
+      """
+    guard let missing = try file.run(sql), !missing.isEmpty else { return nil }
+    return "Imported posts and comments that these files do not have: \(missing). They stay. "
+      + "To delete them, import their rows with a column “deleted”"
+  }
+}

@@ -1,0 +1,143 @@
+import Primitives
+import Social
+
+/// The users whom an export marks as private. Their accounts are locked before their posts are written, and their
+/// followers are accepted.
+///
+/// An import's `lock` and `unlock` have the time 0. So the later import wins, and what a user chooses on the platform wins
+/// over all of them. The lock's id stands for the column that asked for it, because only that column can end it.
+final class PrivateUsers {
+  private let file: LedgerFile
+  /// Most imports meet none, and then need no look-ups.
+  private var isEmpty: Bool
+  /// The last user whose lock was returned.
+  private var position = ""
+
+  init(_ file: LedgerFile, _ platform: PlatformState) throws {
+    self.file = file
+    try file.run("CREATE TEMP TABLE stored_lock(id TEXT PRIMARY KEY, lock TEXT NOT NULL) WITHOUT ROWID")
+    try file.run("CREATE TEMP TABLE newly_private(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try file.run("CREATE TEMP TABLE newly_public(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try PlatformState.forAll(platform.eachLock) { lock in
+      guard lock.id.milliseconds == 0 else { return }
+      try file.run("INSERT OR IGNORE INTO stored_lock VALUES (?, ?)", lock.user.description, lock.id.description)
+    }
+    isEmpty = try !file.has("SELECT 1 FROM private_user UNION ALL SELECT 1 FROM stored_lock")
+  }
+
+  /// Takes over the private users whom an import of release 0.4 has left out, and only noted in the ledger.
+  func adoptLeftOut(_ names: ColumnNames) throws {
+    let next: StaticString = """
+      SELECT id FROM hidden_user WHERE id > ? AND id NOT IN member AND id NOT IN (SELECT id FROM suspension) ORDER BY id
+      """
+    var last = ""
+    while let name = try file.run(next, last) {
+      last = name
+      guard let user = UserID(name), let column = try file.run("SELECT cause FROM hidden_user WHERE id = ?", name),
+        names[column]?.column == .isPrivate
+      else { continue }
+      try remember(user, column)
+      try file.run("DELETE FROM hidden_user WHERE id = ?", name)
+    }
+  }
+
+  // MARK: - What the files say
+
+  func lock(_ user: UserID, by column: FileColumn) throws {
+    try remember(user, column.key)
+    try file.run("INSERT OR IGNORE INTO newly_private VALUES (?)", user.description)
+  }
+
+  /// Does nothing unless this column has locked the account, in an earlier import.
+  func unlock(_ user: UserID, by column: FileColumn) throws {
+    guard try lockID(of: user) == Self.id(user, column.key),
+      try !file.has("SELECT 1 FROM newly_private WHERE id = ?", user.description)
+    else { return }
+    try file.run("DELETE FROM private_user WHERE id = ?", user.description)
+    try file.run("DELETE FROM stored_lock WHERE id = ?", user.description)
+    try file.run("INSERT OR IGNORE INTO newly_public VALUES (?)", user.description)
+  }
+
+  func has(_ user: UserID) throws -> Bool { try lockID(of: user) != nil }
+
+  private func lockID(of user: UserID) throws -> EventID? {
+    guard !isEmpty else { return nil }
+    let sql: StaticString =
+      "SELECT lock FROM private_user WHERE id = ?1 UNION ALL SELECT lock FROM stored_lock WHERE id = ?1"
+    return try file.run(sql, user.description).flatMap { EventID($0) }
+  }
+
+  private func remember(_ user: UserID, _ column: String) throws {
+    isEmpty = false
+    try file.run(
+      "INSERT OR REPLACE INTO private_user VALUES (?, ?)", user.description, Self.id(user, column).description)
+  }
+
+  private static func id(_ user: UserID, _ column: String) -> EventID {
+    var hash = ContentHash()
+    hash.add("\(user)\t\(column)".utf8)
+    return EventID(milliseconds: 0, random: (1, hash.value))
+  }
+
+  // MARK: - Threads
+
+  /// Remembers a post or a reply if its thread is private.
+  func noteWriting(_ event: Event) throws {
+    guard !isEmpty, event.type == .post || event.type == .comment else { return }
+    let owner = try event.about.map(owner(ofThreadWith:)) ?? event.user
+    guard let owner, try has(owner) else { return }
+    try file.run("INSERT OR IGNORE INTO private_post VALUES (?, ?)", event.postID.description, owner.description)
+  }
+
+  /// Whether the platform would show a private user's reply to everybody. A reply has the audience of its thread.
+  func wouldPublish(replyBy user: UserID, to post: PostID) throws -> Bool {
+    guard try has(user) else { return false }
+    return try owner(ofThreadWith: post).map(has) != true
+  }
+
+  private func owner(ofThreadWith post: PostID) throws -> UserID? {
+    try file.run("SELECT owner FROM private_post WHERE id = ?", post.description).flatMap { UserID($0) }
+  }
+
+  // MARK: - Events
+
+  /// The locks of this import, and those that an interrupted one has not written. Call it until it returns none.
+  func nextLocks() throws -> [Event] {
+    let next: StaticString = """
+      SELECT id FROM private_user WHERE id > ? AND id NOT IN gone
+      AND (id IN newly_private OR id NOT IN (SELECT id FROM stored_lock)) ORDER BY id
+      """
+    var events: [Event] = []
+    while events.count < 2000, let name = try file.run(next, position) {
+      position = name
+      if let user = UserID(name), let id = try lockID(of: user) { events.append(.imported(id, user, .lock)) }
+    }
+    return events
+  }
+
+  /// Call it until it returns none.
+  func nextUnlocks() throws -> [Event] {
+    let next: StaticString = "DELETE FROM newly_public WHERE id = (SELECT id FROM newly_public LIMIT 1) RETURNING id"
+    var events: [Event] = []
+    while events.count < 2000, let name = try file.run(next) {
+      if let user = UserID(name), try !has(user) { events.append(.imported(Self.id(user, ""), user, .unlock)) }
+    }
+    return events
+  }
+
+  /// The owner's side of a follow or an unfollow of a private account. It has the same time, so a follower whom the owner
+  /// has removed on the platform stays removed.
+  func consent(to event: Event) throws -> Event? {
+    guard event.type == .follow || event.type == .unfollow, let owner = event.other, try has(owner) else { return nil }
+    let id = EventID(milliseconds: event.id.milliseconds, random: (~event.id.bits.high, event.id.bits.low))
+    return .imported(id, owner, event.type == .follow ? .acceptFollower(event.user) : .removeFollower(event.user))
+  }
+}
+
+extension Event {
+  static func imported(_ id: EventID, _ user: UserID, _ action: Action) -> Event {
+    var event = Event(id: id, user: user, action)
+    event.isImported = true
+    return event
+  }
+}

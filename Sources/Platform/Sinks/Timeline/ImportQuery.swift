@@ -1,0 +1,46 @@
+import Database
+import Social
+
+/// What an import asks, so that it need not trust its own memory.
+extension SocialReader {
+  /// Calls `take` with every `suspend` and `unsuspend` that an import has written.
+  package func eachImportedRuling(_ take: (Event) -> Void) throws(DatabaseError) {
+    try view { view throws(DatabaseError) in
+      try view.rows.scan("SELECT user, id, verb, reason, moderator FROM ruling WHERE kind = \(target: .user)") { row in
+        guard row.user(4) == Ruling.importer, let id = row.eventID(1),
+          let kind = ModerationTables.verbs.dropFirst(Int(row.integer(2))).first, kind == .impose || kind == .lift
+        else { return }
+        var event = Event(id: id, Ruling(kind, .user(row.user(0)), by: Ruling.importer, reason: row.text(3)))
+        event.isImported = true
+        take(event)
+      }
+    }
+  }
+
+  /// Calls `take` with every locked account, and the id of its `lock`.
+  package func eachLock(_ take: ((user: UserID, id: EventID)) -> Void) throws(DatabaseError) {
+    try view { view throws(DatabaseError) in
+      try view.rows.scan("SELECT user, id FROM bond INDEXED BY bond_lock WHERE kind = \(bond: .lock)") { row in
+        if let id = row.eventID(1) { take((row.user(0), id)) }
+      }
+    }
+  }
+
+  package func isActive(_ user: UserID) throws(DatabaseError) -> Bool {
+    try view { view throws(DatabaseError) in try !view.active(among: [user]).isEmpty }
+  }
+
+  /// The stored posts among these, whoever may see them.
+  package func contents(of posts: [PostID]) throws(DatabaseError)
+    -> [PostID: (text: String, attachments: String?, edited: Int64?)]
+  {
+    try view { view throws(DatabaseError) in
+      var found: [PostID: (text: String, attachments: String?, edited: Int64?)] = [:]
+      let sql = "SELECT text, attachments, edited FROM post WHERE user = ?1 AND id = ?2"
+      try view.rows.lookUp(sql, posts.map { [$0.author, $0.id] }, isOwn: true) { place, row in
+        found[posts[place]] = (row.text(0), row.optionalText(1), row.optionalInteger(2))
+      }
+      return found
+    }
+  }
+}
