@@ -11,6 +11,8 @@ public struct Recommendation: Sendable, Equatable {
     case because(UserID)
     /// This user, whom the reader follows, follows the recommended one.
     case followedBy(UserID)
+    /// Many people care about the recommended one, and too little is known about the reader.
+    case popular
   }
 
   public var user: UserID
@@ -32,14 +34,21 @@ extension FeedReader {
       let friends = try feed.present(Array(all.prefix(200)))
       var closed = try feed.closed(among: friends)
       if flaw("recommendations tell whom a private account follows") { closed = [] }
-      return (fit, friends.filter { !closed.contains($0) }, hidden.union(all + [user]))
+      let rejected = try feed.view.rejected(by: user)
+      return (fit, friends.filter { !closed.contains($0) }, hidden.union(all + rejected + [user]))
     }
     let tastes = authors.enumerated().filter { fit.contains($1) }.map { ($1, ItemModel.weight(after: $0)) }
     var found = tastes.count >= 3 ? try offered(modelled(tastes, excluded), limit) : []
     if found.count < limit {
       found += try offered(ofFriends(followed, excluded.union(found.map(\.user))), limit - found.count)
     }
-    return found
+    return found.isEmpty && tastes.count < 3 ? try offered(popular(excluded), limit) : found
+  }
+
+  private func popular(_ excluded: Set<UserID>) throws(DatabaseError) -> [Recommendation] {
+    let known = try results.popularAuthors(count: 100).filter { !excluded.contains($0) }
+    let authors = try results.view { view throws(DatabaseError) in try view.authors(among: known) }
+    return authors.map { Recommendation(user: $0, reason: .popular) }
   }
 
   /// Computes a score for every author in the model. The taste with the largest part of the score is the reason.

@@ -213,6 +213,7 @@ struct AnswerWriter {
       case .followedBy(let friend):
         json.member("followed_by", friend)
         users.append(friend)
+      case .popular: json.member("popular", true)
       }
       json.close("}")
     }
