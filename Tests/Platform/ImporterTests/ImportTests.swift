@@ -239,7 +239,7 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
 }
 
 @Test func aUsersLastPostIsNoState() throws {
-  let users = #"{"id":7,"is_private":true,"privacy":{"a":1}}\#n{"id":"ada","status":{"text":"hi"},"audience":[]}"#
+  let users = #"{"id":7,"is_private":true,"privacy":{"a":0}}\#n{"id":"ada","status":{"text":"hi"},"audience":[]}"#
   let files = [("users.jsonl", users), ("posts.csv", clean)]
   let events = try Bench().run(files.map { ($0, Array($1.utf8)) })
   #expect(events.filter { $0.type == .lock }.map(\.user) == [7] && events.texts.count == 2)

@@ -159,9 +159,9 @@ function hiddenReplies() {
   return { elements, refresh };
 }
 
-/** @typedef {{ user_id: User, because?: User, followed_by?: User }} Suggestion */
+/** @typedef {{ user_id: User, because?: User, followed_by?: User, popular?: boolean }} Suggestion */
 
-/** Recommendations need a like or a follow. Until then, recent authors are suggested. */
+/** Recommendations need some likes or follows on the platform. Until then, recent authors are suggested. */
 async function suggestions(/** @type {{ recommendations: Suggestion[] }} */ { recommendations }) {
   if (recommendations.length) return recommendations;
   const [recent, { following }] = await Promise.all([ask(query("search", { as: me() })), ask(`users/${pathOf(me())}/following`)]);
@@ -181,8 +181,8 @@ export function suggested() {
     // Recent authors change all the time, and a button must not move away under the pointer.
     if (!shown.length || found.some((one) => one.because ?? one.followed_by)) shown = found;
     else shown = shown.filter(({ user_id: id }) => !isDone("mute", id) && !isDone("block", id));
-    show(list, shown, JSON.stringify, (/** @type {Suggestion} */ { user_id: id, because, followed_by: friend }) =>
-      row(id, because ? ["similar to ", person(because)] : friend ? ["followed by ", person(friend)] : "posted recently", bond("follow", id))
+    show(list, shown, JSON.stringify, (/** @type {Suggestion} */ { user_id: id, because, followed_by: friend, popular }) =>
+      row(id, because ? ["similar to ", person(because)] : friend ? ["followed by ", person(friend)] : popular ? "popular" : "posted recently", bond("follow", id))
     );
     nothing.hidden = shown.length > 0;
   }

@@ -8,6 +8,8 @@ struct FileSurvey {
     var publicRows = 0
     /// By the index of the column.
     var unused: [Int: ColumnValues] = [:]
+    /// By the index of the column: the public rows in which it makes an account private. They need no explanation.
+    var locks: [Int: Int] = [:]
   }
 
   private let name: String
@@ -53,6 +55,10 @@ struct FileSurvey {
         meaning == .isPublic || meaning == .state && type == .profile || meaning == .type && columns.givenType != nil
       guard !isUsed || needsAll, !isRuled, row.mark == nil, type.publishes, !column.isIgnored else { continue }
       if field.isNested, column.place != nil { continue }
+      if row.locks.contains(where: { $0.column === column }) {
+        table.locks[column.index, default: 0] += 1
+        continue
+      }
       table.unused[column.index, default: ColumnValues()].add(Row.trimmed(field.value))
     }
   }
@@ -176,7 +182,8 @@ struct FileSurvey {
     guard let values = table.unused[column.index] else { return nil }
     // In a table with several types, each leaves the others' columns empty.
     if values.filled == 0, tables.count > 1, type != .post { return nil }
-    var offers = values.offers(column, type, rows: table.publicRows)
+    let rows = table.publicRows - table.locks[column.index, default: 0]
+    var offers = values.offers(column, type, rows: rows)
     var danger = type == .like ? "some rows are no likes" : "some \(type.rowName)s are hidden"
     if let (id, meant) = columns.reference(describedBy: column, type), let value = values.table(of: meant) {
       (offers, danger) = ([[value]], "\(Mistake.quoted(id.name)) is not always a \(meant.rowName)")
@@ -185,7 +192,7 @@ struct FileSurvey {
     var choices = offers.map {
       ImportPlan.Answer(
         option: "public", value: "\(type.rowName):\(column.name)=\($0.joined(separator: ","))",
-        meaning: values.count(of: $0, rows: table.publicRows) == 0
+        meaning: values.count(of: $0, rows: rows) == 0
           ? "none of these rows is to be imported" : "only rows with these values are to be imported")
     }
     if type == .profile || column.person != nil, values.isFlag,
@@ -199,7 +206,7 @@ struct FileSurvey {
     return ImportPlan.Question(
       file: name,
       text:
-        "\(Mistake.quoted(column.name)) may mean that \(danger). Its values: \(values.summary(rows: table.publicRows))",
+        "\(Mistake.quoted(column.name)) may mean that \(danger). Its values: \(values.summary(rows: rows))",
       answers: choices + [.init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing")],
       column: column.name)
   }
