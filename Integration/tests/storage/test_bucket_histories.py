@@ -68,8 +68,11 @@ class History(Cluster):
         until(is_complete, 60, "the backup has all that was acknowledged", every=0.3)
 
     def take_snapshot(self, folder):
+        """The file by which a node would notice a copy keeps its inode, as in a disk's snapshot."""
         process = self.freeze(1)
-        shutil.copytree(self.log_directory(1), folder)
+        shutil.copytree(self.log_directory(1), folder, ignore=shutil.ignore_patterns("quorum-state"))
+        state = "__cluster_metadata-0/quorum-state"
+        os.link(self.log_directory(1) / state, folder / state)
         os.kill(process, signal.SIGCONT)
 
     def swap_disk(self, folder):
@@ -100,6 +103,7 @@ def test_a_snapshot_keeps_its_own_records_and_the_choice_can_be_taken_back(bucke
 
         cluster.swap_disk(other_disk)
         cluster.up()
+        assert not any("was copied" in log.read_text() for log in cluster.directory.glob("*/*.log"))
         assert cluster.new_producer_id() != used_id
         cluster.add("posts", b"copy")
         cluster.await_problem("another history")
@@ -154,6 +158,26 @@ def test_the_backup_is_that_of_the_chosen_history_and_empty_disks_leave_it_alone
         assert cluster.values("posts") == [b"common", b"chosen"]
         assert cluster.values("likes") == [b"common"]
         cluster.await_backup()
+
+
+def test_a_copy_that_is_tried_while_its_original_is_stopped_changes_nothing(buckets, scratch):
+    with History(scratch / "tried", brokers=1, properties=next(buckets).properties() + QUICK) as cluster:
+        cluster.create_topic("posts", 1, 1, TIERED)
+        cluster.add("posts", b"precious")
+        cluster.await_empty_disks("posts")
+        cluster.down()
+        other_disk = shutil.copytree(cluster.log_directory(1), scratch / "copied-disk")
+
+        cluster.swap_disk(other_disk)
+        cluster.up()
+        assert cluster.values("posts") == [b"precious"]
+        cluster.run("topics", "delete", "posts")
+        cluster.await_problem("another history")
+
+        cluster.swap_disk(other_disk)
+        cluster.up()
+        cluster.await_backup()
+        assert cluster.values("posts") == [b"precious"]
 
 
 def test_lost_only_replicas_of_compacted_logs_come_back_from_the_backup(buckets, scratch):

@@ -61,7 +61,9 @@ public final class Node: @unchecked Sendable {
       try FounderNoteFile(path: $0, machine.files, listener: security.listener.name)
     }
     controller =
-      members.isController ? ControllerRole(configuration, quorum, security, seed: seed.stream("controller").state) : nil
+      members.isController
+      ? ControllerRole(configuration, quorum, security, seed: seed.stream("controller").state, isCopy: directory.isCopy)
+      : nil
     client = ControllerClient(quorum, local: controller?.host)
     registrar = members.isController ? ControllerRegistrar(configuration, incarnation: incarnation, client) : nil
     delays = Delays(loop)

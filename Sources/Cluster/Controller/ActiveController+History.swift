@@ -14,8 +14,10 @@ extension ActiveController {
     // A cluster that does without its bucket may get it back.
     guard configuration.hasBucket || !lineage.isEmpty else { return }
     var draw = random.stream("term")
+    // A single copied node that has followed a controller since belongs to the original.
+    let isOfCopy = configuration.copiedEnd.map { earlierEnd <= $0 } ?? false
     // The end of a catalog of release 0.4 also counts the quorum's own records.
-    lineage.beginTerm(draw.next(), at: lineage.isEmpty ? nextOffset : earlierEnd)
+    lineage.beginTerm(draw.next(), at: lineage.isEmpty ? nextOffset : earlierEnd, isOfCopy: isOfCopy)
     var records = [MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteHistory.name, lineage.text)]
     var mayBeCopy = earlierEnd > .zero
     if flaw("a copy gives out producer ids again") { mayBeCopy = false }

@@ -55,6 +55,8 @@ public struct ControllerConfiguration: Sendable {
   var (hasBucket, tiersNewTopics) = (false, false)
   /// The file's defaults for the settings of topics that concern tiers.
   var tierDefaults: [String: SettingValue] = [:]
+  /// The end of this node's metadata at its start. Nil unless it has noticed that its files are a copy.
+  package var copiedEnd: Offset?
   /// The seed for topic ids and the placement of replicas.
   public var seed: UInt64 = 0
 

@@ -43,6 +43,10 @@ package struct Lineage: Equatable, Sendable {
     let id: UInt64
     /// The end of the earlier terms' metadata.
     let start: Offset
+    /// Whether its controller has noticed that it began on copied files.
+    let isOfCopy: Bool
+
+    var text: String { "\(String(id, radix: 16))@\(start)\(isOfCopy ? "@copy" : "")" }
   }
 
   /// How often an operator has chosen between histories. The higher number gets the bucket.
@@ -58,19 +62,19 @@ package struct Lineage: Equatable, Sendable {
     choice = settings?[chosen.name].flatMap(chosen.usable)?.number ?? 0
     terms = (settings?[Setting.streamsocialRemoteHistory.name] ?? "").split(separator: ",").compactMap { text in
       let parts = text.split(separator: "@")
-      guard parts.count == 2, let id = UInt64(parts[0], radix: 16), let start = Int64(parts[1]) else { return nil }
-      return Term(id: id, start: Offset(start))
+      guard parts.count >= 2, let id = UInt64(parts[0], radix: 16), let start = Int64(parts[1]) else { return nil }
+      return Term(id: id, start: Offset(start), isOfCopy: parts.last == "copy")
     }
   }
 
   /// The value of `streamsocial.remote.history`.
-  package var text: String { terms.map { "\(String($0.id, radix: 16))@\($0.start)" }.joined(separator: ",") }
+  package var text: String { terms.map(\.text).joined(separator: ",") }
 
   package var isEmpty: Bool { terms.isEmpty }
   private var currentTerm: UInt64 { terms.last?.id ?? 0 }
 
-  package mutating func beginTerm(_ id: UInt64, at start: Offset) {
-    terms = terms.suffix(Self.mostTerms - 1) + [Term(id: max(1, id), start: start)]
+  package mutating func beginTerm(_ id: UInt64, at start: Offset, isOfCopy: Bool = false) {
+    terms = terms.suffix(Self.mostTerms - 1) + [Term(id: max(1, id), start: start, isOfCopy: isOfCopy)]
   }
 
   package func stamp(at end: Offset) -> Stamp { Stamp(term: currentTerm, end: end, choice: choice) }
@@ -79,8 +83,15 @@ package struct Lineage: Equatable, Sendable {
   /// may be one that another history has continued.
   package func relation(to stamp: Stamp) -> Relation {
     if flaw("a copy takes the bucket for its own") { return .own }
-    if includes(stamp) { return .own }
-    return stamp.choice < choice ? .abandoned : .foreign
+    return includes(stamp) ? .own : relation(toOther: stamp)
+  }
+
+  /// The same for the bucket's owner. Files that are known to be a copy do not inherit the bucket, because their
+  /// original may only be stopped.
+  package func relation(toOwner stamp: Stamp) -> Relation {
+    var wasCopiedSince = terms.reversed().prefix { $0.id != stamp.term }.contains(where: \.isOfCopy)
+    if flaw("a copy takes the bucket for its own") { wasCopiedSince = false }
+    return wasCopiedSince ? relation(toOther: stamp) : relation(to: stamp)
   }
 
   /// The same for objects that may rest for longer than terms are remembered. The bucket's owner vouches for those.
@@ -91,6 +102,8 @@ package struct Lineage: Equatable, Sendable {
 
   /// Whether both clusters were once the same.
   package func sharesTerm(with other: Lineage) -> Bool { terms.contains(where: other.terms.contains) }
+
+  private func relation(toOther stamp: Stamp) -> Relation { stamp.choice < choice ? .abandoned : .foreign }
 
   private func includes(_ stamp: Stamp) -> Bool {
     if stamp.term == currentTerm { return true }

@@ -25,13 +25,14 @@ package final class ControllerHost {
   /// Set while this node leads the quorum, but has not applied the first record of the epoch yet.
   private var pendingActivation: (epoch: LeaderEpoch, start: Offset)?
 
-  package init(_ quorum: QuorumNode, settings: SettingSources, seed: UInt64) {
+  package init(_ quorum: QuorumNode, settings: SettingSources, seed: UInt64, isCopy: Bool = false) {
     self.quorum = quorum
     loop = quorum.loop
     log = quorum.log
     var configuration = ControllerConfiguration(settings)
     configuration.clusterID = quorum.members.clusterID
     configuration.seed = seed
+    configuration.copiedEnd = isCopy ? quorum.metadataLog.endOffset : nil
     state = ControllerState(configuration: configuration)
     voterChanges = VoterChanges(quorum)
     probes = BrokerProbes(loop, listener: settings.value(.interBrokerListenerName)?.description.uppercased() ?? "")

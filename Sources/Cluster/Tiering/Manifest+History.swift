@@ -11,9 +11,10 @@ extension Manifest {
 
   package func relation(to lineage: Lineage) -> Lineage.Relation {
     if flaw("equal epochs count as equal records") { return .own }
-    if let stamp = provenance.stamp { return lineage.relation(toResting: stamp) }
-    // Release 0.4 has written it, for the history that owned the bucket before any choice.
-    return lineage.choice > 0 ? .abandoned : .own
+    // Without a stamp, it belongs to the history that owned the bucket before any choice.
+    let stamp = provenance.stamp ?? .origin
+    // A stamp from the last second before a fork belongs to both histories, but its records may not.
+    return stamp.choice < lineage.choice ? .abandoned : lineage.relation(toResting: stamp)
   }
 
   /// The manifest without the records that another history has uploaded. For reading only.
@@ -49,7 +50,7 @@ extension Manifest {
 
   /// Gives the manifest to a restored cluster, without the records that the old one had abandoned.
   package mutating func handOver(from old: Lineage, to stamp: Stamp, now: Int64) {
-    if hasStamp, relation(to: old) == .abandoned {
+    if hasStamp, relation(to: old) == .abandoned, sharedEnd(with: old) < end {
       cut(at: sharedEnd(with: old), logStart: start, because: .otherHistory, now: now)
     }
     vouch(stamp)

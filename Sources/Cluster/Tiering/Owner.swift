@@ -6,19 +6,23 @@ import Primitives
 /// every older copy of its directories finds a foreign one.
 package struct Owner: Equatable, Sendable {
   package let stamp: Stamp
-  /// Milliseconds since 1970. Only for messages.
-  package let writtenAt: Int64
+  /// Milliseconds since 1970. Nil if the bucket has no such object, and its catalog stands in.
+  package let writtenAt: Int64?
 
-  package init(_ stamp: Stamp, writtenAt: Int64) {
+  package init(_ stamp: Stamp, writtenAt: Int64?) {
     self.stamp = stamp
     self.writtenAt = writtenAt
+  }
+
+  package func relation(to lineage: Lineage) -> Lineage.Relation {
+    writtenAt == nil ? lineage.relation(to: stamp) : lineage.relation(toOwner: stamp)
   }
 
   /// Whether a broker of the owner's own history must write its stamp before it goes on.
   ///
   /// - Parameter renews: whether it is this broker's turn to keep the stamp fresh.
   package func isOutdated(by newer: Stamp, renews: Bool) -> Bool {
-    guard newer.term == stamp.term else { return true }
+    guard writtenAt != nil, newer.term == stamp.term else { return true }
     return newer.end > stamp.end && (renews || newer.choice > stamp.choice)
   }
 
@@ -27,7 +31,7 @@ package struct Owner: Equatable, Sendable {
     out.add(stamp.term)
     out.add(stamp.end)
     out.add(stamp.choice)
-    out.add(writtenAt)
+    out.add(writtenAt ?? 0)
     return out.finished()
   }
 

@@ -246,6 +246,8 @@ package struct Uploader: Sendable {
     next.writer = epoch
     next.revision = manifest.revision.adding(clamping: 1)
     next.provenance.stamp = log.stamp
+    // This broker may not have heard of the last choice yet.
+    next.provenance.stamp?.choice = max(log.stamp.choice, manifest.provenance.stamp?.choice ?? 0)
     next.provenance.unbrokenSince = manifest.provenance.unbrokenSince ?? epoch
     if flaw("deleted records stay in the bucket"), !next.pieces.isEmpty { return next }
     if log.start > next.end {

@@ -88,6 +88,14 @@ private struct Fork {
   #expect(cluster.claim(stored) == .adopt(stored))
 }
 
+@Test func aChosenSnapshotTakesNoRecordsFromTheSecondAfterIt() throws {
+  var fork = try Fork(originalRestarts: false)
+  let lastCommonStamp = fork.stored.provenance.authors[0].stamp
+  fork.stored.provenance.stamp = lastCommonStamp
+  let chosen = fork.copy.choose(1, over: fork.stored)
+  #expect(chosen?.end == Offset(10) && chosen?.asideReason == .otherHistory)
+}
+
 @Test func equalEpochsAndOffsetsDoNotProveEqualRecords() throws {
   var fork = try Fork()
   fork.copy.writeTenRecords()

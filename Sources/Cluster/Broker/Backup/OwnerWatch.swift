@@ -52,10 +52,10 @@ final class OwnerWatch {
       guard let failure, failure.kind == .conflict, attempts > 1 else { return done(failure) }
       self?.check(attempts: attempts - 1, done)
     }
-    readOwner(done) { [self] owner, tag, isStored in
+    readOwner(done) { [self] owner, tag in
       guard cluster.knowsHistory else { return done(Self.lacksMetadata) }
-      switch cluster.lineage.relation(to: owner.stamp) {
-      case .own where isStored && !owner.isOutdated(by: cluster.stamp, renews: renews): noteOwnership(done)
+      switch owner.relation(to: cluster.lineage) {
+      case .own where !owner.isOutdated(by: cluster.stamp, renews: renews): noteOwnership(done)
       case .own: writeOwner(replacing: tag, retry)
       case .abandoned: takeOver(replacing: tag, retry)
       case .foreign: confirmFork(with: owner, done)
@@ -63,16 +63,16 @@ final class OwnerWatch {
     }
   }
 
-  /// Calls `next` with the owner, its object's tag, and whether that object is sound. Calls `done` after a failure.
-  private func readOwner(_ done: @escaping Done, next: @escaping (Owner, String?, _ isStored: Bool) -> Void) {
+  /// Calls `next` with the owner and its object's tag. Calls `done` after a failure.
+  private func readOwner(_ done: @escaping Done, next: @escaping (Owner, String?) -> Void) {
     bucket.read(bucket.layout.owner) { bytes throws(ObjectFailure) in
       try Owner(bytes)
     } then: { [self] result in
       guard case .success(let (owner, tag)) = result else { return done(result.failure) }
-      if let owner { return next(owner, tag, true) }
+      if let owner { return next(owner, tag) }
       bucket.readCatalogOrigin { result in
         guard case .success(let (origin, _)) = result else { return done(result.failure) }
-        next(Owner(origin?.stamp ?? .origin, writtenAt: -1), tag, false)
+        next(Owner(origin?.stamp ?? .origin, writtenAt: nil), tag)
       }
     }
   }
@@ -123,7 +123,7 @@ final class OwnerWatch {
   }
 
   private func noteFork(with owner: Owner, _ catalog: CatalogOrigin?, _ done: @escaping Done) {
-    guard cluster.lineage.relation(to: owner.stamp) == .foreign else { return check(done) }
+    guard owner.relation(to: cluster.lineage) == .foreign else { return check(done) }
     let reason = catalog?.isUnrelated(to: cluster) == true ? ObjectFailure.earlierCluster : .otherHistory
     if rival == nil { data.log.error("this cluster leaves its bucket alone", "reason=\"\(reason)\"") }
     rival = owner

@@ -14,9 +14,11 @@ final class ControllerRole {
   private let handlers: ControllerHandlers
   private let security: ListenerSecurity
 
-  init(_ configuration: BrokerConfiguration, _ quorum: QuorumNode, _ security: ListenerSecurity, seed: UInt64) {
+  init(
+    _ configuration: BrokerConfiguration, _ quorum: QuorumNode, _ security: ListenerSecurity, seed: UInt64, isCopy: Bool
+  ) {
     self.security = security
-    host = ControllerHost(quorum, settings: configuration.sources, seed: seed)
+    host = ControllerHost(quorum, settings: configuration.sources, seed: seed, isCopy: isCopy)
     let handlers = ControllerHandlers(quorum: QuorumHandler(quorum), controller: ControllerHandler(host, quorum))
     self.handlers = handlers
     server = RequestServer(quorum.loop, configuration, quorum, isForClients: false, log: quorum.log) {

@@ -12,6 +12,8 @@ struct NodeDirectory {
   let log: Logger
   let clusterID: String
   let id: UUID128
+  /// Whether the metadata's files show that they were copied. Those of a disk's snapshot do not.
+  let isCopy: Bool
   /// The broker's epoch at its last shutdown. Nil if that was not clean.
   let cleanEpoch: BrokerEpoch?
   /// For files that may use the disk's reserve: all but the partitions' logs.
@@ -58,6 +60,7 @@ struct NodeDirectory {
       clusterID: clusterID, nodeID: configuration.nodeID, newDirectoryID: .random(using: &seed)
     ).directoryID
     let isCopy = stateFile.isCopy
+    self.isCopy = isCopy
     if isCopy || (!isOwn && stateFile.exists) {
       log.warn(
         isCopy ? "metadata was copied or restored, and may be old" : "metadata may be another node's",

@@ -72,7 +72,7 @@ enum BucketClaim {
       To keep that one, stop this cluster. If its disks are gone, `restore` brings it back.
       If you choose this one, the other can no longer be restored from the bucket. Its records are set aside for
       streamsocial.stray.retention.ms, and until then its own disks can claim the bucket back.
-      To choose this one: \(commands.place.command("bucket claim --set-aside"))
+      To choose this one, also if you have only moved its directories: \(commands.place.command("bucket claim --set-aside"))
       """
   }
 
