@@ -22,7 +22,7 @@ def machine(request, cluster, scratch):
             database = address(stack.enter_context(contextlib.closing(Postgres(free_port()))).port)
         machine = Machine(scratch / request.param, free_port(), cluster.bootstrap, database, f"{request.param}.")
         machine.topic = f"{request.param}.user-actions"
-        cluster.create_topic(machine.topic, configs=["retention.ms=-1"])
+        cluster.create_topic(machine.topic, configs={"retention.ms": "-1"})
         stack.callback(machine.down)
         machine.up()
         machine.gateway = PatientClient(machine.gateway.port)
