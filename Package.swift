@@ -146,9 +146,15 @@ let cluster: [Target] = part(
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
       ], settings: testable),
     library(
+      "Backup",
+      [
+        "Primitives", "Machine", "JSON", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Consensus", "Quorum",
+        "Histories", "Tiering", "Broker",
+      ], settings: testable),
+    library(
       "BrokerProcess",
       [
-        "IdentityProviders",
+        "IdentityProviders", "Backup", "CommandLineTool",
         "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
         "ProcessResources", "Libc", "CRelease", "S3", "Settings", "JSON",
       ], settings: testable),
@@ -261,7 +267,7 @@ let verification: [Target] = part(
     library(
       "Simulator",
       [
-        "ClusterQueries", "ClusterErasure", "Erasure", "Sinks", "Social",
+        "ClusterQueries", "ClusterErasure", "Erasure", "Sinks", "Social", "Backup",
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
         "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy", "Tiering",
       ]),
@@ -306,7 +312,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial",
       dependencies: [
-        "WebClient", "CRelease", "Eraser", "Erasure", "ClusterErasure", "ClusterQueries", "ClusterConnection",
+        "BrokerProcess", "WebClient", "CRelease", "Eraser", "Erasure", "ClusterErasure", "ClusterQueries", "ClusterConnection",
         "PostgresResults",
         "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
@@ -426,6 +432,12 @@ let testParts: [[Target]] = [
       ),
       tests("MirroringTests", ["Mirroring", "Primitives", "Records", "Security", "Settings", "Wire"]),
       tests("TieringTests", ["Tiering", "Histories", "CommitLog", "Machine", "Primitives", "Records"]),
+      tests(
+        "BackupTests",
+        [
+          "Backup", "Broker", "CommitLog", "Machine", "Metadata", "Primitives", "Quorum", "Records", "SimulatedMachine",
+          "Tiering", "Wire",
+        ]),
       tests("PeersTests", ["Peers", "Primitives"]),
       tests(
         "QuorumTests",

@@ -242,13 +242,13 @@ def test_apache_kafka_continues_with_our_files(cluster, cli, topic, kafka_tools,
 
 
 def test_a_topic_is_backed_up_and_restored(cli, topic, tmp_path):
-    """The steps of docs/guides/maintenance.md: every record is in its partition, in its order, with its timestamp and
+    """The steps of docs/guides/backup.md: every record is in its partition, in its order, with its timestamp and
     headers."""
     cli("produce", topic, "-q", "-K:", "-H", "by=test", given="".join(f"{number % 5}:{number}\n" for number in range(50)))
     cli("produce", topic, "-q", "-p", 1, "-f", "%v{hex}\\n", given="ff00\n")
     shown = ("-e", "-f", "%p %o %d %k %v{hex} %h\\n")
     wanted = sorted(cli("consume", topic, *shown).text.splitlines())
-    text = "\n".join(blocks("docs/guides/maintenance.md", "sh"))
+    text = "\n".join(blocks("docs/guides/backup.md", "sh"))
     save, load = re.findall(r"^streamsocial (topics (?:save|restore) .*)$", text, re.M)
     file = tmp_path / "posts.jsonl"
     words = lambda line: [{"posts": topic, "posts-again": f"{topic}-again", "posts.jsonl": file}.get(word, word) for word in line.split()]
@@ -262,7 +262,7 @@ def test_a_whole_cluster_is_backed_up_and_restored(cluster, cli, topic, tmp_path
     cli("produce", topic, "--raw", "-q", given="a\nb\nc\n")
     cli("consume", topic, "-g", f"{topic}-g", "-n", 2, "-e")
     before = offsets(cluster, f"{topic}-g", "-b", cluster.bootstrap)
-    commands = "\n".join(blocks("docs/guides/maintenance.md", "sh"))
+    commands = "\n".join(blocks("docs/guides/backup.md", "sh"))
     (pack,) = re.findall(r"^tar -czf .*$", commands, re.M)
     (unpack,) = re.findall(r"^tar -xzf .*$", commands, re.M)
     cluster.down()

@@ -49,9 +49,10 @@ def follow_the_first_app(cluster):
 def test_the_first_app_is_there_after_a_restore(start_cluster):
     cluster = start_cluster(name=".streamsocial", platform=True)
     follow_the_first_app(cluster)
-    page = "guides/platform-backup.md"
+    page = "guides/backup.md"
     ports = f"--detach --dashboard-port 0 --gateway-port {cluster.ports.gateway}"
-    printed = shell("".join(blocks(page, "sh")).replace("--detach", ports), cluster.directory.parent)
+    steps = "".join(block for block in blocks(page, "sh") if "\ntar " in block)
+    printed = shell(steps.replace("--detach", ports), cluster.directory.parent)
     assert printed.endswith(blocks(page, "text")[0])
     posts = GatewayClient(cluster.ports.gateway).get("/v1/users/2/timeline")["posts"]
     assert [post["text"] for post in posts] == ["Rain over Lisbon #rain"]

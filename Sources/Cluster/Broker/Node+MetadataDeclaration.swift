@@ -16,8 +16,11 @@ extension Node {
     try declareMetadataComplete(configuration, of: clusterID, files: files, random: random)
   }
 
+  /// The file that keeps a node from starting until its restore is complete.
+  package static func restoreMark(in directory: String) -> String { directory + "/restore-is-incomplete" }
+
   /// A restore may give a node another id than its settings have.
-  static func declareMetadataComplete(
+  package static func declareMetadataComplete(
     _ configuration: BrokerConfiguration, of clusterID: String, files: any FileSystem, random: RandomSource
   ) throws {
     let directory = LogDirectory(path: configuration.logDirectory, fileSystem: files)

@@ -16,7 +16,7 @@ extension BrokerProcess {
                               without any, runs a single node on port 9092 of all addresses
       --metadata-is-complete  does not run the node, but allows it to vote with a new disk even if some
                               controllers cannot be reached (see docs/guides/repair.md)
-      --restore, --download   do not run the node; `streamsocial restore` and `streamsocial log download` use them
+      --restore, --download   do not run the node, but do as `streamsocial restore` and `streamsocial log download`
       --version               prints the release and its commit
 
     Example:
@@ -28,7 +28,7 @@ extension BrokerProcess {
   public static func main(_ arguments: [String]) {
     var settings = SettingArguments()
     var isDeclaration = false
-    var bucketCommand = BucketCommand()
+    var bucketCommand: BucketCommand?
     var rest = arguments.dropFirst()
     while let argument = rest.popFirst() {
       switch argument {
@@ -42,20 +42,23 @@ extension BrokerProcess {
         }
         settings.overrides += entry + "\n"
       case "--metadata-is-complete": isDeclaration = true
-      case "--restore", "--download": bucketCommand.kind = .init(rawValue: argument)
-      case "--allow-loss" where bucketCommand.kind != nil: bucketCommand.allowsLoss = true
-      case "--undo" where bucketCommand.kind == .download: bucketCommand.undoes = true
-      case "--copy" where bucketCommand.kind != nil: bucketCommand.makesCopy = true
-      case _ where bucketCommand.kind != nil && BucketCommand.options.contains(argument):
-        guard let value = rest.popFirst() else { leave(2, "\(argument) needs a value\n") }
-        bucketCommand.values[argument] = value
+      case "--restore": bucketCommand = BucketCommand(.restore)
+      case "--download": bucketCommand = BucketCommand(.download)
       case "--version":
         print("streamsocial-broker \(String(cString: release_version()))")
         endProcess(0)
       case "--help", "-h":
         print(usage, terminator: "")
         endProcess(0)
-      default: leave(2, "unknown argument \(argument)\n\n" + usage)
+      default:
+        if bucketCommand != nil, let flag = BucketCommand.Flag(rawValue: argument) {
+          bucketCommand?.flags.insert(flag)
+        } else if bucketCommand != nil, let name = BucketCommand.Value(rawValue: argument) {
+          guard let value = rest.popFirst() else { leave(2, "\(argument) needs a value\n") }
+          bucketCommand?.values[name] = value
+        } else {
+          leave(2, "unknown argument \(argument)\n\n" + usage)
+        }
       }
     }
     guard settings.file != nil || settings.usesEnvironment else { leave(2, "--config is missing\n\n" + usage) }
@@ -65,7 +68,7 @@ extension BrokerProcess {
     let configuration: BrokerConfiguration
     do { configuration = try settings.configuration() } catch { leave(1, "\(error)\n") }
     do {
-      if bucketCommand.kind != nil { return try bucketCommand.run(configuration) }
+      if let bucketCommand { return try bucketCommand.run([configuration]) }
       if isDeclaration {
         try declareMetadataComplete(configuration)
         print("Node \(configuration.nodeID) will vote after its next start. Next: start it.")

@@ -19,6 +19,7 @@ private let broker: Set<String> = [
 ]
 /// Modules that connect the cores to a node, on any machine. They must be as pure as the cores.
 private let composition: Set<String> = [
+  "Backup",
   "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator", "Takeover",
   "MirrorLinks", "ClusterQueries", "ClusterErasure",
 ]
@@ -140,6 +141,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 
 /// The modules of a broker that handle numbers from outside.
 private let reached = [
+  "Backup",
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
   "LogStore", "Peers", "MirrorLinks", "Histories",
   "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring", "Tiering",

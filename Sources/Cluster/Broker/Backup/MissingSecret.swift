@@ -1,4 +1,3 @@
-import JSON
 import Metadata
 import Settings
 import Wire
@@ -14,8 +13,14 @@ package struct MissingSecret: Equatable, Sendable {
   /// Only for the login of a mirror: the addresses of its source.
   package var source: String?
 
+  package init(setting: String, broker: String, source: String?) {
+    self.setting = setting
+    self.broker = broker
+    self.source = source
+  }
+
   /// Like Apache Kafka, this takes unknown settings for secrets. They come from its directories.
-  static func isSecret(_ setting: ConfigRecord) -> Bool {
+  package static func isSecret(_ setting: ConfigRecord) -> Bool {
     setting.resourceType == 4 && (BrokerSettings.forRequests[setting.name]?.rule.kind ?? .password) == .password
   }
 
@@ -27,7 +32,7 @@ package struct MissingSecret: Equatable, Sendable {
   }
 
   /// A mirror that has ended needs no login.
-  static func all(in image: MetadataImage) -> [MissingSecret] {
+  package static func all(in image: MetadataImage) -> [MissingSecret] {
     image.records().compactMap { record in
       guard case .config(let setting) = record, isSecret(setting) else { return nil }
       let mirror = MirrorDefinition.field(setting.name).flatMap { image.mirror($0.mirror) }
@@ -36,40 +41,5 @@ package struct MissingSecret: Equatable, Sendable {
     }
   }
 
-  private var mirror: String? { source == nil ? nil : MirrorDefinition.field(setting)?.mirror }
-
-  /// Nil for a setting that these brokers do not know.
-  private func command(_ form: CommandForm) -> String? {
-    if let mirror, let source {
-      return form.command(
-        "mirror create \(mirror) --from \(CommandForm.word(source)) --source-config FILE_FOR_THE_SOURCE")
-    }
-    guard BrokerSettings.forRequests[setting] != nil else { return nil }
-    let entity = broker.isEmpty ? "--entity-default" : "--entity-name \(CommandForm.word(broker))"
-    return "kafka-configs.sh --bootstrap-server \(form.server) --alter --entity-type brokers \(entity) "
-      + "--add-config \(CommandForm.word(setting + "=[VALUE]"))"
-  }
-
-  func line(_ form: CommandForm) -> String {
-    let owner = broker.isEmpty ? "all brokers" : "broker \(broker)"
-    let subject =
-      mirror.map { "the login of the mirror \($0), which copies nothing without it" }
-      ?? "\(setting) of \(owner), which only Apache Kafka uses"
-    return subject + (command(form).map { ": \($0)" } ?? "")
-  }
-
-  func json(_ form: CommandForm) -> JSON {
-    [
-      "setting": setting.json, "broker": Int(broker).json, "mirror": mirror.json, "source": source.json,
-      "command": command(form).json,
-    ]
-  }
-}
-
-extension MissingSecret {
-  init(_ json: JSON) {
-    self.init(
-      setting: json["setting"]?.string ?? "", broker: json["broker"]?.integer.map { "\($0)" } ?? "",
-      source: json["source"]?.string)
-  }
+  package var mirror: String? { source == nil ? nil : MirrorDefinition.field(setting)?.mirror }
 }

@@ -29,11 +29,13 @@ package struct StoredSettings: Equatable, Sendable {
 
   /// The names of the brokers' settings that are defaults for topics.
   package static let topicDefaults = Set(TopicSettings.table.all.flatMap(\.inherits).map(\.name))
+  /// The names of the settings that say where the node stands in its cluster.
+  package static let place = [Setting.nodeID, .brokerID, .processRoles, .controllerQuorumVoters].map(\.name)
 
-  /// Takes the defaults for topics, the first voters, and all numbers and switches. Other texts may be secret.
+  /// Takes the defaults for topics, the node's place, and all numbers and switches. Other texts may be secret.
   package init(file: [String: String]) {
     values = file.filter { name, text in
-      if Self.topicDefaults.contains(name) || name == Setting.controllerQuorumVoters.name { return true }
+      if Self.topicDefaults.contains(name) || Self.place.contains(name) { return true }
       let value = BrokerSettings.table[name]?.usable(text)
       return value?.number != nil || value?.flag != nil
     }
@@ -48,7 +50,7 @@ package struct StoredSettings: Equatable, Sendable {
 
   /// The key has the id of the broker's directory, so a node that starts on an empty disk replaces nothing.
   package static func key(of broker: BrokerRegistration, in layout: BucketLayout) -> String? {
-    broker.logDirs.first.map { "\(layout.root)settings/\($0)" }
+    broker.logDirs.first.map { "\(layout.settings)\($0)" }
   }
 
   package var encoded: [UInt8] {
@@ -57,4 +59,9 @@ package struct StoredSettings: Equatable, Sendable {
     let checksum = body.withUnsafeBytes { CRC32C.checksum($0) }
     return Array("# \(checksum)\n".utf8) + body
   }
+}
+
+extension BucketLayout {
+  /// The folder of the `StoredSettings`.
+  package var settings: String { root + "settings/" }
 }

@@ -35,8 +35,8 @@ public struct BrokerConfiguration: Sendable {
   private let listeners: Listeners
   public let nodeID: BrokerID
   package let roles: Roles
-  let voters: [QuorumVoter]
-  let bootstrapServers: [QuorumVoter]
+  package let voters: [QuorumVoter]
+  package let bootstrapServers: [QuorumVoter]
   /// Where other nodes reach this node's controller.
   let advertisedControllerListener: Endpoint
   let newClusterID: String?
@@ -84,7 +84,7 @@ public struct BrokerConfiguration: Sendable {
   }
 
   /// The values in the file, by name. All are valid. Settings that are not here have their defaults.
-  var values: [String: String] { stated.values }
+  package var values: [String: String] { stated.values }
   /// One sentence for each setting that has no effect, or another value than the file says.
   public var warnings: [String] { stated.warnings }
 
@@ -93,9 +93,16 @@ public struct BrokerConfiguration: Sendable {
 
   package var clusterID: String? { stated.text(.clusterID) }
   package var clientListeners: [Endpoint] { listeners.forClients }
-  var advertisedListeners: [Endpoint] { listeners.advertised }
+  package var advertisedListeners: [Endpoint] { listeners.advertised }
   var interBrokerListener: Endpoint { listeners.forBrokers }
   package var controllerListener: Endpoint { listeners.forControllers }
+  package var hasAuthorizer: Bool { authorizer != nil }
+
+  /// Nil unless the node is a controller.
+  package var asVoter: QuorumVoter? {
+    let own = advertisedControllerListener
+    return roles.isController ? QuorumVoter(id: nodeID, host: own.host, port: own.port, listener: own.name) : nil
+  }
 
   // MARK: Values
 

@@ -1,8 +1,8 @@
+import BrokerProcess
 import ClusterHost
 import CommandLineTool
 
-/// `streamsocial restore` and `streamsocial log download`. The broker's program does the work, for one stopped node
-/// after the other.
+/// `streamsocial restore` and `streamsocial log download`.
 enum BucketCommands {
   private static let config = Option.repeated(
     "config", "FILE", kind: .path, help: "A node's server.properties; by default all nodes in --data-dir")
@@ -10,8 +10,12 @@ enum BucketCommands {
     "from", "URL", help: "Copy the backup from this address into the nodes' own bucket")
   private static let cluster = Option.text("cluster", "ID", help: "The old cluster's id, if the bucket has several")
   private static let brokerIDs = Option.text(
-    "broker-ids", "1,2,3", help: "The new cluster's brokers; by default those in controller.quorum.voters")
+    "broker-ids", "1,2,3", help: "The new cluster's brokers; by default the old ones, or else the voters in the file")
+  private static let check = Option.flag("check", help: "Only read the whole backup, and say what a restore would give")
   private static let allowLoss = Option.flag("allow-loss", help: "Go on without objects that are missing or damaged")
+  private static let readAll = Option.flag("read-all", help: "Also look for damage in the records of tiered topics")
+  private static let keepExpired = Option.flag(
+    "keep-expired", help: "Give retention.ms=-1 to topics whose records have expired by now")
   private static let copy = Option.flag("copy", help: "Leave the old objects behind, and give the nodes a copy of them")
   private static let undo = Option.flag("undo", help: "Let the downloaded records leave the disk again; nodes may run")
 
@@ -24,65 +28,93 @@ enum BucketCommands {
       beside a running cluster, add --copy: no later deletion or erasure in a copy reaches the old objects.
       """,
     options: [
-      config.spec, from.spec, cluster.spec, brokerIDs.spec, allowLoss.spec, copy.spec, SharedOptions.output.spec,
+      config.spec, check.spec, from.spec, cluster.spec, brokerIDs.spec, allowLoss.spec, readAll.spec, keepExpired.spec,
+      copy.spec, SharedOptions.output.spec,
     ] + SharedOptions.cluster,
     examples: [
+      Example("streamsocial restore --check", "changes nothing, and the cluster may run"),
       Example("streamsocial restore --config /etc/streamsocial/server.properties", "on each machine"),
       Example("streamsocial restore", "the cluster in ./.streamsocial, whose brokers have lost their data"),
       Example("streamsocial restore --config drill.properties --copy", "nodes with another cluster.id"),
     ]
   ) { arguments in
+    let directory = arguments[SharedOptions.dataDirectory]
     var files = try configurations(arguments)
-    if arguments[config].isEmpty, arguments.has(SharedOptions.brokerProperty) {
+    let lines = arguments[config].isEmpty ? arguments[SharedOptions.brokerProperty] : []
+    if !lines.isEmpty, !arguments[check] {
+      let owner = FolderOwner(of: directory)
+      defer { owner?.handOver() }
       files = try await SharedOptions.clusterOptions(arguments).makeCluster()?.writeSettings() ?? []
     }
-    guard !files.isEmpty else {
-      throw UsageError(
-        "\(arguments[SharedOptions.dataDirectory]) has no cluster. Name a node's settings with --config, or add the "
-          + "--broker-property options that `up` had, and its --port, --brokers and --secure", path: arguments.path)
+    var command = restoreCommand(arguments)
+    if files.isEmpty {
+      guard arguments[check], !lines.isEmpty else {
+        throw UsageError(
+          "\(directory) has no cluster. Name a node's settings with --config, or add the bucket's --broker-property "
+            + "options, and the --port, --brokers and --secure that `up` had", path: arguments.path)
+      }
+      command.origin = .bucketAlone
+      command.typed += " --broker-property …"
     }
-    let named = [("--from", from), ("--cluster", cluster), ("--brokers", brokerIDs)].filter { arguments.has($0.1) }
-    let flags = [allowLoss, copy].filter { arguments[$0] }.map { "--\($0.spec.name)" }
-    let place = ClusterPlace.directory(arguments[SharedOptions.dataDirectory])
-    // The nodes' files have the --broker-property options by now. These may be secrets.
-    let typed =
-      arguments[config].map { "--config \(Shell.word($0))" }
-      + named.map { "--\($0.1.spec.name) \(Shell.word(arguments[$0.1]))" } + flags
-    let command = (["restore"] + typed).joined(separator: " ")
-    var words = named.flatMap { [$0.0, arguments[$0.1]] } + flags + ["--program", Shell.word(Shell.program)]
-    if arguments[config].isEmpty {
-      let id = LocalFiles.read("\(arguments[SharedOptions.dataDirectory])/cluster.id") ?? ""
-      words += ["--typed", place.command(command), "--place", place.options]
-      // The next `up` takes the id from the restored nodes.
-      words += ["--made-up-id", String(id.prefix { !$0.isNewline })]
-    } else {
-      words += ["--typed", Shell.command(command)]
-    }
-    // All nodes find the same, so only the last one says it.
-    let code = try run(files, arguments) { file in
-      ["--restore", "--output", file == files.last ? arguments[SharedOptions.output] : "none"] + words
-    }
-    if code == .success {
-      Terminal.printError(
-        arguments[config].isEmpty
-          ? "Next, with the bucket's --broker-property options: " + place.command("up")
-          : "Next: restore the nodes that are left, and then start all of them.")
-    }
-    return code
+    try command.run(files: files, lines: arguments[check] ? lines : [])
+    return .success
   }
 
   static let download: Command = Command(
     "download", summary: "Bring a stopped node's old records back from the bucket",
-    discussion: "Afterwards the node starts without the bucket, and so does Apache Kafka. The bucket is not changed.",
+    discussion: """
+      Afterwards the node starts without the bucket, and so does Apache Kafka. If it keeps the bucket, the records stay
+      on its disk, so you can turn a topic's tiering off without loss. The bucket is not changed.
+      """,
     options: [config.spec, undo.spec, SharedOptions.dataDirectory.spec, SharedOptions.output.spec],
     examples: [
       Example("streamsocial log download --config /etc/streamsocial/server.properties", "on each machine"),
       Example("streamsocial log download", "all nodes of the cluster in ./.streamsocial"),
     ]
   ) { arguments in
-    try run(configurations(arguments), arguments) { _ in
-      ["--download", "--output", arguments[SharedOptions.output]] + (arguments[undo] ? ["--undo"] : [])
+    let files = try configurations(arguments)
+    guard !files.isEmpty else {
+      throw UsageError(
+        "\(arguments[SharedOptions.dataDirectory]) has no cluster. Name a node's settings with --config",
+        path: arguments.path)
     }
+    var command = bucketCommand(.download, named: "log download", arguments)
+    if arguments[undo] { command.flags.insert(.undo) }
+    try command.run(files: files)
+    return .success
+  }
+
+  private static func restoreCommand(_ arguments: Arguments) -> BucketCommand {
+    var command = bucketCommand(.restore, named: "restore", arguments)
+    for (value, option) in [(BucketCommand.Value.from, from), (.cluster, cluster), (.brokers, brokerIDs)]
+    where arguments.has(option) {
+      command.values[value] = arguments[option]
+      command.typed += " --\(option.spec.name) \(Shell.word(arguments[option]))"
+    }
+    let flags = [
+      (BucketCommand.Flag.allowLoss, allowLoss), (.readAll, readAll), (.keepExpired, keepExpired), (.copy, copy),
+    ]
+    for (flag, option) in flags where arguments[option] {
+      command.flags.insert(flag)
+      command.typed += " \(flag.rawValue)"
+    }
+    if arguments[check] { command.flags.insert(.check) }
+    return command
+  }
+
+  private static func bucketCommand(_ kind: BucketCommand.Kind, named name: String, _ arguments: Arguments)
+    -> BucketCommand
+  {
+    var command = BucketCommand(kind)
+    command.values[.output] = arguments[SharedOptions.output]
+    command.typed = Shell.command(name) + arguments[config].map { " --config \(Shell.word($0))" }.joined()
+    guard arguments[config].isEmpty else { return command }
+    let directory = arguments[SharedOptions.dataDirectory]
+    let options = ClusterPlace.directory(directory).options
+    let id = LocalFiles.read("\(directory)/cluster.id") ?? ""
+    command.origin = .up(options: options, clusterID: String(id.prefix { !$0.isNewline }))
+    command.typed += options
+    return command
   }
 
   private static func configurations(_ arguments: Arguments) throws -> [String] {
@@ -90,15 +122,5 @@ enum BucketCommands {
     let directory = arguments[SharedOptions.dataDirectory]
     let nodes = try ClusterDirectory(directory).description()?.nodes ?? []
     return nodes.map { "\(directory)/broker-\($0.id)/server.properties" }
-  }
-
-  private static func run(_ files: [String], _ arguments: Arguments, _ words: (String) -> [String]) throws -> ExitCode {
-    guard !files.isEmpty else {
-      throw UsageError(
-        "\(arguments[SharedOptions.dataDirectory]) has no cluster. Name a node's settings with --config",
-        path: arguments.path)
-    }
-    for file in files where try !BrokerExecutable.run(["--config", file] + words(file)) { return .failure }
-    return .success
   }
 }

@@ -89,6 +89,11 @@ struct TopicRestore {
     let option = Self.replicationFactor
     let factor = arguments.has(option) ? Int16(clamping: arguments[option]) : saved.replicationFactor
     var own = saved.settings.merging(chosen) { $1 }
+    if await lacksBucket(for: saved, factor, admin) {
+      own = saved.settings.filter { !Self.isForTiers($0.key) }.merging(chosen) { $1 }
+      Terminal.printError(
+        "warning: the saved topic was tiered, but this cluster refuses that. All records stay on its disks")
+    }
     let offered = try await preview(own, factor, admin)
     // How many replicas must be in sync depends on the size of the new cluster.
     for (setting, value) in saved.defaults where own[setting] == nil && setting != "min.insync.replicas" {
@@ -105,6 +110,22 @@ struct TopicRestore {
     let first = own.merging(open) { $1 }.map { (name: $0.key, value: $0.value) }
     try await admin.createTopic(name, partitions: saved.partitions, replicationFactor: factor, settings: first)
     return (batchBytes, open.keys.map { ($0, own[$0]) })
+  }
+
+  private static func isForTiers(_ setting: String) -> Bool {
+    setting.hasPrefix("remote.") || setting.hasPrefix("local.")
+  }
+
+  private func lacksBucket(for saved: SavedTopic, _ factor: Int16, _ admin: Admin) async -> Bool {
+    let tiering = "remote.storage.enable"
+    guard saved.settings[tiering] == "true", chosen[tiering] == nil else { return false }
+    do {
+      _ = try await admin.settings(
+        ofNewTopic: name, replicationFactor: factor, [tiering: "true", "cleanup.policy": "delete"])
+    } catch {
+      if case BrokerError.refused(code: .invalidConfig, _) = error { return true }
+    }
+    return false
   }
 
   private func preview(_ own: [String: String], _ factor: Int16, _ admin: Admin) async throws -> [String: String] {

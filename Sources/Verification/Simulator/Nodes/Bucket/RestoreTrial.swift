@@ -1,3 +1,4 @@
+import Backup
 import Broker
 import Metadata
 import Primitives

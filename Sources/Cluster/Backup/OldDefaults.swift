@@ -1,3 +1,4 @@
+import Broker
 import CommitLog
 import Metadata
 import Primitives
@@ -11,6 +12,8 @@ package struct KeptSetting: Equatable, Sendable {
     case oldDefault = "old_default"
     /// The backup does not say what the old brokers' retention was, so the topic keeps everything.
     case unknownDefault = "unknown_default"
+    /// The user wants to keep records that have expired.
+    case expired
   }
 
   package var topic: String
@@ -53,6 +56,25 @@ struct OldDefaults {
     }
   }
 
+  /// The settings of the topic's logs in the new cluster.
+  func config(of topic: String, with kept: [KeptSetting]) -> LogConfig {
+    var config = LogConfig(newSources)
+    config.set { image.setting($0, ofTopic: topic) }
+    config.set { setting in kept.first { $0.name == setting.name }.flatMap { setting.usable($0.value) } }
+    return config
+  }
+
+  /// The lines of the first old broker's file that would make a difference in the new one.
+  var missingLines: [String] {
+    guard let old = files.min(by: { $0.key < $1.key })?.value.values else { return [] }
+    return old.sorted { $0.key < $1.key }.compactMap { name, text in
+      guard !StoredSettings.place.contains(name), newFile[name] == nil, let setting = BrokerSettings.table[name],
+        setting.usable(text) != setting.standardValue
+      else { return nil }
+      return PropertiesFile.line(name, text)
+    }
+  }
+
   /// The settings that the topic takes from its brokers. How many replicas must be in sync is left to the new cluster.
   private func inheritedSettings(of topic: String) -> [Setting] {
     let isTiered = image.setting(TopicSettings.remoteStorageEnable, ofTopic: topic)?.flag == true
@@ -71,8 +93,7 @@ struct OldDefaults {
 
   /// Whether the new default cannot stand for an unknown old one: nobody has chosen it, or it deletes records at once.
   private func mayDeleteTooSoon(_ retention: Setting, of topic: String, _ manifests: [Manifest], now: Int64) -> Bool {
-    var config = LogConfig(newSources)
-    config.set { image.setting($0, ofTopic: topic) }
+    let config = config(of: topic, with: [])
     guard config.deletes, image.setting(retention, ofTopic: topic) == nil,
       newSources.topicDefault(retention)?.number ?? -1 >= 0
     else { return false }

@@ -7,7 +7,7 @@ import Tiering
 import Wire
 
 /// The history that a restored cluster begins. It owns the bucket, so the old disks find a fork if they run again.
-package struct RestoredHistory {
+struct RestoredHistory {
   private let old: Lineage
   private var new = Lineage()
   private let now: Int64
@@ -15,7 +15,7 @@ package struct RestoredHistory {
   /// - Parameters:
   ///   - image: the content of the backup's `catalog`.
   ///   - owner: the object of that name in the new cluster's folder, if there is one.
-  package init(_ catalog: Catalog, _ image: MetadataImage, owner: [UInt8]?, now: Int64) {
+  init(_ catalog: Catalog, _ image: MetadataImage, owner: [UInt8]?, now: Int64) {
     old = Lineage(image.configs[.clusterDefault])
     self.now = now
     // The term is not random, because restores that run at the same time must agree on it.
@@ -28,12 +28,12 @@ package struct RestoredHistory {
   private var stamp: Stamp { new.stamp(at: .zero) }
 
   /// The new cluster's object `owner`. Write it before the manifests.
-  package var owner: [UInt8] { Owner(stamp, writtenAt: now).encoded }
+  var owner: [UInt8] { Owner(stamp, writtenAt: now).encoded }
 
-  package func takeOver(_ manifest: inout Manifest) { manifest.handOver(from: old, to: stamp, now: now) }
+  func takeOver(_ manifest: inout Manifest) { manifest.handOver(from: old, to: stamp, now: now) }
 
   /// The records that end the new cluster's metadata.
-  package var records: [MetadataRecord] {
+  var records: [MetadataRecord] {
     [
       MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteHistory.name, new.text),
       MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteChoice.name, "\(new.choice)"),
