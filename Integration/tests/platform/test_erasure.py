@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import tarfile
+import time
 
 import confluent_kafka
 import pytest
@@ -25,8 +26,8 @@ from test_gateway import Stream
 
 DELETED = ["quincelane", "olivetag", "firsttext", "secondtext", "firstpicture", "oldbiography"]
 DELETED += ["leaverpost", "leavercomment", "leavername", "leaverhandle", "leaverreaction", "leaverrubbish", "ownfield"]
-DELETED += ["importedtext", "importedhandle", "deletedquote", "undonequote"]
-LIVING = ["livingpost", "thirdtext", "newbiography", "livingrubbish", "importedliving"]
+DELETED += ["importedtext", "importedhandle", "deletedquote", "undonequote", "unlawfulpost", "expiredevidence"]
+LIVING = ["livingpost", "thirdtext", "newbiography", "livingrubbish", "importedliving", "reportedpost"]
 NOTHING_PENDING = {"oldest_deletion": None, "in_use": True}
 
 
@@ -66,8 +67,18 @@ def plant(machine):
     producer = confluent_kafka.Producer({"bootstrap.servers": machine.brokers, "compression.type": "gzip"})
     producer.produce("user-actions", '{"user_id": 24, "text": "leaverrubbish', partition=1)
     producer.produce("user-actions", '{"user_id": 21, "text": "livingrubbish', partition=1)
+    last_month = time.time() - 31 * 86_400
+    old = {"gateway_evidence": {"bio": "expiredevidence"}, "id": new_id(last_month), "type": "report", "reason": "old"}
+    old |= {"user_id": 31, "target_id": 21}
+    producer.produce("user-actions", json.dumps(old), partition=1, timestamp=int(last_month * 1000))
     assert producer.flush(60) == 0
-    send("delete", 22, post_id=deleted)
+    reported, unlawful = send("post", 26, text="reportedpost"), send("post", 26, text="unlawfulpost")
+    machine.verify()
+    for post in (reported, unlawful):
+        send("report", 21, post_id=post, reason="abuse")
+    send("delete", 26, post_id=reported)
+    send("take_down", 3, post_id=unlawful, reason="abuse", erase=True)
+    send("delete", 22, post_id=deleted, text="I live in quincelane")
     for user in (24, "u1"):
         send("account_deleted", user)
     machine.verify()
@@ -135,7 +146,8 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
     assert set(places(DELETED, cluster.directory)) == set(DELETED)
     until(lambda: pending(cluster).get("oldest_deletion"), 60, "status shows a deletion")
 
-    assert erase(machine)["blanked_records"] > 10
+    erased = erase(machine)
+    assert erased["blanked_records"] > 10 and erased["reports_with_evidence"] == 1
     assert_erased(cluster.directory)
     assert answers(machine, questions) == before
     machine.verify()

@@ -6,10 +6,12 @@ import http.server
 import json
 import subprocess
 import threading
+import time
 
 import pytest
 
 from support.api import API
+from support.gateway import new_id
 from support.ports import free_port
 from support.waiting import until
 from test_app_login import RULES, SECRET, token
@@ -125,8 +127,82 @@ def test_a_suspended_users_export_lacks_nothing(gateway):
     found = {line.get("result") or line.get("type"): line for line in lines}
     assert found["profile"]["user"]["suspended"] and found["suspend"]["target_id"] == 41
     assert (sorted(found["followers"]["followers"]), found["following"]["following"]) == ([42, 43], [43])
-    assert {one["kind"] for one in found["notifications"]["notifications"]} == {"like", "follow"}
+    assert {one["kind"] for one in found["notifications"]["notifications"]} == {"like", "follow", "suspend"}
     assert gateway.get("/v1/users/41/followers")["followers"] == []
+
+
+def evidence_against(gateway, user):
+    queue = gateway.get("/v1/moderation/queue")["queue"]
+    return [version["content"] for item in queue if item["target_id"] == user for version in item["evidence"]]
+
+
+def test_a_report_keeps_even_the_largest_post_for_moderators_alone(gateway):
+    threat = {"text": "a " * 32_600 + "threat", "attachments": [{"url": "knife.png"}]}
+    post_id = gateway.post({"type": "post", "user_id": 51, **threat})["post_id"]
+    report = {"type": "report", "user_id": 52, "post_id": post_id, "reason": "why " * 400}
+    forged = gateway.post({"gateway_evidence": {"text": "never written"}, **report}, status=400)
+    assert forged["error"]["field"] == "gateway_evidence"
+    send(gateway, report)
+    send(gateway, {"type": "delete", "user_id": 51, "post_id": post_id})
+    assert evidence_against(gateway, 51) == [threat]
+    exported = API(gateway.port).ask("GET", "/v1/users/52/export").body.decode()
+    assert "why why" in exported and "threat" not in exported and "evidence" not in exported
+
+
+def test_deeply_nested_attachments_do_not_prevent_a_report(gateway):
+    nested = "[" * 64 + '"knife.png"' + "]" * 64
+    post_id = send(gateway, {"type": "post", "user_id": 53, "text": "look", "attachments": json.loads(nested)})
+    send(gateway, {"type": "report", "user_id": 54, "post_id": post_id, "reason": "a threat"})
+    assert evidence_against(gateway, 53) == [{"text": "look", "attachments": nested}]
+
+
+def test_a_report_is_put_off_while_the_results_lack_its_post(cluster, gateway, tmp_path):
+    without_consumers = Gateway(cluster.bootstrap, tmp_path)
+    try:
+        post_id = without_consumers.post(post(55, "a threat"))["post_id"]
+        report = {"type": "report", "user_id": 56, "post_id": post_id, "reason": "a threat"}
+        assert without_consumers.post(report, status=503)["error"]["code"] == "not_ready"
+    finally:
+        assert without_consumers.end() == 0
+
+
+def test_nothing_hides_a_case_from_a_moderator(gateway):
+    judge, user = token(sub="62", roles=["staff"]), token(sub="63")
+    post_id = send(gateway, post(61, "words to judge"))
+    send(gateway, {"type": "profile", "user_id": 61, "handle": "accused"})
+    send(gateway, {"type": "lock", "user_id": 61})
+    assert ask(gateway, judge, f"/v1/posts/{post_id}")[0] == 404, "nobody has reported this private account"
+    send(gateway, {"type": "report", "user_id": 63, "post_id": post_id, "reason": "abuse"})
+    assert ask(gateway, judge, f"/v1/posts/{post_id}")[0] == 200
+
+    send(gateway, {"type": "block", "user_id": 61, "target_id": 62})
+    send(gateway, {"type": "take_down", "user_id": 1, "post_id": post_id, "reason": "abuse"})
+    send(gateway, {"type": "suspend", "user_id": 1, "target_id": 61, "reason": "abuse"})
+    (shown,) = ask(gateway, judge, "/v1/users/61/posts")[1]["posts"]
+    assert shown["text"] == "words to judge" and shown["taken_down"] and shown["suspended"]
+    for path in (f"/v1/posts/{post_id}", f"/v1/posts/{post_id}/thread", "/v1/users/61", "/v1/handles/accused"):
+        assert "accused" in json.dumps(ask(gateway, judge, path)[1])
+        assert ask(gateway, judge, path + "?as=62")[0] == 404
+        assert ask(gateway, user, path)[0] == 404
+        assert ask(gateway, user, path + "?moderate=true")[0] == 403
+
+    send(gateway, {"type": "suspend", "user_id": 1, "target_id": 62, "reason": "abuse"})
+    assert ask(gateway, judge, f"/v1/posts/{post_id}")[0] == 404
+
+
+def test_a_suspension_tells_why_and_ends_by_itself(gateway):
+    now = time.time()
+    terms = {"statement": "Cool off.", "until": int(now * 1000) + 1500}
+    send(gateway, {"id": new_id(now), "type": "suspend", "user_id": 1, "target_id": 71, "reason": "secret", **terms})
+
+    def inbox():
+        return gateway.get("/v1/users/71/notifications")["notifications"]
+
+    until(lambda: [one["kind"] for one in inbox()] == ["unsuspend", "suspend"], 60, "the suspension has ended")
+    end, beginning = inbox()
+    assert terms.items() <= beginning.items() and "secret" not in json.dumps(beginning)
+    assert end["time"] >= terms["until"]
+    until(lambda: gateway.ask("POST", "/v1/events", json.dumps(post(71, "back")))[0] == 200, 60, "the user can post")
 
 
 def test_the_webhook_and_the_limits_decide_before_anything_is_stored(cluster, scratch, gateway):

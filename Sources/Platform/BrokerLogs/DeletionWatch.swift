@@ -8,7 +8,8 @@ import Sinks
 import Social
 import Synchronization
 
-/// Finds the oldest deletion or edit that is not erased. A record that brings erased words back counts as one.
+/// Finds the oldest deletion or edit that is not erased. A final takedown counts as one, and so do a changed profile
+/// and a record that brings erased words back.
 ///
 /// It reads each partition of `user-actions` from where erasure has come to, both in the log and in the results, up to its
 /// first deletion. Once it knows one and has seen every partition, it reads no more until the next erasure.
@@ -62,6 +63,8 @@ private struct Search {
   private(set) var journal = Journal()
   /// How far erasure has come in the results. An erasure at the source does not reach those of a standby.
   private var cleanedBelow: [PartitionName: Int64] = [:]
+  /// The time of that erasure.
+  private var cleanedUntil: Int64 = 0
   private var journalIsDue = ContinuousClock.now
   /// The next offset of each partition that may have an older deletion than the known ones.
   private var open: [Int32: Int64] = [:]
@@ -93,8 +96,10 @@ private struct Search {
     if journal == Journal(), let place { isCut = try await topic.offset(of: place, at: .earliest) ?? 0 > 0 }
     if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal() }
     if cleanedBelow != journal.erasedBelow {
-      let present = try await WorkerThread.run { [lastCleaning] in Journal(try lastCleaning()).erasedBelow }
-      if present != cleanedBelow { (cleanedBelow, hasBegun) = (present, false) }
+      let present = try await WorkerThread.run { [lastCleaning] in Journal(try lastCleaning()) }
+      if present.erasedBelow != cleanedBelow { hasBegun = false }
+      cleanedBelow = present.erasedBelow
+      cleanedUntil = present.erasedUntil ?? 0
     }
     if let leftover, try await topic.offset(of: leftover.partition, at: .earliest) ?? 0 > leftover.offset {
       hasBegun = false
@@ -128,14 +133,17 @@ private struct Search {
     }
     if hasMore { return nil }
     if oldest != nil { open = [:] }
-    return .init(oldest: oldest, isInUse: journal != Journal())
+    let since = min(journal.erasedUntil ?? 0, cleanedUntil)
+    let replacement = try await WorkerThread.run { [results] in try results.firstReplacement(since: since) }
+    return .init(oldest: [oldest, replacement].compactMap(\.self).min(), isInUse: journal != Journal())
   }
 
   private mutating func take(_ answer: FetchedPartition, from offset: Int64) async throws {
     var records: [LogRecord] = []
     let mayHaveReturned = journal.erasedUntil != nil
     let next = try answer.records(at: offset..<Int64.max) { record, _ in
-      guard let value = record.value, mayHaveReturned || value.has("delete") || value.has("edit") else { return true }
+      guard let value = record.value else { return true }
+      guard mayHaveReturned || value.has("delete") || value.has("edit") || value.has("take_down") else { return true }
       records.append(LogRecord(offset: record.offset.rawValue, timestamp: record.timestamp, value: Array(value)))
       return true
     }

@@ -25,29 +25,34 @@ package struct UserRecords {
       let end = max(log.start, try logs.offset(of: .events(partition), at: .stable))
       let isWhole = try log.each(in: log.first..<end) { record in
         guard Self.mayHave(name, record), Self.isOwn(record, user) else { return }
-        bytes += record.value?.count ?? 0
+        // What a report has kept is for moderators alone.
+        let value = record.value.map(Evidence.removed)
+        bytes += value?.count ?? 0
         guard bytes <= maximumBytes else { throw TooLarge() }
         if partition == own { try deletions.note(record, of: own) }
         records.append(
-          (partition, StoredRecord(offset: record.offset, timestamp: record.timestamp, value: record.value)))
+          (partition, StoredRecord(offset: record.offset, timestamp: record.timestamp, value: value)))
       }
       if partition == own { isComplete = isWhole && log.isWhole }
     }
-    let blanking = Blanking(deletions)
+    let blanking = Blanking(deletions, now: 0)
     records = try records.map { ($0, try blanking.blank($1, of: $0) ?? $1) }.filter { Self.isOwn($1, user) }
   }
 
   /// Each is a JSON object.
   package var values: [[UInt8]] { records.compactMap(\.record.value).map { Self.sanction(in: $0) ?? $0 } }
 
-  /// A moderator's decision or a lock, as the user's stream tells it.
+  /// A moderator's decision or a lock, without the moderator and the reason.
   private static func sanction(in value: [UInt8]) -> [UInt8]? {
     guard let event = try? Event(json: value) else { return nil }
     if event.type == .lock { return event.clientJSON }
     guard let target = event.sanction?.target else { return nil }
     let subject = target.post.map { ("post_id", $0.description.json) } ?? ("target_id", target.user.json)
-    return Array(
-      JSON.object([("id", event.id.description.json), ("type", event.type.rawValue.json), subject]).text().utf8)
+    var members = [("id", event.id.description.json), ("type", event.type.rawValue.json), subject]
+    if let statement = event.ruling?.statement { members.append(("statement", statement.json)) }
+    if let until = event.ruling?.until { members.append(("until", until.json)) }
+    if event.removal != nil { members.append(("erase", true)) }
+    return Array(JSON.object(members).text().utf8)
   }
 
   /// It spares most records the parser. JSON can also write a name with escapes.

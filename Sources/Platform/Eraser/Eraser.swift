@@ -17,6 +17,8 @@ package struct Eraser: Sendable {
   package struct Report: Sendable {
     package var outcome: ErasurePass.Outcome
     package var blankedRecords = 0
+    /// The reports that still have their `Evidence`, which may be a deleted text.
+    package var reportsWithEvidence = 0
     /// Only the results and `import.db` were cleaned, because the logs follow their source.
     package var isStandby = false
     /// The last reports of the brokers that have a bucket, also in mirrors. Empty unless something is erased.
@@ -71,6 +73,7 @@ package struct Eraser: Sendable {
       try options.results.noteCleaning(journal.value)
     }
     if site.isStandby, let until = journal.erasedUntil { report.outcome = .erased(until: until) }
+    report.reportsWithEvidence = try SocialReader(options.results).evidenceCount()
     // Also between erasures, because the file is on one machine only, whose eraser may never have the turn.
     try ImportErasure.run(
       ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
@@ -166,5 +169,15 @@ package struct Eraser: Sendable {
       let end = ContinuousClock.now + .milliseconds(wait)
       while .now < end, !isStopped() { usleep(200_000) }
     }
+  }
+}
+
+extension Eraser.Report {
+  /// A line about the copies that reports keep. Empty if there are none.
+  package var evidenceLine: String {
+    guard reportsWithEvidence > 0 else { return "" }
+    return
+      "Copies of reported posts and profiles, which stay for \(Evidence.lifeDays) days even if these were deleted: "
+      + "\(reportsWithEvidence)\n"
   }
 }

@@ -4,65 +4,95 @@ import Primitives
 import Sinks
 import Social
 
-/// Takes what users have deleted or replaced out of records. It drops none, so offsets and the log's clock stay.
+/// Takes what was deleted or replaced out of records. It drops no record, so offsets and the log's clock stay.
 ///
 /// | record | what is left |
 /// |---|---|
 /// | a deleted post and its edits, or a share that has ended | their ids |
+/// | a deletion, a final takedown or an `unshare` | the fields of its type, without the app's own |
 /// | a text, attachments or a part of a profile that was replaced | the record with a placeholder |
+/// | a report whose `Evidence` has expired, or whose post has a final takedown | the record without the evidence |
 /// | an event of a deleted account | `Event.remains` |
 /// | an invalid record that names a deleted account, or its user's deleted post | nothing |
 ///
 /// Blanking a blanked record changes nothing.
 package struct Blanking {
   let deletions: Deletions
+  /// The time by which evidence expires, in Unix milliseconds.
+  private let now: Int64
 
   /// Stands for the user of a view or a click, which counts for its post.
   private static let somebody = UserID("erased") ?? .nobody
 
-  package init(_ deletions: Deletions) { self.deletions = deletions }
+  package init(_ deletions: Deletions, now: Int64) {
+    self.deletions = deletions
+    self.now = now
+  }
 
-  /// Those that notify.
-  static func mentions(in text: String) -> ArraySlice<Entity> {
+  /// The mentions in a text that cause notifications.
+  static func notifyingMentions(in text: String) -> ArraySlice<Entity> {
     Entity.mentions(in: text).prefix(Sink.maximumMentions)
   }
 
-  /// Nil if the record has nothing to erase.
+  /// What erasure leaves of a record. Nil if the record stays as it is.
   package func blank(_ record: StoredRecord, of partition: PartitionName) throws -> StoredRecord? {
     guard !deletions.isEmpty, let value = record.value else { return nil }
-    var blank = StoredRecord(offset: record.offset, timestamp: record.timestamp, value: nil)
-    switch deletions.check(record, of: partition) {
-    case .stub: return nil
-    case .unknown: blank.value = try namesDeleted(record) ? Blank.unknown(value) : nil
-    case .aside: blank.value = try namesDeleted(record) ? Blank.invalid : nil
-    case .event(let event):
-      guard event.user != .nobody else { return nil }
-      if let end = try deletions.end(of: event.user) {
-        let isStub = event.remains == .stub || event.topic == .userActions && record.offset > end
-        blank.value = isStub ? Blank.stub(of: event.isImported || record.offset > end ? nil : event) : bare(event)
-        blank.key = isStub ? nil : record.key
-      } else if try isDeleted(event, record) {
-        (blank.key, blank.value) = (record.key, bare(event))
-      } else {
-        let changes = try replacements(in: event, record)
-        guard !changes.isEmpty else { return nil }
-        blank = record
-        blank.value = Blank.replacing(changes, in: value)
+    let blank: StoredRecord? =
+      switch deletions.check(record, of: partition) {
+      case .event(let event): try remains(of: event, in: record, value: value)
+      case .stub: nil
+      case .unknown: try namesSomethingDeleted(record) ? record.reduced(to: Blank.unknown(value), key: nil) : nil
+      case .aside: try hasDeletedWords(invalid: record) ? record.reduced(to: Blank.invalid, key: nil) : nil
       }
-    }
-    return blank.value == nil
-      || blank.value == value && blank.key == record.key && blank.headers.count == record.headers.count
-      ? nil : blank
+    guard let blank else { return nil }
+    invariant(blank.offset == record.offset && blank.timestamp == record.timestamp, "a blanked record keeps its place")
+    let isUnchanged = blank.value == value && blank.key == record.key && blank.headers.count == record.headers.count
+    return isUnchanged ? nil : blank
   }
 
-  /// A share may have words, too, in fields that the platform does not read.
-  private func isDeleted(_ event: Event, _ record: StoredRecord) throws -> Bool {
-    guard case .share(let post) = event.action else {
-      return try event.writing.map { try deletions.isDeleted($0.post) } ?? false
+  private func remains(of event: Event, in record: StoredRecord, value: [UInt8]) throws -> StoredRecord? {
+    guard event.user != .nobody else { return nil }
+    if let end = try deletions.deletionOffset(of: event.user) {
+      return try remains(of: event, in: record, accountDeletedAt: end)
     }
-    let stamp = event.stamp(arrival: LogClock.possible(record.timestamp))
-    return try deletions.isDeleted(event.postID)
-      || deletions.end(ofSharing: post, by: event.user).map { (stamp, record.offset) < $0 } ?? false
+    if try hasDeletedPost(event, record) { return record.reduced(to: bare(event), key: record.key) }
+    // An app may send the post's whole row with its deletion.
+    var mayRepeatPost = event.removal != nil || event.type == .unshare
+    if flaw("a deletion keeps its own fields") { mayRepeatPost = false }
+    if mayRepeatPost {
+      return Blank.withoutOwnFields(event, value: value).map { record.reduced(to: $0, key: record.key) }
+    }
+    var changes = try placeholders(for: event, record)
+    if try hasOutdatedEvidence(event, record) { changes[.evidence] = Evidence.nothing }
+    guard !changes.isEmpty else { return nil }
+    var blank = record
+    blank.value = Blank.replacing(changes, in: value)
+    return blank
+  }
+
+  // MARK: - Deleted accounts and posts
+
+  /// `end` is the offset of the deletion in `user-actions`.
+  private func remains(of event: Event, in record: StoredRecord, accountDeletedAt end: Int64) throws -> StoredRecord {
+    // After the deletion, the sinks take only decisions, because these still close reports.
+    let isIgnored = event.topic == .userActions && record.offset > end && event.ruling == nil
+    if isIgnored { return record.reduced(to: Blank.stub(of: nil), key: nil) }
+    switch event.remains {
+    case .stub: return record.reduced(to: Blank.stub(of: event.isImported ? nil : event), key: nil)
+    case .ids:
+      var kept = event
+      if try hasOutdatedEvidence(event, record) { kept.evidence = Evidence.nothing }
+      return record.reduced(to: bare(kept), key: record.key)
+    }
+  }
+
+  /// Whether the event has written a post, comment or share that is gone. A share may have words in the app's own fields.
+  private func hasDeletedPost(_ event: Event, _ record: StoredRecord) throws -> Bool {
+    if let written = event.writing?.post { return try deletions.isDeleted(written) }
+    guard case .share(let post) = event.action else { return false }
+    if try deletions.isDeleted(event.postID) { return true }
+    guard let unshare = try deletions.newestUnshare(of: post, by: event.user) else { return false }
+    return record.rank(of: event) < unshare
   }
 
   private func bare(_ event: Event) -> [UInt8] {
@@ -71,45 +101,74 @@ package struct Blanking {
     }
   }
 
-  private func namesDeleted(_ record: StoredRecord) throws -> Bool {
+  private func namesSomethingDeleted(_ record: StoredRecord) throws -> Bool {
     guard let (user, posts) = Blank.subjects(of: record.value ?? [], key: record.key) else { return false }
-    return try deletions.end(of: user) != nil || posts.contains { try deletions.isDeleted($0) }
+    return try deletions.deletionOffset(of: user) != nil || posts.contains { try deletions.isDeleted($0) }
   }
 
-  /// The JSON for each field that a newer event has replaced.
-  private func replacements(in event: Event, _ record: StoredRecord) throws -> [EventField: [UInt8]] {
+  /// A report that the sinks have set aside, for example for a wrong clock, has its evidence nevertheless.
+  private func hasDeletedWords(invalid record: StoredRecord) throws -> Bool {
+    if let event = try? Event(json: record.value ?? []), try hasOutdatedEvidence(event, record) { return true }
+    return try namesSomethingDeleted(record)
+  }
+
+  // MARK: - Evidence
+
+  /// Whether the event is a report whose evidence must go. Nothing that the reported user does has this effect.
+  private func hasOutdatedEvidence(_ event: Event, _ record: StoredRecord) throws -> Bool {
+    guard let evidence = event.evidence, evidence != Evidence.nothing else { return false }
+    var hasExpired = record.arrival + Evidence.lifeMilliseconds <= now
+    if flaw("evidence is kept for ever") { hasExpired = false }
+    if hasExpired { return true }
+    guard let post = event.about else { return false }
+    if flaw("a deletion erases the evidence") { return try deletions.isDeleted(post) }
+    if flaw("a final takedown leaves the evidence") { return false }
+    return try deletions.hasFinalTakedown(post)
+  }
+
+  // MARK: - Replaced values
+
+  /// The new JSON for each field that a newer event has replaced.
+  private func placeholders(for event: Event, _ record: StoredRecord) throws -> [EventField: [UInt8]] {
     guard let subject = Revision.subject(of: event) else { return [:] }
+    // Analytics ignores imported edits. So they replace nothing that was written on the platform.
+    let ignoresImports = event.writing != nil && !event.isImported
     var changes: [EventField: [UInt8]] = [:]
     for field in event.replaceableFields {
-      guard let newest = try deletions.newest(field, of: subject) else { continue }
-      // Analytics ignores imported edits, so for it they replace nothing.
-      let isLive = event.writing != nil && !event.isImported
-      guard let rival = isLive ? try deletions.newest(field, of: subject, isLive: true) : newest,
-        try isReplaced(event, record, by: rival)
-      else { continue }
-      if field == .attachments {
-        // Without attachments, an empty text would be invalid.
-        changes[field] = event.attachments == Array("null".utf8) ? nil : Blank.attachments
-      } else if let text = event.writing?.text {
-        changes[field] = text.isEmpty ? nil : Array(JSON.string(Self.placeholder(for: text, newest)).text().utf8)
-      } else {
-        changes[field] = Array(#""""#.utf8)
-      }
+      guard let present = try deletions.newest(field, of: subject, in: .all) else { continue }
+      let rival = ignoresImports ? try deletions.newest(field, of: subject, in: .withoutImports) : present
+      guard let rival, try isReplaced(event, record, by: rival) else { continue }
+      changes[field] = Self.placeholder(for: field, of: event, present: present)
     }
     return changes
   }
 
-  /// Every edit replaces the post's first text. Otherwise the newer stamp wins, and then the later record.
   private func isReplaced(_ event: Event, _ record: StoredRecord, by newest: Deletions.Version) throws -> Bool {
-    if event.type == .post || event.type == .comment { return !flaw("an edit leaves the first text") }
-    let stamp = event.stamp(arrival: LogClock.possible(record.timestamp))
-    if (stamp, record.offset) < (newest.stamp, newest.offset) { return true }
+    // Every edit replaces the post's first text, whatever its stamp.
+    if event.type == .post || event.type == .comment {
+      if flaw("an edit leaves the first text") { return false }
+      return true
+    }
+    if record.rank(of: event) < newest.rank { return true }
     return try newest.event != event.id && deletions.isRepeated(by: event.user, at: record.offset)
   }
 
-  /// It keeps the mentions that the present text has, too. Otherwise a rebuild would notify them anew.
-  private static func placeholder(for text: String, _ newest: Deletions.Version) -> String {
-    let kept = mentions(in: text).filter { newest.mentions.contains($0.key[...]) }
-    return kept.isEmpty ? Blank.text : kept.map { "@" + $0.text }.joined(separator: " ")
+  /// The JSON that stands for a replaced value. Nil if the value is empty already.
+  private static func placeholder(for field: EventField, of event: Event, present: Deletions.Version) -> [UInt8]? {
+    // Attachments become an empty list. With `null`, a post without a text would be invalid.
+    if field == .attachments { return event.attachments == Array("null".utf8) ? nil : Blank.attachments }
+    guard let text = event.writing?.text else { return Array(#""""#.utf8) }
+    if text.isEmpty { return nil }
+    // The mentions that the present text also has stay. Otherwise a rebuild would notify these users anew.
+    let kept = notifyingMentions(in: text).filter { present.mentions.contains($0.key[...]) }
+    let rest = kept.isEmpty ? Blank.text : kept.map { "@" + $0.text }.joined(separator: " ")
+    return Array(JSON.string(rest).text().utf8)
+  }
+}
+
+extension StoredRecord {
+  /// A record in the same place, with only this value and this key.
+  fileprivate func reduced(to value: [UInt8], key: [UInt8]?) -> StoredRecord {
+    StoredRecord(offset: offset, timestamp: timestamp, key: key, value: value)
   }
 }

@@ -1,4 +1,3 @@
-import Language
 import Primitives
 import Sinks
 import Social
@@ -22,7 +21,7 @@ extension ErasurePass {
         throw ErasureError.contested
       }
     }
-    let tags = try readBack(editions)
+    let survivors = try readBack(editions)
     try waitForReaders(editions, cuts: plan.cuts)
     for (partition, edition) in editions {
       invariant(edition.first <= edition.cut.offset, "the edition of \(partition) does not reach its cut")
@@ -32,7 +31,7 @@ extension ErasurePass {
     try site.deleteRecords(before: Dictionary(uniqueKeysWithValues: editions.map { (.events($0), $1.cut.offset) }))
     try site.deleteRecords(
       before: Dictionary(uniqueKeysWithValues: editions.map { (.history($0), $1.places.lowerBound) }))
-    try clean(editions, tags)
+    try clean(editions, survivors)
     try waitForDisks(editions)
   }
 
@@ -46,10 +45,9 @@ extension ErasurePass {
     try partitions.compactMap { partition in try Edition.newest(of: partition, in: site).map { (partition, $0) } }
   }
 
-  /// Throws unless every edition is as it was written. Returns the tags that recent records still have.
-  private func readBack(_ editions: Editions) throws -> Scratch {
-    let tags = try Scratch(tables: ["tag(key PRIMARY KEY)"])
-    let oldest = site.now - ResultCleaning.tagMemory
+  /// Throws unless every edition is as it was written. Returns what the records still have.
+  private func readBack(_ editions: Editions) throws -> Survivors {
+    let survivors = try Survivors(counts: counts, now: site.now)
     for partition in editions.isEmpty ? [] : partitions {
       let edition = editions.first { $0.partition == partition }?.edition
       guard edition != nil || partition.topic == .userActions else { continue }
@@ -57,17 +55,14 @@ extension ErasurePass {
       var log = try edition.map { try EventLog($0, of: partition, in: site) } ?? EventLog(partition, in: site)
       let end = max(log.start, try site.offset(of: .events(partition), at: .stable))
       try log.each(in: log.first..<(partition.topic == .userActions ? end : log.start)) { record in
-        guard record.timestamp >= oldest, let text = (try? Event(json: record.value ?? []))?.writing?.text else {
-          return
-        }
-        for tag in Entity.tags(in: text) { try tags.run("INSERT OR IGNORE INTO tag VALUES (?)", tag.key) }
+        try survivors.note(record, of: partition)
       }
       // If the edition has vanished meanwhile, the records came from the log.
       guard log.edition?.cut.offset ?? 0 >= edition?.cut.offset ?? 0 else {
         throw ErasureError.damagedEdition(partition)
       }
     }
-    return tags
+    return survivors
   }
 
   /// Waits until every reader has what will be deleted. Throws if one lacks records, and does not move.
@@ -105,7 +100,7 @@ extension ErasurePass {
     }
   }
 
-  private func clean(_ editions: Editions, _ tags: Scratch) throws {
+  private func clean(_ editions: Editions, _ survivors: Survivors) throws {
     // A rebuild may have read the old records just before their deletion.
     try waitForReaders(editions, cuts: [:], onlyResults: true)
     site.report("cleaning the results")
@@ -115,11 +110,7 @@ extension ErasurePass {
       let start = try site.offset(of: .events(partition), at: .start)
       if start > 0, horizons[partition] == nil { horizons[partition] = start }
     }
-    try site.clean(
-      ResultCleaning(horizons: horizons, time: editions.map(\.edition.cut.id.milliseconds).max() ?? 0) { tag in
-        // If that is unknown, the count stays.
-        (try? tags.row("SELECT 1 FROM tag WHERE key = ?", tag) { _ in true } ?? false) ?? true
-      })
+    try site.clean(survivors.cleaning(horizons: horizons, time: editions.map(\.edition.cut.id.milliseconds).max() ?? 0))
   }
 
   /// Waits until no replica is larger than what clients can read. Then none has an older segment.

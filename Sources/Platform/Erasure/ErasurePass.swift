@@ -174,7 +174,7 @@ package struct ErasurePass {
         withDeletions.insert(partition)
       }
     }
-    let blanking = Blanking(deletions)
+    let blanking = Blanking(deletions, now: plan.time)
     for (partition, cut) in cuts {
       let log = try EventLog(forErasing: partition, in: site)
       if log.hasEdition(upTo: cut) { continue }

@@ -12,6 +12,8 @@ public final class FeedReader {
   var lastViewer: Viewer?
   /// For a user's copy, which also has what this user's sanctions hide.
   package var pardoned: UserID?
+  /// Nil unless it reads for a moderator.
+  var sight: Moderator.Sight?
 
   /// Without `cleared`, every check is made.
   public init(_ results: SocialReader, cleared: ClearedChecks.Access? = nil) {
@@ -26,7 +28,8 @@ public final class FeedReader {
     try results.view { view throws(DatabaseError) in
       var view = view
       view.pardoned = pardoned
-      let found = try view.viewer(user, follows: follows)
+      var found = try view.viewer(user, follows: follows)
+      found.viewer.sight = sight
       lastViewer = found.viewer
       return try body(Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared))
     }

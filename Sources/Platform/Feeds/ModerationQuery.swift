@@ -1,4 +1,5 @@
 import Database
+import Primitives
 import Sinks
 import Social
 import Visibility
@@ -9,97 +10,125 @@ public struct Moderated: Sendable, Equatable {
   /// Nil for an account, and for a deleted post.
   public var post: VisiblePost?
   public var isTakenDown = false
-  /// Whether the account or the post's author is.
+  /// Whether the account, or the post's author, is suspended.
   public var isSuspended = false
+  /// Whether the account, or the post's author, is deleted.
+  public var isAccountDeleted = false
+  /// What it was when it was reported, the oldest version first.
+  public var evidence: [ReportedVersion] = []
+
+  public var isDeleted: Bool { target.post == nil ? isAccountDeleted : post == nil }
 }
 
 /// The open reports about one post or account.
 public struct Case: Sendable, Equatable {
   public var subject: Moderated
-  /// The newest of each reporter, the newest first.
+  /// The last report of each reporter, the newest first. A reporter whose account is deleted is nobody.
   public var reports: [Report]
 }
 
+/// A decision with the post or account that it is about.
 public struct PastDecision: Sendable, Equatable {
   public var decision: Decision
-  /// As it is now.
+  /// The post or account as it is now.
   public var subject: Moderated
 }
 
 extension FeedReader {
-  /// The most reports about one thing that the queue reads.
-  private static let mostReports = 1000
+  /// The most reporters and the most versions of one post or account that the queue has.
+  private static let mostReporters = 1000
+  private static let mostVersions = 20
 
-  /// What waits for a moderator, by the newest report. Nothing that is deleted, taken down or suspended does.
-  public func queue(limit: Int, before: EventID? = nil) throws(DatabaseError) -> Page<Case, EventID> {
+  /// What waits for a moderator, by the newest report. `now` is the time by which evidence expires.
+  public func queue(for moderator: Moderator, now: Int64, limit: Int, before: EventID? = nil) throws(DatabaseError)
+    -> Page<Case, EventID>
+  {
     try results.view { view throws(DatabaseError) in
       let list = Merge<Report>(count: limit + 5) { _, last, count throws(DatabaseError) in
         try view.reports(before: last?.id ?? before ?? .afterAll, count: count)
       }
       return try .filled(to: limit, from: list, position: \.id) { reports throws(DatabaseError) in
-        try Self.cases(for: reports, view)
+        let targets = try Self.open(among: reports, view).map(\.target)
+        return try Self.cases(at: reports, about: Self.subjects(targets, for: moderator, now: now, view), view)
       }
     }
   }
 
-  /// Each case stands at its newest open report.
-  private static func cases(for reports: [Report], _ view: TimelineView) throws(DatabaseError) -> [Case?] {
-    let decided = try view.lastDecisions(about: Set(reports.map(\.target)))
-    func isOpen(_ report: Report) -> Bool {
-      PostFacts.isOpen(reportedAt: report.arrival, decided: decided[report.target])
+  private static func open(among reports: [Report], _ view: TimelineView) throws(DatabaseError) -> [Report] {
+    let closings = try view.closings(of: reports)
+    let absences = try view.absences(among: Array(Set(reports.map(\.target.user))))
+    return reports.filter { report in
+      let isSuspended = absences[report.target.user] == .suspended
+      return closings.isOpen(
+        by: report.reporter, about: report.target, arrival: report.arrival, isSuspended: isSuspended)
     }
-    let subjects = try subjects(reports.filter(isOpen).map(\.target), view).filter { target, subject in
-      !subject.isTakenDown && !subject.isSuspended && (target.post == nil || subject.post != nil)
-    }
-    let all = try view.reports(about: Array(subjects.keys), count: mostReports).filter(isOpen).sorted(by: >)
-    let open = Dictionary(grouping: all, by: \.target)
-    return reports.map { report in
-      guard let subject = subjects[report.target], let list = open[report.target], list.first == report else {
+  }
+
+  /// For each report its case, if it is the newest of that case.
+  private static func cases(at reports: [Report], about subjects: [Bond.Target: Moderated], _ view: TimelineView)
+    throws(DatabaseError) -> [Case?]
+  {
+    let all = try open(among: view.lastReports(about: Array(subjects.keys), count: mostReporters), view).sorted(by: >)
+    let lists = Dictionary(grouping: all, by: \.target)
+    let living = Set(try view.living(Array(Set(all.map(\.reporter)))))
+    return reports.map { report -> Case? in
+      guard let subject = subjects[report.target], var list = lists[report.target], list.first == report else {
         return nil
       }
-      var reporters: Set<UserID> = []
-      return Case(subject: subject, reports: list.prefix(mostReports).filter { reporters.insert($0.reporter).inserted })
+      // Without the account and without evidence, nothing is left to decide.
+      if subject.isAccountDeleted, subject.evidence.isEmpty { return nil }
+      if flaw("a deletion closes the reports"), subject.isDeleted { return nil }
+      for place in list.indices where !living.contains(list[place].reporter) { list[place].reporter = .nobody }
+      return Case(subject: subject, reports: Array(list.prefix(mostReporters)))
     }
   }
 
-  /// Deleted accounts are missing.
-  private static func subjects(_ all: [Bond.Target], _ view: TimelineView) throws(DatabaseError) -> [Bond.Target:
-    Moderated]
+  /// These posts and accounts, without the moderator's own.
+  private static func subjects(_ all: [Bond.Target], for moderator: Moderator, now: Int64, _ view: TimelineView)
+    throws(DatabaseError) -> [Bond.Target: Moderated]
   {
-    let targets = Set(all)
-    let posts = try view.stored(targets.compactMap(\.post))
+    let targets = Array(Set(all)).filter { !$0.isOwnCase(of: moderator.user) }
+    let ids = targets.compactMap(\.post)
+    let posts = try view.stored(ids)
+    let erased = Set(try view.erasedByModerators(among: ids.filter { posts[$0] == nil }).map(Bond.Target.post))
+    let versions = try view.reportedVersions(of: targets.filter { !erased.contains($0) }, count: mostVersions, now: now)
     let absences = try view.absences(among: targets.map(\.user))
     var subjects: [Bond.Target: Moderated] = [:]
-    for target in targets where absences[target.user] != .deleted {
+    for target in targets {
       let post = target.post.flatMap { posts[$0] }
-      subjects[target] = Moderated(
-        target: target, post: post?.forModerators, isTakenDown: post?.isTakenDown ?? false,
-        isSuspended: absences[target.user] == .suspended)
+      var subject = Moderated(target: target, post: post.map { moderator.show($0) })
+      subject.isTakenDown = post?.isTakenDown ?? erased.contains(target)
+      subject.isSuspended = absences[target.user] == .suspended
+      subject.isAccountDeleted = absences[target.user] == .deleted
+      subject.evidence = versions[target] ?? []
+      subjects[target] = subject
     }
     return subjects
   }
 
-  /// The moderators' decisions about everybody, or about one user and the user's posts, the newest first.
-  public func decisions(about user: UserID?, limit: Int, before: EventID? = nil) throws(DatabaseError)
-    -> Page<PastDecision, EventID>
+  /// The decisions about everybody, or about one user and the user's posts, the newest first. Those about deleted
+  /// accounts are left out.
+  public func decisions(about user: UserID?, for moderator: Moderator, now: Int64, limit: Int, before: EventID? = nil)
+    throws(DatabaseError) -> Page<PastDecision, EventID>
   {
     try results.view { view throws(DatabaseError) in
       let list = Merge<Decision>(count: limit + 5) { _, last, count throws(DatabaseError) in
         try view.decisions(about: user, before: last?.id ?? before ?? .afterAll, count: count)
       }
       return try .filled(to: limit, from: list, position: \.id) { decisions throws(DatabaseError) in
-        let subjects = try Self.subjects(decisions.map(\.ruling.target), view)
-        return decisions.map { decision in
-          subjects[decision.ruling.target].map { PastDecision(decision: decision, subject: $0) }
+        let subjects = try Self.subjects(decisions.map(\.ruling.target), for: moderator, now: now, view)
+        return decisions.map { decision -> PastDecision? in
+          guard let subject = subjects[decision.ruling.target], !subject.isAccountDeleted else { return nil }
+          return PastDecision(decision: decision, subject: subject)
         }
       }
     }
   }
 
   /// The profiles that moderators need, also those of suspended users.
-  public func peopleForModerators(_ users: Set<UserID>) throws(DatabaseError) -> [VisiblePerson] {
+  public func people(_ users: Set<UserID>, for moderator: Moderator) throws(DatabaseError) -> [VisiblePerson] {
     try results.view { view throws(DatabaseError) in
-      try view.people(users.sorted(), withBio: true).filter { !$0.parts.isEmpty }.map(\.forModerators)
+      try view.people(users.sorted(), withBio: true).filter { !$0.parts.isEmpty }.map(moderator.show(person:))
     }
   }
 

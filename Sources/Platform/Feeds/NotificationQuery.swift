@@ -13,9 +13,10 @@ extension FeedReader {
     try results.inbox { rows throws(DatabaseError) in
       if try rows.isGone(user) { return Page() }
       return try read(as: user) { feed throws(DatabaseError) in
-        var page = try Inbox(user: user, rows: rows, feed: feed).page(limit: limit, before: before ?? .afterAll)
-        let mark = page.items.isEmpty ? 0 : try feed.view.readMark(of: user)
-        for place in page.items.indices { page.items[place].isUnread = page.items[place].newest.milliseconds > mark }
+        let (mark, hasDecisions) = try feed.view.inboxState(of: user)
+        let inbox = Inbox(user: user, rows: rows, feed: feed, hasDecisions: hasDecisions)
+        var page = try inbox.page(limit: limit, before: before ?? .afterAll)
+        for place in page.items.indices { page.items[place].isUnread = page.items[place].stamp > mark }
         return page
       }
     }
@@ -40,6 +41,7 @@ private struct Inbox {
   let user: UserID
   let rows: InboxView
   let feed: Feed
+  let hasDecisions: Bool
 
   private var view: TimelineView { feed.view }
   private var viewer: Viewer { feed.viewer }
@@ -56,9 +58,11 @@ private struct Inbox {
   func page(limit: Int, before: EventID) throws(DatabaseError) -> Page<Notice, EventID> {
     let ends = try view.mentionKeys(of: user).mapValues { $0 == .max ? .afterAll : EventID(atLeast: $0) }
     let keys = ends.keys.sorted()
-    let list = Merge<Entry>(lists: 1 + keys.count, count: limit + 5) { list, last, count throws(DatabaseError) in
+    let lists = 1 + keys.count + (hasDecisions ? 1 : 0)
+    let list = Merge<Entry>(lists: lists, count: limit + 5) { list, last, count throws(DatabaseError) in
       let before = last?.notice.newest ?? before
       if list == 0 { return try reactions(before: before, count: count) }
+      if list > keys.count { return try view.sanctionNotices(of: user, before: before, count: count).map(Entry.init) }
       return try rows.mentions(keys[list - 1], before: min(before, ends[keys[list - 1]] ?? before), count: count).map(Entry.init)
     }
     var mentioning: Set<PostID?> = []
@@ -85,12 +89,13 @@ private struct Inbox {
     return notices.map { notice -> Notice? in
       var notice = notice
       if notice.kind == .follow, viewer.isLocked { notice.kind = .followRequest }
-      guard let id = notice.post else { return notice }
+      guard let id = notice.post, notice.terms == nil else { return notice }
       if notice.kind == .mention {
         // The time in an id may be ahead of the event's stamp.
         let written: Int64? = notice.newest == id.id ? posts[id]?.stamp : posts[id]?.edited
         let mention = Reaction(id.author, to: .user(user), at: min(notice.newest.milliseconds, written ?? .max))
         guard id.author != user, viewer.heeds(mention) else { return nil }
+        notice.stamp = mention.stamp
       }
       if posts[id] != nil {
         if shown[id] == nil, flaw("a hidden or private post notifies") { return notice }
@@ -168,9 +173,10 @@ private struct Inbox {
           continue
         }
         guard let last = people.first else { continue }
-        let notice = Notice(
+        var notice = Notice(
           kind: group.kind, post: group.post, people: isWhole ? Int64(people.count) : sum.people,
           names: people.prefix(3).map { $0.reaction.user }, newest: last.id)
+        notice.stamp = people.reduce(0) { max($0, $1.reaction.stamp) }
         if isWhole { notices.append(notice) } else { large.append((group, notice)) }
       }
       // A small group was read whole. In a large one, each hidden person is looked up.

@@ -46,7 +46,7 @@ extension Feed {
     let page = try TimelinePage.filled(to: limit, from: list, position: \.id) { entries throws(DatabaseError) in
       let posts = try visible(entries).map { post in post.flatMap { seen.insert($0.post).inserted ? $0 : nil } }
       // A suspended or private account may have thousands of posts, which need not all be tried.
-      if posts.count(where: { $0 == nil }) > max(20, posts.count / 2) {
+      if posts.count(where: { $0 == nil }) > max(20, posts.count / 2), viewer.sight == nil {
         let authors = Array(Set(entries.map(\.author)))
         let hidden = try closed(among: authors).union(view.absences(among: authors).keys)
         people.removeAll(where: hidden.contains)

@@ -3,6 +3,7 @@ import Feeds
 import JSON
 import Sinks
 import Social
+import Visibility
 
 /// The answer to a question: the members of a JSON object. It is created on a thread that may block.
 struct Answer: Equatable, Sendable {
@@ -52,10 +53,15 @@ extension Question {
       guard let post = try reader.post(reference, as: viewer) else { return Answer(refusal: try Self.missing(reference, reader)) }
       out.views(try reader.results.views(of: post.post, now: now))
     case .hidden(let user, let before): try out.page(reader.hiddenReplies(of: user, limit: limit, before: before))
-    case .queue(let before, _):
-      try out.queue(reader.queue(limit: limit, before: before))
-    case .decisions(let user, let before, _):
-      try out.decisions(reader.decisions(about: user, limit: limit, before: before))
+    case .queue(let before, let asker):
+      let moderator = Moderator(asker)
+      try out.queue(reader.queue(for: moderator, now: now, limit: limit, before: before), for: moderator)
+    case .decisions(let user, let before, let asker):
+      let moderator = Moderator(asker)
+      let page = try reader.decisions(about: user, for: moderator, now: now, limit: limit, before: before)
+      try out.decisions(page, for: moderator)
+    case .moderating(let question, let subject, let moderator):
+      return try question.answer(from: reader.reading(subject, as: moderator), limit: limit, now: now)
     case .followers(let user, let before, let viewer):
       let page = try reader.followers(of: user, as: viewer, limit: limit, before: before)
       try out.users("followers", page.items)

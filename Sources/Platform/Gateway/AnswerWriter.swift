@@ -113,6 +113,8 @@ struct AnswerWriter {
       json.member("liked", marks.isLiked)
       json.member("shared", marks.isShared)
     }
+    if post.isTakenDown { json.member("taken_down", true) }
+    if post.isSuspended { json.member("suspended", true) }
     if post.isPlaceholder { json.member("placeholder", true) }
     more(&json)
     json.close("}")
@@ -184,6 +186,7 @@ struct AnswerWriter {
       json.member("names", notice.names)
       json.member("time", notice.newest.milliseconds)
       json.member("unread", notice.isUnread)
+      if let terms = notice.terms { Self.write(terms: terms, to: &json) }
       if let comment = notice.comment { json.member("comment_id", comment.description) }
       if let text = notice.text { json.member("text", Self.excerpt(of: text)) }
       json.close("}")

@@ -127,6 +127,10 @@ struct Batch {
 
   mutating func refuse(_ number: Int, with refusal: Refusal) { entries[number].result = .failure(refusal) }
 
+  mutating func replace(_ number: Int, with accepted: EventCheck.Accepted) {
+    entries[number].result = .success(accepted)
+  }
+
   private static let noSuchPost = Refusal.invalid(
     "post_id", "must be AUTHOR-ID, a user's id and a version 7 UUID, or the id of an imported post")
 

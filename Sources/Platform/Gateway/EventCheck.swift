@@ -1,4 +1,5 @@
 import Social
+import Visibility
 
 /// Decides whether to accept an event, and where to write it.
 struct EventCheck {
@@ -28,7 +29,7 @@ struct EventCheck {
     guard caller.mayAct(as: event.initiator) else {
       return .failure(.forbidden("user_id", to: caller))
     }
-    guard event.ruling == nil || caller.mayModerate else { return .failure(.notAModerator) }
+    if let ruling = event.ruling, let refusal = refusal(of: ruling, bytes) { return .failure(refusal) }
     if let refusal = limits.refusal(of: event) { return .failure(refusal) }
     if let field = PrivacyMark.field(in: bytes, of: event.type) {
       return .failure(.invalid(field, "says that this is not public, but it would be published at once. For a private account, send “lock”"))
@@ -51,6 +52,15 @@ struct EventCheck {
     }
     if event.type == .lock { value = event.json }
     return .success(Accepted(event: event, route: event.route(counts), value: value))
+  }
+
+  private func refusal(of ruling: Ruling, _ bytes: UnsafeBufferPointer<UInt8>) -> Refusal? {
+    guard caller.mayModerate else { return .notAModerator }
+    if ruling.target.isOwnCase(of: ruling.moderator) {
+      return Refusal(403, "own_case", "this is the moderator's own case; another one must decide it", field: "user_id")
+    }
+    do throws(EventError) { try ruling.requireUnderstood(bytes) } catch { return Refusal(error) }
+    return nil
   }
 
   private static func tooLarge(_ count: Int) -> Refusal {

@@ -31,6 +31,7 @@ final class GatewayService: @unchecked Sendable {
   private var intake: Intake?
   private var streams: Streams?
   private var copies: UserCopies?
+  private var timekeeper: Timekeeper?
   private let deletions = DeletionWatch()
   private var deletionSearch: Task<Void, Never>?
   /// Stream requests that arrived before the log was read. They wait, because after an error browsers do not reconnect.
@@ -62,6 +63,7 @@ final class GatewayService: @unchecked Sendable {
       facts.load()
       streams?.forgetErased(below: deletions.erasedBelow)
       streams?.tick()
+      if writeTrouble == nil { timekeeper?.tick() }
     }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
     for route in Self.routes {
@@ -82,7 +84,11 @@ final class GatewayService: @unchecked Sendable {
       answers.counts = counts
       probe.cluster = (producer, counts)
       copies = UserCopies(servers: bootstrapServers, counts, reader) { [loop] in loop.submit($0) }
-      intake = Intake(loop, producer, counts, facts, usedIDs)
+      timekeeper = Timekeeper(loop, reader, producer, counts)
+      let evidence = EvidenceCollector(loop, reader, counts) { [answers] partition, progress, time in
+        answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)
+      }
+      intake = Intake(loop, producer, counts, facts, usedIDs, evidence: evidence)
       intake?.textLimits = textLimits
       intake?.textCheck = textCheck
       guard servesStreams else { return doWithoutLog(counts) }
@@ -103,6 +109,7 @@ final class GatewayService: @unchecked Sendable {
       producer?.take(reports)
       intake?.take(reports)
       probe.take(reports)
+      timekeeper?.take(reports)
       streams?.take(reports)
       replaceProducer()
     case .read(let all):
@@ -225,8 +232,8 @@ final class GatewayService: @unchecked Sendable {
   private func answer(_ read: Read, _ request: HTTPRequest, _ responder: HTTPResponder) {
     do throws(Refusal) {
       let parameters = Parameters(request: request)
-      let question = try read.question(parameters)
       let caller = Caller(request.user)
+      let question = try read.question(parameters).withRole(of: caller, request)
       if question.isForModerators, !caller.mayModerate { throw Refusal.notAModerator }
       if let owner = question.owner, !caller.mayAct(as: owner) { throw Refusal.forbidden("user", to: caller) }
       answers.answer(question, limit: try parameters.limit(), after: try parameters.after(), responder)

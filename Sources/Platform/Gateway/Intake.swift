@@ -49,6 +49,7 @@ final class Intake {
   private let limits: Limits
   private let facts: KnownFacts
   private let usedIDs: UsedIDs
+  private let evidence: EvidenceCollector
   var textLimits = TextLimits()
   var textCheck: TextCheck?
   private var ids: AscendingIDs
@@ -80,17 +81,18 @@ final class Intake {
   private static let placeBits = 10
   /// The longest time that an urgent event waits for others.
   private static let pause = TimeSpan.milliseconds(20)
-  private static let source = Array("/streamsocial/gateway".utf8)
+  static let source = Array("/streamsocial/gateway".utf8)
 
   init(
     _ loop: EventLoop, _ producer: GatewayProducer, _ counts: PartitionCounts, _ facts: KnownFacts,
-    _ usedIDs: UsedIDs, limits: Limits = Limits()
+    _ usedIDs: UsedIDs, evidence: EvidenceCollector, limits: Limits = Limits()
   ) {
     self.producer = producer
     self.counts = counts
     self.limits = limits
     self.facts = facts
     self.usedIDs = usedIDs
+    self.evidence = evidence
     var system = SystemRandomNumberGenerator()
     ids = AscendingIDs(seed: system.next())
     views = ViewQueue(partitions: Int(counts[.contentInteractions]))
@@ -108,6 +110,7 @@ final class Intake {
   func close() {
     timer?.close()
     viewTimer?.close()
+    evidence.close()
   }
 
   private func startViewTimer() { viewTimer?.start(after: .milliseconds(ViewQueue<Never>.tickMilliseconds)) }
@@ -168,7 +171,9 @@ final class Intake {
   private func admit(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
     // The rules come last, because much can happen while the app checks.
     let applyRules = { [self] (batch: Batch) in facts.applyRules(to: batch) { [self] in accept($0, began: began, responder) } }
-    if let textCheck { textCheck.check(batch, then: applyRules) } else { applyRules(batch) }
+    evidence.addEvidence(to: batch) { [textCheck] batch in
+      if let textCheck { textCheck.check(batch, then: applyRules) } else { applyRules(batch) }
+    }
   }
 
   private func check(_ caller: Caller, at now: Int64) -> EventCheck {
@@ -307,6 +312,7 @@ final class Intake {
       } else if report.error == 0 {
         if let (event, arrival) = decisive { facts.note(event, arrival: arrival, partition: report.partition, offset: report.offset) }
         kept += 1
+        evidence.noteStored(in: submission.topic(at: place), partition: report.partition, offset: report.offset)
         onStored?(PartitionName(submission.topic(at: place), report.partition), report.offset)
         submission.ended(place, .kept(partition: report.partition, offset: report.offset))
       } else {

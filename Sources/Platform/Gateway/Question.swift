@@ -1,6 +1,8 @@
+import Feeds
 import HTTPServer
 import Sinks
 import Social
+import Visibility
 
 /// A query for the consumers' results, with checked parameters.
 enum Question: Hashable, Sendable {
@@ -26,12 +28,15 @@ enum Question: Hashable, Sendable {
   /// `moderator` is nil for a server.
   case queue(before: EventID?, moderator: UserID?)
   case decisions(about: UserID?, before: EventID?, moderator: UserID?)
+  /// Another question, asked as a moderator.
+  indirect case moderating(Question, about: FeedReader.Subject, Moderator)
   case trends(minutes: Int)
   case counts(minutes: Int, moderator: UserID?)
 
   /// The sink whose results answer it.
   var sink: Sink {
     switch self {
+    case .moderating(let question, _, _): question.sink
     case .search: .searchIndex
     case .timeline, .post, .profile, .posts, .followers, .following, .mutes, .blocks, .requests: .timeline
     case .thread, .likes, .people, .handle, .hidden, .queue, .decisions: .timeline
@@ -81,6 +86,7 @@ extension Question {
       .followers(_, _, let viewer), .thread(_, _, let viewer), .likes(_, _, let viewer), .views(_, let viewer),
       .people(_, let viewer), .handle(_, let viewer):
       viewer
+    case .moderating(let question, _, _): question.owner
     case .trends, .counts, .queue, .decisions: nil
     }
   }

@@ -16,10 +16,10 @@ struct Read: Sendable {
     Read(path: "/v1/users/{user}/timeline", parameters: ["limit", "before", "after"]) { request throws(Refusal) in
       .timeline(try request.user(), before: try request.before { EventID($0) })
     },
-    Read(path: "/v1/posts/{post}", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/posts/{post}", parameters: ["as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .post(request.post, before: try request.before { EventID($0) }, viewer: try request.viewer())
     },
-    Read(path: "/v1/posts/{post}/thread", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/posts/{post}/thread", parameters: ["as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .thread(request.post, before: try request.before { EventID($0) }, viewer: try request.viewer())
     },
     Read(path: "/v1/posts/{post}/likes", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
@@ -31,7 +31,7 @@ struct Read: Sendable {
     Read(path: "/v1/people", parameters: ["q", "as", "limit", "after"]) { request throws(Refusal) in
       .people(try request.text(request.request.query("q"), "q"), viewer: try request.viewer())
     },
-    Read(path: "/v1/handles/{handle}", parameters: ["as", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/handles/{handle}", parameters: ["as", "moderate", "after"]) { request throws(Refusal) in
       .handle(try request.text(request.request.parameters["handle"], "handle"), viewer: try request.viewer())
     },
     Read(path: "/v1/users/{user}/hidden", parameters: ["limit", "before", "after"]) { request throws(Refusal) in
@@ -44,10 +44,10 @@ struct Read: Sendable {
       .decisions(
         about: try request.user("user"), before: try request.before { EventID($0) }, moderator: Caller(request.request.user).user)
     },
-    Read(path: "/v1/users/{user}", parameters: ["as", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/users/{user}", parameters: ["as", "moderate", "after"]) { request throws(Refusal) in
       .profile(try request.user(), viewer: try request.viewer())
     },
-    Read(path: "/v1/users/{user}/posts", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/users/{user}/posts", parameters: ["as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .posts(try request.user(), before: try request.before { EventID($0) }, viewer: try request.viewer())
     },
     Read(path: "/v1/users/{user}/followers", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in

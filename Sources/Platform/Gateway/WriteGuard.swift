@@ -41,6 +41,7 @@ struct WriteGuard: Sendable {
     }
 
     fileprivate func mayStop(_ event: Event) -> Bool {
+      if event.type == .restore { return true }
       if event.needsGoodStanding, keys.mayContain(.sanctioned(event.initiator)) { return true }
       if event.type == .edit || event.type == .hide || event.type == .comment && keys.mayContain(.blocked(event.user)) {
         return true

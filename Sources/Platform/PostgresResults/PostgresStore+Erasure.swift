@@ -121,6 +121,7 @@ extension PostgresStore {
         ]
       }
     }
+    if generation.sink == .timeline { changes += try removalOfEvidence(cleaning, server) }
     if generation.sink == .analytics {
       // `tag_use` has the tags of posts that have arrived since the log was read.
       let unused = "hour <= \(cleaning.lastHour) AND NOT EXISTS (SELECT 1 FROM tag_use u WHERE u.tag = h.tag)"
@@ -137,6 +138,19 @@ extension PostgresStore {
     for part in [asides] + stride(from: 0, to: rest.count, by: 500).map({ rest.dropFirst($0).prefix(500) }) {
       try server.commit([PostgresQuery("UPDATE turn SET n = n + 1")] + part)
     }
+  }
+
+  private static func removalOfEvidence(_ cleaning: ResultCleaning, _ server: PostgresConnection) throws(DatabaseError)
+    -> [PostgresQuery]
+  {
+    guard try server.run("SELECT 1 WHERE to_regclass('evidence') IS NOT NULL").count == 1 else { return [] }
+    let rounds = Rounds()
+    let delete = rounds.prepare(
+      columns: "user bytea, id uuid", "DELETE FROM evidence e USING given g WHERE e.user = g.user AND e.id = g.id")
+    try server.run(PostgresSQL.dialect("SELECT user, id FROM evidence")).eachRow { row in
+      if let report = row.entry(0), cleaning.hasLostEvidence(report) { delete.bind(keyOf: report) }
+    }
+    return rounds.take()
   }
 
   private static func hasCitus(_ server: PostgresConnection) throws(DatabaseError) -> Bool {

@@ -10,6 +10,7 @@ extension PostgresStore {
     guard generation.sink == .timeline else { return }
     try upgrade(generation, unlessItHas: "barrier", Self.addBarriers)
     try upgrade(generation, unlessItHas: LookTable.table.name, Self.addLooks)
+    try upgrade(generation, unlessItHas: ModerationUpgrade.marker, Self.upgradeModeration)
     for step in TimelineUpgrade.all {
       try upgrade(generation, unlessItHas: step.marker) { server throws(DatabaseError) in
         try server.define(PostgresSQL.dialect(step.script(\.postgresSchema)))
@@ -55,6 +56,19 @@ extension PostgresStore {
     }
     let insert = "INSERT INTO look SELECT * FROM unnest($1::bytea[], $2::bigint[]) ON CONFLICT DO NOTHING"
     _ = try server.run([PostgresQuery(insert, looks.arrays.map(\.bytes))])
+  }
+
+  private static func upgradeModeration(_ server: PostgresConnection) throws(DatabaseError) {
+    try server.define(PostgresSQL.dialect(ModerationUpgrade.definitions(\.postgresSchema)))
+    try server.execute(ModerationUpgrade.removal)
+    let rounds = Rounds()
+    let tables = try ModerationTables { rounds.prepare(columns: $0.columns, $0.postgres) }
+    try server.scan(PostgresSQL.dialect(ModerationUpgrade.suspensionsQuery)) { row throws(DatabaseError) in
+      guard let change = ModerationUpgrade.change(row) else { return }
+      rounds.begin(change.event)
+      try tables.apply(change)
+    }
+    for query in rounds.take() { _ = try server.run([query]) }
   }
 
   /// Adds the tables that release 0.3 did not have.

@@ -59,7 +59,7 @@ final class Rounds {
   /// Chooses the round for the statements of this event.
   func begin(_ event: Event) {
     if flaw("changes of one row share a statement") { return }
-    let post = event.type == .limitReplies ? event.about : Precedence.post(of: event)
+    let post = event.type == .limitReplies ? event.about : Precedence.post(of: event.includedDeletion ?? event)
     let first =
       event.type == .profile || event.type == .accountDeleted
       ? Subject.profile(event.user) : post.map(Subject.post)

@@ -28,6 +28,7 @@ package struct FileCleaning {
         try connection.transaction { () throws(DatabaseError) in
           try connection.execute("UPDATE aside SET value = x'' WHERE offset < \(horizon)")
           if sink == .timeline { try Self.hideHandles(connection) }
+          if sink == .timeline { try Self.removeEvidence(connection, cleaning) }
           if sink == .analytics { try Self.removeTags(connection, cleaning) }
           // The index keeps the terms of deleted posts, even after `optimize` if it has only one segment.
           if sink == .searchIndex { try connection.execute("INSERT INTO search(search) VALUES ('rebuild')") }
@@ -75,6 +76,16 @@ package struct FileCleaning {
       update.bind(1, key)
       update.bind(2, Pseudonym.of(key: key))
       try update.run()
+    }
+  }
+
+  private static func removeEvidence(_ connection: Connection, _ cleaning: ResultCleaning) throws(DatabaseError) {
+    guard try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'evidence'") == 1 else { return }
+    let reports: [PostID] = try connection.prepare("SELECT user, id FROM evidence").all { $0.entry(0) }
+    let delete = try connection.prepare("DELETE FROM evidence WHERE user = ? AND id = ?")
+    for report in reports where cleaning.hasLostEvidence(report) {
+      delete.bind(keyOf: report)
+      try delete.run()
     }
   }
 

@@ -22,6 +22,7 @@ struct Migration {
   static func addTables(_ connection: Connection) throws(DatabaseError) {
     try addBarriers(connection)
     try addLooks(connection)
+    try upgradeModeration(connection)
     for step in TimelineUpgrade.all {
       let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', '\(step.marker)')"
       guard try connection.integer(count) == 1 else { continue }

@@ -58,7 +58,7 @@ public enum Sink: String, CaseIterable, Sendable {
 
   /// Whether this event can change the sink's tables.
   func uses(_ event: Event) -> Bool {
-    let results = event.type.traits.results
+    let results = (event.includedDeletion?.type ?? event.type).traits.results
     // An app's past causes no notifications or trends.
     return switch self {
     case .timeline: results.contains(.timeline)
@@ -95,6 +95,8 @@ package struct Change {
 package protocol SinkTables {
   /// Gets only events that no newer one has overruled (`Precedence`).
   func apply(_ change: Change) throws(DatabaseError)
+  /// Gets the events that come after the deletion of their user's account, also second copies.
+  func applyToDeletedAccount(_ change: Change) throws(DatabaseError)
   /// Gets every event once, also an overruled one.
   func count(_ change: Change) throws(DatabaseError)
   /// Writes what `apply` has held back, because writing many together is cheaper. Called before common code changes the
@@ -139,6 +141,7 @@ extension WriteSQL {
 package typealias Prepare = (WriteSQL) throws(DatabaseError) -> any RowWrite
 
 extension SinkTables {
+  package func applyToDeletedAccount(_ change: Change) {}
   package func count(_ change: Change) {}
   package func flush() {}
   package func discard() {}

@@ -53,6 +53,12 @@ package enum Blank {
     return marked(bare.json)
   }
 
+  /// An event's value with only the fields that the platform reads. Nil if it has no others.
+  package static func withoutOwnFields(_ event: Event, value: [UInt8]) -> [UInt8]? {
+    let plain = event.json
+    return Set(strings(in: value).keys).isSubset(of: strings(in: plain).keys) ? nil : marked(plain)
+  }
+
   /// A valid event's value with other JSON in some fields. Everything else stays, also the app's own fields.
   package static func replacing(_ changes: [EventField: [UInt8]], in value: [UInt8]) -> [UInt8] {
     let places = value.withUnsafeBufferPointer { bytes in
@@ -64,7 +70,7 @@ package enum Blank {
       changed.replaceSubrange(place, with: json)
     }
     // A value that is too long would be invalid, and take its living parts with it.
-    return [marked(changed), changed].first { $0.count <= Event.maximumBytes } ?? value
+    return [marked(changed), changed].first { $0.count <= Event.maximumBytes || Evidence.excusesSize(of: $0) } ?? value
   }
 
   /// The user and the posts that a value names, as far as it can be read. It need not be valid.
@@ -109,7 +115,9 @@ extension Event {
     case .post: appID == nil ? .stub : .ids
     case .profile(let parts): parts[.handle] == nil ? .stub : .ids
     case .share, .unshare, .like, .unlike, .edit, .follow, .unfollow, .mute, .unmute: .stub
-    case .report, .markRead, .rule: .stub
+    case .markRead: .stub
+    // Open reports stay open, and closed ones stay closed.
+    case .report, .rule: .ids
     }
   }
 
@@ -128,11 +136,21 @@ extension Event.Action {
     case .comment(let post, _): .comment(post, text: Blank.text)
     case .edit(let post, _): .edit(post, text: Blank.text)
     case .react(let post, _): .react(post, Blank.text)
+    case .report(let target, _): .report(target, reason: Blank.text)
+    case .rule(let ruling): .rule(ruling.blanked)
     case .profile(let parts): .profile([.handle: parts[.handle].map { $0.isEmpty ? "" : pseudonym($0) } ?? ""])
     case .share, .unshare, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock,
-      .deleteAccount, .view, .click, .save, .system, .report, .hide, .unhide, .markRead, .rule:
+      .deleteAccount, .view, .click, .save, .system, .hide, .unhide, .markRead:
       self
     }
+  }
+}
+
+extension Ruling {
+  fileprivate var blanked: Ruling {
+    var blank = Ruling(kind, target, by: moderator, reason: Blank.text)
+    blank.erases = erases
+    return blank
   }
 }
 

@@ -11,7 +11,7 @@ extension Event {
   }
 
   public init(json bytes: UnsafeBufferPointer<UInt8>, withoutID id: EventID? = nil) throws(EventError) {
-    guard bytes.count <= Self.maximumBytes else {
+    guard bytes.count <= Self.maximumBytes || Evidence.excusesSize(of: bytes) else {
       throw .invalid(field: "", problem: "\(bytes.count) bytes are more than \(Self.maximumBytes)")
     }
     let members = try EventMembers(bytes)
@@ -29,7 +29,12 @@ extension Event {
     if [.post, .comment, .share, .edit, .profile].contains(type) { try members.requirePublic() }
     if type == .post || type == .comment || type == .edit { attachments = members.json(.attachments) }
     action = try members.action(type, user: user)
-    if case .rule(let ruling) = action { user = ruling.target.user }
+    if case .rule(var ruling) = action {
+      members.addTerms(to: &ruling, decidedAt: self.id.milliseconds)
+      action = .rule(ruling)
+      user = ruling.target.user
+    }
+    if type == .report { evidence = members.evidence(in: bytes) }
     // A time in the wrong unit would mark all future notifications as read.
     if case .markRead(let until?) = action, until > self.id.milliseconds + 10 * 60_000 {
       throw .invalid(field: "until", problem: "is in the future. It must be a notification's time in milliseconds")

@@ -14,14 +14,19 @@ extension Event {
     if let about {
       body.member(.postID, about.description)
     } else if let other {
-      body.member(.targetID, other)
+      body.member(ruling?.kind == .dismissReporter ? .reporterID : .targetID, other)
     }
     switch action {
     case .post(let text), .comment(_, let text), .edit(_, let text): body.member(.text, text)
     case .profile(let parts):
       for part in ProfileField.allCases { if let text = parts[part] { body.member(part.field, text) } }
     case .report(_, let reason): body.member(.reason, reason)
-    case .rule(let ruling): body.member(.reason, ruling.reason)
+    case .rule(let ruling):
+      body.member(.reason, ruling.reason)
+      if let statement = ruling.statement { body.member(.statement, statement) }
+      if let until = ruling.until { body.member(.until, until) }
+      if let stamp = ruling.suspendedAt { body.member(.suspendedAt, stamp) }
+      if ruling.erases { body.member(.erase, true) }
     case .markRead(let until?): body.member(.until, until)
     case .view(_, let milliseconds): body.member(.millis, milliseconds)
     case .limitReplies(_, let repliers): body.member(.repliers, repliers.rawValue)
@@ -38,7 +43,7 @@ extension Event {
     if isImported { body.member(.imported, true) }
     if let appID { body.member(.appID, appID) }
     body.close("}")
-    return body.bytes
+    return evidence.map { Evidence.adding($0, to: body.bytes) } ?? body.bytes
   }
 }
 

@@ -12,6 +12,8 @@ public struct Event: Sendable, Equatable {
   public var isImported = false
   /// The id that an imported post or comment has in its app.
   public var appID: String?
+  /// A report's copy of the post or profile. See `Evidence`.
+  package var evidence: [UInt8]?
 
   public enum Action: Sendable, Equatable {
     case post(text: String)
@@ -121,6 +123,7 @@ public struct Event: Sendable, Equatable {
     switch action {
     case .delete(let post): .post(post)
     case .deleteAccount: .user(user)
+    case .rule(let ruling): ruling.erases ? ruling.target : nil
     default: nil
     }
   }
@@ -130,6 +133,7 @@ public struct Event: Sendable, Equatable {
   ///
   /// An event that takes access away counts from its arrival, so it holds whatever time its id has.
   public func stamp(arrival: Int64) -> Int64 {
+    if case .rule(let ruling) = action { return min(id.milliseconds, arrival, ruling.suspendedAt ?? .max) }
     var takesAccess = type == .lock || type == .removeFollower
     if flaw("an old id undoes a lock or a removal") { takesAccess = false }
     return takesAccess && !isImported ? arrival : min(id.milliseconds, arrival)

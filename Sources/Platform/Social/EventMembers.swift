@@ -197,6 +197,13 @@ struct EventMembers {
     .rule(Ruling(kind, target, by: user, reason: try reason()))
   }
 
+  private func dismissal(by user: UserID) throws(EventError) -> Event.Action {
+    guard isMissing(.postID), isMissing(.targetID), !isMissing(.reporterID) else {
+      return try rule(.dismiss, try postOrTarget(user), by: user)
+    }
+    return try rule(.dismissReporter, .user(try self.user(.reporterID)), by: user)
+  }
+
   private func until() throws(EventError) -> Int64? {
     if isMissing(.until) { return nil }
     guard case .integer(let time) = try value(.until), time >= 0 else {
@@ -238,7 +245,7 @@ struct EventMembers {
     case .restore: try rule(.lift, .post(try post()), by: user)
     case .suspend: try rule(.impose, .user(try target(user)), by: user)
     case .unsuspend: try rule(.lift, .user(try target(user)), by: user)
-    case .dismiss: try rule(.dismiss, try postOrTarget(user), by: user)
+    case .dismiss: try dismissal(by: user)
     case .view: .view(try post(), milliseconds: try milliseconds())
     case .click: .click(try post())
     case .save: .save(try post())

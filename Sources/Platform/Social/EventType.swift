@@ -36,4 +36,8 @@ public enum EventField: String, CaseIterable, Sendable {
   case name, handle, picture, bio, attachments, visibility, imported
   case appID = "app_id"
   case reason, until
+  case statement, erase
+  case reporterID = "reporter_id"
+  case suspendedAt = "suspended_at"
+  case evidence = "gateway_evidence"
 }

@@ -58,6 +58,9 @@ public struct VisiblePost: Sendable, Equatable {
   public let edited: Int64?
   public let attachments: String?
   public let appID: String?
+  /// Whether it is taken down, and whether its author is suspended. Only moderators get such posts.
+  public let isTakenDown: Bool
+  public let isSuspended: Bool
   /// It stands for a post that is not shown, and only leads to the replies below it.
   public internal(set) var isPlaceholder = false
   public let repliers: Repliers
@@ -82,6 +85,8 @@ public struct VisiblePost: Sendable, Equatable {
     edited = facts.edited
     attachments = facts.attachments
     appID = facts.appID
+    isTakenDown = facts.isTakenDown
+    isSuspended = facts.isSuspended
     repliers = facts.repliers
   }
 }

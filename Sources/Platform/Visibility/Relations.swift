@@ -74,7 +74,7 @@ public struct Relations: Sendable, Equatable {
   public private(set) var deletions: [Bond.Target: Int64] = [:]
 
   /// Takedowns and suspensions.
-  public private(set) var sanctions: [Bond.Target: State] = [:]
+  public private(set) var sanctions: [Sanction: State] = [:]
   public var threads = Threads()
 
   /// The locks of the accounts that were looked up. Any other account counts as private.
@@ -89,8 +89,8 @@ public struct Relations: Sendable, Equatable {
   public init() {}
 
   /// A late change does nothing.
-  public mutating func learn(sanctionOf target: Bond.Target, _ state: State) {
-    if state.stamp >= sanctions[target]?.stamp ?? .min { sanctions[target] = state }
+  public mutating func learn(_ sanction: Sanction, _ state: State) {
+    if state.stamp >= sanctions[sanction]?.stamp ?? .min { sanctions[sanction] = state }
   }
 
   /// A late change does nothing.

@@ -11,6 +11,8 @@ public struct Viewer: Sendable, Equatable {
   public private(set) var estranged: Set<UserID> = []
   /// For a page, the private accounts that were found to let the user read.
   var hosts: Set<UserID> = []
+  /// Nil unless the user reads as a moderator.
+  public var sight: Moderator.Sight?
 
   public init(_ user: UserID? = nil, _ relations: Relations = Relations()) {
     self.user = user

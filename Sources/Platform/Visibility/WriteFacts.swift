@@ -38,8 +38,9 @@ public struct WriteFacts: Sendable {
       learn(bond, Relations.State(stamp: event.stamp(arrival: arrival), holds: begins))
     }
     if let target = event.removal { relations.addDeletion(of: target, at: arrival) }
-    if let (target, holds) = event.sanction {
-      relations.learn(sanctionOf: target, Relations.State(stamp: event.stamp(arrival: arrival), holds: holds))
+    if let ruling = event.ruling {
+      let state = Relations.State(stamp: event.stamp(arrival: arrival), holds: ruling.kind == .impose)
+      for sanction in ruling.sanctions { relations.learn(sanction, state) }
     }
     if event.type == .accountDeleted || Self.handle(in: event) != nil { renames[event.user] = arrival }
   }
@@ -51,8 +52,11 @@ public struct WriteFacts: Sendable {
 
   /// Takes what more recent facts say about an event.
   public mutating func adopt(_ recent: WriteFacts, for event: Event) {
-    for target in Self.sanctionable(in: event) {
-      if let state = recent.relations.sanctions[target] { relations.learn(sanctionOf: target, state) }
+    if let post = event.restored, let time = recent.relations.deletion(of: post) {
+      relations.addDeletion(of: .post(post), at: time)
+    }
+    for sanction in Self.sanctionable(in: event).flatMap(Sanction.all) {
+      if let state = recent.relations.sanctions[sanction] { relations.learn(sanction, state) }
     }
     adoptAudience(recent.relations, for: event)
     for post in posts(above: event) {

@@ -96,7 +96,7 @@ enum EraseCommand {
   private static func text(_ report: Eraser.Report, _ arguments: Arguments) -> String {
     switch (report.outcome, report.isStandby) {
     case (.erased(let until), false):
-      "Records blanked: \(Text.grouped(report.blankedRecords))\n"
+      "Records blanked: \(Text.grouped(report.blankedRecords))\n" + report.evidenceLine
         + "Everything that was deleted before \(EraserOptions.text(time: until)) is erased\(report.exception)."
     case (.erased(let until), true):
       "This region stands by. What was deleted before \(EraserOptions.text(time: until)) is erased from its results.\n"
@@ -117,6 +117,7 @@ enum EraseCommand {
     return [
       "erased_until": erased.json, "next_step": due.json, "blanked_records": report.blankedRecords.json,
       "standby": report.isStandby.json, "buckets_with_old_versions": report.bucketsWithVersions.json,
+      "reports_with_evidence": report.reportsWithEvidence.json,
     ]
   }
 }

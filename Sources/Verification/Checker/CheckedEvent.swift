@@ -34,6 +34,7 @@ struct CheckedEvent {
   var user = CheckedUser()
   var moderator: CheckedUser?
   var reason = ""
+  var terms = Terms()
   var until: Int64?
   /// The post that the event is about, as hexadecimal digits with its author. Empty if there is none.
   var about = ""
@@ -51,7 +52,10 @@ struct CheckedEvent {
 
   /// Unix milliseconds, from the id.
   var time: Int64 { Self.time(of: id) }
-  var stamp: Int64 { !isImported && (type == "lock" || type == "remove_follower") ? arrival : min(time, arrival) }
+  var stamp: Int64 {
+    !isImported && (type == "lock" || type == "remove_follower")
+      ? arrival : min(time, arrival, terms.suspendedAt ?? .max)
+  }
   /// The post, comment or share that it creates, as `about` names it.
   var post: String { user.digits + id }
   /// The post or user that it is about, as tables name it.
@@ -95,6 +99,7 @@ struct CheckedEvent {
     if need.fields.contains("text"), case .json(let json) = fields["attachments"] { attachments = json }
     for field in need.fields { guard take(field, fields[field]) else { return nil } }
     if !takeModeration(fields) { return nil }
+    takeTerms(fields)
     if ["delete", "edit", "limit_replies"].contains(type), other != user { return nil }
     if ["post", "comment", "share", "edit", "profile"].contains(type), !Self.isPublic(fields["visibility"]) {
       return nil
@@ -132,7 +137,11 @@ struct CheckedEvent {
   }
 
   private mutating func takeModeration(_ fields: [String: Expected.Value]) -> Bool {
-    if type == "report" || type == "dismiss" {
+    if type == "dismiss", fields["post_id"] == nil, fields["target_id"] == nil {
+      guard let reporter = Self.name(fields["reporter_id"]).flatMap({ CheckedUser($0.utf8) }) else { return false }
+      other = reporter
+      terms.namesReporter = true
+    } else if type == "report" || type == "dismiss" {
       let given = ["post_id", "target_id"].filter { fields[$0] != nil }
       guard given.count == 1, take(given[0], fields[given[0]]) else { return false }
     }

@@ -2,9 +2,16 @@
 struct Sanctions {
   /// By post or user, as tables name them.
   private(set) var newest: [[UInt8]: CheckedEvent] = [:]
+  /// For each user, the newest of an import's suspensions and of anybody's `unsuspend`.
+  private(set) var imported: [CheckedUser: CheckedEvent] = [:]
 
   init(_ events: [CheckedEvent]) {
     for event in events where event.moderator != nil && event.type != "dismiss" {
+      let isImportsOwn = event.isByImport && event.about.isEmpty
+      if isImportsOwn || event.type == "unsuspend", imported[event.user]?.stamp ?? .min <= event.stamp {
+        imported[event.user] = event
+      }
+      if isImportsOwn { continue }
       let key = Self.key(event.about, event.user)
       if newest[key]?.stamp ?? .min <= event.stamp { newest[key] = event }
     }
@@ -14,7 +21,9 @@ struct Sanctions {
     post.isEmpty ? [0] + user.bytes : Array(post.utf8)
   }
 
-  func isSuspended(_ user: CheckedUser) -> Bool { newest[Self.key("", user)]?.type == "suspend" }
+  func isSuspended(_ user: CheckedUser) -> Bool {
+    newest[Self.key("", user)]?.type == "suspend" || imported[user]?.type == "suspend"
+  }
   func isTakenDown(_ post: String) -> Bool { newest[Array(post.utf8)]?.type == "take_down" }
   /// For a post, comment, share, like or follow.
   func hide(_ event: CheckedEvent) -> Bool {
@@ -24,20 +33,10 @@ struct Sanctions {
 
 extension Expected {
   private static let noID = "00000000000070008000000000000000"
+  private static let importID = "00000000000170008000000000000000"
 
   /// `posts` and `bonds` are the events that the tables of these names have.
   func moderation(posts: [CheckedEvent], bonds: [CheckedEvent]) -> [String: Set<String>] {
-    var (reports, rulings) = ([String: String](), [String: String]())
-    for event in living.reversed() where !event.reason.isEmpty {
-      let row =
-        "\(event.user)|\(event.id)|\(event.about.isEmpty ? 2 : 1)|\(event.target)|\(event.reason)|\(event.arrival)"
-      guard let moderator = event.moderator else {
-        reports[event.post] = row
-        continue
-      }
-      let verb = ["take_down": 0, "suspend": 0, "dismiss": 2][event.type] ?? 1
-      rulings[event.post + event.about] = "\(row)|\(verb)|\(moderator)"
-    }
     let sanctions = Sanctions(living)
     let states = sanctions.newest.values.map { event in
       let (kind, id) = event.about.isEmpty ? (2, Self.noID) : (1, String(event.about.suffix(32)))
@@ -48,9 +47,16 @@ extension Expected {
       let kind = ["like": 1, "follow": 2, "comment": 4][event.type] ?? 5
       return "\(event.user)|\(kind > 2 ? event.id : Self.noID)|\(kind)|\(event.target)"
     }
-    return [
-      "report": Set(reports.values), "ruling": Set(rulings.values), "sanction": Set(states), "withheld": Set(withheld),
-    ]
+    let imported = sanctions.imported.map { "\($0)|2|\(Self.importID)|\($1.stamp)|\($1.type == "suspend" ? 1 : 0)" }
+    let ends = sanctions.newest.values.compactMap { event in
+      event.terms.until.map { "\(event.user)|\(event.stamp)|\($0)" }
+    }
+    var tables = cases
+    tables["sanction"] = Set(states + imported)
+    tables["expiry"] = Set(ends)
+    tables["withheld"] = Set(withheld)
+    tables["replacement"] = replacements
+    return tables
   }
 
   /// The hides that hold, also those of deleted accounts.
@@ -72,7 +78,9 @@ extension Expected {
     var marks: [CheckedUser: Int64] = [:]
     var names: [CheckedUser: CheckedEvent] = [:]
     for event in living {
-      if event.type == "mark_read" { marks[event.user] = max(marks[event.user] ?? .min, event.until ?? event.stamp) }
+      if event.type == "mark_read" {
+        marks[event.user] = max(marks[event.user] ?? .min, min(event.until ?? event.stamp, event.arrival))
+      }
       if event.profile["name"] != nil, names[event.user]?.stamp ?? .min <= event.stamp { names[event.user] = event }
     }
     let words = names.flatMap { user, event in

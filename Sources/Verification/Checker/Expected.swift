@@ -38,6 +38,8 @@ public struct Expected {
   private(set) var events: [CheckedEvent] = []
   /// The users who deleted their accounts. Empty before `seen(by:)`.
   private(set) var gone: Set<CheckedUser> = []
+  /// The decisions that came after the deletion of their users' accounts. Empty before `seen(by:)`.
+  private(set) var lateDecisions: [CheckedEvent] = []
   /// Offsets of records that are not valid events of this partition.
   public private(set) var asides: [Int64] = []
   /// Types that are not in the catalogue, with their number of events.
@@ -102,12 +104,17 @@ public struct Expected {
     var seen = self
     seen.events = []
     var ids: Set<String> = []
-    for event in events where !seen.gone.contains(event.user) {
+    for event in events {
+      if seen.gone.contains(event.user) {
+        if event.moderator != nil { seen.lateDecisions.append(event) }
+        continue
+      }
       let used = (event.isImported ? Self.usedOfThePast[sink] : nil) ?? Self.used[sink]
-      guard event.type == "account_deleted" || used?.contains(event.countedType) ?? true else { continue }
+      guard event.type == "account_deleted" || used?.contains(event.terms.erases ? "delete" : event.countedType) ?? true else { continue }
       guard event.isImported || ids.insert(event.id).inserted else { continue }
       if event.type == "account_deleted" { seen.gone.insert(event.user) }
       seen.events.append(event)
+      if let deletion = event.includedDeletion { seen.events.append(deletion) }
     }
     return seen
   }

@@ -47,25 +47,7 @@ extension ExpectedAnswers {
 
   /// The time up to which the viewer has read the notifications.
   public var readMark: Int64 {
-    lasting.filter { $0.type == "mark_read" && $0.user == viewer }.map { $0.until ?? $0.stamp }.max() ?? -1
-  }
-
-  // MARK: - Moderation
-
-  /// For each reported post or user, its name and those whose reports are open.
-  public var queue: [String] {
-    let open = lasting.filter { report in
-      report.type == "report" && !isAbsent(report.other)
-        && (report.about.isEmpty || post(report.about).map(sanctions.hide) == false)
-        && !lasting.contains { $0.moderator != nil && $0.target == report.target && $0.arrival > report.arrival }
-    }
-    var met: Set<String> = []
-    return open.filter { met.insert($0.target).inserted }.map { newest in
-      "\(newest.target.suffix(32))|\(Set(open.filter { $0.target == newest.target }.map { "\($0.user)" }).sorted())"
-    }
-  }
-
-  public var decisions: [String] {
-    lasting.compactMap { event in event.moderator.map { "\(event.id)|\(event.type)|\($0)|\(event.reason)" } }
+    lasting.filter { $0.type == "mark_read" && $0.user == viewer }.map { min($0.until ?? $0.stamp, $0.arrival) }.max()
+      ?? -1
   }
 }

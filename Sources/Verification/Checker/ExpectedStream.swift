@@ -15,7 +15,7 @@ public struct ExpectedStream {
   public mutating func pass(_ id: String, sent: [String: Expected.Value]?, hasGap: Bool, _ answers: ExpectedAnswers)
     -> String?
   {
-    guard let event = answers.logs.lazy.flatMap(\.events).first(where: { $0.id == id }) else {
+    guard let event = answers.logs.lazy.flatMap({ $0.events + $0.lateDecisions }).first(where: { $0.id == id }) else {
       return "\(id) is no event"
     }
     let (duty, name) = (duty(event, answers), "the \(event.type) \(id) of \(event.user)")
@@ -48,7 +48,7 @@ public struct ExpectedStream {
 
   /// For an event that hides texts, or shows them again.
   private func duty(toTellOf event: CheckedEvent, _ answers: ExpectedAnswers) -> Duty {
-    var isCertain = event.time == event.arrival
+    var isCertain = event.stamp == event.arrival
     if event.moderator == nil {
       guard let reply = answers.written.first(where: { $0.post == event.about }), reply.type == "comment",
         answers.keepers(of: reply).contains(event.user)

@@ -10,11 +10,13 @@ package enum RecordFields {
     "repliers", "means",
     "id", "type", "user_id", "post_id", "target_id", "text", "millis", "reaction", "host", "detail", "name", "handle",
     "picture", "bio", "attachments", "visibility", "imported", "app_id", "reason", "until",
+    "statement", "erase", "reporter_id", "suspended_at", "gateway_evidence",
   ]
 
   /// Nil if the value is not a JSON object, is too long or too deeply nested, or has a known field twice.
   package static func of(_ value: [UInt8]) -> [String: Expected.Value]? {
-    guard value.count <= longest, let members = try? JSON.members(of: value) else { return nil }
+    let hasEvidence = value.starts(with: #"{"gateway_evidence":"#.utf8)
+    guard value.count <= (hasEvidence ? 8 * longest : longest), let members = try? JSON.members(of: value) else { return nil }
     var fields: [String: Expected.Value] = [:]
     for (name, value, text) in members {
       if depth(of: value) > deepest { return nil }
@@ -23,6 +25,7 @@ package enum RecordFields {
       if name == "was" { fields[name] = fields[name] ?? field }
       if names.contains(name), fields.updateValue(field, forKey: name) != nil { return nil }
     }
+    if !hasEvidence { fields["gateway_evidence"] = nil }
     return fields
   }
 

@@ -8,6 +8,7 @@ struct Crowd {
   /// Sends retries to the next partition instead of the event's own. A planted mistake.
   var retriesByRoundRobin = false
   private var random: RandomSource
+  private var moderators: Moderators
   private var now: Int64 = 1_750_000_000_000
   private var posts: [PostID] = []
   private var recent: [Event] = []
@@ -18,7 +19,10 @@ struct Crowd {
   private static let users = ["1", "2", "3", "4", "ada", "Ada", "007", "1234567890123456789", "did:plc:é|x"]
     .compactMap { UserID($0) }
 
-  init(seed: UInt64) { random = RandomSource(seed: seed).stream("crowd") }
+  init(seed: UInt64) {
+    random = RandomSource(seed: seed).stream("crowd")
+    moderators = Moderators(seed: seed)
+  }
 
   private mutating func pick<Element>(_ list: [Element]) -> Element {
     list[Int(random.next() % UInt64(list.count))]
@@ -67,6 +71,7 @@ struct Crowd {
       event.attachments = Array(pick([#"[{"url": "a|b"}]"#, "null", #""é""#, "1.50"]).utf8)
     }
     if event.isImported, event.type == .post || event.type == .comment { event.appID = "\(random.next() % 1000)" }
+    moderators.complete(&event)
     return event
   }
 

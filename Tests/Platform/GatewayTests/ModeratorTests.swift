@@ -61,3 +61,19 @@ private func code(_ result: Result<EventCheck.Accepted, Refusal>) -> String {
 func anUnclearAnswerOfTheWebhookAllowsNothing(_ body: String) {
   #expect(throws: TextWebhook.Trouble.self) { try TextWebhook.refusals(in: Array(body.utf8), count: 1) }
 }
+
+@Test(arguments: ["take_down", "restore", "dismiss"]) func nobodyDecidesAnOwnCase(_ type: String) {
+  let decision = #""type":"\#(type)","user_id":8,"post_id":"\#(post)","reason":"fine by me""#
+  for caller in [Caller.anyone, .moderator(8)] { #expect(code(checked(decision, by: caller)) == "own_case") }
+}
+
+@Test(arguments: [
+  #""type":"suspend","until":1750003600"#, #""type":"suspend","until":"tomorrow""#, #""type":"suspend","erase":true"#,
+  #""type":"take_down","until":1750003600000"#, #""type":"take_down","erase":"yes""#,
+  #""type":"restore","statement":7"#,
+]) func aWishThatWouldBeIgnoredIsRefusedButStaysValidInTheLog(_ wish: String) throws {
+  let fields = #"\#(wish),"user_id":3,"target_id":8,"post_id":"\#(post)","reason":"spam""#
+  #expect(code(checked(fields)) == "invalid")
+  let ruling = try #require(Event(json: Array("{\(fields)}".utf8), withoutID: post.id).ruling)
+  #expect(ruling == Ruling(ruling.kind, ruling.target, by: 3, reason: "spam"))
+}

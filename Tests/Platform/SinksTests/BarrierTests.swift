@@ -97,3 +97,21 @@ func change(_ world: World, _ sql: String) throws {
   #expect(try [likes(one, second: 1), likes(one, second: 2)] == [1, 0])
   #expect(try [likes(other, second: 1, repeats: true), likes(other, second: 1)] == [0, 0])
 }
+
+@Test(arguments: Store.allCases) func anUpgradeSeparatesAnImportsSuspensionsFromAModerators(_ store: Store) throws {
+  let world = try World(store)
+  func decideByImport(_ kind: Ruling.Kind) throws {
+    for user in users(1...2) { try world.add(user, .rule(Ruling(kind, .user(user), by: Ruling.importer, reason: "a"))) }
+  }
+  try world.add(1, .follow(3))
+  try world.rule(.impose, .user(1))
+  try decideByImport(.impose)
+  // Release 0.4 had one row for each account, with the newest decision.
+  let moderatorsID = store == .files ? "x'00000000000070008000000000000000'" : "'00000000000070008000000000000000'"
+  let oneRow = "DELETE FROM sanction WHERE id = \(moderatorsID); UPDATE sanction SET id = \(moderatorsID)"
+  try change(world, ["evidence", "terms", "expiry", "replacement"].map { "DROP TABLE \($0);" }.joined() + oneRow)
+  #expect(try world.differences() == [])
+
+  try decideByImport(.lift)
+  #expect(try users(1...2).filter(world.reader.feeds.isAbsent) == [1])
+}

@@ -31,8 +31,8 @@ private func erased(_ values: [[UInt8]], key: String? = nil) throws -> [String] 
   }
   for record in records { try deletions.note(record, of: partition) }
   return try records.map { record in
-    let blank = try Blanking(deletions).blank(record, of: partition) ?? record
-    #expect(try Blanking(deletions).blank(blank, of: partition) == nil)
+    let blank = try Blanking(deletions, now: now).blank(record, of: partition) ?? record
+    #expect(try Blanking(deletions, now: now).blank(blank, of: partition) == nil)
     return String(decoding: blank.value ?? [], as: UTF8.self)
   }
 }
@@ -42,6 +42,17 @@ private func erased(_ values: [[UInt8]], key: String? = nil) throws -> [String] 
   let value = post.json.dropLast() + #","attachments":[1],"mood":"calm"}"#.utf8
   let first = try erased([Array(value), event(2, .edit(post.postID, text: "new @ADA")).json])[0]
   #expect(first.contains(#""text":"@ada","attachments":[1],"mood":"calm""#))
+}
+
+@Test func aDeletionLosesTheFieldsThatTheAppHasSentWithIt() throws {
+  let post = event(1, .post(text: "a")).postID
+  var takedown = Ruling(.impose, .post(post), by: 3, reason: "unlawful")
+  takedown.erases = true
+  for deletion in [event(2, .delete(post)), event(2, .unshare(post)), event(2, .rule(takedown))] {
+    let left = try erased([Array(deletion.json.dropLast()) + #","row":{"text":"secret"}}"#.utf8])[0]
+    #expect(!left.contains("secret"))
+    #expect(try Event(json: Array(left.utf8)) == deletion)
+  }
 }
 
 @Test func aValueOfTheLargestSizeStaysValid() throws {

@@ -13,7 +13,7 @@ final class RecentChanges {
 
   private var fates: [Bond.Target: Fate] = [:]
   private var blocks: [Bond: ArraySlice<Relations.State>] = [:]
-  private var sanctions: [Bond.Target: ArraySlice<Relations.State>] = [:]
+  private var sanctions: [Sanction: ArraySlice<Relations.State>] = [:]
   private var audiences = RecentAudiences()
 
   private static func changed(by event: Event) -> Bond.Target? {
@@ -26,8 +26,9 @@ final class RecentChanges {
     if let (bond, begins) = Bond.of(event), bond.kind == .block || bond.kind == .hide {
       blocks[bond, default: []].append(Relations.State(stamp: entry.stamp, holds: begins))
     }
-    if let (target, holds) = event.sanction {
-      sanctions[target, default: []].append(Relations.State(stamp: entry.stamp, holds: holds))
+    if let ruling = event.ruling {
+      let state = Relations.State(stamp: entry.stamp, holds: ruling.kind == .impose)
+      for sanction in ruling.sanctions { sanctions[sanction, default: []].append(state) }
     }
     guard let target = Self.changed(by: event) else { return }
     var fate = fates[target] ?? Fate()
@@ -44,8 +45,9 @@ final class RecentChanges {
     if let bond = Bond.of(event)?.bond, let rest = blocks[bond]?.dropFirst() {
       blocks[bond] = rest.isEmpty ? nil : rest
     }
-    if let target = event.sanction?.target, let rest = sanctions[target]?.dropFirst() {
-      sanctions[target] = rest.isEmpty ? nil : rest
+    for sanction in event.ruling?.sanctions ?? [] {
+      guard let rest = sanctions[sanction]?.dropFirst() else { continue }
+      sanctions[sanction] = rest.isEmpty ? nil : rest
     }
     guard let target = Self.changed(by: event) else { return }
     fates[target]?.entries -= 1
@@ -85,7 +87,9 @@ final class RecentChanges {
     if !sanctions.isEmpty {
       let posts = [event.writing?.post, event.about, facts.subject?.post].compactMap { $0 }
       for target in [Bond.Target.user(event.user)] + posts.flatMap({ [.post($0), .user($0.author)] }) {
-        for state in sanctions[target] ?? [] { facts.relations.learn(sanctionOf: target, state) }
+        for sanction in Sanction.all(of: target) {
+          for state in sanctions[sanction] ?? [] { facts.relations.learn(sanction, state) }
+        }
       }
     }
     guard let comment = facts.subject, let parent = comment.about else { return }

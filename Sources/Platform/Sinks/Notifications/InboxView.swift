@@ -8,6 +8,8 @@ public struct Notice: Sendable, Equatable {
     case like, comment, share, follow, mention
     /// A follow of a private account.
     case followRequest = "follow_request"
+    case takeDown = "take_down"
+    case restore, suspend, unsuspend
   }
 
   public var kind: Kind
@@ -24,6 +26,10 @@ public struct Notice: Sendable, Equatable {
   public var text: String? { quoted?.text }
   /// Whether it is newer than the user's read mark.
   public var isUnread = true
+  /// The newest stamp of its events. Unlike the time in an id, it is never ahead of their arrival.
+  package var stamp: Int64
+  /// Nil unless it is about a moderator's decision.
+  public var terms: Ruling.Terms?
 
   /// The newest comment, if it is about comments.
   public var comment: PostID? { kind == .comment ? names.first.map { PostID(author: $0, id: newest) } : nil }
@@ -34,6 +40,7 @@ public struct Notice: Sendable, Equatable {
     self.people = people
     self.names = names
     self.newest = newest
+    stamp = newest.milliseconds
   }
 }
 

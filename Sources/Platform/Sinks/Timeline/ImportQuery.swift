@@ -3,12 +3,16 @@ import Social
 
 /// What an import asks, so that it need not trust its own memory.
 extension SocialReader {
-  /// Calls `take` with every `suspend` and `unsuspend` that an import has written.
+  /// Calls `take` with every `suspend` and `unsuspend` of a living user that an import has written.
   package func eachImportedRuling(_ take: (Event) -> Void) throws(DatabaseError) {
     try view { view throws(DatabaseError) in
-      try view.rows.scan("SELECT user, id, verb, reason, moderator FROM ruling WHERE kind = \(target: .user)") { row in
+      let sql = """
+        SELECT user, id, verb, reason, moderator FROM ruling r
+        WHERE kind = \(target: .user) AND NOT EXISTS (SELECT 1 FROM gone g WHERE g.user = r.user)
+        """
+      try view.rows.scan(sql) { row in
         guard row.user(4) == Ruling.importer, let id = row.eventID(1),
-          let kind = ModerationTables.verbs.dropFirst(Int(row.integer(2))).first, kind == .impose || kind == .lift
+          let kind = CaseTables.verbs.dropFirst(Int(row.integer(2))).first, kind == .impose || kind == .lift
         else { return }
         var event = Event(id: id, Ruling(kind, .user(row.user(0)), by: Ruling.importer, reason: row.text(3)))
         event.isImported = true

@@ -91,7 +91,8 @@ extension TimelineView {
       facts.posts(above: event).map { Reaction(event.user, to: .post($0), at: 0) }
     }
     facts.relations = try relations(
-      for: reactions, deletionsOf: reactions.compactMap(\.post), sanctionsOf: events.flatMap(WriteFacts.sanctionable))
+      for: reactions, deletionsOf: reactions.compactMap(\.post) + events.compactMap(\.restored),
+      sanctionsOf: events.flatMap(WriteFacts.sanctionable))
     facts.relations.threads = threads
     try addAudiences(forWriting: events, to: &facts.relations)
     let retries = try rows.own(

@@ -1,11 +1,12 @@
 import Database
+import Primitives
 import Social
 
-/// Reports, moderators' decisions, and what these hide. They are part of the timeline's results.
+/// Takedowns, suspensions, and what these hide. The tables are part of the timeline's results.
 ///
 /// A sanction removes no row, so it can be undone. `withheld` repeats the reactions that sanctions hide, and readers
 /// subtract them from the counts in `tally`. A sanction is in the same partition as these reactions.
-struct ModerationTables {
+package struct ModerationTables {
   /// Do not change these numbers, because they are stored in the tables.
   enum TargetKind: Int64 {
     case post = 1
@@ -14,25 +15,15 @@ struct ModerationTables {
     init(_ target: Bond.Target) { self = target.post == nil ? .user : .post }
   }
 
-  /// The numbers of the column `verb` are the places in this list.
-  static let verbs: [Ruling.Kind] = [.impose, .lift, .dismiss]
-  /// The `id` of a suspension in `sanction`, and of a like or follow in `withheld`.
+  /// The `id` of the moderators' suspension in `sanction`, and of a like or follow in `withheld`.
   static let noID = EventID(atLeast: 0)
+  /// The `id` of an import's suspension in `sanction`.
+  private static let importID = EventID(atLeast: 1)
 
-  private static let target = ResultTable.Content.target(userKinds: [TargetKind.user.rawValue])
-  /// `user` is the reporter in `report`, and otherwise the user who is concerned. `sanction` has the newest decision
-  /// about each post and account, also one that has lifted it.
+  /// The tables of moderation that release 0.4 had. `sanction` has the newest decision about each `Sanction`, also one
+  /// that has lifted it.
   static let all: [ResultTable] = [
-    ResultTable(
-      "report", ["user": .user, "id": .id, "kind": .kind, "target": target, "reason": .text, "arrival": .number],
-      key: "user, id"),
-    ResultTable(
-      "ruling",
-      [
-        "user": .user, "id": .id, "kind": .kind, "target": target, "reason": .text, "arrival": .number, "verb": .number,
-        "moderator": .user,
-      ],
-      key: "user, target, id"),
+    CaseTables.reports, CaseTables.rulings,
     ResultTable(
       "sanction", ["user": .user, "kind": .kind, "id": .id, "stamp": .number, "holds": .number], key: "user, kind, id"),
     ResultTable(
@@ -44,12 +35,25 @@ struct ModerationTables {
       key: "user, id, kind, target"),
   ]
 
+  /// The suspensions that hold and have an end.
+  static let expiries = ResultTable("expiry", ["user": .user, "stamp": .number, "until": .number], key: "user")
+
   static let indexes = """
     CREATE INDEX report_id ON report(id);
     CREATE INDEX report_target ON report(target, id);
     CREATE INDEX ruling_id ON ruling(id);
     CREATE INDEX withheld_target ON withheld(target, kind, user);
     """
+
+  /// The column `id` of a row of `sanction`.
+  static func id(of sanction: Sanction) -> EventID {
+    sanction.target.post?.id ?? (sanction.source == .imports ? importID : noID)
+  }
+
+  /// The ids of all rows of a post or an account in `sanction`.
+  static func ids(of target: Bond.Target) -> ClosedRange<EventID> {
+    target.post.map { $0.id...$0.id } ?? noID...importID
+  }
 
   /// A condition in SQL.
   static func isSuspended(_ user: String) -> String {
@@ -60,9 +64,9 @@ struct ModerationTables {
     "EXISTS (SELECT 1 FROM sanction s WHERE s.user = \(user) AND s.kind = \(target: .post) AND s.id = \(id) AND s.holds = 1)"
   }
 
-  private let insertReport: any RowWrite
-  private let insertRuling: any RowWrite
   private let setSanction: any RowWrite
+  private let clearExpiry: any RowWrite
+  private let setExpiry: any RowWrite
   private let releaseBond: any RowWrite
   private let releasePost: any RowWrite
   private let releaseAll: any RowWrite
@@ -72,10 +76,10 @@ struct ModerationTables {
 
   /// Prepare these after the statements that change posts and bonds. Each makes `withheld` agree with the tables as they
   /// are then, so the order of a batch's events does not matter.
-  init(_ prepare: Prepare) throws(DatabaseError) {
-    insertReport = try prepare(.insertReport)
-    insertRuling = try prepare(.insertRuling)
+  package init(_ prepare: Prepare) throws(DatabaseError) {
     setSanction = try prepare(.setSanction)
+    clearExpiry = try prepare(.clearExpiry)
+    setExpiry = try prepare(.setExpiry)
     releaseBond = try prepare(.releaseBond)
     releasePost = try prepare(.releasePost)
     releaseAll = try prepare(.releaseAll)
@@ -85,7 +89,7 @@ struct ModerationTables {
   }
 
   /// Call it after the event has changed the posts and bonds.
-  func apply(_ change: Change) throws(DatabaseError) {
+  package func apply(_ change: Change) throws(DatabaseError) {
     switch change.event.action {
     case .comment, .share: try run([withholdPost], on: change.event.postID)
     case .delete(let post): try run([releasePost], on: post)
@@ -95,26 +99,22 @@ struct ModerationTables {
       write.bind(bond)
       if begins { write.bind(4, Self.noID) }
       try write.run()
-    case .report(let target, let reason):
-      bind(change, target, reason, to: insertReport)
-      try insertReport.run()
     case .rule(let ruling): try apply(ruling, change)
     default: break
     }
   }
 
   private func apply(_ ruling: Ruling, _ change: Change) throws(DatabaseError) {
-    bind(change, ruling.target, ruling.reason, to: insertRuling)
-    insertRuling.bind(7, Int64(Self.verbs.firstIndex(of: ruling.kind) ?? 0))
-    insertRuling.bind(8, ruling.moderator)
-    try insertRuling.run()
     guard let (target, holds) = change.event.sanction else { return }
-    setSanction.bind(1, target.user)
-    setSanction.bind(2, TargetKind(target).rawValue)
-    setSanction.bind(3, target.post?.id ?? Self.noID)
-    setSanction.bind(4, change.stamp)
-    setSanction.bind(5, Int64(holds ? 1 : 0))
-    try setSanction.run()
+    for sanction in ruling.sanctions {
+      setSanction.bind(1, target.user)
+      setSanction.bind(2, TargetKind(target).rawValue)
+      setSanction.bind(3, Self.id(of: sanction))
+      setSanction.bind(4, change.stamp)
+      setSanction.bind(5, Int64(holds ? 1 : 0))
+      try setSanction.run()
+      if sanction == Sanction(.user(target.user), by: .moderators) { try replaceExpiry(ruling, stamp: change.stamp) }
+    }
     if let post = target.post { return try run([releasePost, withholdPost], on: post) }
     releaseAll.bind(1, target.user)
     try releaseAll.run()
@@ -128,35 +128,44 @@ struct ModerationTables {
     }
   }
 
-  private func bind(_ change: Change, _ target: Bond.Target, _ reason: String, to write: any RowWrite) {
-    write.bind(keyOf: change.event.postID)
-    write.bind(3, TargetKind(target).rawValue)
-    write.bind(4, target)
-    write.bind(5, reason)
-    write.bind(6, change.arrival)
+  /// Does nothing for a decision that has lost to a newer one.
+  private func replaceExpiry(_ ruling: Ruling, stamp: Int64) throws(DatabaseError) {
+    if flaw("a new suspension keeps the end of the last one"), ruling.kind == .impose, ruling.until == nil { return }
+    clearExpiry.bind(1, ruling.target.user)
+    clearExpiry.bind(2, stamp)
+    try clearExpiry.run()
+    guard let until = ruling.until else { return }
+    setExpiry.bind(1, ruling.target.user)
+    setExpiry.bind(2, stamp)
+    setExpiry.bind(3, until)
+    setExpiry.bind(4, Self.noID)
+    try setExpiry.run()
   }
 }
 
 extension WriteSQL {
-  private static let reportColumns = "user bytea, id uuid, kind bigint, target bytea, reason text, arrival bigint"
   /// The row of `withheld` for the comment or share `p`, and the condition that it has one.
   private static let withheldPost =
     "p.user, p.id, CASE WHEN p.kind = \(post: .comment) THEN \(tally: .comments) ELSE \(tally: .shares) END, p.about"
   private static let isWithheld =
     "p.kind <> \(post: .post) AND (\(ModerationTables.isSuspended("p.user")) OR \(ModerationTables.isTakenDown("p.user", "p.id")))"
 
-  fileprivate static let insertReport = WriteSQL(
-    given: reportColumns, "INSERT INTO report SELECT * FROM given WHERE TRUE ON CONFLICT DO NOTHING")
-
-  fileprivate static let insertRuling = WriteSQL(
-    given: reportColumns + ", verb bigint, moderator bytea",
-    "INSERT INTO ruling SELECT * FROM given WHERE TRUE ON CONFLICT DO NOTHING")
-
   fileprivate static let setSanction = WriteSQL(
     given: "user bytea, kind bigint, id uuid, stamp bigint, holds bigint",
     """
     INSERT INTO sanction AS s SELECT * FROM given WHERE TRUE ON CONFLICT (user, kind, id)
     DO UPDATE SET stamp = excluded.stamp, holds = excluded.holds WHERE s.stamp <= excluded.stamp
+    """)
+
+  fileprivate static let clearExpiry = WriteSQL(
+    sqlite: "DELETE FROM expiry WHERE user = ? AND stamp <= ?", columns: "user bytea, stamp bigint",
+    postgres: "DELETE FROM expiry e USING given g WHERE e.user = g.user AND e.stamp <= g.stamp")
+
+  fileprivate static let setExpiry = WriteSQL(
+    given: "user bytea, stamp bigint, until bigint, id uuid",
+    """
+    INSERT INTO expiry SELECT g.user, g.stamp, g.until FROM given g CROSS JOIN sanction s
+    WHERE s.user = g.user AND s.kind = \(target: .user) AND s.id = g.id AND s.stamp = g.stamp ON CONFLICT DO NOTHING
     """)
 
   /// Likes, follows and shares have the same numbers as bonds and as counts.

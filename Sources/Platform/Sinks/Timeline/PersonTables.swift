@@ -48,7 +48,8 @@ package struct PersonTables {
   func apply(_ change: Change) throws(DatabaseError) {
     if case .markRead(let until) = change.event.action {
       mark.bind(1, change.event.user)
-      mark.bind(2, until ?? change.stamp)
+      // The time may be that of another user's fast clock. Nobody has read what arrives later.
+      mark.bind(2, min(until ?? change.stamp, change.arrival))
       try mark.run()
     }
     guard case .profile(let parts) = change.event.action else { return }

@@ -119,8 +119,9 @@ extension TimelineView {
         """, bond.user, bond.kind.rawValue, bond.target
       ) { $0.integer(0) }
     }
-    if let target = event.sanction?.target {
-      stamps += try relations(for: [], deletionsOf: [], sanctionsOf: [target]).sanctions.values.map(\.stamp)
+    if let ruling = event.ruling {
+      let stored = try relations(for: [], deletionsOf: [], sanctionsOf: [ruling.target]).sanctions
+      stamps += ruling.sanctions.compactMap { stored[$0]?.stamp }
     }
     let isTextEdit = event.type == .edit && event.attachments == nil
     if event.type != .delete, let post = Precedence.post(of: event) {

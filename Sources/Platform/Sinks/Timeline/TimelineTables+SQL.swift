@@ -10,7 +10,7 @@ extension TimelineTables {
   /// the ids of imported posts that were deleted. Both outlast their accounts, so old mentions and ids pass to nobody
   /// else.
   static let all: [ResultTable] =
-    [
+    ModerationUpgrade.tables + [
       ResultTable(
         "post",
         [
@@ -70,6 +70,7 @@ extension TimelineTables {
     CREATE INDEX post_app ON post(app_id, kind) WHERE app_id NOT NULL;
     CREATE INDEX bond_follower ON bond(target, id) WHERE kind = \(bond: .follow);
     CREATE INDEX bond_blocker ON bond(target) WHERE kind = \(bond: .block);
+    \(ModerationUpgrade.indexes)
     CREATE INDEX profile_handle ON profile(key, since) WHERE key NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
     CREATE INDEX erased_app ON erased(app_id);
@@ -101,6 +102,7 @@ extension TimelineTables {
     CREATE INDEX post_app ON post USING hash (app_id) WHERE app_id IS NOT NULL;
     CREATE INDEX bond_follower ON bond(target, id) WHERE kind = \(bond: .follow);
     CREATE INDEX bond_blocker ON bond(target) WHERE kind = \(bond: .block);
+    \(ModerationUpgrade.indexes)
     CREATE INDEX profile_handle ON profile(key, since) WHERE key IS NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
     CREATE INDEX erased_app ON erased USING hash (app_id);

@@ -40,11 +40,15 @@ package struct TimelineTables: SinkTables {
   private let keepLateHandle: any RowWrite
   private let describe: any RowWrite
   private let audiences: AudienceTables
+  private let cases: CaseTables
+  private let replacements: ReplacementTable
   private let traces: TraceTables
   private let people: PersonTables
   private let moderation: ModerationTables
 
   init(_ prepare: Prepare) throws(DatabaseError) {
+    cases = try CaseTables(prepare)
+    replacements = try ReplacementTable(prepare)
     insertPost = try prepare(.insertPost)
     editPost = try prepare(.editPost)
     traces = try TraceTables(prepare)
@@ -67,12 +71,16 @@ package struct TimelineTables: SinkTables {
   }
 
   package func apply(_ change: Change) throws(DatabaseError) {
+    try cases.apply(change)
+    try replacements.apply(change)
     try traces.apply(change)
     try applyToOwnTables(change)
     try audiences.apply(change)
     try people.apply(change)
     try moderation.apply(change)
   }
+
+  package func applyToDeletedAccount(_ change: Change) throws(DatabaseError) { try cases.applyToDeletedAccount(change) }
 
   private func applyToOwnTables(_ change: Change) throws(DatabaseError) {
     switch change.event.action {

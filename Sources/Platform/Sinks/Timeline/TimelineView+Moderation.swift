@@ -1,4 +1,5 @@
 import Database
+import Primitives
 import Social
 import Visibility
 
@@ -18,64 +19,152 @@ public struct Report: Sendable, Comparable {
 public struct Decision: Sendable, Comparable {
   public var id: EventID
   public var ruling: Ruling
+  /// When it reached the log.
+  package var arrival: Int64
 
   public static func < (a: Decision, b: Decision) -> Bool { a.id < b.id }
 }
 
-extension TimelineView {
-  private static let columns = "user, id, kind, target, reason, arrival"
+/// A post or a profile as it was when somebody reported it.
+public struct ReportedVersion: Sendable, Equatable {
+  /// A JSON object with the text and the attachments, or with the parts of the profile.
+  public var content: String
+  /// When it was first reported, in Unix milliseconds.
+  public var time: Int64
+  /// When its last copy expires.
+  public var until: Int64
+  /// The fewest reports about this target that one of its reporters had sent with it. A flood has high numbers.
+  fileprivate var rank: Int64
+}
 
-  private static func report(_ row: any ResultRow) -> Report? {
+extension Report {
+  static let columns = "user, id, kind, target, reason, arrival"
+
+  init?(_ row: any ResultRow) {
     let isPost = row.integer(2) == ModerationTables.TargetKind.post.rawValue
     guard let id = row.eventID(1), let target = isPost ? row.postID(3).map(Bond.Target.post) : .user(row.user(3)) else {
       return nil
     }
-    return Report(id: id, reporter: row.user(0), target: target, reason: row.text(4), arrival: row.integer(5))
-  }
-
-  /// At least the newest `count` reports, also closed ones.
-  package func reports(before: EventID, count: Int) throws(DatabaseError) -> [Report] {
-    try rows.all(
-      "SELECT \(Self.columns) FROM report WHERE id < ?1 ORDER BY id DESC LIMIT ?2", before, count, read: Self.report)
-  }
-
-  /// At least the newest `count` reports about each of these.
-  package func reports(about targets: [Bond.Target], count: Int) throws(DatabaseError) -> [Report] {
-    try rows.all(
-      "SELECT \(Self.columns) FROM report WHERE target = ?1 ORDER BY id DESC LIMIT ?2", each: targets, { [$0, count] },
-      read: { Self.report($1) })
-  }
-
-  /// When the last decisions about these reached the log.
-  package func lastDecisions(about targets: Set<Bond.Target>) throws(DatabaseError) -> [Bond.Target: Int64] {
-    let times = try rows.own(
-      "SELECT arrival FROM ruling WHERE user = ?1 AND target = ?2", each: targets, { [$0.user, $0] },
-      read: { ($0, $1.integer(0)) })
-    return Dictionary(times, uniquingKeysWith: max)
-  }
-
-  /// At least the newest `count` decisions about everybody, or about one user and the user's posts.
-  package func decisions(about user: UserID?, before: EventID, count: Int) throws(DatabaseError) -> [Decision] {
-    func read(_ row: any ResultRow) -> Decision? {
-      guard let head = Self.report(row), let kind = ModerationTables.verbs.dropFirst(max(0, Int(row.integer(6)))).first
-      else { return nil }
-      return Decision(id: head.id, ruling: Ruling(kind, head.target, by: row.user(7), reason: head.reason))
-    }
-    let sql = "SELECT \(Self.columns), verb, moderator FROM ruling WHERE"
-    guard let user else { return try rows.all("\(sql) id < ?1 ORDER BY id DESC LIMIT ?2", before, count, read: read) }
-    return try rows.own("\(sql) user = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3", user, before, count, read: read)
+    self.init(id: id, reporter: row.user(0), target: target, reason: row.text(4), arrival: row.integer(5))
   }
 }
 
-extension SocialReader {
-  /// Adds every user who has ever had a sanction, or whose post has, to a summary.
-  public func reduceSanctioned<Summary: Sendable>(into initial: Summary, _ add: (inout Summary, UserID) -> Void)
-    throws(DatabaseError) -> Summary
+extension Decision {
+  static let columns = "\(Report.columns), verb, moderator"
+
+  /// A decision without the fields that are in the table `terms`.
+  init?(_ row: any ResultRow) {
+    let verb = Int(row.integer(6))
+    guard let head = Report(row), CaseTables.verbs.indices.contains(verb) else { return nil }
+    let ruling = Ruling(CaseTables.verbs[verb], head.target, by: row.user(7), reason: head.reason)
+    self.init(id: head.id, ruling: ruling, arrival: head.arrival)
+  }
+}
+
+// MARK: - Reports
+
+extension TimelineView {
+  /// At least the newest `count` reports, also closed ones.
+  package func reports(before: EventID, count: Int) throws(DatabaseError) -> [Report] {
+    let sql = "SELECT \(Report.columns) FROM report WHERE id < ?1 ORDER BY id DESC LIMIT ?2"
+    return try rows.all(sql, before, count) { Report($0) }
+  }
+
+  /// Each reporter's last report about each of these, for at least `count` reporters.
+  package func lastReports(about targets: [Bond.Target], count: Int) throws(DatabaseError) -> [Report] {
+    let sql = """
+      SELECT \(Report.columns)
+      FROM (SELECT *, row_number() OVER (PARTITION BY user ORDER BY arrival DESC, id DESC) AS n
+        FROM report WHERE target = ?1) r
+      WHERE n = 1 ORDER BY arrival DESC, id DESC LIMIT ?2
+      """
+    return try rows.all(sql, each: targets, { [$0, count] }, read: { Report($1) })
+  }
+
+  /// At most `count` versions of each target whose evidence has not expired, the oldest first.
+  package func reportedVersions(of targets: [Bond.Target], count: Int, now: Int64) throws(DatabaseError)
+    -> [Bond.Target: [ReportedVersion]]
   {
-    try view { view throws(DatabaseError) in
-      var summary = initial
-      try view.rows.scan("SELECT user FROM sanction") { add(&summary, $0.user(0)) }
-      return summary
+    var expired = now - Evidence.lifeMilliseconds
+    if flaw("moderators see expired evidence") { expired = 0 }
+    let sql = """
+      SELECT content, min(arrival), max(arrival), min(n)
+      FROM (SELECT content, arrival, row_number() OVER (PARTITION BY user ORDER BY arrival, id) AS n
+        FROM evidence WHERE target = ?1 AND arrival > ?2) e
+      GROUP BY content ORDER BY 4, 3 DESC LIMIT ?3
+      """
+    var found: [Bond.Target: [String: ReportedVersion]] = [:]
+    try rows.lookUp(sql, targets.map { [$0, expired, count] }, isOwn: false) { place, row in
+      let until = row.integer(2) + Evidence.lifeMilliseconds
+      var version = ReportedVersion(content: row.text(0), time: row.integer(1), until: until, rank: row.integer(3))
+      if let ofOtherPartition = found[targets[place]]?[version.content] {
+        version.time = min(version.time, ofOtherPartition.time)
+        version.until = max(version.until, ofOtherPartition.until)
+        version.rank = min(version.rank, ofOtherPartition.rank)
+      }
+      found[targets[place], default: [:]][version.content] = version
     }
+    return found.mapValues { versions in
+      let ranked = versions.values.sorted { $0.rank == $1.rank ? $0.until > $1.until : $0.rank < $1.rank }
+      return ranked.prefix(count).sorted { $0.time < $1.time }
+    }
+  }
+}
+
+// MARK: - Decisions
+
+extension TimelineView {
+  /// The decisions that can close these reports.
+  package func closings(of reports: [Report]) throws(DatabaseError) -> Closings {
+    let targets: Set<Bond.Target> = Set(reports.flatMap { [$0.target, .user($0.target.user), .user($0.reporter)] })
+    let sql = "SELECT \(Decision.columns) FROM ruling WHERE user = ?1 AND target = ?2"
+    var closings = Closings()
+    for decision in try rows.own(sql, each: targets, { [$0.user, $0] }, read: { Decision($1) }) {
+      closings.add(decision.ruling, arrival: decision.arrival)
+    }
+    return closings
+  }
+
+  /// Whether a report or a moderator's decision is about a user, or about one of the user's posts.
+  package func hasCase(_ user: UserID) throws(DatabaseError) -> Bool {
+    // These ids begin with a control character, so no longer name falls between them.
+    let first = PostID(author: user, id: EventID(atLeast: 0))
+    let last = PostID(author: user, id: EventID(atLeast: 1 << 44))
+    let sql = """
+      SELECT 1 FROM report WHERE target = ?1 UNION ALL SELECT 1 FROM report WHERE target BETWEEN ?2 AND ?3
+      UNION ALL SELECT 1 FROM ruling WHERE user = ?1 AND moderator <> ?4 LIMIT 1
+      """
+    return try !rows.all(sql, user, first, last, Ruling.importer, read: { _ in true }).isEmpty
+  }
+
+  /// Those of these posts that a moderator has taken down for good.
+  package func erasedByModerators(among posts: [PostID]) throws(DatabaseError) -> Set<PostID> {
+    let sql = "SELECT 1 FROM terms WHERE user = ?1 AND target = ?2 AND erases = 1"
+    return Set(try rows.own(sql, each: posts, { [$0.author, $0] }, read: { post, _ in post }))
+  }
+
+  private static let decisionsAboutAll =
+    "SELECT \(Decision.columns) FROM ruling WHERE id < ?1 ORDER BY id DESC LIMIT ?2"
+  private static let decisionsAboutOne =
+    "SELECT \(Decision.columns) FROM ruling WHERE user = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3"
+
+  /// At least the newest `count` decisions about everybody, or about one user and the user's posts.
+  package func decisions(about user: UserID?, before: EventID, count: Int) throws(DatabaseError) -> [Decision] {
+    guard let user else { return try withTerms(rows.all(Self.decisionsAboutAll, before, count) { Decision($0) }) }
+    return try withTerms(rows.own(Self.decisionsAboutOne, user, before, count) { Decision($0) })
+  }
+
+  private func withTerms(_ decisions: [Decision]) throws(DatabaseError) -> [Decision] {
+    if decisions.isEmpty { return [] }
+    var whole = decisions
+    try rows.lookUp(
+      "SELECT statement, until, erases FROM terms WHERE user = ?1 AND target = ?2 AND id = ?3",
+      decisions.map { [$0.ruling.target.user, $0.ruling.target, $0.id] }, isOwn: true
+    ) { place, row in
+      whole[place].ruling.statement = row.optionalText(0)
+      whole[place].ruling.until = row.optionalInteger(1)
+      whole[place].ruling.erases = row.integer(2) == 1
+    }
+    return whole
   }
 }

@@ -86,9 +86,10 @@ extension TimelineView {
     return found
   }
 
-  /// The time up to which a user has read the notifications.
-  package func readMark(of user: UserID) throws(DatabaseError) -> Int64 {
-    try rows.own("SELECT until FROM mark WHERE user = ?1", user) { $0.integer(0) }.first ?? -1
+  /// The time up to which a user has read the notifications, and whether any decision is about the user.
+  package func inboxState(of user: UserID) throws(DatabaseError) -> (readMark: Int64, hasDecisions: Bool) {
+    let sql = "SELECT (SELECT until FROM mark WHERE user = ?1), (SELECT 1 FROM ruling WHERE user = ?1 LIMIT 1)"
+    return try rows.own(sql, user) { ($0.optionalInteger(0) ?? -1, !$0.isNull(1)) }.first ?? (-1, false)
   }
 
   /// Some users whose handles begin like a key, and some whose names have words that begin like both of two others.

@@ -75,11 +75,15 @@ final class RelationRows {
 
   func sanctions(of targets: some Sequence<Bond.Target>) -> LookUp {
     let all = Array(Set(targets))
-    let keys: [[any QueryValue]] = all.map {
-      [$0.user, ModerationTables.TargetKind($0).rawValue, $0.post?.id ?? ModerationTables.noID]
+    let keys = all.map { target -> [any QueryValue] in
+      let ids = ModerationTables.ids(of: target)
+      return [target.user, ModerationTables.TargetKind(target).rawValue, ids.lowerBound, ids.upperBound]
     }
-    return LookUp("SELECT stamp, holds FROM sanction WHERE user = ?1 AND kind = ?2 AND id = ?3", keys, isOwn: true) {
-      self.relations.learn(sanctionOf: all[$0], Relations.State(stamp: $1.integer(0), holds: $1.integer(1) == 1))
+    let sql = "SELECT stamp, holds, id FROM sanction WHERE user = ?1 AND kind = ?2 AND id BETWEEN ?3 AND ?4"
+    return LookUp(sql, keys, isOwn: true) { place, row in
+      for sanction in Sanction.all(of: all[place]) where ModerationTables.id(of: sanction) == row.eventID(2) {
+        self.relations.learn(sanction, Relations.State(stamp: row.integer(0), holds: row.integer(1) == 1))
+      }
     }
   }
 

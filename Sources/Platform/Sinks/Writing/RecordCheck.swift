@@ -105,9 +105,13 @@ extension CommonTables {
     case .aside(let reason): try setAside(record, reason)
     case .unknown(let type): try countUnknown(type, at: record.offset)
     case .event(var change):
-      if isGone(change.event.user) { return }
+      if isGone(change.event.user) { return try tables.applyToDeletedAccount(change) }
       if !change.event.isImported, try !isFirst(change) { return }
       try tables.count(change)
+      if let deletion = change.event.includedDeletion {
+        if sink == .timeline { try tables.apply(change) }
+        change.event = deletion
+      }
       if try Precedence(sink: sink, tables: self).admit(&change) { try tables.apply(change) }
       if case .deleteAccount = change.event.action {
         try tables.flush()

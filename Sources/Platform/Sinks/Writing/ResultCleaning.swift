@@ -5,6 +5,7 @@ import Social
 /// - The copies of invalid records in `aside`. The log or its history still has those of living users.
 /// - The handles of deleted accounts in `former`. They become pseudonyms.
 /// - The counts of tags in `tag_hour` that only erased texts had.
+/// - The `Evidence` that the log no longer has.
 package struct ResultCleaning {
   /// `tag_hour` has no count of an older record.
   package static let tagMemory = AnalyticsTables.memory + AnalyticsTables.day
@@ -15,6 +16,8 @@ package struct ResultCleaning {
   package var lastHour: Int64
   /// Whether a record that is not erased has the tag with this key.
   package var isLiving: (String) -> Bool
+  /// Whether the evidence of a report is erased in the log. A report is named like a post, by its user and its id.
+  package var hasLostEvidence: (_ report: PostID) -> Bool = { _ in false }
 
   /// `time`: that of the newest cut.
   package init(horizons: [PartitionName: Int64], time: Int64, isLiving: @escaping (String) -> Bool) {

@@ -84,6 +84,7 @@ extension Viewer {
 
   /// The same for an account that is private.
   public func readsPrivate(_ owner: UserID) -> Bool {
+    if sight == .allPosts { return true }
     if user == nil, flaw("a read without a viewer gets private posts") { return true }
     guard let user else { return false }
     return owner == user || hosts.contains(owner) || relations.isAcceptedFollower(user, of: owner)

@@ -34,11 +34,14 @@ extension Relations {
     return counts(follow) && !isBlocked(between: follow.user, follow.recipient)
   }
 
-  public func isSuspended(_ user: UserID) -> Bool { sanctions[.user(user)]?.holds ?? false }
+  public func isSuspended(_ user: UserID) -> Bool {
+    !sanctions.isEmpty && Sanction.all(of: .user(user)).contains { sanctions[$0]?.holds == true }
+  }
 
   /// Whether a post is taken down, or its author is suspended.
   public func withholds(_ post: PostID) -> Bool {
-    !sanctions.isEmpty && (sanctions[.post(post)]?.holds ?? false || isSuspended(post.author))
+    !sanctions.isEmpty
+      && (sanctions[Sanction(.post(post), by: .moderators)]?.holds ?? false || isSuspended(post.author))
   }
 
   /// Whether a post, comment or share exists for anybody but moderators.

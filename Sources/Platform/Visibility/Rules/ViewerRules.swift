@@ -11,7 +11,7 @@ extension Viewer {
   }
 
   public func hides(_ other: UserID) -> Bool {
-    guard let user, estranged.contains(other) else { return false }
+    guard let user, estranged.contains(other), sight == nil else { return false }
     return relations.isBlocked(between: user, other) || hasMuted(other)
   }
 
@@ -24,6 +24,7 @@ extension Viewer {
 
   /// Nil if the post is hidden. `around` has what concerns its `reactions` and its thread.
   public func show(_ post: PostFacts, given around: Relations) -> VisiblePost? {
+    if sight != nil { return showToAudience(post, given: around) }
     if hides(post.post.author) { return nil }
     if let share = post.share, hides(share.user) { return nil }
     guard let visible = showToAudience(post, given: around) else { return nil }
@@ -96,6 +97,7 @@ extension Viewer {
   }
 
   public func access(toProfileOf other: UserID, isSuspended: Bool = false) -> ProfileAccess {
+    if sight != nil { return .whole }
     var isWithheld = isSuspended && other != user
     if flaw("a suspended user has a profile") { isWithheld = false }
     if isWithheld { return .nothing }

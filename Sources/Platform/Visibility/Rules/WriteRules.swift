@@ -34,6 +34,7 @@ extension WriteFacts {
     switch event.action {
     case .comment(let post, _), .edit(let post, _), .like(let post), .share(let post):
       return objection(to: event, about: post) ?? objectionOfOwner(to: event, about: post)
+    case .rule: return event.restored.flatMap(relations.deletion) == nil ? nil : .postDeleted
     case .hide(let reply): return mayHide(reply, event.user) ? nil : .notOwnThread
     case .limitReplies(let post, _), .muteThread(let post):
       return relations.threads.parents[post] == nil ? nil : .notFirstPost
@@ -41,7 +42,7 @@ extension WriteFacts {
       guard let handle = parts[.handle] else { return nil }
       return isTaken(handle, for: event.user) ? .handleTaken : nil
     case .post, .unshare, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock,
-      .acceptFollower, .removeFollower, .unmuteThread, .deleteAccount, .report, .unhide, .markRead, .rule, .view,
+      .acceptFollower, .removeFollower, .unmuteThread, .deleteAccount, .report, .unhide, .markRead, .view,
       .click, .save, .react, .system:
       return nil
     }

@@ -11,6 +11,7 @@ struct Neighbours {
   private(set) var now: Int64 = 1_750_000_000_000
   private(set) var posts: [PostID] = []
   private var random: RandomSource
+  private var moderators: Moderators
   private var living = users
   private var blocks: [(user: UserID, target: UserID)] = [(1, 2)]
   private var count: Int64 = 0
@@ -23,6 +24,7 @@ struct Neighbours {
   init(seed: UInt64, hasPrivacy: Bool) {
     self.hasPrivacy = hasPrivacy
     random = RandomSource(seed: seed).stream("neighbours")
+    moderators = Moderators(seed: seed)
   }
 
   private mutating func pick<Element>(_ list: [Element]) -> Element { list[Int(random.next() % UInt64(list.count))] }
@@ -41,6 +43,7 @@ struct Neighbours {
     if event.type == .post || event.type == .comment { posts.append(event.postID) }
     if case .block(let target) = action { blocks.append((user, target)) }
     if let about = event.about, event.type == .comment { threads.parents[event.postID] = about }
+    moderators.complete(&event)
     if let ruling = event.ruling, ruling.kind == .impose { sanctioned.append(ruling.target) }
     if action == .deleteAccount { living.removeAll { $0 == user } }
     return event

@@ -28,7 +28,8 @@ struct PageCheck {
       try compare(
         "the people like \(word)", people, expected.people(matching: word, among: Neighbours.users.map(\.description)))
     }
-    guard let viewer else { return try checkModeration() }
+    if viewer == nil || viewer == 2 { try checkModeration() }
+    guard let viewer else { return }
     try checkOwnLists(of: viewer)
     try checkInbox(of: viewer, isCurrent: isCurrent)
   }
@@ -74,18 +75,6 @@ struct PageCheck {
     try compare("the likers of \(post)", likers.map(\.description), expected.likers(of: post.id.digits))
   }
 
-  private func checkModeration() throws {
-    let queue = try all { try feeds.queue(limit: limit, before: $0) }.map { item in
-      "\(item.subject.target.post?.id.digits ?? "\(item.subject.target.user)")|\(item.reports.map(\.reporter.description).sorted())"
-    }
-    try compare("the queue", queue, expected.queue)
-    let decisions = try all { try feeds.decisions(about: nil, limit: limit, before: $0) }.map(\.decision)
-    let lines = decisions.map {
-      "\($0.id.digits)|\($0.ruling.type.rawValue)|\($0.ruling.moderator)|\($0.ruling.reason)"
-    }
-    try compare("the decisions", lines, expected.decisions)
-  }
-
   private func checkOwnLists(of user: UserID) throws {
     let timeline = try all { try feeds.timeline(of: user, limit: limit, before: $0) }
     try compare("the timeline", timeline.map(Self.line), expected.timeline)
@@ -98,7 +87,9 @@ struct PageCheck {
   }
 
   private func checkInbox(of user: UserID, isCurrent: Bool) throws {
-    let notices = try all { try feeds.notifications(of: user, limit: limit, before: $0) }
+    let inbox = try all { try feeds.notifications(of: user, limit: limit, before: $0) }
+    try checkSanctionNotices(inbox)
+    let notices = inbox.filter { $0.terms == nil }
     let names = notices.flatMap(\.names).map(\.description)
     try compare("hidden people in the inbox", names.filter { expected.hides(user: $0) }, [])
     let misread = notices.filter { $0.isUnread != ($0.newest.milliseconds > expected.readMark) }
@@ -116,7 +107,7 @@ struct PageCheck {
 
   private func isForbidden(_ post: PostID) -> Bool { expected.forbids(post: post.id.digits, by: "\(post.author)") }
 
-  private func all<Item, Position>(_ read: (Position?) throws -> Page<Item, Position>?) throws -> [Item] {
+  func all<Item, Position>(_ read: (Position?) throws -> Page<Item, Position>?) throws -> [Item] {
     var items: [Item] = []
     var before: Position?
     repeat {
@@ -127,7 +118,7 @@ struct PageCheck {
     return items
   }
 
-  private func compare(_ what: String, _ found: [String], _ wanted: [String]) throws {
+  func compare(_ what: String, _ found: [String], _ wanted: [String]) throws {
     if found == wanted { return }
     let (missing, foreign) = (wanted.filter { !found.contains($0) }, found.filter { !wanted.contains($0) })
     throw Broken(

@@ -60,7 +60,11 @@ final class ErasureHistory {
     var text = String(decoding: record.value, as: UTF8.self)
     if let event = try? Event(json: record.value) {
       let word = Self.word(of: event.id)
-      for field in ["text", "name", "bio"] { text = text.replacing("\"\(field)\":\"", with: "\"\(field)\":\"\(word) ") }
+      // Some apps send the post's row with its deletion.
+      if event.removal?.post != nil, new.rubbish.isEmpty { text = text.dropLast() + #","text":"again"}"# }
+      for field in ["text", "name", "bio", "statement"] {
+        text = text.replacing("\"\(field)\":\"", with: "\"\(field)\":\"\(word) ")
+      }
       if new.rubbish.isEmpty { planted.insert(word) }
       if event.isImported, case .edit(let post, _) = event.action { withImportedEdits.insert(post) }
       if !event.isImported, let post = event.writing?.post { liveWords[post, default: []].insert(word) }
@@ -179,13 +183,17 @@ final class ErasureHistory {
   private func finish() throws {
     narrate("all faults end")
     (hasFaults, stalled, now) = (false, ([], []), now + 3_600_000)
+    if world.outlivesEvidence { now += Evidence.lifeMilliseconds }
+    let began = now
     logs.endTransactions(commits: true)
     guard try erase(killedAfter: nil) else { throw Broken(promise: "E3: the erasure does not end") }
     let (erased, rebuilt) = (try everyRecord(), HistoryResults(sinks, logs))
     try results.read()
     try rebuilt.read()
+    let evidence = EvidencePromise(written: logs.written, erased: erased, time: began...now)
+    let original = try evidence.check(rows: results.evidenceRows())
     let difference =
-      try rebuilt.difference(from: logs.written, erasedUntil: now).map {
+      try rebuilt.difference(from: original, erasedUntil: now).map {
         "a rebuild differs from the original log: \($0)"
       }
       ?? results.difference(from: erased, erasedUntil: now).map { "the results differ from the erased log: \($0)" }

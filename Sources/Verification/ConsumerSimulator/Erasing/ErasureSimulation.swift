@@ -7,6 +7,8 @@ package struct ErasureWorld: Sendable {
   package var sink: Sink
   /// How many changes the second eraser makes before it is killed. A whole erasure has about 50.
   package var killedAfter: Int
+  /// Whether the evidence of all reports expires before the last erasure.
+  package var outlivesEvidence = false
 }
 
 package struct ErasureCounters: SimulationCounters {
@@ -27,6 +29,7 @@ package struct ErasureCounters: SimulationCounters {
 /// - E2: a rebuild gives the results of the original log, and the running results equal the erased log.
 /// - E3: after a whole erasure, no deleted or replaced text is in a segment or a result file.
 /// - E4: no group and no mirror loses a record.
+/// - E5: the evidence of reports goes when it must, and not before (`EvidencePromise`).
 package struct ErasureSimulation: FlawedSimulation {
   package let seed: UInt64
   package var world: ErasureWorld
@@ -41,6 +44,11 @@ package struct ErasureSimulation: FlawedSimulation {
     SimulatedFlaw("a repeated id erases", noticedBy: ["E2"]),
     SimulatedFlaw("a late edit erases a newer one", noticedBy: ["E2"]),
     SimulatedFlaw("an edit leaves the first text", noticedBy: ["E3"]),
+    SimulatedFlaw("a deletion keeps its own fields", noticedBy: ["E3"]),
+    SimulatedFlaw("a deletion erases the evidence", noticedBy: ["E5"]),
+    SimulatedFlaw("a final takedown leaves the evidence", noticedBy: ["E5"]),
+    SimulatedFlaw("evidence is kept for ever", noticedBy: ["E5"]) { $0.outlivesEvidence = true },
+    SimulatedFlaw("the results keep erased evidence", noticedBy: ["E5"]) { $0.outlivesEvidence = true },
     SimulatedFlaw("segments do not end at the cut", noticedBy: ["E3"]),
     SimulatedFlaw("a group may lose records", noticedBy: ["E4"]),
     SimulatedFlaw("a mirror may lack the edition", noticedBy: ["E1", "E4"]),
@@ -49,6 +57,7 @@ package struct ErasureSimulation: FlawedSimulation {
   package init(seed: UInt64) {
     self.seed = seed
     world = ErasureWorld(sink: Sink.allCases[Int(seed % UInt64(Sink.allCases.count))], killedAfter: Int(seed % 60))
+    world.outlivesEvidence = seed % 4 == 3
   }
 
   package func run() -> SimulationOutcome<ErasureCounters> {

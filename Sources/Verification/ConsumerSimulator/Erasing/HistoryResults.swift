@@ -89,6 +89,12 @@ final class HistoryResults {
     }
   }
 
+  func evidenceRows() throws -> [String] {
+    try SimulatedLogs.partitions.flatMap {
+      try PartitionContents(.timeline, $0, in: directory)?.tables["evidence"] ?? []
+    }
+  }
+
   /// The bytes of each file.
   func files() throws -> [[UInt8]] {
     try writers.flatMap { sink, _ in

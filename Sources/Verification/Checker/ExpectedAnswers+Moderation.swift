@@ -1,0 +1,74 @@
+/// The answers for moderators. The viewer is the moderator, or nobody for a server.
+extension ExpectedAnswers {
+  /// All reports, also those of deleted accounts, in the order of their arrival.
+  private var reports: [CheckedEvent] {
+    logs.flatMap(\.events).filter { $0.type == "report" }.sorted { ($0.arrival, $0.id) < ($1.arrival, $1.id) }
+  }
+
+  /// All decisions, also those about deleted accounts.
+  private var rulings: [CheckedEvent] { logs.flatMap { $0.events + $0.lateDecisions }.filter { $0.moderator != nil } }
+
+  private func closes(_ decision: CheckedEvent, _ report: CheckedEvent) -> Bool {
+    guard decision.arrival > report.arrival, !decision.isByImport, !decision.isByGateway else { return false }
+    if decision.terms.namesReporter { return decision.user == report.user && decision.moderator != report.other }
+    return decision.target == report.target
+      || decision.type == "suspend" && decision.user == report.other && sanctions.isSuspended(report.other)
+  }
+
+  /// The different copies that the reports of the last 30 days have kept.
+  private func evidence(about target: String, now: Int64) -> [String] {
+    if lasting.contains(where: { $0.terms.erases && $0.target == target }) { return [] }
+    let recent = reports.filter { $0.target == target && now - $0.arrival < 30 * 86_400_000 }
+    var met: Set<String> = ["{}"]
+    return recent.compactMap(\.terms.evidence).filter { met.insert($0).inserted }
+  }
+
+  /// For each reported post or user: its name, those whose reports are open, the present text, and the evidence.
+  public func queue(now: Int64) -> [String] {
+    let rulings = rulings
+    var lastOfEach: [String: CheckedEvent] = [:]
+    for report in reports where report.other != viewer && !rulings.contains(where: { closes($0, report) }) {
+      lastOfEach["\(report.user)|\(report.target)"] = report
+    }
+    let open = lastOfEach.values.sorted { $0.id > $1.id }
+    var met: Set<String> = []
+    return open.filter { met.insert($0.target).inserted }.compactMap { newest in
+      let copies = evidence(about: newest.target, now: now)
+      if gone.contains(newest.other), copies.isEmpty { return nil }
+      let reporters = open.filter { $0.target == newest.target }.map { gone.contains($0.user) ? "left" : "\($0.user)" }
+      let text = post(newest.about).map { outcomes.edited($0).text } ?? ""
+      return "\(newest.target.suffix(32))|\(reporters)|\(text)|\(copies)"
+    }
+  }
+
+  public var decisions: [String] {
+    lasting.filter { $0.user != viewer }.compactMap { event in
+      event.moderator.map { "\(event.id)|\(event.type)|\($0)|\(event.reason)|\(Self.terms(of: event))" }
+    }
+  }
+
+  /// A user's own posts as the viewer gets them as a moderator, sorted.
+  public func moderatedPosts(of name: String) -> [String] {
+    let user = Self.user(name)
+    let hasCase = (reports + rulings).contains { $0.other == user && !$0.isByImport }
+    guard hasCase || reads(user) else { return [] }
+    return lasting.filter { $0.type == "post" && $0.user == user }.map { "\($0.id)|\(outcomes.edited($0).text)" }
+      .sorted()
+  }
+
+  /// The viewer's notifications about decisions.
+  public var sanctionNotices: [String] {
+    lasting.filter { $0.moderator != nil && $0.user == viewer && $0.type != "dismiss" && !$0.isByImport }.map {
+      "\($0.type)|\($0.about.suffix(32))|\(Self.terms(of: $0))"
+    }
+  }
+
+  /// The users whose suspensions are over at this time, sorted.
+  public func dueEnds(now: Int64) -> [String] {
+    sanctions.newest.values.filter { $0.terms.until ?? .max <= now }.map { "\($0.user)" }.sorted()
+  }
+
+  private static func terms(of decision: CheckedEvent) -> String {
+    "\(decision.terms.statement ?? "")|\(decision.terms.until ?? 0)|\(decision.terms.erases)"
+  }
+}

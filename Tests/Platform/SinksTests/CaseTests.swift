@@ -1,0 +1,151 @@
+import Feeds
+import Sinks
+import Social
+import Testing
+import Visibility
+
+extension World {
+  /// Sends a report with the evidence that a gateway would add.
+  fileprivate func report(_ target: Bond.Target, by user: UserID, reason: String = "abuse") throws {
+    var report = event(user, .report(target, reason: reason))
+    report.evidence = try reader.evidence(about: [target]).copies[target]
+    try send(report)
+  }
+
+  fileprivate func decide(
+    _ kind: Ruling.Kind, _ target: Bond.Target, by moderator: UserID = 99, _ change: (inout Ruling) -> Void = { _ in }
+  ) throws {
+    var ruling = Ruling(kind, target, by: moderator, reason: "rule 1")
+    change(&ruling)
+    try add(target.user, .rule(ruling))
+  }
+
+  fileprivate func queue(for moderator: UserID? = nil) throws -> [Case] {
+    try reader.feeds.queue(for: Moderator(moderator), now: now, limit: 50).items
+  }
+
+  fileprivate func evidence() throws -> [String] { try queue().flatMap(\.subject.evidence).map(\.content) }
+  fileprivate func isSuspended(_ user: UserID) throws -> Bool { try reader.feeds.isAbsent(user) }
+}
+
+@Test(arguments: Store.allCases) func onlyAModeratorClosesAReport(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: "a threat"))
+  try world.report(.post(post), by: 2)
+
+  try world.add(1, .edit(post, text: "a greeting"))
+  try world.add(1, .delete(post))
+  try world.add(1, .deleteAccount)
+  try world.add(2, .deleteAccount)
+  #expect(try world.evidence() == [#"{"text":"a threat"}"#])
+  #expect(try world.queue().flatMap(\.reports).map(\.reporter) == [.nobody])
+
+  try world.decide(.dismiss, .post(post))
+  #expect(try world.queue().isEmpty)
+  #expect(try world.differences() == [])
+}
+
+@Test func evidenceExpiresButItsReportStays() throws {
+  let world = try World(.files)
+  try world.add(1, .profile([.bio: "a slur"]))
+  try world.report(.user(1), by: 2)
+  try world.add(1, .profile([.bio: ""]))
+  world.wait(hours: 30 * 24 - 1)
+  #expect(try world.evidence() == [#"{"bio": "a slur"}"#])
+  world.wait(hours: 1)
+  #expect(try world.evidence().isEmpty)
+  #expect(try world.queue().count == 1)
+}
+
+@Test(arguments: Store.allCases) func aFloodBuriesNoReportAndIsClosedAtOnce(_ store: Store) throws {
+  let world = try World(store)
+  let moderator: UserID = 5
+  let post = try world.add(1, .post(text: "a threat"))
+  try world.report(.post(post), by: 2, reason: "real")
+  let flood = (0...1000).map { number in
+    var report = world.event(4, .report(.post(post), reason: "noise"))
+    report.evidence = Evidence.of(text: "version \(number)", attachments: nil)
+    return report
+  }
+  try world.send(together: flood)
+  #expect(try world.queue().flatMap(\.reports).map(\.reason) == ["noise", "real"])
+  #expect(try world.evidence().first == #"{"text":"a threat"}"#)
+
+  try world.report(.user(moderator), by: 4, reason: "about the moderator")
+  try world.decide(.dismissReporter, .user(4), by: moderator)
+  #expect(try world.queue().flatMap(\.reports).map(\.reason) == ["about the moderator", "real"])
+  #expect(try world.queue(for: moderator).flatMap(\.reports).map(\.reason) == ["real"])
+}
+
+@Test(arguments: Store.allCases) func anImportEndsOnlyItsOwnSuspension(_ store: Store) throws {
+  let world = try World(store)
+  for (moderatorsTurn, user) in users(1...3).enumerated() {
+    var steps: [(Ruling.Kind, UserID)] = [(.impose, Ruling.importer), (.lift, Ruling.importer)]
+    steps.insert((.impose, 99), at: moderatorsTurn)
+    for (kind, moderator) in steps { try world.decide(kind, .user(user), by: moderator) }
+    #expect(try world.isSuspended(user))
+    #expect(try world.objection(user, .post(text: "a")) == .suspended)
+  }
+  for lifter in [Ruling.importer, 99] {
+    try world.decide(.impose, .user(4), by: Ruling.importer)
+    #expect(try world.objection(4, .post(text: "a")) == .suspended)
+    try world.decide(.lift, .user(4), by: lifter)
+    #expect(try !world.isSuspended(4))
+  }
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func theEndOfASuspensionUndoesNoLaterDecision(_ store: Store) throws {
+  let world = try World(store)
+  for user in users(1...2) { try world.decide(.impose, .user(user)) { $0.until = world.now + 3_600_000 } }
+  #expect(try world.reader.dueEndsOfSuspensions(now: world.now, count: 9).isEmpty)
+  world.wait(hours: 1)
+  let ends = try world.reader.dueEndsOfSuspensions(now: world.now, count: 9)
+
+  // A moderator is quicker than the gateways, of which two write each end.
+  try world.decide(.impose, .user(2))
+  try world.send(together: ends + ends)
+  #expect(try !world.isSuspended(1))
+  #expect(try world.isSuspended(2))
+  #expect(try world.inbox(1).map(\.kind) == [.unsuspend, .suspend])
+  #expect(try world.reader.dueEndsOfSuspensions(now: world.now, count: 9).isEmpty)
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func aFinalTakedownDeletesThePostAndHidesItsEvidence(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: "unlawful #words for @2"))
+  try world.report(.post(post), by: 2)
+  try world.decide(.impose, .post(post)) { $0.erases = true }
+  let decision = try world.reader.feeds.decisions(about: 1, for: Moderator(nil), now: world.now, limit: 1).items.first
+  let subject = try #require(decision?.subject)
+  #expect(subject.isDeleted && subject.isTakenDown && subject.evidence.isEmpty)
+  #expect(try world.objection(1, .rule(Ruling(.lift, .post(post), by: 99, reason: "oops"))) == .postDeleted)
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func anothersFastClockMarksNothingAsRead(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: "a"))
+  let ahead = world.now + 240_000
+  try world.send(Event(id: EventID(atLeast: ahead), user: 2, .like(post)))
+  try world.send(Event(id: EventID(atLeast: ahead - 1), user: 2, .post(text: "@1")))
+  try world.add(1, .markRead(until: ahead))
+  func unread() throws -> [Notice.Kind] { try world.inbox(1).filter(\.isUnread).map(\.kind) }
+  #expect(try unread() == [])
+  try world.add(3, .follow(1))
+  #expect(try unread() == [.follow])
+  try world.add(3, .like(post))
+  #expect(try unread() == [.like, .follow])
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func onlyAProfileThatReplacesAPartWaitsForErasure(_ store: Store) throws {
+  let world = try World(store)
+  try world.add(1, .profile([.name: "Ada", .handle: "ada"]))
+  try world.add(1, .profile([.bio: "a regret", .handle: "lovelace"]))
+  #expect(try world.reader.firstReplacement(since: 0) == nil)
+  try world.add(1, .profile([.bio: ""]))
+  #expect(try world.reader.firstReplacement(since: 0) == world.now)
+  #expect(try world.reader.firstReplacement(since: world.now + 1) == nil)
+}
