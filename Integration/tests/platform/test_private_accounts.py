@@ -1,6 +1,8 @@
 """Private accounts and the defences of a thread's author, through the API."""
 
+import contextlib
 import json
+import sqlite3
 
 import pytest
 
@@ -80,6 +82,16 @@ def test_a_lock_holds_while_the_timeline_is_down(gateway, consumers):
     finally:
         consumers["timeline"].start()
         send(gateway, "unlock", owner)
+
+
+def test_all_files_are_sealed_before_a_lock_is_written(gateway, scratch):
+    offer(gateway, "lock", 40)
+    files = list(scratch.glob("**/timeline/user-actions-*.db"))
+    assert len(files) == 3
+    for path in files:
+        with contextlib.closing(sqlite3.connect(path)) as file, pytest.raises(sqlite3.OperationalError, match="about"):
+            # Release 0.4 asks this before it streams a reply.
+            file.execute("SELECT about FROM stub")
 
 
 def test_an_author_limits_replies_and_mutes_the_thread(gateway):

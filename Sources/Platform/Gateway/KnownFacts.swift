@@ -36,6 +36,7 @@ final class KnownFacts: @unchecked Sendable {
   /// How far the results were at the last load.
   private var loaded: [PartitionName: SocialReader.Progress]?
   private var isLoading = false
+  private var hasSealed = false
   /// Whether the last load has all records that the gateway did not read itself.
   private var hasLoadedAll = false
 
@@ -113,6 +114,18 @@ final class KnownFacts: @unchecked Sendable {
 
   /// Refuses the events that the rules are known to forbid. Any others of this kind count for nobody.
   func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {
+    guard !hasSealed, batch.hasLock else { return refuseForbidden(in: batch, then: done) }
+    // Consumers seal the results, too, but only when they reach the lock. Until then, an open stream of release 0.4
+    // would get the replies in private threads. A failure must not keep a user from locking the account.
+    loop.offload { [reader] in
+      (try? reader.store.seal()) != nil
+    } then: { [self] isSealed in
+      hasSealed = isSealed
+      refuseForbidden(in: batch, then: done)
+    }
+  }
+
+  private func refuseForbidden(in batch: Batch, then done: @escaping (Batch) -> Void) {
     if let asked { return asked.applyRules(to: batch, then: done) }
     let suspects = writeGuard.suspects(in: batch)
     guard !suspects.isEmpty else { return done(batch) }

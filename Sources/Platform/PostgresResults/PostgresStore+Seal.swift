@@ -19,7 +19,7 @@ extension PostgresStore {
   }
 
   /// Call it before a lock is stored in any sink. Every answer needs the timeline, so only that is sealed.
-  func seal() throws(DatabaseError) {
+  package func seal() throws(DatabaseError) {
     let isTimeline = "sink = '\(Sink.timeline.rawValue)'"
     try pool.with(primary: true) { server throws(DatabaseError) in
       try server.execute(

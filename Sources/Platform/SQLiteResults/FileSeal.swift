@@ -24,7 +24,7 @@ enum FileSeal {
   /// Release 0.4 names this index when it loads a viewer. Under another name, it can begin no user's stream.
   private static let viewerIndex = "barrier_blocker"
 
-  /// Call it in the transaction that stores a lock. It does nothing to a sealed file.
+  /// Call it in a transaction, at the latest in the one that stores a lock. It does nothing to a sealed file.
   static func apply(to connection: Connection, of sink: Sink) throws(DatabaseError) {
     for table in tables where table.sink == sink {
       let count = "SELECT count(*) FROM pragma_table_info('\(table.name)') WHERE name = '\(table.renamed)'"

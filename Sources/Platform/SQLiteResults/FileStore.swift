@@ -63,6 +63,16 @@ package final class FileStore: ResultStore {
     try PartitionFile.rebuild(sink, in: directory).count
   }
 
+  package func seal() throws(DatabaseError) {
+    let folder = SinkDirectory(directory, .timeline)
+    for (partition, generations) in try folder.generations() {
+      for generation in generations {
+        let file = try Connection(path: folder.file(partition, generation: generation), .update)
+        try file.transaction { () throws(DatabaseError) in try FileSeal.apply(to: file, of: .timeline) }
+      }
+    }
+  }
+
   package func skip(_ sink: Sink, _ partition: PartitionName) throws(DatabaseError) -> Int64? {
     if try SinkDirectory(directory, sink).generations(of: partition).isEmpty { return nil }
     return try PartitionFile.skip(sink, partition, in: directory)

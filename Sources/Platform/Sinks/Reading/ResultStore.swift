@@ -19,6 +19,8 @@ package protocol ResultStore: Sendable {
   /// All authors of the model for recommendations, and the weights of those that are `wanted`.
   func model(wanted: [UserID]) throws(DatabaseError) -> StoredModel
   func replaceModel(_ model: ItemModel, _ authors: [UserID]) throws(DatabaseError)
+  /// Shuts earlier releases out, because they would ignore a lock. It does nothing to sealed results.
+  func seal() throws(DatabaseError)
 }
 
 package struct StoredModel {
