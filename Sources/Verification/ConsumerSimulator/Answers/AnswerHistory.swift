@@ -44,6 +44,16 @@ final class AnswerHistory {
     story.append("all consumers catch up")
     try results.catchUp(LaggingResults.sinks)
     for viewer: UserID? in [nil, 1, 2, 3, 4] { try readPages(as: viewer, isCurrent: true) }
+    if people.hasPrivacy { try stallOnePartition() }
+  }
+
+  /// The timeline stops in the partition of the private accounts, while everything else goes on. No stream waits for it.
+  private func stallOnePartition() throws {
+    story.append("the timeline stops in one partition")
+    for _ in 0..<30 { try write() }
+    try results.catchUp([.searchIndex, .notifications])
+    try results.advance(.timeline, LaggingResults.partitions[0], by: .max)
+    for viewer: UserID in [2, 4] { try readPages(as: viewer, isCurrent: false) }
   }
 
   private func startGateway() {
