@@ -60,8 +60,8 @@ extension Operator {
     try laptop.disk.makeDirectory("/data")
     do {
       _ = try Restoration(cluster.configuration(0), bucket, cluster.workbench(on: laptop)).run()
-    } catch {
-      return cluster.narrate("the restore refuses: \(error)")
+    } catch RestoreRefusal.stillRuns {
+      return cluster.narrate("the restore refuses")
     }
     throw Violation(text: "O3: a restore has taken over the objects of a running cluster")
   }

@@ -70,6 +70,7 @@ package struct WorldSimulation: WorldPreset {
     NodeFlaw("equal epochs count as equal records", noticedBy: mixedHistories, only(.goBackToCopy)),
     NodeFlaw("a longer catalog counts as newer", noticedBy: ["B9"], only(.goBackToCopy)),
     NodeFlaw("a restore forgets the old defaults", noticedBy: ["B10"], only(.loseSettings)),
+    NodeFlaw("a restore trusts its clock", noticedBy: ["O3"], only(.restoreOverRunningCluster)),
     NodeFlaw("downloaded records leave the disk again", noticedBy: ["O4"], only(.leaveBucketAndReturn)),
     NodeFlaw("unexplained objects are deleted", noticedBy: ["O5"], only(.deleteManifest)),
   ]

@@ -40,6 +40,12 @@ package struct BucketSimulation: WorldPreset {
       $0.disturbances.removeAll { $0.kind != .produce }
       $0.safetyPhase = .seconds(2)
     },
+    NodeFlaw("a restore keeps later commits", noticedBy: ["B6"]) {
+      $0.disturbances.removeAll { $0.kind != .produce }
+      $0.safetyPhase = .seconds(4)
+      // Compaction would remove the commits to return to.
+      $0.settings.append("log.cleaner.min.compaction.lag.ms=60000")
+    },
     NodeFlaw("pieces lack their aborted transactions", noticedBy: ["T1", "T2", "B6"], manyTransactions),
     NodeFlaw("uploads pass open transactions", noticedBy: ["T1", "T2", "B6"], manyTransactions),
     NodeFlaw("a new follower forgets the producers", noticedBy: ["P14"]) { $0.replace(.loseDisk, every: 500) },

@@ -10,7 +10,8 @@ import Wire
 ///
 /// - B5: each partition has everything that was committed before the moment that the restore names, and nothing that
 ///   was not committed.
-/// - B6: every transaction has ended as it did in the old cluster, and no group is beyond the end of a log.
+/// - B6: every transaction has ended as it did in the old cluster, and no group is beyond the end of a log. Nor is it
+///   beyond what was committed at the moment, unless the restore names it.
 /// - B9: the topics and rights are those of the moment that the restore names, or later ones.
 /// - B10: without the old settings, retention deletes nothing that the old cluster would have kept.
 final class RestoreTrial {
@@ -84,7 +85,7 @@ final class RestoreTrial {
       }
       check(replica, found, cluster)
     }
-    checkOffsets(cluster, leaders)
+    checkOffsets(cluster, leaders, findings)
     checkCatalog(of: cluster, at: findings.catalogAt ?? 0)
     if storm.world.deeds.contains(.loseSettings) { try checkRetention(in: cluster) }
   }
@@ -176,7 +177,7 @@ final class RestoreTrial {
     return all
   }
 
-  private func checkOffsets(_ cluster: NodeCluster, _ leaders: [Node.Replica]) {
+  private func checkOffsets(_ cluster: NodeCluster, _ leaders: [Node.Replica], _ findings: RestoreFindings) {
     var (request, topic) = (OffsetFetchRequest(), OffsetFetchRequest.OffsetFetchRequestTopic())
     (topic.name, topic.partitionIndexes) = ("events", Array(0..<NodeStorm.eventPartitions))
     (request.groupId, request.topics) = (SimulatedGroupMember.group, [topic])
@@ -187,6 +188,15 @@ final class RestoreTrial {
       invariants.require(
         Offset(row.committedOffset) <= end ?? .zero,
         "B6: a restored group is at \(row.committedOffset), beyond \(end ?? .zero)")
+      // A commit has the time of its coordinator's clock.
+      guard !storm.world.deeds.contains(.setClockWrong), !findings.groupsAhead.contains(request.groupId),
+        let moment = findings.completeAt, let then = past.first(where: { $0.at > moment }),
+        let id = invariants.image.topicID("events")
+      else { continue }
+      let readable = then.logs[TopicIDPartition(id, PartitionID(row.partitionIndex))]?.end ?? .zero
+      invariants.require(
+        Offset(row.committedOffset) <= readable,
+        "B6: a restored group is at \(row.committedOffset), but its log ended at \(readable) at that moment")
     }
   }
 }
