@@ -24,9 +24,9 @@ extension Node {
     }
     let bucket = BucketTool(store: store, cluster: cluster, bench: bench)
     var total = Download()
-    for folder in try directory.partitions() where folder.state == .live && folder.topicID != .metadataTopic {
+    let folders = try directory.partitions().filter { $0.state == .live && $0.topicID != .metadataTopic }
+    for folder in folders {
       let name = folder.partition
-      try DownloadMark(in: directory.folder(of: name), bench.files).add()
       guard let download = try LogDownload(name, in: directory) else { continue }
       let missing = download.missing
       let stored = try folder.topicID.flatMap { try bucket.manifest(of: TopicIDPartition($0, name.partition)) }
@@ -54,6 +54,8 @@ extension Node {
       total.topics.insert(name.topic)
       try download.finish(with: log)
     }
+    // These come last, because a download that fails must not stop the tiering unnoticed.
+    for folder in folders { try DownloadMark(in: directory.folder(of: folder.partition), bench.files).add() }
     try directory.removeBucketGuard()
     return total
   }
