@@ -93,7 +93,7 @@ extension ConsumerSimulation: FlawedSimulation {
     answerFlaw("an import ends a moderator's suspension"),
     answerFlaw("a final takedown deletes nothing"),
     answerFlaw("moderators read as users"),
-    answerFlaw("moderators read all private posts"),
+    privacyFlaw("moderators read all private posts"),
     ConsumerFlaw("reports about a deleted account cannot be closed", noticedBy: ["C3"]) { $0.sink = .timeline },
     ConsumerFlaw("a new suspension keeps the end of the last one", noticedBy: ["C3"]) { $0.sink = .timeline },
     answerFlaw("streams show reports"),

@@ -25,22 +25,33 @@ extension World {
   {
     try world.add(2, action)
   }
-  func seen() throws -> [Int64] {
-    let (shown, feeds) = (try #require(try world.post(post)), world.reader.feeds)
-    let lists = try [world.search("rain").count, world.inbox(1).count, feeds.followers(of: 1, limit: 9).items.count]
-    return [shown.likes, shown.comments, shown.shares, try feeds.profile(of: 1)?.followers ?? -1]
-      + lists.map { Int64($0) }
+  func traces() throws -> [String: Int] {
+    let shown = try #require(try world.post(post))
+    let feeds = world.reader.feeds
+    return try [
+      "likes": Int(shown.likes), "comments": Int(shown.comments), "sharers": Int(shown.shares),
+      "counted followers": Int(feeds.profile(of: 1)?.followers ?? -1),
+      "listed followers": feeds.followers(of: 1, limit: 9).items.count,
+      "found texts": world.search("rain").count { $0 != "rain" }, "notifications": world.inbox(1).count,
+    ]
   }
-  #expect(try seen() == [1, 1, 1, 1, 3, 4, 1])
+  var all = [
+    "likes": 1, "comments": 1, "sharers": 1, "counted followers": 1, "listed followers": 1, "found texts": 2,
+    "notifications": 4,
+  ]
+  let none = all.mapValues { _ in 0 }
+  #expect(try traces() == all)
   try world.rule(.impose, .user(2))
-  #expect(try seen() == [0, 0, 0, 0, 1, 0, 0])
+  #expect(try traces() == none)
   #expect(try world.reader.feeds.profile(of: 2) == nil && world.reader.feeds.profile(of: 2, as: 2)?.isSuspended == true)
   #expect(try [world.objection(2, .post(text: "a")), world.objection(2, .delete(own))] == [.suspended, nil])
   #expect(try world.objection(1, .like(own)) == .takenDown)
   try world.add(2, .unlike(post))
-  #expect(try seen() == [0, 0, 0, 0, 1, 0, 0])
+  #expect(try traces() == none)
   try world.rule(.lift, .user(2))
-  #expect(try seen() == [0, 1, 1, 1, 3, 3, 1])
+  all["likes"] = 0
+  all["notifications"] = 3
+  #expect(try traces() == all)
   #expect(try world.differences() == [])
 }
 
