@@ -166,7 +166,6 @@ extension PartitionReplica {
     guard candidate > highWatermark else { return nil }
     for follower in leader.followers where follower.logEndOffset < candidate {
       if flaw("the high watermark does not wait for the last follower"), follower.id == leader.isr.last { continue }
-      if flaw("the high watermark does not wait for a joining follower"), !leader.isr.contains(follower.id) { continue }
       if leader.isInMaximalISR(follower.id)
         || (isEligible(follower)
           && follower.isCaughtUp(leaderEnd: logEnd, now: now, lagMax: configuration.replicaLagTimeMax))

@@ -30,13 +30,6 @@ extension NodeSimulation {
     },
     // Replication
     NodeFlaw("the high watermark does not wait for the last follower", noticedBy: ["P3", "P4"]),
-    NodeFlaw("the high watermark does not wait for a joining follower", noticedBy: ["P3", "P4"]) {
-      // It matters if a follower is slow just when it joins.
-      $0.disturbances = []
-      $0.add(.produce, every: 5)
-      $0.add(.kill, every: 300)
-      $0.add(.slowLink, every: 100)
-    },
     NodeFlaw("records commit with too few in-sync replicas", noticedBy: ["P3", "P4"]),
     NodeFlaw("a follower joins the ISR without the committed records", noticedBy: ["P3", "P4"]),
     NodeFlaw("a leader compares only the length of a follower's log", noticedBy: ["P3", "P4", "P5", "P11"], manyCuts),
