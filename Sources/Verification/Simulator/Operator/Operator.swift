@@ -46,6 +46,7 @@ final class Operator: Workload {
     try awaitBackup()
     try checkRecords()
     storm.bucket?.areManifestsReplaced = false
+    storm.bucket?.deletedByTwin = nil
     storm.accidents.insert(.deed(deed))
     letAccidentsHappen()
   }

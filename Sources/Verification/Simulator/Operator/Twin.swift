@@ -35,7 +35,10 @@ final class Twin {
     // Its metadata log stays longer than the original's for some time.
     region.create(topic: "trial")
     for number in 0..<40 { region.set("retention.bytes", to: "\(1_000_000 + number)", of: "trial") }
-    if storm.chance.chance(0.5) { region.delete(topic: Operator.drafts.topic) }
+    if storm.chance.chance(0.5) {
+      original.bucket?.deletedByTwin = Operator.drafts.topic
+      region.delete(topic: Operator.drafts.topic)
+    }
     if original.world.hasBucket { storm.run(for: .seconds(4)) }
     try storm.stopIfBroken()
     return records

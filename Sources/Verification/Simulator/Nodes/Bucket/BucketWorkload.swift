@@ -18,6 +18,8 @@ final class BucketWorkload: Workload {
   private(set) var swallowed: Set<String> = []
   /// Whether the operator is replacing manifests, so that they may go back.
   var areManifestsReplaced = false
+  /// A topic that a twin has deleted. Its objects may be gone until the operator's deed ends.
+  var deletedByTwin: String?
   private unowned let storm: NodeStorm
   private var random: RandomSource
   private let channels: ClientChannels
@@ -139,6 +141,7 @@ final class BucketWorkload: Workload {
       manifests[folder] = new
       counters.manifests += 1
     }
+    guard name != deletedByTwin else { return }
     for piece in manifests[folder]?.pieces ?? [] where bucket.objects[folder + piece.name] == nil {
       invariants.require(
         swallowed.contains(folder + piece.name), "B2: \(name)-\(number) names \(piece.name), which is gone")
