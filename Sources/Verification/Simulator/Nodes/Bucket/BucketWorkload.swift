@@ -135,7 +135,7 @@ final class BucketWorkload: Workload {
     if parts[4] == "manifest" {
       let (old, new) = (manifests[folder], storm.cluster.manifest(of: id))
       invariants.require(
-        areManifestsReplaced
+        areManifestsReplaced || name == deletedByTwin
           || (new?.writer ?? .none >= old?.writer ?? .none && new?.end ?? .none >= old?.end ?? .none),
         "B2: the manifest of \(name)-\(number) went back to epoch \(new?.writer ?? .none), end \(new?.end ?? .none)")
       manifests[folder] = new
