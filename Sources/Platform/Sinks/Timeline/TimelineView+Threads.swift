@@ -43,7 +43,7 @@ extension TimelineView {
     var level = posts.filter { met.insert($0).inserted }
     var height = 0
     while !level.isEmpty {
-      if height == 3, flaw("the rules end at some depth") { break }
+      if height == 1, flaw("the rules end at some depth") { break }
       try findParents(of: level, with: Self.parentQuery, in: &threads)
       let missing = level.filter { threads.parents[$0] == nil && !threads.tops.contains($0) }
       try findParents(of: missing, with: Self.deletedParentQuery, in: &threads)
