@@ -300,6 +300,7 @@ final class LogOpener {
     var scan = try self.scan(segment, epochs, recovery)
     let isMended = try repair(&segments, at: index, scan, recoveryPoint, isIntact: isIntact)
     if isMended { scan = try self.scan(segment, epochs, recovery) }
+    if index + 1 < segments.count, scan.bad == nil { try segment.completeIndexes() }
     // The old indexes do not match the new content.
     if isCut || isMended, index + 1 < segments.count { try segment.sealIndexes() }
     return scan

@@ -132,6 +132,11 @@ final class LogSegment {
     try indexes.times.seal()
   }
 
+  /// Adds the last time entry to the rebuilt indexes of a segment that has ended. The next flush writes it.
+  func completeIndexes() throws(LogError) {
+    if let indexes { try noteLargestTimestamp(indexes) }
+  }
+
   // MARK: Indexes
 
   /// The indexes. Rebuilds them from the log if their files are missing or damaged.
@@ -190,6 +195,18 @@ final class LogSegment {
         position += header.totalSize
       }
       guard try reader.header(at: position, end: size)?.maxTimestamp == last.timestamp else { return nil }
+    }
+    // Releases up to 0.4 left the last time entry out when they recovered a segment.
+    let tail = BatchReader(file)
+    var position = offsets.last.map { Int($0.position) } ?? 0
+    while let header = try tail.header(at: position, end: size) {
+      if header.maxTimestamp > read.largestTimestamp, let relative = Int32(exactly: header.lastOffset - baseOffset),
+        try tail.hasValidChecksum(header, at: position)
+      {
+        read.largestTimestamp = header.maxTimestamp
+        read.offsetOfLargest = relative
+      }
+      position += header.totalSize
     }
     return read
   }
