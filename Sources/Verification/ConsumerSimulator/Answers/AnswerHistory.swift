@@ -54,6 +54,8 @@ final class AnswerHistory {
     try results.catchUp([.searchIndex, .notifications])
     try results.advance(.timeline, LaggingResults.partitions[0], by: .max)
     for viewer: UserID in [2, 4] { try readPages(as: viewer, isCurrent: false) }
+    try results.catchUp([.timeline])
+    try readPages(as: 1, isCurrent: true)
   }
 
   private func startGateway() {

@@ -96,6 +96,7 @@ struct Neighbours {
     case 25: return (post.author, .unmuteThread(top))
     case 26..<29: return (owner, .post(text: text))
     case 29 where count > 80: return (5, .deleteAccount)
+    case 30..<36 where count > 140: return (owner, .mute(guest))
     default: return (pick([user, guest]), .comment(posts.last ?? post, text: text))
     }
   }
