@@ -65,6 +65,7 @@ final class ErasureWorkload: Workload {
 
   func conclude() throws {
     storm.standby?.awaitAllInSync("X5")
+    giveUpWhatIsSetAside()
     let host = makeHost(killedAfter: .seconds(120))
     hindrance = possibleHindrances.randomElement(using: &random)
     do {
@@ -79,6 +80,23 @@ final class ErasureWorkload: Workload {
   }
 
   func count(into counters: inout WorldCounters) { counters.eraser = self.counters }
+
+  /// An erasure does not reach what brokers have set aside, which stays for a week. So the operator lowers that time,
+  /// and restarts them.
+  private func giveUpWhatIsSetAside() {
+    let cluster = storm.cluster
+    let folders = storm.present.flatMap { (try? cluster.hosts[$0].disk.list("/data")) ?? [] }
+    let replicas = cluster.nodes.flatMap { $0?.replicas ?? [] }
+    let pieces = replicas.flatMap { cluster.manifest(of: $0.id)?.setAside ?? [] }
+    guard !pieces.isEmpty || folders.contains(where: { $0.hasSuffix("-stray") }) else { return }
+    for index in storm.present {
+      cluster.ownSettings[index] = ["streamsocial.stray.retention.ms=1"]
+      region.kill(index)
+      region.start(index)
+      storm.awaitAllInSync("X5")
+    }
+    storm.run(for: .seconds(1))
+  }
 
   private func makeHost(killedAfter life: TimeSpan) -> SimulatedEraserHost {
     SimulatedEraserHost(region, mirror: mirror, killedAfter: life, seed: random.next())
