@@ -15,9 +15,14 @@ struct OffloadMark {
   var upTo: Offset
   /// The epochs of the records below `upTo`. No scan of the segments could find them again.
   var epochs: EpochCache
+  /// A second copy of the producers' snapshot at `upTo`, for the same reason. Empty in a mark of release 0.4.
+  var snapshot: [UInt8] = []
+
+  /// Release 0.4 skips a word of the first line that is no number.
+  private static let snapshotPrefix = "producers:"
 
   var bytes: [UInt8] {
-    let text = "\(start) \(upTo)\n\(epochs.checkpoint)"
+    let text = "\(start) \(upTo) \(Self.snapshotPrefix)\(Base64.text(snapshot))\n\(epochs.checkpoint)"
     return Array("\(Self.checksum(text))\n\(text)".utf8)
   }
 
@@ -34,9 +39,12 @@ struct OffloadMark {
     let parts = String(decoding: content ?? [], as: UTF8.self).split(separator: "\n", maxSplits: 1)
     if parts.count == 2, parts[0] == checksum(parts[1]) {
       let lines = parts[1].split(separator: "\n", maxSplits: 1)
-      let numbers = lines.first?.split(separator: " ").compactMap { Int64($0) } ?? []
+      let words = lines.first?.split(separator: " ") ?? []
+      let numbers = words.compactMap { Int64($0) }
+      let encoded = words.first { $0.hasPrefix(snapshotPrefix) }?.dropFirst(snapshotPrefix.count)
+      let snapshot = encoded.flatMap { Base64.bytes(String($0)) } ?? []
       if numbers.count == 2, let epochs = lines.last.flatMap({ EpochCache(checkpoint: String($0)) }) {
-        return OffloadMark(start: Offset(numbers[0]), upTo: Offset(numbers[1]), epochs: epochs)
+        return OffloadMark(start: Offset(numbers[0]), upTo: Offset(numbers[1]), epochs: epochs, snapshot: snapshot)
       }
     }
     let names = try io { () throws(FileError) in try files.list(folder) }

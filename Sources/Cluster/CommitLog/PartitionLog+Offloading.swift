@@ -19,6 +19,18 @@ extension PartitionLog {
     if all != epochs { (epochs, areEpochsUnwritten) = (all, true) }
   }
 
+  /// Takes the producers from the mark, because no snapshot is usable. Returns the offset at which they had that state.
+  func loadProducersFromMark(trustedUpTo: Offset) throws(LogError) -> Offset? {
+    guard let mark = try OffloadMark.read(in: directory, fileSystem),
+      mark.upTo >= segments[0].baseOffset, mark.upTo <= trustedUpTo,
+      let table = ProducerStateTable(snapshot: mark.snapshot)
+    else { return nil }
+    producers = table
+    // A full disk must not stop the start.
+    try? writeSnapshot(at: mark.upTo)
+    return mark.upTo
+  }
+
   /// Call it before the first segment gets another base offset in any other way.
   func removeOffloadMark() throws(LogError) {
     offloadedBelow = .zero
@@ -64,21 +76,34 @@ extension PartitionLog {
   }
 
   /// Begins to remove the segments below `end`, which is the base offset of a segment.
-  package func draft(offloadingBelow end: Offset, in owner: LogDirectory) -> OffloadDraft {
-    draft(start: logStartOffset, upTo: end, epochs, producers: nil, in: owner)
+  ///
+  /// Returns nil if the producers' snapshot there is damaged. It removes that file, so that another end is chosen.
+  package func draft(offloadingBelow end: Offset, in owner: LogDirectory) -> OffloadDraft? {
+    let path = directory + "/" + LogSegment.name(end) + ".snapshot"
+    guard let snapshot = try? fileSystem.contents(of: path, upTo: LogSegment.longestIndex) else { return nil }
+    guard ProducerStateTable(snapshot: snapshot) != nil else {
+      try? fileSystem.unlink(path)
+      return nil
+    }
+    let mark = OffloadMark(start: logStartOffset, upTo: end, epochs: epochs, snapshot: snapshot)
+    return draft(mark, producers: nil, in: owner)
   }
 
   /// Begins to replace the whole log by an empty one at `end`, whose earlier records are in a bucket.
   ///
   /// - Parameter owner: its files may use the disk's reserve, because this frees space.
   package func draft(
-    start: Offset, upTo end: Offset, _ epochs: EpochCache, producers: ProducerStateTable?, in owner: LogDirectory
+    start: Offset, upTo end: Offset, _ epochs: EpochCache, producers: ProducerStateTable, in owner: LogDirectory
   ) -> OffloadDraft {
-    var epochs = epochs
-    epochs.truncate(to: end)
+    let mark = OffloadMark(start: start, upTo: end, epochs: epochs, snapshot: producers.snapshot())
+    return draft(mark, producers: producers, in: owner)
+  }
+
+  private func draft(_ mark: OffloadMark, producers: ProducerStateTable?, in owner: LogDirectory) -> OffloadDraft {
+    var mark = mark
+    mark.epochs.truncate(to: mark.upTo)
     return OffloadDraft(
-      mark: OffloadMark(start: start, upTo: end, epochs: epochs), producers: producers, folder: directory,
-      generation: truncations, files: owner.fileSystem)
+      mark: mark, producers: producers, folder: directory, generation: truncations, files: owner.fileSystem)
   }
 
   /// From now on, the draft's records are read from the bucket. Returns false if the log has changed too much.
@@ -90,9 +115,9 @@ extension PartitionLog {
     // An open that finds no segment at the mark takes the later ones for damage.
     if draft.producers != nil, logEndOffset >= end { try truncate(to: copiedUpTo) }
     try io { () throws(FileError) in
-      if let producers = draft.producers {
+      if draft.producers != nil {
         // No segment could give these producers again after a power failure.
-        try fileSystem.replace(draft.snapshotPath, with: producers.snapshot(), durable: true)
+        try fileSystem.replace(draft.snapshotPath, with: draft.mark.snapshot, durable: true)
       }
       try fileSystem.rename(draft.path, to: directory + "/" + OffloadMark.name)
     }

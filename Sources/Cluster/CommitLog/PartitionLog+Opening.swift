@@ -151,6 +151,7 @@ extension PartitionLog {
       try io { () throws(FileError) in try fileSystem.unlink(path) }
       snapshots.removeLast()
     }
+    if snapshots.last != from { from = try loadProducersFromMark(trustedUpTo: trustedUpTo) ?? from }
     for segment in segments[segmentIndex(for: from)...] {
       let isRebuilt =
         from <= segment.baseOffset && (rebuilding.contains(segment.baseOffset) || !segment.hasTransactionIndex)

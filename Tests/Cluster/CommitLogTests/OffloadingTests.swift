@@ -40,3 +40,43 @@ import Testing
   #expect(try ends(after: 3001) == [Offset(1)])
   #expect(try ends(after: 3501) == [Offset(1), Offset(2)])
 }
+
+/// A tiered log whose first segment has ended after the five records of producer 7.
+private struct EndedSegment {
+  static let snapshot = "/data/posts-0/00000000000000000005.snapshot"
+  let disk = MemoryFileSystem()
+  let log: PartitionLog
+
+  init() throws {
+    var config = LogConfig()
+    config.isTiered = true
+    config.localRetentionMs = 0
+    try disk.makeDirectory("/data")
+    log = try openLog(disk, config, at: "/data/posts-0")
+    try log.add(try makeBatch(5, producer: 7, epoch: 0, sequence: 0))
+    try #require(try log.offloadableEnds(now: start + 1000, highWatermark: Offset(5), mayRoll: true) == [Offset(5)])
+  }
+
+  func draft() -> OffloadDraft? {
+    log.draft(offloadingBelow: Offset(5), in: LogDirectory(path: "/data", fileSystem: disk))
+  }
+
+  func damageSnapshot() { disk.flipBit(of: Self.snapshot, at: 20, bit: 0) }
+}
+
+@Test(arguments: [true, false]) func theProducersOfOffloadedRecordsOutliveTheirSnapshot(isMissing: Bool) throws {
+  let ended = try EndedSegment()
+  let draft = try #require(ended.draft())
+  try #require(draft.write() == nil)
+  try #require(try ended.log.commit(draft))
+  if isMissing { try ended.disk.unlink(EndedSegment.snapshot) } else { ended.damageSnapshot() }
+  let reopened = try openLog(ended.disk, at: "/data/posts-0")
+  #expect(reopened.sizeInBytes == 0)
+  #expect(reopened.producers.producer(ProducerID(7))?.lastSequence == 4)
+}
+
+@Test func segmentsStayIfTheSnapshotAfterThemIsDamaged() throws {
+  let ended = try EndedSegment()
+  ended.damageSnapshot()
+  #expect(ended.draft() == nil)
+}

@@ -28,7 +28,8 @@ extension PartitionTier {
       else { return done(nil) }
       verify(stored.pieces(in: min(log.localStartOffset, end)..<end)) { [self] failure in
         guard failure == nil, partition.isServed else { return done(failure) }
-        commit(log.draft(offloadingBelow: end, in: data.storage.directory), done) { [self] draft in
+        guard let draft = log.draft(offloadingBelow: end, in: data.storage.directory) else { return done(nil) }
+        commit(draft, done) { [self] draft in
           reader.use(stored)
           data.loop.offload(draft.sync) { [self] error in
             if let error { failed(.file(error), done) } else { removeSegments(of: draft, done) }

@@ -49,8 +49,6 @@ package struct Encounter: Hashable, Sendable, CustomStringConvertible {
     case (.growth, .event(.powerLossOfJoiner)): "the accident is staged for exactly three nodes"
     case (.backup, .driftingClocks), (.mirror, .driftingClocks):
       "its claims name a time of the brokers' clocks, so it meets setClockWrong instead"
-    case (.tiers, .damagedSnapshot):
-      "a known fault: the replica forgets the producers' batches that are only in the bucket (P14)"
     default: nil
     }
   }

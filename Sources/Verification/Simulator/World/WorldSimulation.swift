@@ -96,7 +96,6 @@ extension NodeWorld {
     let excluded = Encounter.all.filter { features.contains($0.feature) && $0.exclusion != nil }.map(\.accident)
     disturbances.removeAll { excluded.contains(.event($0.kind)) }
     deeds.removeAll { excluded.contains(.deed($0)) }
-    if excluded.contains(.damagedSnapshot) { snapshotDamage = 0 }
     if excluded.contains(.driftingClocks) {
       clockRates = NodeWorld().clockRates
       wallClockSkews = NodeWorld().wallClockSkews
