@@ -265,7 +265,7 @@ extension ActiveController {
       response.errorCode = error.rawValue
       return response
     }
-    let start = image.nextProducerID.rawValue
+    let start = max(image.nextProducerID.rawValue, lowestProducerID)
     let (next, overflow) = start.addingReportingOverflow(Int64(configuration.producerIDBlockSize))
     guard !overflow else {
       response.errorCode = ErrorCode.unknownServerError.rawValue

@@ -4,7 +4,7 @@ import Primitives
 import Settings
 import Wire
 
-/// What lets a cluster with a bucket tell itself from its copies. Any new controller may be the first one of a copy.
+/// What lets a cluster tell itself from its copies. Any new controller may be the first one of a copy.
 extension ActiveController {
   /// Adds a term to the cluster's `Lineage`.
   ///
@@ -18,22 +18,19 @@ extension ActiveController {
     let isOfCopy = configuration.copiedEnd.map { earlierEnd <= $0 } ?? false
     // The end of a catalog of release 0.4 also counts the quorum's own records.
     lineage.beginTerm(draw.next(), at: lineage.isEmpty ? nextOffset : earlierEnd, isOfCopy: isOfCopy)
-    var records = [MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteHistory.name, lineage.text)]
-    var mayBeCopy = earlierEnd > .zero
-    if flaw("a copy gives out producer ids again") { mayBeCopy = false }
-    if mayBeCopy { records.append(skipProducerIDs(using: &draw)) }
-    append(records, at: now, into: &effects)
+    let record = MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteHistory.name, lineage.text)
+    append([record], at: now, into: &effects)
   }
 
-  /// The record that leaves out a random number of ids. Another history may have given out the next ones, and a new
+  /// The lowest producer id that this controller may give out. Another history may have used the next ones, and a new
   /// producer with such an id could have its batches dropped as duplicates.
-  private func skipProducerIDs(using draw: inout RandomSource) -> MetadataRecord {
-    let skipped = Int64.random(in: (1 << 28)..<(1 << 32), using: &draw)
-    var record = ProducerIdsRecord()
-    record.brokerId = -1
-    record.brokerEpoch = -1
-    record.nextProducerId = image.nextProducerID.rawValue.adding(clamping: skipped)
-    return .producerIds(record)
+  ///
+  /// The gap is random, because two copies have the same state, cannot ask each other, and may have wrong clocks.
+  func firstSafeProducerID(after earlierEnd: Offset) -> Int64 {
+    if flaw("a copy gives out producer ids again") { return 0 }
+    guard earlierEnd > .zero else { return 0 }
+    var draw = random.stream("producer ids")
+    return image.nextProducerID.rawValue.adding(clamping: Int64.random(in: (1 << 28)..<(1 << 32), using: &draw))
   }
 
   /// Refuses a change of the settings for all brokers that would make the cluster forget its past.

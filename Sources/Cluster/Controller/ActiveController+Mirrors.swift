@@ -111,10 +111,12 @@ extension ActiveController {
   /// Every cluster counts producer ids from 0. A new producer with the id of a copied one could have its batches
   /// dropped as duplicates. So the first mirror moves this cluster to a random range of 2⁴⁰ ids.
   private mutating func leaveCommonProducerIDs(at now: Instant, into effects: inout [ControllerEffect]) {
-    guard image.nextProducerID.rawValue >> 40 == 0, !flaw("a mirror keeps its producer ids") else { return }
+    // New controllers skip ids, so an old cluster may have left the first range without a mirror.
+    let commonRanges: Int64 = 1 << 8
+    guard image.nextProducerID.rawValue >> 40 < commonRanges, !flaw("a mirror keeps its producer ids") else { return }
     var record = ProducerIdsRecord()
     (record.brokerId, record.brokerEpoch) = (-1, -1)
-    record.nextProducerId = Int64.random(in: 1..<(1 << 22), using: &random) << 40
+    record.nextProducerId = Int64.random(in: commonRanges..<(1 << 22), using: &random) << 40
     append([.producerIds(record)], at: now, into: &effects)
   }
 

@@ -74,6 +74,8 @@ public struct ActiveController: Sendable {
   var balancer = Balancer()
   var mutations: MutationQuotas
   var mirrorFence: MirrorFence
+  /// Lower ids may belong to another history of the cluster.
+  var lowestProducerID: Int64 = 0
   var random: RandomSource
 
   init(
@@ -98,6 +100,7 @@ public struct ActiveController: Sendable {
     if image.features.isEmpty {
       append(configuration.bootstrapFeatures.map { .featureLevel($0.name, $0.level) }, at: now, into: &effects)
     }
+    lowestProducerID = firstSafeProducerID(after: earlierEnd)
     beginTerm(after: earlierEnd, at: now, into: &effects)
     for broker in image.sortedBrokers where !broker.fenced {
       sessions[broker.id] = BrokerSession(lastContact: now)

@@ -215,7 +215,9 @@ import Wire
       #expect(response.errorCode == 0 && response.producerIdLen == 1000)
       starts.append(response.producerIdStart)
     }
-    #expect(starts == [0, 1000, 2000])
+    #expect(starts.prefix(2) == [0, 1000])
+    // The second controller may be that of a copy, whose original has gone on from 2000.
+    #expect(starts.last ?? 0 > 1 << 28)
     var stale = AllocateProducerIdsRequest()
     stale.brokerId = 1
     stale.brokerEpoch = 0

@@ -116,7 +116,7 @@ final class Operator: Workload {
       throw Violation(text: "O2: \(foreign.place) has a record of another history at \(foreign.offset)")
     }
     let producers = Set(logs.values.flatMap(\.values).map(\.header.producerID))
-    if storm.world.hasBucket, let record = abandoned.first(where: { producers.contains($0.producer) }) {
+    if let record = abandoned.first(where: { producers.contains($0.producer) }) {
       throw Violation(text: "O2: two histories have given out the producer id \(record.producer)")
     }
   }
