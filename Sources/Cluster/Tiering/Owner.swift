@@ -9,6 +9,9 @@ package struct Owner: Equatable, Sendable {
   /// Milliseconds since 1970. Nil if the bucket has no such object, and its catalog stands in.
   package let writtenAt: Int64?
 
+  /// The time after which a running cluster's metadata has grown, so that its next stamp is a new one.
+  package static let stampDelay = TimeSpan.seconds(2)
+
   package init(_ stamp: Stamp, writtenAt: Int64?) {
     self.stamp = stamp
     self.writtenAt = writtenAt

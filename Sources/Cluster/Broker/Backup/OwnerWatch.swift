@@ -11,6 +11,7 @@ import Wire
 /// | the owner's stamp is | the broker |
 /// |---|---|
 /// | its own | writes the present one if that is due, and works in the bucket |
+/// | its own, of an earlier term | after its start, first gives a running original the time to renew it |
 /// | abandoned | deletes the other history's reports, and goes on as above |
 /// | foreign | stops its work there. If that still holds with the newest metadata, it reports a fork |
 ///
@@ -23,14 +24,17 @@ final class OwnerWatch {
   private let barrier: MetadataBarrier
   /// The other history's mark, while the bucket is known to be its.
   private var rival: Owner?
+  private let startedAt: Instant
 
   private var bucket: Bucket { tiers.bucket }
   private var cluster: ClusterView { data.cluster }
+  private var heartbeat: TimeSpan { min(tiers.interval / 2, .seconds(10)) }
 
   init(_ tiers: Tiers, _ data: DataLoop, _ barrier: MetadataBarrier) {
     self.tiers = tiers
     self.data = data
     self.barrier = barrier
+    startedAt = data.loop.now
   }
 
   /// Looks at the owner now, and then regularly.
@@ -38,7 +42,7 @@ final class OwnerWatch {
     guard cluster.knowsHistory else { return look(after: .milliseconds(50)) }
     check(renews: cluster.image.liveBrokers.first?.id == cluster.nodeID) { [weak self] failure in
       guard let self else { return }
-      look(after: min(tiers.interval / 2, .seconds(failure == nil ? 10 : 1)))
+      look(after: failure == nil ? heartbeat : min(heartbeat, .seconds(1)))
     }
   }
 
@@ -52,15 +56,24 @@ final class OwnerWatch {
       guard let failure, failure.kind == .conflict, attempts > 1 else { return done(failure) }
       self?.check(attempts: attempts - 1, done)
     }
+    let askedAt = data.now
     readOwner(done) { [self] owner, tag in
       guard cluster.knowsHistory else { return done(Self.lacksMetadata) }
       switch owner.relation(to: cluster.lineage) {
       case .own where !owner.isOutdated(by: cluster.stamp, renews: renews): noteOwnership(done)
+      case .own where mayStillRun(owner, askedAt: askedAt):
+        data.deadlines.add(data.now + .milliseconds(250)) { [weak self] in self?.check(renews: renews, done) }
       case .own: writeOwner(replacing: tag, retry)
       case .abandoned: takeOver(replacing: tag, retry)
       case .foreign: confirmFork(with: owner, done)
       }
     }
+  }
+
+  /// Whether this process may have started on a fresh snapshot of a cluster that has not renewed its stamp since.
+  private func mayStillRun(_ owner: Owner, askedAt: Instant) -> Bool {
+    guard tiers.ownership != .own, owner.writtenAt != nil, owner.stamp.term != cluster.stamp.term else { return false }
+    return askedAt < startedAt + Owner.stampDelay + heartbeat
   }
 
   /// Calls `next` with the owner and its object's tag. Calls `done` after a failure.
