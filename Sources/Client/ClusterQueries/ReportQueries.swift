@@ -43,6 +43,28 @@ package struct ReportQueries {
     return reports
   }
 
+  /// The folders, on disks and in the bucket, in which the running brokers keep records of these topics outside of
+  /// their logs. Apache Kafka and releases before 0.5 name none.
+  package func placesSetAside(of topics: [String]) throws -> [(broker: Int32, path: String)] {
+    var request = DescribeLogDirsRequest.forMirrors
+    request.topics = topics.map { name in
+      var topic = DescribeLogDirsRequest.DescribableLogDirTopic()
+      topic.topic = name
+      return topic
+    }
+    let answers = cluster.sendToAll(request, versions: 2...Int16.max)
+    var places: [(broker: Int32, path: String)] = []
+    for (broker, answer) in zip(cluster.metadata.brokers.keys.sorted(), answers) {
+      if case .failure(let error) = answer, error.kind == .unsupported { continue }
+      for result in try answer.get().results {
+        guard result.errorCode == 0 else { throw QueryError(.passing, "broker \(broker) cannot list its directory") }
+        // The request names no partition, so neither does a broker that does not know the question.
+        if result.topics.contains(where: { !$0.partitions.isEmpty }) { places.append((broker, result.logDir)) }
+      }
+    }
+    return places
+  }
+
   /// The bytes of each partition in the metadata, on each broker that answers.
   package func replicaSizes() -> [TopicPartition: [Int32: Int64]] {
     var request = DescribeLogDirsRequest()

@@ -43,11 +43,6 @@ package struct Manifest: Equatable, Sendable {
   var namedPieces: [Piece] { pieces + setAside }
   var isOrdered: Bool { zip(pieces, pieces.dropFirst()).allSatisfy { $0.end <= $1.end } }
 
-  /// Whether it keeps pieces aside that may have copies of records which the log has deleted below `offset`.
-  package func keepsCopies(below offset: Offset) -> Bool {
-    [.otherHistory, .unexplained].contains(asideReason) && setAside.contains { $0.base < offset }
-  }
-
   /// The place of the first piece that has records from this offset on.
   package func place(of offset: Offset) -> Int { pieces.binarySearch { $0.end > offset } }
 

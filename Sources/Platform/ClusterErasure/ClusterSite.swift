@@ -129,6 +129,7 @@ package final class ClusterSite: ErasureSite {
         }
       }
     }
+    try checkNothingIsSetAside()
     return Dictionary(uniqueKeysWithValues: logs.map { ($0, largest[$0.place] ?? .max) })
   }
 
@@ -136,7 +137,22 @@ package final class ClusterSite: ErasureSite {
   /// reports of the brokers that have a bucket.
   package func waitForDeletedFiles() throws -> [BucketReport] {
     try pause(milliseconds: ErasureTopics.deleteDelayMilliseconds + 500)
-    return try waitForDeletedObjects()
+    let reports = try waitForDeletedObjects()
+    try checkNothingIsSetAside()
+    return reports
+  }
+
+  /// Throws `CopiesSetAside`. It waits a little, because the folder of a replica that has just moved goes by itself.
+  private func checkNothingIsSetAside() throws {
+    for holder in try [cluster] + (isStandby ? [] : mirrors.all()) {
+      let deadline = now + 3000
+      while true {
+        let places = try holder.ask { try $0.reports.placesSetAside(of: topics.names) }
+        if places.isEmpty { break }
+        guard now < deadline else { throw CopiesSetAside(servers: holder.servers, places: places) }
+        try pause(milliseconds: 500)
+      }
+    }
   }
 
   @discardableResult

@@ -30,9 +30,12 @@ final class LogsHandler {
 
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
     if request.wantsMirrors {
+      let topics = Set(request.topics?.map(\.topic) ?? [])
+      let search = SetAsideSearch(topics: topics, partitions, bucketAddress: store?.address)
       return context.reply(of: (mirrors.reports, bucketReport)) { mirrors, bucket in
         var response = DescribeLogDirsResponse(mirrors: mirrors)
         response.bucket = bucket
+        if let search { response.results = search.results() }
         return response
       }
     }

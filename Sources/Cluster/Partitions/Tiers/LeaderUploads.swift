@@ -345,7 +345,7 @@ final class LeaderUploads {
   func add(to figures: inout Tiers.Figures) {
     figures.storedBytes = figures.storedBytes.flatMap { manifest?.pieces.reduce($0) { $0 + $1.recordBytes } }
     let start = log.logStartOffset
-    let hasDeletedRecords = manifest?.pieces.first?.base ?? start < start || manifest?.keepsCopies(below: start) == true
+    let hasDeletedRecords = manifest?.pieces.first?.base ?? start < start
     if start > .zero, hasDeletedRecords || isDeleting || core.mayHaveLeftovers {
       figures.pendingDeletions += 1
     }

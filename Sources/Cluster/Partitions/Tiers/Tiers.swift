@@ -145,6 +145,11 @@ package final class Tiers {
     return figures
   }
 
+  /// The partition's folder in the bucket, if this broker leads it and has set pieces aside there.
+  package func folderWithPiecesAside(of partition: HostedPartition) -> String? {
+    tiers[partition.id]?.uploads?.manifest?.setAside.isEmpty == false ? bucket.layout.folder(of: partition.id) : nil
+  }
+
   /// A failure is a problem when it has lasted this long.
   package var patience: TimeSpan { longestPause }
 

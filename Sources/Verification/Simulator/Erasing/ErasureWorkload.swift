@@ -1,5 +1,6 @@
 import ClusterErasure
 import ClusterQueries
+import CommitLog
 import Erasure
 import Primitives
 import Sinks
@@ -65,8 +66,7 @@ final class ErasureWorkload: Workload {
 
   func conclude() throws {
     storm.standby?.awaitAllInSync("X5")
-    giveUpWhatIsSetAside()
-    let host = makeHost(killedAfter: .seconds(120))
+    let host = makeHost(killedAfter: .seconds(240))
     hindrance = possibleHindrances.randomElement(using: &random)
     do {
       try postAndDelete(on: host)
@@ -81,21 +81,23 @@ final class ErasureWorkload: Workload {
 
   func count(into counters: inout WorldCounters) { counters.eraser = self.counters }
 
-  /// An erasure does not reach what brokers have set aside, which stays for a week. So the operator lowers that time,
-  /// and restarts them.
-  private func giveUpWhatIsSetAside() {
-    let cluster = storm.cluster
-    let folders = storm.present.flatMap { (try? cluster.hosts[$0].disk.list("/data")) ?? [] }
-    let replicas = cluster.nodes.flatMap { $0?.replicas ?? [] }
-    let pieces = replicas.flatMap { cluster.manifest(of: $0.id)?.setAside ?? [] }
-    guard !pieces.isEmpty || folders.contains(where: { $0.hasSuffix("-stray") }) else { return }
-    for index in storm.present {
-      cluster.ownSettings[index] = ["streamsocial.stray.retention.ms=1"]
-      region.kill(index)
-      region.start(index)
-      storm.awaitAllInSync("X5")
+  /// Does what the eraser's refusal says: deletes the folders of disks, and lowers the time for which the bucket keeps
+  /// pieces aside.
+  private func giveUp(_ copies: CopiesSetAside) {
+    let isHere = copies.servers == region.name
+    guard let holder = isHere ? storm : storm.standby, let nodes = isHere ? region : mirror else { return }
+    let data = "/data/"
+    for (broker, path) in copies.places where path.hasPrefix(data) {
+      let directory = LogDirectory(path: "/data", fileSystem: holder.cluster.hosts[Int(broker) - 1].disk)
+      try? directory.removeFolder(named: String(path.dropFirst(data.count)))
     }
-    storm.run(for: .seconds(1))
+    guard copies.places.contains(where: { !$0.path.hasPrefix(data) }) else { return }
+    for index in holder.present {
+      holder.cluster.ownSettings[index] = ["streamsocial.stray.retention.ms=1"]
+      nodes.kill(index)
+      nodes.start(index)
+      holder.awaitAllInSync("X5")
+    }
   }
 
   private func makeHost(killedAfter life: TimeSpan) -> SimulatedEraserHost {
@@ -135,7 +137,13 @@ final class ErasureWorkload: Workload {
   /// Waits as `erase --now` does, because a killed eraser counts as alive for a while.
   private func eraseWhenUncontested(on host: SimulatedEraserHost) throws {
     while true {
-      do { return try erase(on: host) } catch ErasureError.contested { try host.pause(milliseconds: 1000) }
+      do {
+        return try erase(on: host)
+      } catch ErasureError.contested {
+        try host.pause(milliseconds: 1000)
+      } catch let copies as CopiesSetAside {
+        giveUp(copies)
+      }
     }
   }
 
