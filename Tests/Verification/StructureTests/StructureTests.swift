@@ -234,12 +234,14 @@ private func unseeded(_ file: SourceText) -> [Int] {
   func names(after opening: String, in module: String) throws -> Set<String> {
     Set(
       try SourceText.files(of: module).flatMap { file in
-        SourceText.withoutComments(file.text).components(separatedBy: opening + "\"").dropFirst().map {
-          String($0.prefix { $0 != "\"" })
-        }
+        SourceText.withoutComments(file.text).components(separatedBy: opening).dropFirst()
+          .map { $0.drop(while: \.isWhitespace) }.filter { $0.first == "\"" }
+          .map { String($0.dropFirst().prefix { $0 != "\"" }) }
       })
   }
-  for (modules, simulator) in [(reached + ["Takeover", "ClusterQueries", "ClusterErasure", "Redundancy"], "Simulator"), (["Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Feeds", "Erasure"], "ConsumerSimulator")] {
+  let cluster = reached + ["Takeover", "ClusterQueries", "ClusterErasure", "Redundancy"]
+  let platform = ["Social", "Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Feeds", "Erasure"]
+  for (modules, simulator) in [(cluster, "Simulator"), (platform, "ConsumerSimulator")] {
     let planted = try modules.reduce(into: Set<String>()) { all, module in
       all.formUnion(try names(after: "flaw(", in: module))
     }
