@@ -356,7 +356,7 @@ def test_the_timeline_is_read_zoomed_and_paused_by_keyboard(browser):
         for _ in range(5):
             page.keyboard.press("ArrowLeft")
         text = slider.get_attribute("aria-valuetext")
-        assert re.search(r"degraded, in [\d,]+/s, out .*median .* ms", text), text
+        assert re.search(r"degraded, in [\d,]+/s, out .*median of 10 s .* ms, slowest of 1 s ", text), text
         page.keyboard.press("Home")
         assert slider.get_attribute("aria-valuenow") == "0"
         page.keyboard.press("Escape")

@@ -17,8 +17,8 @@ const listedMax = 60;
 const readings = [
   ["in", "eventsInPerSecond", "chart-in", perSecond],
   ["out", "eventsOutPerSecond", "chart-out", perSecond],
-  ["median", "producePercentile50", "chart-p50", latency],
-  ["slowest", "produceMax", "chart-max", latency],
+  ["median of 10 s", "producePercentile50", "chart-p50", latency],
+  ["slowest of 1 s", "produceMax", "chart-max", latency],
   ["errors", "errorsPerSecond", "chart-error", perSecond],
   ["lag", "lagMilliseconds", "chart-lag", lagSpan],
 ];
