@@ -15,6 +15,10 @@ def new_id(at=None):
     return str(uuid.UUID(int=value))
 
 
+def post(user, text, **more):
+    return {"type": "post", "user_id": user, "text": text, **more}
+
+
 class GatewayClient:
     def __init__(self, port):
         self.port = port

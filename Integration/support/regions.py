@@ -2,7 +2,6 @@
 
 import json
 import pathlib
-import re
 import shlex
 import struct
 import subprocess
@@ -12,7 +11,8 @@ from typing import Any
 import confluent_kafka
 
 from .cluster import Cluster
-from .paths import PROGRAM, ROOT
+from .manual import blocks
+from .paths import PROGRAM
 from .waiting import until
 
 
@@ -20,8 +20,8 @@ class Guide:
     """Runs the `streamsocial` commands of a guide in their order, with the addresses of real clusters."""
 
     def __init__(self, page: str, directory: pathlib.Path, **clusters: Cluster) -> None:
-        blocks = re.findall(r"^```\n(.*?)^```$", (ROOT / "docs" / "guides" / page).read_text(), re.M | re.S)
-        self.lines = [line for block in blocks for line in block.splitlines() if line.startswith("streamsocial ")]
+        lines = "".join(blocks(f"guides/{page}")).splitlines()
+        self.lines = [line for line in lines if line.startswith("streamsocial ")]
         self.directory, self.clusters = directory, clusters
 
     def run(self, expected_words: str, *more: object, code: int = 0) -> str:

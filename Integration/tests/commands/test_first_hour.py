@@ -15,16 +15,12 @@ from support.apache_kafka import started_on_copy
 from support.cluster import BROKERS
 from support.commands import ok, run
 from support.groups import Group
+from support.manual import blocks
 from support.paths import ROOT
 from support.transactions import ManualProducer, read_committed
 from support.waiting import until
 
 pytestmark = pytest.mark.long
-
-
-def blocks(page, language=""):
-    text = (ROOT / page).read_text()
-    return re.findall(rf"^```{language}\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)
 
 
 @pytest.fixture
@@ -52,7 +48,7 @@ def test_the_first_topic_can_be_pasted(start_cluster):
     """Runs the page's commands line by line, except those that start and stop a cluster on the default ports, and
     `traffic`."""
     cluster = start_cluster()
-    (block,) = [block for block in blocks("docs/start/first-topic.md") if "topics create posts" in block]
+    (block,) = [block for block in blocks("start/first-topic.md") if "topics create posts" in block]
     lines = [line for line in block.splitlines() if not re.search(r" (up|down|traffic)\b", line)]
     assert len(lines) >= 7 and not any(line.startswith("$") for line in lines)
     environment = {**os.environ, "STREAMSOCIAL_CLUSTER": str(cluster.directory)}
@@ -171,7 +167,7 @@ def here(cluster, text):
 
 
 def test_the_python_example_works(cluster):
-    program = "\n".join(blocks("docs/start/connect.md", "python"))
+    program = "\n".join(blocks("start/connect.md", "python"))
     run(cluster.program, "topics", "create", "posts", "-b", cluster.bootstrap, "--if-not-exists")
     program = here(cluster, program).replace('"readers"', '"python"')
     ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
@@ -180,7 +176,7 @@ def test_the_python_example_works(cluster):
 
 @pytest.mark.kafka_tools
 def test_the_java_example_works(cluster, kafka_tools, tmp_path):
-    (program,) = blocks("docs/start/connect.md", "java")
+    (program,) = blocks("start/connect.md", "java")
     run(cluster.program, "topics", "create", "posts", "-b", cluster.bootstrap, "--if-not-exists")
     (tmp_path / "Hello.java").write_text(here(cluster, program).replace('"readers"', '"java"'))
     words = ["java", "-cp", f"{kafka_tools.home}/libs/*", tmp_path / "Hello.java"]
@@ -248,7 +244,7 @@ def test_a_topic_is_backed_up_and_restored(cli, topic, tmp_path):
     cli("produce", topic, "-q", "-p", 1, "-f", "%v{hex}\\n", given="ff00\n")
     shown = ("-e", "-f", "%p %o %d %k %v{hex} %h\\n")
     wanted = sorted(cli("consume", topic, *shown).text.splitlines())
-    text = "\n".join(blocks("docs/guides/backup.md", "sh"))
+    text = "\n".join(blocks("guides/backup.md", "sh"))
     save, load = re.findall(r"^streamsocial (topics (?:save|restore) .*)$", text, re.M)
     file = tmp_path / "posts.jsonl"
     words = lambda line: [{"posts": topic, "posts-again": f"{topic}-again", "posts.jsonl": file}.get(word, word) for word in line.split()]
@@ -262,7 +258,7 @@ def test_a_whole_cluster_is_backed_up_and_restored(cluster, cli, topic, tmp_path
     cli("produce", topic, "--raw", "-q", given="a\nb\nc\n")
     cli("consume", topic, "-g", f"{topic}-g", "-n", 2, "-e")
     before = offsets(cluster, f"{topic}-g", "-b", cluster.bootstrap)
-    commands = "\n".join(blocks("docs/guides/backup.md", "sh"))
+    commands = "\n".join(blocks("guides/backup.md", "sh"))
     (pack,) = re.findall(r"^tar -czf .*$", commands, re.M)
     (unpack,) = re.findall(r"^tar -xzf .*$", commands, re.M)
     cluster.down()

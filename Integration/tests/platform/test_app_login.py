@@ -8,10 +8,12 @@ import time
 
 import pytest
 
+from support.gateway import post
+from support.paths import PLATFORM
+from support.platform_processes import Gateway
 from support.ports import free_port
 from support.waiting import until
 from support.web_tokens import Key, encoded, openssl
-from test_gateway import PROGRAM, Gateway, post
 
 SECRET = b"the secret of the app's login"
 CLAIMS = {"iss": "https://login.example", "aud": "social", "sub": "auth0|ada"}
@@ -108,7 +110,7 @@ def test_users_may_be_numbers_and_nobody_becomes_a_server(gateway):
 
 def test_our_own_tokens_still_work(gateway, scratch):
     made = subprocess.run(
-        [PROGRAM, "token", "--user", CLAIMS["sub"], "--data-dir", scratch], capture_output=True, text=True, check=True
+        [PLATFORM, "token", "--user", CLAIMS["sub"], "--data-dir", scratch], capture_output=True, text=True, check=True
     )
     assert status(gateway, made.stdout.strip()) == 200
 
@@ -133,6 +135,6 @@ def test_wrong_options_are_explained(gateway, keys, scratch):
         (["--jwt-key", scratch / "secret", *RULES], "--jwt-secret"),
         (["--jwt-key", scratch / "missing", *RULES], "No such file"),
     ]:
-        words = [PROGRAM, "gateway", "--port", free_port(), "-b", gateway.words[5], "--data-dir", scratch, *options]
+        words = [PLATFORM, "gateway", "--port", free_port(), "-b", gateway.words[5], "--data-dir", scratch, *options]
         ended = subprocess.run(list(map(str, words)), capture_output=True, text=True, timeout=30, check=False)
         assert ended.returncode != 0 and cause in ended.stderr, ended.stderr

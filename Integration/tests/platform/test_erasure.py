@@ -21,8 +21,8 @@ from support.paths import PLATFORM, RELEASE, ROOT
 from support.ports import free_port
 from support.postgres import Machine, Postgres, address
 from support.regions import mirror
+from support.stream import Stream
 from support.waiting import until
-from test_gateway import Stream
 
 DELETED = ["quincelane", "olivetag", "firsttext", "secondtext", "firstpicture", "oldbiography"]
 DELETED += ["leaverpost", "leavercomment", "leavername", "leaverhandle", "leaverreaction", "leaverrubbish", "ownfield"]

@@ -2,7 +2,6 @@
 
 import http.client
 import json
-import signal
 import socket
 import subprocess
 import threading
@@ -11,39 +10,14 @@ import time
 import pytest
 
 from support import metrics
-from support.gateway import GatewayClient, new_id
+from support.gateway import GatewayClient, new_id, post
 from support.paths import PLATFORM
-from support.patient_client import PatientClient
-from support.ports import free_port
+from support.platform_processes import Consumer, Gateway
+from support.stream import Stream
 from support.waiting import until
-from test_platform import Consumer, read_log
+from test_platform import read_log
 
 PROGRAM = PLATFORM
-
-
-class Gateway(PatientClient):
-    """Runs `streamsocial-platform gateway`, and sends requests to it."""
-
-    def __init__(self, servers, directory, *options):
-        port = free_port()
-        super().__init__(port)
-        self.log = directory / f"gateway-{port}.log"
-        self.words = [PROGRAM, "gateway", "--port", str(port), "-b", servers, "--data-dir", directory, *options]
-        self.start()
-
-    def start(self):
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        until(lambda: self.process.poll() is not None or self.health() == 200, 60, "the gateway is ready", every=0.02)
-        assert self.process.poll() is None, self.log.read_text()
-
-    def end(self):
-        self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(60)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait(10)
 
 
 @pytest.fixture(scope="module")
@@ -56,10 +30,6 @@ def gateway(cluster, scratch):
     assert gateway.end() == 0, gateway.log.read_text()
     for consumer in consumers:
         assert consumer.end() == 0, consumer.text()
-
-
-def post(user, text, **more):
-    return {"type": "post", "user_id": user, "text": text, **more}
 
 
 def test_a_post_is_found_at_once(gateway):
@@ -144,40 +114,6 @@ def test_a_page_of_another_site_may_not_write(gateway):
     assert gateway.ask("POST", "/v1/events", body, {"Origin": "https://evil.example"})[0] == 403
     assert gateway.ask("POST", "/v1/events", body, {"Origin": f"http://127.0.0.1:{gateway.port}"})[0] == 200
     assert gateway.ask("GET", "/v1/search", headers={"Sec-Fetch-Site": "cross-site"})[0] == 403
-
-
-class Stream:
-    """Reads server-sent events like a browser: the fields of each event, and the last id."""
-
-    def __init__(self, gateway, target, last_id=None, token=None):
-        self.socket = socket.create_connection(("127.0.0.1", gateway.port), timeout=30)
-        header = f"Last-Event-ID: {last_id}\r\n" if last_id else ""
-        header += f"Authorization: Bearer {token}\r\n" if token else ""
-        self.socket.sendall(f"GET {target} HTTP/1.0\r\nHost: 127.0.0.1:{gateway.port}\r\n{header}\r\n".encode())
-        self.lines = self.socket.makefile("rb")
-        assert b" 200 " in self.lines.readline()
-        while self.lines.readline().strip():
-            pass
-        self.id = last_id
-
-    def next(self):
-        """The next event with data."""
-        fields = {}
-        while line := self.lines.readline():
-            name, _, value = line.decode().rstrip("\n").partition(": ")
-            if name == "id":
-                self.id = value
-            elif name:
-                fields[name] = value
-            elif "data" in fields:
-                return fields.get("event", "message"), json.loads(fields["data"])
-            else:
-                fields = {}
-        raise AssertionError("the stream has ended")
-
-    def close(self):
-        self.lines.close()
-        self.socket.close()
 
 
 def test_a_stream_continues_at_another_gateway(cluster, gateway, scratch):

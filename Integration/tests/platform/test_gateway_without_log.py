@@ -7,10 +7,9 @@ import confluent_kafka
 import pytest
 
 from support import metrics
-from support.gateway import new_id
+from support.gateway import new_id, post
+from support.platform_processes import Consumer, Gateway
 from support.waiting import until
-from test_gateway import Gateway, post
-from test_platform import Consumer
 
 
 @pytest.fixture(scope="module")

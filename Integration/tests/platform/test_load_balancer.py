@@ -10,9 +10,9 @@ import pytest
 
 from support.commands import ok
 from support.paths import PLATFORM, ROOT
+from support.platform_processes import Gateway
 from support.ports import free_port
 from support.waiting import until
-from test_gateway import Gateway
 
 HAPROXY, ORIGIN = "/usr/sbin/haproxy", "https://app.example"
 pytestmark = [

@@ -11,12 +11,13 @@ import time
 import pytest
 
 from support.api import API
-from support.gateway import new_id
+from support.gateway import new_id, post
+from support.paths import PLATFORM
+from support.platform_processes import Consumer, Gateway
 from support.ports import free_port
+from support.stream import Stream
 from support.waiting import until
 from test_app_login import RULES, SECRET, token
-from test_gateway import PROGRAM, Gateway, Stream, post
-from test_platform import Consumer
 
 
 class Webhook(http.server.BaseHTTPRequestHandler):
@@ -63,7 +64,8 @@ def send(gateway, event):
 
 
 def test_only_moderators_read_reports_and_decide(gateway, scratch):
-    made = subprocess.check_output([PROGRAM, "token", "--user", "mod", "--moderator", "--data-dir", scratch], text=True)
+    command = [PLATFORM, "token", "--user", "mod", "--moderator", "--data-dir", scratch]
+    made = subprocess.check_output(command, text=True)
     moderators, user = [made.strip(), token(sub="mod", roles=["staff"])], token(sub="mod", roles=["guest"])
     spam = send(gateway, post(11, "buy now"))
     send(gateway, {"type": "report", "user_id": 12, "post_id": spam, "reason": "spam"})

@@ -3,7 +3,6 @@
 import collections
 import json
 import random
-import signal
 import sqlite3
 import subprocess
 import threading
@@ -12,37 +11,12 @@ import confluent_kafka
 
 from support.gateway import new_id
 from support.paths import PLATFORM
+from support.platform_processes import Consumer
 from support.waiting import until
 
 PROGRAM = PLATFORM
 PARTITIONS = {"user-actions": 3, "content-interactions": 3, "system-events": 1}
 READS = {"analytics": list(PARTITIONS), "search-index": ["user-actions"]}
-
-
-class Consumer:
-    """Runs `streamsocial-platform consumer`, one process of a group."""
-
-    def __init__(self, group, cluster, directory, instance=1):
-        self.words = [PROGRAM, "consumer", group, "-b", cluster.bootstrap, "--data-dir", directory]
-        self.words += ["--instance", str(instance), "--create-topics"]
-        self.log = directory / f"{group}-{instance}.log"
-        self.start()
-
-    def start(self):
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait(10)
-
-    def end(self):
-        """Shuts the process down like an operator. Returns its exit code."""
-        self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(60)
-
-    def text(self):
-        return self.log.read_text()
 
 
 class Crowd(threading.Thread):

@@ -2,20 +2,16 @@
 
 import json
 import os
-import re
 import subprocess
 
 import pytest
 
 from support.gateway import GatewayClient
+from support.manual import blocks
 from support.paths import RELEASE, ROOT
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only
-
-
-def blocks(page, language):
-    return re.findall(rf"^```{language}\n(.*?)^```$", (ROOT / "docs" / page).read_text(), re.MULTILINE | re.DOTALL)
 
 
 def shell(script, folder=ROOT):

@@ -12,11 +12,10 @@ import pytest
 from playwright.sync_api import expect
 
 from support.browser import Browser, screenshot
-from support.gateway import new_id
-from support.paths import ROOT
+from support.gateway import new_id, post
+from support.paths import PLATFORM, ROOT
+from support.platform_processes import Consumer, Gateway
 from support.waiting import until
-from test_gateway import PROGRAM, Gateway, post
-from test_platform import Consumer
 
 pytestmark = pytest.mark.long
 
@@ -254,7 +253,7 @@ def test_any_address_opens_a_page(browser, gateway, address, place):
 def test_a_token_opens_the_page_of_its_user(cluster, browser, scratch):
     guarded = Gateway(cluster.bootstrap, scratch, "--address", "0.0.0.0", "--create-topics")
     try:
-        command = [PROGRAM, "token", "--user", "738", "--data-dir", scratch]
+        command = [PLATFORM, "token", "--user", "738", "--data-dir", scratch]
         token = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
         with browser.page(f"http://127.0.0.1:{guarded.port}/?token={token}") as page:
             expect(page.locator("#me")).to_have_value("738")

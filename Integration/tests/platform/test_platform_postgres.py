@@ -19,8 +19,8 @@ from support.paths import PROGRAM, ROOT
 from support.patient_client import PatientClient
 from support.ports import free_port
 from support.postgres import PASSWORD, Machine, Postgres, address
+from support.stream import Stream
 from support.waiting import until
-from test_gateway import Stream
 
 pytestmark = pytest.mark.long
 

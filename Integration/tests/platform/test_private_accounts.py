@@ -6,9 +6,9 @@ import sqlite3
 
 import pytest
 
+from support.platform_processes import Consumer, Gateway
+from support.stream import Stream
 from support.waiting import until
-from test_gateway import Gateway, Stream
-from test_platform import Consumer
 
 
 @pytest.fixture(scope="module")

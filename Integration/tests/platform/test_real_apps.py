@@ -15,8 +15,8 @@ from support.gateway import new_id
 from support.paths import RELEASE
 from support.patient_client import PatientClient
 from support.ports import Ports
+from support.stream import Stream
 from support.waiting import until
-from test_gateway import Stream
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 

@@ -9,9 +9,9 @@ import threading
 import pytest
 
 from support.commands import ok
-from support.gateway import GatewayClient
+from support.gateway import GatewayClient, post
+from support.platform_processes import Gateway
 from support.waiting import until
-from test_gateway import Gateway, post
 
 BURST = 20
 

@@ -7,11 +7,11 @@ import time
 import confluent_kafka
 import pytest
 
-from support.gateway import new_id
+from support.gateway import new_id, post
 from support.patient_client import PatientClient
 from support.ports import free_port
 from support.postgres import Machine, Postgres, address
-from test_gateway import Stream, post
+from support.stream import Stream
 
 
 @pytest.fixture(scope="module", params=["sqlite", pytest.param("postgres", marks=pytest.mark.long)])

@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from support.manual import blocks
 from support.paths import RELEASE, ROOT
 
 pytestmark = [pytest.mark.long, pytest.mark.alone]
@@ -22,8 +23,7 @@ def swift(*words, limit=500):
 def write_package(page, folder):
     """Writes the files that a page shows. Returns the options with which `swift` finds the package and builds it beside
     this tree's own products, so that these are not compiled again."""
-    text = (ROOT / "docs" / page).read_text()
-    for block in re.findall(r"^```swift\n(.*?)^```$", text, re.MULTILINE | re.DOTALL):
+    for block in blocks(page, "swift"):
         named = re.match(r"// ((?:Sources|Tests)/\S+)\n", block)
         file = folder / (named[1] if named else "Package.swift")
         file.parent.mkdir(parents=True, exist_ok=True)
