@@ -11,7 +11,7 @@ import Social
 /// | a deleted post and its edits, or a share that has ended | their ids |
 /// | a deletion, a final takedown or an `unshare` | the fields of its type, without the app's own |
 /// | a text, attachments or a part of a profile that was replaced | the record with a placeholder |
-/// | a report whose `Evidence` has expired, or whose post has a final takedown | the record without the evidence |
+/// | a report that is imported, whose `Evidence` has expired, or whose post has a final takedown | the record without the evidence |
 /// | an event of a deleted account | `Event.remains` |
 /// | an invalid record that names a deleted account, or its user's deleted post | nothing |
 ///
@@ -119,7 +119,8 @@ package struct Blanking {
     guard let evidence = event.evidence, evidence != Evidence.nothing else { return false }
     var hasExpired = record.arrival + Evidence.lifeMilliseconds <= now
     if flaw("evidence is kept for ever") { hasExpired = false }
-    if hasExpired { return true }
+    // No moderator gets the evidence of an imported report, so there is no reason to keep it.
+    if hasExpired || event.isImported { return true }
     guard let post = event.about else { return false }
     if flaw("a deletion erases the evidence") { return try deletions.isDeleted(post) }
     if flaw("a final takedown leaves the evidence") { return false }

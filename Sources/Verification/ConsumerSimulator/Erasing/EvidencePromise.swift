@@ -2,7 +2,7 @@ import Sinks
 import Social
 
 /// E5: a report's evidence stays until it has expired or its post has a final takedown. A whole erasure then takes it
-/// out of the log and the results.
+/// out of the log and the results. That of an imported report has expired from the start.
 struct EvidencePromise {
   /// The records as they were written, and as erasure has left them.
   let written: [PartitionName: [LogRecord]]
@@ -21,7 +21,7 @@ struct EvidencePromise {
         guard Self.event(original, partition)?.evidence != nil, let report = Self.event(present, partition),
           case .report(let target, _) = report.action
         else { continue }
-        let expiry = removed.contains(target) ? 0 : original.timestamp + Evidence.lifeMilliseconds
+        let expiry = removed.contains(target) || report.isImported ? 0 : original.timestamp + Evidence.lifeMilliseconds
         guard report.evidence == Evidence.nothing else {
           if expiry <= time.lowerBound { throw Broken(promise: "E5: the log still has the evidence of \(report.id)") }
           continue
