@@ -8,7 +8,7 @@ import ICU
 public struct OwnLetters: Sendable {
   private static let letters = Set("ñåäöøõąćęłńśźżčěřšůžğőűăđơư")
   /// Vietnamese vowels with tones.
-  private static let vietnamese: ClosedRange<UInt32> = 0x1ea0...0x1ef9
+  static let vietnamese: ClosedRange<UInt32> = 0x1ea0...0x1ef9
 
   private var words: [[Character]] = []
   private var syllables: [TonedSyllable] = []
@@ -33,7 +33,7 @@ public struct OwnLetters: Sendable {
   private func hasSyllables(_ text: String) -> Bool {
     guard !syllables.isEmpty else { return true }
     let found = text.caseFolded.split { $0.unicodeScalars.first?.script != .latin }
-    return syllables.allSatisfy { found.contains(where: $0.finds) }
+    return syllables.allSatisfy { $0.isAmong(found) }
   }
 
   private func hasWords(_ text: String) -> Bool {

@@ -19,3 +19,12 @@ func whoTypesALetterOfItsOwnMeansIt(_ search: String, _ text: String, _ isFound:
 func aVietnameseToneCountsWhenItIsTyped(_ search: String, _ text: String, _ isFound: Bool) {
   #expect(OwnLetters(inSearch: search).areIn(text) == isFound)
 }
+
+@Test(arguments: [
+  ("día", "dia", true), ("día", "buen dia", true), ("qué", "que tal", true), ("thé", "un the vert", true),
+  ("più", "mai piu", true), ("león", "viaje hasta Leon", true), ("két", "ket gyerek", true), ("ré", "résumé", true),
+  ("là", "đừng la", false), ("là", "lá", false), ("bán", "ban nhạc rock online", false), ("bạn", "a travel ban", false),
+])
+func anAccentOfAnotherLanguageIsNoTone(_ search: String, _ text: String, _ isFound: Bool) {
+  #expect(OwnLetters(inSearch: search).areIn(text) == isFound)
+}
