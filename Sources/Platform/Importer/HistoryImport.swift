@@ -69,8 +69,8 @@ public final class HistoryImport {
     try ledger.privateUsers.adoptLeftOut(options.names)
     guard try ledger.inherit(from: options.platform) else { return }
     plan.notes.append(
-      "The platform has posts of earlier imports, which \(path) does not know. So this import may not take back "
-        + "all that is hidden now, and leaves out users without such posts unless a file has their rows. If you have "
+      "The platform has rows of earlier imports, which \(path) does not know. So this import may not take back "
+        + "all that is hidden now, and leaves out users without such rows unless a file has their rows. If you have "
         + "the import.db of the earlier imports, put it there, and run the command again")
   }
 

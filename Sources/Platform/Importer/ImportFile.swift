@@ -4,6 +4,8 @@ import Social
 final class ImportFile {
   let source: ImportSource
   let columns: FileColumns
+  /// When its rows were exported, as far as the file's own time tells. Unix milliseconds.
+  let exported: Int64
   private var layout: Layout
   private var times: TimeReader
   private(set) var isJSON = false
@@ -21,6 +23,7 @@ final class ImportFile {
     guard let layout = try Layout(of: source, options) else { return nil }
     (self.source, self.layout, self.times) = (source, layout, times)
     columns = FileColumns(source.name, options)
+    exported = min(source.modified ?? .max, options.now)
   }
 
   func reader() -> RowReader { RowReader(source, columns, layout) }

@@ -9,6 +9,8 @@ package struct PlatformState: Sendable {
   package var eachDeletion: @Sendable ((Bond.Target) -> Void) -> Void = { _ in }
   /// Calls its argument with every post and comment that has an id of the app.
   package var eachImportedPost: @Sendable ((PostID) -> Void) -> Void = { _ in }
+  /// Calls its argument with the users of whom an import has certainly published something, perhaps several times.
+  package var eachImportedUser: @Sendable ((UserID) -> Void) -> Void = { _ in }
   /// Calls its argument with every `suspend` and `unsuspend` of earlier imports.
   package var eachRuling: @Sendable ((Event) -> Void) -> Void = { _ in }
   /// Calls its argument with every locked account, and the id of its `lock`.

@@ -7,6 +7,8 @@ import Social
 final class Bench {
   let path = FileManager.default.temporaryDirectory.appending(path: "ledger-\(UUID().uuidString)").path
   var options = ImportOptions(now: 1_750_000_000_000)
+  /// The time of the next files.
+  var modified: Int64?
   private(set) var rejections: [String] = []
   private(set) var plan = ImportPlan()
   /// The last import's events in the order of the log.
@@ -17,7 +19,8 @@ final class Bench {
   var answers: [String] { plan.questions.flatMap(\.answers).map(\.value) }
 
   func run(_ files: [(name: String, bytes: [UInt8])], pieceBytes: Int = 1 << 16) throws -> [Event] {
-    let sources = files.map { name, bytes in ImportSource(name: name) { Array(bytes[$0...].prefix(pieceBytes)) } }
+    var sources = files.map { name, bytes in ImportSource(name: name) { Array(bytes[$0...].prefix(pieceBytes)) } }
+    for place in sources.indices { sources[place].modified = modified }
     let history = try HistoryImport(sources, ledger: path, options)
     var outputs: [HistoryImport.Output] = []
     while let output = try history.next() { outputs.append(output) }

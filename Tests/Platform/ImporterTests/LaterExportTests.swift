@@ -86,3 +86,10 @@ import Testing
   #expect(try bench.run(files: ["comments.jsonl": comment, "posts.csv": posts("lang", ["en"])]).types == [.suspend])
   #expect(bench.plan.questions.isEmpty)
 }
+
+@Test(arguments: [false, true]) func aLostOrOldLedgerIsNoticedWithoutPostsThatHaveIDs(_ isOld: Bool) throws {
+  let bench = Bench()
+  if isOld { try LedgerFile(path: bench.path, isCopy: false).run("INSERT INTO fact VALUES ('imported')") }
+  bench.options.platform.eachImportedUser = { $0(7) }
+  #expect(try bench.run("user_id,text,date\n7,known,2021-05-01\n8,left out,2021-05-02").texts == ["known"])
+}

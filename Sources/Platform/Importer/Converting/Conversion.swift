@@ -17,6 +17,7 @@ final class Conversion {
   private let profiles: ProfileParts
   private let undone: UndoneBonds
   private let edits: LaterEdits
+  private var changedRows: ChangedRows
   private let now: Int64
   /// Whether the ledger of earlier imports is lost. Up to release 0.4, nothing else knew the hidden users.
   private let lacksHiddenUsers: Bool
@@ -30,6 +31,7 @@ final class Conversion {
     self.undone = undone
     self.edits = edits
     self.now = now
+    changedRows = ChangedRows(ledger.file, edits)
     waiting = try WaitingRows(ledger.file)
     lacksHiddenUsers = try ledger.knows("inherited")
     profiles = try ProfileParts(ledger)
@@ -90,10 +92,20 @@ final class Conversion {
           return try waiting.add(row, file: number, line: line, awaiting: reference.id)
         }
       }
+      if draft.isUnnamed, case let post = try draft.event(id, about: about),
+        try changedRows.examine(post, row, in: file)
+      {
+        // The earlier post's own row may still come.
+        guard round.rawValue >= Round.otherTable.rawValue else {
+          return try waiting.add(row, file: number, line: line, awaiting: "")
+        }
+        try changedRows.match(post, row, in: file)
+      }
       guard let (event, value) = try accept(draft, row, id: id, about: about) else { return }
+      if event.writing != nil { try edits.requireCurrent(event, from: file) }
       output.events.append((event, value))
       try ledger.privateUsers.noteWriting(event)
-      if draft.own != nil || draft.isUnnamed { try edits.note(event, statesAttachments: file.statesAttachments) }
+      if draft.own != nil || draft.isUnnamed { try edits.note(event, from: file) }
     } catch var mistake as Mistake {
       // A comment on nothing is rather a post with a wrong --type.
       if let (id, kind) = try? Draft.ownID(of: row), kind == .post || row[.post] ?? row[.parent] != nil {
@@ -219,7 +231,8 @@ final class Conversion {
       if draft.type != .share, let rival = try unnamed.rival(of: event.postID, row), try edits.lacksRow(rival) {
         throw Mistake(
           "an earlier import has another text of this user at this time, which stays. "
-            + "If this is its new text, send an edit of the post \(rival). If it is another post, give it an id")
+            + "If this is its new text, import the whole table, or send an edit of the post \(rival). "
+            + "If it is another post, give it an id")
       }
       event.id = try unnamed.findOrAdd(event.postID, row).id
       guard event.id.milliseconds == id.milliseconds else { throw Mistake("it " + Self.hasOtherTime) }

@@ -4,7 +4,8 @@ import Social
 /// Finds the posts and comments that have another text or other attachments than in an earlier import.
 ///
 /// It compares with the platform, because the ledger may be old, and with a hash in the ledger, because the platform may
-/// be behind. An edit has its post's time. So the later import wins, and an edit on the platform wins over all of them.
+/// be behind. An edit has its post's time. So an edit on the platform wins over all imports. Among these, the newer file
+/// wins.
 final class LaterEdits {
   private struct Candidate {
     var post: Event
@@ -25,16 +26,56 @@ final class LaterEdits {
   }
 
   /// Call it for each post and comment that is written.
-  func note(_ post: Event, statesAttachments: Bool) throws {
-    let id = post.postID.description
-    if isRepeated { try file.run("INSERT OR IGNORE INTO seen_post VALUES (?)", id) }
+  func note(_ post: Event, from source: ImportFile) throws {
+    if isRepeated { try file.run("INSERT OR IGNORE INTO seen_post VALUES (?)", post.postID.description) }
     // Of two rows with one id, the first counts.
-    guard let appID = post.appID, !isRepeated || file.changes > 0 else { return }
-    let hash = Int64(bitPattern: Self.hash(of: post))
-    try file.run("INSERT OR IGNORE INTO content VALUES (?, ?, ?)", appID, id, number: hash)
+    guard post.writing != nil, !isRepeated || file.changes > 0 else { return }
+    try run("INSERT OR IGNORE INTO content VALUES (?1, ?2, ?3, ?4)", post, source)
     guard isRepeated else { return }
-    try file.run("UPDATE content SET hash = ?3 WHERE app_id = ?1 AND id = ?2 AND hash <> ?3", appID, id, number: hash)
-    candidates.append(Candidate(post: post, statesAttachments: statesAttachments, differsFromLedger: file.changes > 0))
+    try run("UPDATE content SET hash = ?3, exported = ?4 WHERE app_id = ?1 AND id = ?2 AND hash <> ?3", post, source)
+    candidates.append(
+      Candidate(post: post, statesAttachments: source.statesAttachments, differsFromLedger: file.changes > 0))
+    try run("UPDATE content SET exported = ?4 WHERE app_id = ?1 AND id = ?2 AND exported < ?4", post, source)
+  }
+
+  /// Throws if a newer file has given the post other content.
+  func requireCurrent(_ post: Event, from source: ImportFile) throws {
+    let newer: StaticString = "SELECT 1 FROM content WHERE app_id = ?1 AND id = ?2 AND hash <> ?3 AND exported > ?4"
+    guard isRepeated, try run(newer, post, source) else { return }
+    throw Mistake(
+      "a newer file has given it another text or other attachments, which stay. "
+        + "If this file is the newer export, renew its time with `touch`, and import it again")
+  }
+
+  /// Runs a statement with the four columns of `content`. Returns whether it has found a row.
+  @discardableResult
+  private func run(_ sql: StaticString, _ post: Event, _ source: ImportFile) throws -> Bool {
+    let statement = try file.statement(sql)
+    defer { statement.reset() }
+    statement.bind(1, Self.name(of: post))
+    statement.bind(2, post.postID.description)
+    statement.bind(3, Int64(bitPattern: Self.hash(of: post)))
+    statement.bind(4, source.exported)
+    return try statement.step()
+  }
+
+  /// The app's id. A post without one is filed under what it answers, after a blank, with which no id begins.
+  private static func name(of post: Event) -> String { post.appID ?? " \(post.about?.description ?? "")" }
+
+  /// For a post without an id: the first earlier one with the same author, time and parent that has had no row in this
+  /// import so far. `isAlone`: no other post has these three.
+  func predecessor(of post: Event) throws -> (post: PostID, isAlone: Bool)? {
+    guard isRepeated else { return nil }
+    // Only the author and the time stand before the last 23 characters of an id.
+    let start = String(post.postID.description.dropLast(23))
+    let first: StaticString = """
+      SELECT id FROM content WHERE app_id = ?1 AND id BETWEEN ?2 AND ?2 || '~' AND id NOT IN seen_post
+        AND id NOT IN deleted ORDER BY id LIMIT 1
+      """
+    let second: StaticString =
+      "SELECT 1 FROM content WHERE app_id = ?1 AND id BETWEEN ?2 AND ?2 || '~' LIMIT 1 OFFSET 1"
+    guard let found = try file.run(first, Self.name(of: post), start).flatMap({ PostID($0) }) else { return nil }
+    return (found, try file.run(second, Self.name(of: post), start) == nil)
   }
 
   /// The edits for the posts that were noted since the last call.

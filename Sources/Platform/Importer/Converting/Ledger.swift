@@ -47,12 +47,18 @@ final class Ledger {
   /// did not.
   static let tellsLog = "tells the log"
 
-  /// Takes over the posts that earlier imports have stored with another ledger. Returns whether there are any.
+  /// Takes over the posts and users that earlier imports have stored with another ledger. Returns whether there are any.
   func inherit(from platform: PlatformState) throws -> Bool {
     var stored = 0
     platform.eachImportedPost { _ in stored += 1 }
     let known = try file.run("SELECT count(*) FROM post").flatMap { Int($0) } ?? 0
-    guard stored > known else { return false }
+    var hasMissedUsers = false
+    try PlatformState.forAll(platform.eachImportedUser) { user in
+      try file.run("INSERT OR IGNORE INTO member VALUES (?)", user.description)
+      // Release 0.3 kept no list of authors.
+      if file.changes > 0, !file.lacksUnnamedPosts { hasMissedUsers = true }
+    }
+    guard stored > known || hasMissedUsers else { return false }
     try PlatformState.forAll(platform.eachImportedPost) { post in
       try UnnamedPosts(file: file).add(post)
       try noteMember(post.author)

@@ -42,6 +42,16 @@ struct UnnamedPosts {
     return new
   }
 
+  /// Lets a changed row stand for an earlier post, in place of that post's former row.
+  func assign(_ hashed: EventID, _ row: Row, to post: PostID) throws {
+    // Most imports never need this index.
+    try file.run("CREATE INDEX IF NOT EXISTS unnamed_id ON unnamed(id)")
+    try file.run("DELETE FROM unnamed WHERE id = ? AND key <> ?", post.description, "\(hashed.milliseconds)")
+    for key in [hashed.description, Self.writtenKey(hashed, row)] {
+      try file.run("INSERT OR REPLACE INTO unnamed VALUES (?, ?)", key, post.description)
+    }
+  }
+
   /// The time as it is written, and the content. It is the same in every time zone.
   private static func writtenKey(_ hashed: EventID, _ row: Row) -> String {
     "\(Draft.time(of: row) ?? "") \(String(hashed.bits.low, radix: 36))"

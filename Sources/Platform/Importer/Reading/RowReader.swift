@@ -3,6 +3,8 @@ public struct ImportSource {
   public var name: String
   /// Some bytes from an offset on. None at the end.
   public var read: (Int) throws -> [UInt8]
+  /// When the file was last changed, in Unix milliseconds. Without it, the file counts as new.
+  package var modified: Int64?
 
   public init(name: String, read: @escaping (Int) throws -> [UInt8]) { (self.name, self.read) = (name, read) }
 }

@@ -125,12 +125,14 @@ enum ImportCommand {
     throws -> HistoryImport
   {
     let sources = inputs.map { input in
-      ImportSource(name: input.name) { offset in
+      var source = ImportSource(name: input.name) { offset in
         if report.events == 0, offset < input.size {
           report.show("Reading \(input.name): \(100 * offset / input.size)%")
         }
         return try input.piece(at: offset)
       }
+      source.modified = input.modified
+      return source
     }
     let history = try HistoryImport(sources, ledger: ledger, options)
     for note in history.plan.notes { report.say(note) }

@@ -27,6 +27,7 @@ final class ImportTarget: Sendable {
       }
     }
     state.eachImportedPost = { [self] take in attempt { try reader.eachImportedPost(take) } }
+    state.eachImportedUser = { [self] take in attempt { try reader.eachImportedUser(take) } }
     state.eachRuling = { [self] take in attempt { try reader.eachImportedRuling(take) } }
     state.eachLock = { [self] take in attempt { try reader.eachLock(take) } }
     state.isActive = { [self] user in try ask { try reader.isActive(user) } ?? false }
