@@ -63,7 +63,7 @@ final class GatewayService: @unchecked Sendable {
       facts.load()
       streams?.forgetErased(below: deletions.erasedBelow)
       streams?.tick()
-      if writeTrouble == nil { timekeeper?.tick() }
+      if writeTrouble == nil { timekeeper?.tick(reviewing: intake?.handleRaces.tick() ?? []) }
     }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
     for route in Self.routes {

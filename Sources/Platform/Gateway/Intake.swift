@@ -50,6 +50,7 @@ final class Intake {
   private let facts: KnownFacts
   private let usedIDs: UsedIDs
   private let evidence: EvidenceCollector
+  let handleRaces = HandleRaces()
   var textLimits = TextLimits()
   var textCheck: TextCheck?
   private var ids: AscendingIDs
@@ -170,9 +171,16 @@ final class Intake {
 
   private func admit(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
     // The rules come last, because much can happen while the app checks.
-    let applyRules = { [self] (batch: Batch) in facts.applyRules(to: batch) { [self] in accept($0, began: began, responder) } }
+    let applyRules = { [self] (batch: Batch) in judge(batch, began: began, responder) }
     evidence.addEvidence(to: batch) { [textCheck] batch in
       if let textCheck { textCheck.check(batch, then: applyRules) } else { applyRules(batch) }
+    }
+  }
+
+  private func judge(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
+    facts.applyRules(to: batch) { [self] batch in
+      let isHeld = handleRaces.holds(batch) { [self] in judge(batch, began: began, responder) }
+      if !isHeld { accept(batch, began: began, responder) }
     }
   }
 
@@ -203,6 +211,7 @@ final class Intake {
     let slot = open(
       Request(submission: submission, responder: responder, began: began, accepted: events, serial: serial))
     guard !accepted.isEmpty else { return answer(slot) }
+    handleRaces.begin(batch, slot: slot)
     if events.isUrgent {
       queue.append((slot, events), events: accepted.count)
     } else {
@@ -360,6 +369,7 @@ final class Intake {
     } else {
       views.ended(events: request.accepted.events.count)
     }
+    handleRaces.end(slot: slot)
     send()
   }
 }

@@ -73,3 +73,20 @@ extension World {
   #expect(try world.inbox(2).map(\.text) == ["@sun @sun花园", "@sun花园你好", "@sun花园 hello"])
   #expect(try world.inbox(3).isEmpty)
 }
+
+@Test(arguments: Store.allCases) func theLaterOfTwoLookAlikesIsTakenBack(_ store: Store) throws {
+  let world = try World(store)
+  try world.add(2, .profile([.handle: "bob"]))
+  try world.add(3, .profile([.handle: "help "]))
+  // The last user had such a handle already.
+  let claims = try zip(users(1...3), ["help", "he1p", "heIp"]).map { user, handle in
+    try world.add(user, .profile([.handle: handle]))
+    return HandleClaim(user, since: world.now)
+  }
+  let withdrawals = try world.reader.withdrawals(of: claims)
+  #expect(withdrawals.map(\.user) == [2])
+  try world.send(together: withdrawals)
+  #expect(try world.reader.feeds.profile(of: 2)?.person.parts[.handle] == "bob")
+  #expect(try world.reader.withdrawals(of: claims).isEmpty)
+  #expect(try world.differences() == [])
+}

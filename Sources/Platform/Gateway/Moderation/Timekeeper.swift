@@ -2,9 +2,11 @@ import EventLoop
 import KafkaClient
 import Sinks
 import Social
+import Visibility
 
 /// Writes an `unsuspend` for each suspension whose time is over. So no read and no consumer needs a clock, and streams
-/// and notifications tell of the end. Every gateway has one. It runs on the loop's thread.
+/// and notifications tell of the end. It also takes back the handles that have lost a race (`HandleRaces`). Every
+/// gateway has one. It runs on the loop's thread.
 final class Timekeeper {
   /// The number of its events in the producer's reports.
   private static let number = 1 << 50
@@ -15,6 +17,7 @@ final class Timekeeper {
   private let producer: GatewayProducer
   private let counts: PartitionCounts
   private var isReading = false
+  private var unreviewed: [HandleClaim] = []
   /// The events that it has sent, and that the results still lack.
   private var sent: Set<EventID> = []
 
@@ -26,12 +29,14 @@ final class Timekeeper {
   }
 
   /// Call it every second, while the gateway can write.
-  func tick() {
+  func tick(reviewing claims: [HandleClaim]) {
+    unreviewed += claims
     guard !isReading else { return }
     isReading = true
+    defer { unreviewed = [] }
     let now = EventLoop.wallClockMilliseconds
-    loop.offload { [reader] in
-      try? reader.dueEndsOfSuspensions(now: now, count: Self.eventsAtOnce)
+    loop.offload { [reader, unreviewed] in
+      try? reader.dueEndsOfSuspensions(now: now, count: Self.eventsAtOnce) + reader.withdrawals(of: unreviewed)
     } then: { [self] due in
       isReading = false
       guard let due else { return }

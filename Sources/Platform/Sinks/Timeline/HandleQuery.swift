@@ -23,7 +23,7 @@ extension TimelineView {
   }
 
   /// The users who have ever asked for such handles, each with the looks that matched.
-  private func candidates(for handles: [HandleFacts.Handle]) throws(DatabaseError) -> [UserID: Set<String>] {
+  func candidates(for handles: [HandleFacts.Handle]) throws(DatabaseError) -> [UserID: Set<String>] {
     let wanted = handles.flatMap { handle in handle.looks.map { (text: handle.text, look: $0) } }
     // Results that were rebuilt after an erasure know a deleted account's handle only by its pseudonym.
     let sql = "SELECT user FROM look WHERE hash = ?1 UNION ALL SELECT user FROM former WHERE key IN (?2, ?3)"
