@@ -75,8 +75,6 @@ extension FeedReader {
       guard let subject = subjects[report.target], var list = lists[report.target], list.first == report else {
         return nil
       }
-      // Without the account and without evidence, nothing is left to decide.
-      if subject.isAccountDeleted, subject.evidence.isEmpty { return nil }
       if flaw("a deletion closes the reports"), subject.isDeleted { return nil }
       for place in list.indices where !living.contains(list[place].reporter) { list[place].reporter = .nobody }
       return Case(subject: subject, reports: Array(list.prefix(mostReporters)))

@@ -14,7 +14,7 @@ extension FeedReader {
       if try rows.isGone(user) { return Page() }
       return try read(as: user) { feed throws(DatabaseError) in
         let (mark, hasDecisions) = try feed.view.inboxState(of: user)
-        let inbox = Inbox(user: user, rows: rows, feed: feed, hasDecisions: hasDecisions)
+        let inbox = Inbox(user: user, rows: rows, feed: feed, readMark: mark, hasDecisions: hasDecisions)
         var page = try inbox.page(limit: limit, before: before ?? .afterAll)
         for place in page.items.indices { page.items[place].isUnread = page.items[place].stamp > mark }
         return page
@@ -41,6 +41,7 @@ private struct Inbox {
   let user: UserID
   let rows: InboxView
   let feed: Feed
+  let readMark: Int64
   let hasDecisions: Bool
 
   private var view: TimelineView { feed.view }
@@ -164,11 +165,15 @@ private struct Inbox {
         let (group, sum) = entry
         let list = all.sorted { $0.id > $1.id }.prefix(depth)
         var met: Set<UserID> = []
-        let people = list.filter { heeds($0, group) && met.insert($0.reaction.user).inserted }
+        let heeded = list.filter { heeds($0, group) }
+        let people = heeded.filter { met.insert($0.reaction.user).inserted }
         for told in list where viewer.hides(told.reaction.user) { met.insert(told.reaction.user) }
         let isWhole = list.count < depth || met.count == Int(sum.people)
         let isLarge = people.count >= 3 && Int(sum.people) > 2 * viewer.estranged.count
-        guard isWhole || isLarge else {
+        let stamp = heeded.reduce(0) { max($0, $1.reaction.stamp) }
+        // Reactions from fast clocks stand before those that came later.
+        let mayHideUnread = stamp <= readMark && list.count == depth && list.allSatisfy { $0.id.milliseconds > readMark }
+        guard isWhole || isLarge, !mayHideUnread else {
           deeper.append(entry)
           continue
         }
@@ -176,7 +181,7 @@ private struct Inbox {
         var notice = Notice(
           kind: group.kind, post: group.post, people: isWhole ? Int64(people.count) : sum.people,
           names: people.prefix(3).map { $0.reaction.user }, newest: last.id)
-        notice.stamp = people.reduce(0) { max($0, $1.reaction.stamp) }
+        notice.stamp = stamp
         if isWhole { notices.append(notice) } else { large.append((group, notice)) }
       }
       // A small group was read whole. In a large one, each hidden person is looked up.

@@ -32,9 +32,8 @@ extension ExpectedAnswers {
     }
     let open = lastOfEach.values.sorted { $0.id > $1.id }
     var met: Set<String> = []
-    return open.filter { met.insert($0.target).inserted }.compactMap { newest in
+    return open.filter { met.insert($0.target).inserted }.map { newest in
       let copies = evidence(about: newest.target, now: now)
-      if gone.contains(newest.other), copies.isEmpty { return nil }
       let reporters = open.filter { $0.target == newest.target }.map { gone.contains($0.user) ? "left" : "\($0.user)" }
       let text = post(newest.about).map { outcomes.edited($0).text } ?? ""
       return "\(newest.target.suffix(32))|\(reporters)|\(text)|\(copies)"

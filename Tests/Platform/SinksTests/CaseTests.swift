@@ -57,6 +57,38 @@ extension World {
   #expect(try world.queue().count == 1)
 }
 
+@Test func aDeletedAccountsCaseWaitsForAModeratorEvenWithoutEvidence() throws {
+  let world = try World(.files)
+  try world.add(2, .report(.user(1), reason: "threats"))
+  try world.add(1, .deleteAccount)
+  #expect(try world.queue().flatMap(\.reports).map(\.reason) == ["threats"])
+  try world.decide(.dismiss, .user(1))
+  #expect(try world.queue().isEmpty)
+}
+
+@Test func aReportWithoutItsEvidenceIsARetry() throws {
+  let world = try World(.files)
+  let retry = world.event(2, .report(.user(1), reason: "threats"))
+  var stored = retry
+  stored.evidence = Evidence.of(profile: [.bio: "a slur"])
+  try world.send(stored)
+  let other = Event(id: retry.id, user: 2, .report(.user(1), reason: "spam"))
+  #expect(try world.reader.withUsedIDs(among: [retry, other]) == [EventDigest(of: other)])
+}
+
+@Test(arguments: [[2], users(2...9)]) func reactionsFromFastClocksHideNoLaterOne(_ senders: [UserID]) throws {
+  let world = try World(.files)
+  let post = try world.add(1, .post(text: "a"))
+  for number in 0..<40 {
+    let id = EventID(atLeast: world.now + 240_000 + Int64(number))
+    try world.send(Event(id: id, user: senders[number % senders.count], .comment(post, text: "early")))
+  }
+  try world.add(1, .markRead(until: nil))
+  #expect(try world.inbox(1).map(\.isUnread) == [false])
+  try world.add(2, .comment(post, text: "later"))
+  #expect(try world.inbox(1).map(\.isUnread) == [true])
+}
+
 @Test(arguments: Store.allCases) func aFloodBuriesNoReportAndIsClosedAtOnce(_ store: Store) throws {
   let world = try World(store)
   let moderator: UserID = 5
