@@ -136,7 +136,7 @@ public final class PartitionFile {
   public static func rebuild(_ sink: Sink, in directory: String) throws(DatabaseError) -> [PartitionName] {
     let folder = SinkDirectory(directory, sink)
     let partitions = try folder.generations()
-    for (partition, generations) in partitions {
+    for (partition, generations) in partitions.sorted(by: { $0.key < $1.key }) {
       guard let newest = generations.first else { continue }
       let connection = try Connection(path: folder.file(partition, generation: newest), .write)
       // No sink has this version, so the next claim starts a new generation.

@@ -35,8 +35,9 @@ public struct ExpectedStream {
 
   private func duty(_ event: CheckedEvent, _ answers: ExpectedAnswers) -> Duty {
     // A gateway that has started after an account's deletion passes a later sanction on. That has nothing but ids.
+    // A stream that has never been interrupted has no such gateway.
     if event.type != "dismiss", answers.logs.contains(where: { $0.lateDecisions.contains { $0.id == event.id } }) {
-      return duty(toTellOf: event, answers) == .mustNot ? .mustNot : .may
+      return wasResumed ? .may : .mustNot
     }
     guard exists(event, answers) else { return .mustNot }
     if ["take_down", "restore", "suspend", "unsuspend", "hide", "unhide"].contains(event.type) {

@@ -35,7 +35,7 @@ final class AnswerHistory {
     startGateway()
     for device in devices { try device.connect(to: &ring) }
     for _ in 0..<140 {
-      try write()
+      try write(people.act())
       try results.advance(pick(LaggingResults.sinks), pick(LaggingResults.partitions), by: pick([1, 2, 8]))
       try stream()
       if random.chance(0.05) { try readPages(as: pick([1, 2, 3, 4]), isCurrent: false) }
@@ -44,18 +44,43 @@ final class AnswerHistory {
     story.append("all consumers catch up")
     try results.catchUp(LaggingResults.sinks)
     for viewer: UserID? in [nil, 1, 2, 3, 4] { try readPages(as: viewer, isCurrent: true) }
-    if people.hasPrivacy { try stallOnePartition() }
+    guard people.hasPrivacy else { return }
+    try stallOnePartition()
+    try addPrivateNewcomer()
   }
 
   /// The timeline stops in the partition of the private accounts, while everything else goes on. No stream waits for it.
   private func stallOnePartition() throws {
     story.append("the timeline stops in one partition")
-    for _ in 0..<30 { try write() }
+    for _ in 0..<30 { try write(people.act()) }
     try results.catchUp([.searchIndex, .notifications])
     try results.advance(.timeline, LaggingResults.partitions[0], by: .max)
     for viewer: UserID in [2, 4] { try readPages(as: viewer, isCurrent: false) }
     try results.catchUp([.timeline])
     try readPages(as: 1, isCurrent: true)
+  }
+
+  /// Chance seldom leaves a private account that has no report, a muted follower and a deep thread. Its replies and the
+  /// search index come before the timeline has its lock.
+  private func addPrivateNewcomer() throws {
+    story.append("a newcomer locks the account")
+    let owner: UserID = 7
+    let guest: UserID = 6
+    try write(people.act(owner, .lock))
+    try write(people.act(guest, .follow(owner)))
+    try write(people.act(owner, .acceptFollower(guest)))
+    try write(people.act(owner, .mute(guest)))
+    var last = people.act(owner, .post(text: Neighbours.word))
+    try write(last)
+    for _ in 0..<pick([2, 3, 5]) {
+      last = people.act(guest, .comment(last.postID, text: Neighbours.word))
+      try write(last)
+    }
+    try results.catchUp([.searchIndex, .notifications])
+    try results.advance(.timeline, PartitionName(.userActions, last.partition(MemoryLog.counts)), by: .max)
+    try readPages(as: guest, about: (owner, last.postID), isCurrent: false)
+    try results.catchUp([.timeline])
+    for viewer in [nil, owner] { try readPages(as: viewer, about: (owner, last.postID), isCurrent: true) }
   }
 
   private func startGateway() {
@@ -67,8 +92,7 @@ final class AnswerHistory {
     for device in devices { device.leave() }
   }
 
-  private func write() throws {
-    let event = people.act()
+  private func write(_ event: Event) throws {
     let partition = PartitionName(.userActions, event.partition(MemoryLog.counts))
     let value = Array(event.json.dropLast()) + Array(",\"\(SimulatedDevice.secretField)\":1}".utf8)
     let record = results.append(value, at: people.now, to: partition)
@@ -98,10 +122,14 @@ final class AnswerHistory {
     }
   }
 
-  private func readPages(as viewer: UserID?, isCurrent: Bool) throws {
+  /// Without a `subject`, it reads about any user and any threads.
+  private func readPages(as viewer: UserID?, about subject: (user: UserID, post: PostID)? = nil, isCurrent: Bool) throws
+  {
     let expected = results.applied.asked(by: viewer?.description)
     let check = PageCheck(feeds: results.reader.feeds, expected: expected, viewer: viewer, limit: pick([2, 5, 50]))
-    try check.run(about: pick(Neighbours.users), threads: (0..<3).map { _ in pick(people.posts) }, isCurrent: isCurrent)
+    let user = subject?.user ?? pick(Neighbours.users)
+    let threads = subject.map { [$0.post] } ?? (0..<3).map { _ in pick(people.posts) }
+    try check.run(about: user, threads: threads, isCurrent: isCurrent)
     if people.hasPrivacy { try check.checkPrivacy(wholeLog: results.whole) }
   }
 }

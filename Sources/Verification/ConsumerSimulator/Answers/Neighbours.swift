@@ -49,6 +49,12 @@ struct Neighbours {
     return event
   }
 
+  /// An event that is not left to chance. It arrives `now`.
+  mutating func act(_ user: UserID, _ action: Event.Action) -> Event {
+    now += 2000
+    return Event(id: EventID(milliseconds: now, using: &random), user: user, action)
+  }
+
   private mutating func choose() -> (UserID, Event.Action) {
     let user = pick(Self.users)
     let other = pick(Self.users.filter { $0 != user })
@@ -96,7 +102,6 @@ struct Neighbours {
     case 25: return (post.author, .unmuteThread(top))
     case 26..<29: return (owner, .post(text: text))
     case 29 where count > 80: return (5, .deleteAccount)
-    case 30..<36 where count > 140: return (owner, .mute(guest))
     default: return (pick([user, guest]), .comment(posts.last ?? post, text: text))
     }
   }

@@ -9,11 +9,11 @@ extension PageCheck {
   /// A time at which some suspensions are over, and some reports are yet to come.
   private static let midway = Neighbours(seed: 0, hasPrivacy: false).now + 140_000
 
-  func checkModeration() throws {
+  func checkModeration(of users: [UserID]) throws {
     let moderator = Moderator(viewer)
     try checkQueue(for: moderator)
     try checkDecisions(for: moderator)
-    for user in Neighbours.users where user != viewer && !expected.isAbsent(viewer?.description ?? "") {
+    for user in users where user != viewer && !expected.isAbsent(viewer?.description ?? "") {
       let reader = try feeds.reading(.user(user), as: moderator)
       let posts = try all { try reader.posts(of: user, as: viewer, limit: 200, before: $0) }
       let own = posts.filter { $0.post.author == user && $0.about == nil }

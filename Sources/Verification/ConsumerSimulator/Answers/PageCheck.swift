@@ -28,7 +28,7 @@ struct PageCheck {
       try compare(
         "the people like \(word)", people, expected.people(matching: word, among: Neighbours.users.map(\.description)))
     }
-    if viewer == nil || viewer == 2 { try checkModeration() }
+    if viewer == nil || viewer == 2 { try checkModeration(of: Set(Neighbours.users + [user]).sorted()) }
     guard let viewer else { return }
     try checkOwnLists(of: viewer)
     try checkInbox(of: viewer, isCurrent: isCurrent)
