@@ -50,10 +50,9 @@ extension RaftNode {
   private func voters(after change: VoterChange, _ leadership: Leadership) -> Result<[QuorumVoter], ProposalRefusal> {
     func refused(_ reason: VoterRefusal) -> Result<[QuorumVoter], ProposalRefusal> { .failure(.voters(reason)) }
     // Without the first condition, two leaders could each add another voter to the same set.
-    let isSettled = highWatermark > leadership.epochStartOffset && storedVoters?.offset ?? .none < highWatermark
-    guard isSettled || flaw("voters change before the last change is committed") else {
-      return refused(.changeUnderWay)
-    }
+    var isSettled = highWatermark > leadership.epochStartOffset && storedVoters?.offset ?? .none < highWatermark
+    if flaw("voters change before the last change is committed") { isSettled = true }
+    guard isSettled else { return refused(.changeUnderWay) }
     var next = voterAddresses
     let inSync = nodesInSync
     switch change {

@@ -32,7 +32,8 @@ extension HostedPartition {
   /// Why a transactional batch must not be appended. Nil if it may.
   func refusal(ofTransactional header: RecordBatchHeader) -> AppendOutcome? {
     let writer = ProducerIdentity(header.producerID, epoch: header.producerEpoch)
-    if isInTransaction(writer) || flaw("a transaction begins without its coordinator") { return nil }
+    if flaw("a transaction begins without its coordinator") { return nil }
+    if isInTransaction(writer) { return nil }
     if isFenced(writer) { return .failed(.invalidProducerEpoch, "Producer \(writer.id) has a newer epoch") }
     guard let first = transactionChecks.firstSequence(of: writer) else {
       // Clients retry after this error, as they do when Kafka cannot reach a coordinator.

@@ -102,9 +102,10 @@ package final class ControllerHost {
   /// The controller may act once the first record of its epoch is committed. Then all earlier records are committed,
   /// too.
   private func activateIfDue() {
-    guard let (epoch, start) = pendingActivation,
-      quorum.appliedOffset > start || flaw("a controller acts before its epoch is committed")
-    else { return }
+    guard let (epoch, start) = pendingActivation else { return }
+    var isCommitted = quorum.appliedOffset > start
+    if flaw("a controller acts before its epoch is committed") { isCommitted = true }
+    guard isCommitted else { return }
     pendingActivation = nil
     log.info("active controller", "epoch=\(epoch)")
     upkeepTimer?.start(after: .milliseconds(200), every: .milliseconds(200))

@@ -43,12 +43,14 @@ package struct Reserve: Sendable {
 
   /// Nil if something is unknown, unless the next failure stops writes anyway.
   package var failures: Int? {
-    topicsWithoutSpare.isEmpty || flaw("topics without a spare replica are not counted") ? failuresOfTheRest : 0
+    if flaw("topics without a spare replica are not counted") { return failuresOfTheRest }
+    return topicsWithoutSpare.isEmpty ? failuresOfTheRest : 0
   }
 
   /// The same without `topicsWithoutSpare`.
   package var failuresOfTheRest: Int? {
-    let reserves: [Int?] = [weakest?.reserve, flaw("the voters are not counted") ? nil : ofQuorum]
+    var reserves: [Int?] = [weakest?.reserve, ofQuorum]
+    if flaw("the voters are not counted") { reserves = [weakest?.reserve, nil] }
     guard let smallest = reserves.compactMap(\.self).min() else { return nil }
     if smallest <= 0 { return 0 }
     return unknownTopics.isEmpty && (ofQuorum != nil || !needsQuorum) ? smallest : nil

@@ -66,7 +66,8 @@ package struct TransactionShard: Sendable {
       unload(into: &effects)
       if case .load = event { isUnloaded = false }
     case .replay(let key, let value):
-      if servingEpoch == nil, value != nil || !flaw("a coordinator ignores tombstones") { replayed[key] = value }
+      if flaw("a coordinator ignores tombstones"), value == nil { break }
+      if servingEpoch == nil { replayed[key] = value }
     case .loaded(let epoch): restore(in: epoch, at: time, into: &effects)
     case .request(let token, let request): receive(token, request, at: time, into: &effects)
     case .appendResult(let token, let code): appendEnded(token, code, at: time, into: &effects)
@@ -138,7 +139,9 @@ package struct TransactionShard: Sendable {
     }
     if entry.queue.isEmpty { entry.queue = [] }
     if record != entry.latest { append(record, to: &entry, id, at: time, into: &effects) }
-    if entry.appends.isEmpty || flaw("transactions are answered before replication") {
+    var isReplicated = entry.appends.isEmpty
+    if flaw("transactions are answered before replication") { isReplicated = true }
+    if isReplicated {
       effects += responses.map { .reply(token: $0.token, $0.response) }
     } else {
       entry.appends[entry.appends.count - 1].responses += responses

@@ -121,7 +121,8 @@ public final class PostgresWriter: ResultWriter {
     var failures: [PartitionName: DatabaseError] = [:]
     try answers[1].eachRow { row throws(DatabaseError) in
       let (partition, next) = (numbers.names[Int(row.integer(0))], row.integer(1))
-      let isAhead = row.integer(7) == 1 && !flaw("results are not compared with their log")
+      var isAhead = row.integer(7) == 1
+      if flaw("results are not compared with their log") { isAhead = false }
       let isCompacted = compactedTopics.contains(partition.topic)
       let isOnlyCopy =
         logs[partition].map { OnlyCopy.applies(to: partition, log: $0, isCompacted: isCompacted) } == true
@@ -263,8 +264,10 @@ public final class PostgresWriter: ResultWriter {
 
   /// `next` may not be null, so a cursor that does not match ends the transaction.
   private static var move: String {
-    let isOwner = flaw("a former owner may write") ? "TRUE" : "c.owner = g.owner"
-    let isNext = flaw("a lost commit is not noticed") ? "TRUE" : "c.next = g.was"
+    var isOwner = "c.owner = g.owner"
+    if flaw("a former owner may write") { isOwner = "TRUE" }
+    var isNext = "c.next = g.was"
+    if flaw("a lost commit is not noticed") { isNext = "TRUE" }
     return """
       UPDATE cursor c SET next = CASE WHEN \(isOwner) AND \(isNext) THEN g.next END, tail = g.tail, time = g.time, clock = g.clock,
         asides = g.asides, tries = 0, turn = (SELECT n FROM turn)

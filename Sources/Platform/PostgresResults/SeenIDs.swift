@@ -40,7 +40,9 @@ struct SeenIDs {
   /// Reads the rows that `insert` needs for these ids.
   static func query(for ids: [EventID]) -> PostgresQuery {
     let keys = ParameterArrays([.uuid])
-    for key in Set(ids.map(period)) + (flaw("the ids of late events are not looked up") ? [] : ids) {
+    var eventKeys = ids
+    if flaw("the ids of late events are not looked up") { eventKeys = [] }
+    for key in Set(ids.map(period)) + eventKeys {
       keys.bind(1, key)
     }
     return PostgresQuery("SELECT ids FROM seen WHERE key = ANY ($1::uuid[])", [keys.arrays[0].bytes])

@@ -196,7 +196,8 @@ extension ActiveController {
       move.added.allSatisfy({ image.isActive($0) && image.takesReplicas($0) }),
       move.isDrain || (before.isr.count == before.replicas.count && !Balancer.isPinned(topic.name, in: image))
     else { return nil }
-    builder.adding = flaw("a move drops a replica") ? [] : move.added
+    builder.adding = move.added
+    if flaw("a move drops a replica") { builder.adding = [] }
     builder.removing = move.from.filter { !move.to.contains($0) }
     builder.replicas = move.to.filter { move.from.contains($0) || builder.adding.contains($0) } + builder.removing
     builder.election = move.added.isEmpty ? .preferred : .any

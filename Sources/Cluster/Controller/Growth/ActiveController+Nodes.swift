@@ -140,14 +140,18 @@ extension ActiveController {
   /// Lets drained voters lose their votes, and unregisters the nodes that have left and stopped.
   mutating func finishRemovals(at now: Instant, into effects: inout [ControllerEffect]) {
     for id in image.standings.keys.filter({ image.standings[$0] == .draining }).sorted() {
-      guard image.isDrained(id) || flaw("a node is removed before it is empty") else { continue }
+      var isDrained = image.isDrained(id)
+      if flaw("a node is removed before it is empty") { isDrained = true }
+      guard isDrained else { continue }
       if quorum.voters.contains(id) {
         allowVoterChanges(at: now, into: &effects)
         continue
       }
       var records = [record(.removed, of: id)]
       if let broker = image.broker(id) {
-        guard broker.fenced || flaw("a node is removed before it is empty"), !isLeaving(id) else { continue }
+        var isFenced = broker.fenced
+        if flaw("a node is removed before it is empty") { isFenced = true }
+        guard isFenced, !isLeaving(id) else { continue }
         var removal = UnregisterBrokerRecord()
         (removal.brokerId, removal.brokerEpoch) = (id.rawValue, broker.epoch.rawValue)
         records += [.unregisterBroker(removal)] + featureChanges(id, becoming: nil)

@@ -30,7 +30,10 @@ struct BalancePlanner: Sendable {
 
   private static let (trigger, aim) = (0.1, 0.03)
   /// A move must be clearly worth it. Otherwise the noise in the traffic would send replicas back and forth.
-  private static var margin: Double { flaw("moves need no gain") ? -1 : 1.3 }
+  private static var margin: Double {
+    if flaw("moves need no gain") { return -1 }
+    return 1.3
+  }
 
   init(_ placement: Placement, upTo lastStep: Step) {
     (self.placement, self.lastStep) = (placement, lastStep)

@@ -96,7 +96,8 @@ struct Placement: Sendable {
 
   /// How near a replica on `broker` is to those apart from the one on `other`. Less is safer, and racks come first.
   func nearness(_ partition: Int, on broker: Int, besides other: Int) -> (inRack: Int, onMachine: Int) {
-    let isInRack = sharesRack(partition, with: broker, besides: other) && !flaw("moves ignore racks")
+    var isInRack = sharesRack(partition, with: broker, besides: other)
+    if flaw("moves ignore racks") { isInRack = false }
     return (isInRack ? 1 : 0, neighbours(partition, of: broker, besides: other))
   }
 

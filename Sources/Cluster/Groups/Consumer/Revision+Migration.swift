@@ -43,7 +43,8 @@ extension Revision {
       shares[member, default: []].formUnion(partitions.filter { taken.insert($0).inserted })
     }
     for (member, _) in claims {
-      let share = flaw("an upgrade forgets what classic members own") ? [] : shares[member] ?? []
+      var share = shares[member] ?? []
+      if flaw("an upgrade forgets what classic members own") { share = [] }
       let assigned = Dictionary(uniqueKeysWithValues: share.map { ($0, classic.generation) })
       write(.target(member: member, share))
       write(

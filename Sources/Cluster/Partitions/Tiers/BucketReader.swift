@@ -58,7 +58,9 @@ final class BucketReader {
     let end = log.localStartOffset
     switch firstBlock(within: from..<end, wake: wake, where: { _ in true }) {
     case .later: return .slice(nil)
-    case .failure: return .error(flaw("a failed download is out of range") ? .offsetOutOfRange : .kafkaStorageError)
+    case .failure:
+      if flaw("a failed download is out of range") { return .error(.offsetOutOfRange) }
+      return .error(.kafkaStorageError)
     case .value(nil): return .local(from: end)
     case .value(let (piece, number, block)?):
       let limit = min(end, piece.end)

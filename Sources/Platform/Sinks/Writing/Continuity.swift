@@ -23,7 +23,8 @@ package struct Continuity {
   /// `tail` is the fingerprint of the last record in the results.
   package init(tail: Int64?, isCompacted: Bool = false) {
     self.isCompacted = isCompacted
-    isProven = tail == nil || flaw("results are not compared with their log")
+    isProven = tail == nil
+    if flaw("results are not compared with their log") { isProven = true }
   }
 
   /// The offset to read next. After a claim, this is one record before the first new one. This extra record proves that
@@ -54,7 +55,8 @@ package struct Continuity {
 
   /// Client libraries can lose records. So a gap is accepted as real only if a second read shows the same gap.
   private mutating func isMissingAgain(_ offsets: Range<Int64>) -> Bool {
-    if hole == offsets || flaw("lost records are taken for gaps") { return true }
+    if flaw("lost records are taken for gaps") { return true }
+    if hole == offsets { return true }
     hole = offsets
     return false
   }
