@@ -25,6 +25,8 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
   var disks: [Int: MemoryFileSystem] = [:]
   /// Whether the old cluster writes a report every 30 seconds.
   var runs = false
+  /// Whether the old cluster deletes forgotten trials of the store.
+  var tidies = false
   /// Lets requests of the restore fail.
   var failure: (ObjectRequest) -> ObjectFailure? = { _ in nil }
   /// The keys that the restore has read and written.
@@ -125,6 +127,13 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
     _ = bucket.perform(.put("old/reports/1", report.encoded))
   }
 
+  /// Changes a manifest after the last backup.
+  func changeManifest(of topic: String, _ change: (inout Manifest) -> Void) throws {
+    var manifest = try #require(manifests[topic])
+    change(&manifest)
+    _ = bucket.perform(.put(manifestKey(topic), manifest.encoded))
+  }
+
   func manifestKey(_ topic: String) -> String { manifests[topic].map { layout.manifest(of: $0.id) } ?? "" }
 
   func pieceKey(_ topic: String, at offset: Int) -> String {
@@ -160,6 +169,7 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
     } sleep: { [self] in
       now += $0.milliseconds
       if runs, $0 >= .seconds(30) { writeReport() }
+      if tidies { bucket.objects = bucket.objects.filter { !$0.key.hasPrefix("trial-") } }
     } tell: { _ in
     }
     let founders = voters.map { "\($0)@node-\($0):2" }.joined(separator: ",")
