@@ -1,7 +1,10 @@
-"""An erasure finds the groups that a list of committed offsets does not show."""
+"""An erasure finds the groups that a list of committed offsets does not show, and copies that are set aside."""
+
+import shutil
 
 import pytest
 
+from support.disk_search import places
 from support.groups import Group
 from support.postgres import Machine
 from support.waiting import until
@@ -39,3 +42,18 @@ def test_nothing_is_deleted_while_the_groups_of_a_dead_coordinator_cannot_be_see
     machine = with_a_deleted_post(cluster)
     cluster.kill(3)
     assert "some groups cannot be seen" in refusal(machine)
+
+
+def test_no_success_is_claimed_while_a_stray_folder_has_the_words(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1, platform=True)
+    machine = with_a_deleted_post(cluster)
+    (log,) = [folder for folder in cluster.log_directory(1).glob("user-actions-?") if places(["quincelane"], folder)]
+    stray = shutil.copytree(log, log.with_name(f"{log.name}.{'f' * 32}-stray"))
+    ended = machine.command("erase", "--now", "--timeout", 60, "-b", machine.brokers)
+    assert ended.code == 1 and f"{stray.name} (broker 1)" in ended.error
+
+    cluster.command("log", "recover", "user-actions", "--folder", stray, "--save-to", tmp_path / "saved.jsonl")
+    assert "quincelane" in (tmp_path / "saved.jsonl").read_text()
+    shutil.rmtree(stray)
+    machine.ok("erase", "--now", "--timeout", 60, "-b", machine.brokers)
+    assert places(["quincelane"], cluster.directory) == {}

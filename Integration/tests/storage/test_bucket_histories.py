@@ -6,6 +6,7 @@ import shutil
 import signal
 import time
 
+import confluent_kafka
 import pytest
 
 from support import bucket as store
@@ -201,3 +202,64 @@ def test_lost_only_replicas_of_compacted_logs_come_back_from_the_backup(buckets,
         assert write(cluster, "latest", [b"new"], partition) == []
         assert read_committed(cluster.bootstrap, "latest") == [*values, b"new"]
         assert committed(cluster, "readers", "latest") == 4
+
+
+def test_a_snapshot_that_starts_at_once_leaves_the_bucket_to_its_running_original(buckets, scratch):
+    bucket = next(buckets)
+    with History(scratch / "running", brokers=1, properties=bucket.properties()) as original:
+        until(lambda: any(key.endswith("/owner") for key in bucket.objects()), 60, "the original has the bucket")
+        copy = History(scratch / "fresh", brokers=1, properties=bucket.properties())
+        original.take_snapshot(copy.log_directory(1))
+        shutil.copy(original.directory / "cluster.id", copy.directory)
+        with copy:
+            copy.await_problem("another history")
+            assert not any("was copied" in log.read_text() for log in copy.directory.glob("*/*.log"))
+            assert "No broker has found" in original.run("bucket", "claim")
+
+
+def test_records_that_are_set_aside_can_be_written_again(buckets, scratch):
+    other_disk, file = scratch / "earlier-disk", scratch / "recovered.jsonl"
+    with History(scratch / "aside", brokers=1, properties=next(buckets).properties() + QUICK) as cluster:
+        cluster.create_topic("posts", 1, 1)
+        cluster.add("posts", b"common")
+        cluster.take_snapshot(other_disk)
+        cluster.down()
+        cluster.up()
+        producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "writer"})
+        producer.init_transactions(60)
+        for value, end in ((b"aborted", producer.abort_transaction), (b"committed", producer.commit_transaction)):
+            producer.begin_transaction()
+            producer.produce("posts", value)
+            assert producer.flush(60) == 0
+            end(60)
+        cluster.await_backup()
+        assert "Found no record" in cluster.run("log", "recover", "posts", "--save-to", file)
+
+        cluster.swap_disk(other_disk)
+        cluster.up()
+        cluster.await_problem("another history")
+        cluster.run("bucket", "claim", "--set-aside")
+        cluster.add("posts", b"chosen")
+        cluster.await_backup()
+        assert "Saved 1 record" in cluster.run("log", "recover", "posts", "--save-to", file)
+        cluster.run("produce", "posts", file)
+        assert cluster.values("posts") == [b"common", b"chosen", b"committed"]
+
+
+def test_tiering_ends_only_when_every_replica_has_its_records(buckets, scratch):
+    with History(scratch / "untiered", properties=next(buckets).properties() + QUICK) as cluster:
+        cluster.create_topic("posts", 1, 3, TIERED)
+        cluster.add("posts", b"precious")
+        cluster.await_empty_disks("posts")
+        *others, last = cluster.partitions("posts")[0]["replicas"]
+        cluster.down()
+        for node in others:
+            cluster.command("log", "download", "--config", cluster.directory / f"broker-{node}" / "server.properties")
+        cluster.up()
+        assert f"broker {last} has old records" in run(PROGRAM, "bucket", "untier", "-b", cluster.bootstrap).error
+        cluster.down()
+        cluster.run("log", "download")
+        cluster.up()
+        assert "No longer tiered: posts" in cluster.run("bucket", "untier")
+        until(lambda: "remote." not in cluster.run("topics", "describe", "posts"), 30, "the settings are gone")
+        assert cluster.values("posts") == [b"precious"]

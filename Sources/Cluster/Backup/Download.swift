@@ -9,7 +9,6 @@ import Tiering
 package struct Download: Sendable {
   package var partitions = 0
   package var bytes = 0
-  package var topics: Set<String> = []
 }
 
 extension Node {
@@ -51,7 +50,6 @@ extension Node {
       if let stored { try bucket.download(stored, upTo: missing.upperBound, into: log) }
       total.partitions += 1
       total.bytes += log.sizeInBytes
-      total.topics.insert(name.topic)
       try download.finish(with: log)
     }
     // These come last, because a download that fails must not stop the tiering unnoticed.

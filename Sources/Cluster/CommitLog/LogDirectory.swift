@@ -315,7 +315,7 @@ public final class LogDirectory {
     }
   }
 
-  static func parse(_ name: String) -> (TopicPartition, PartitionFolder.State)? {
+  package static func parse(_ name: String) -> (TopicPartition, PartitionFolder.State)? {
     var stem = Substring(name)
     var state = PartitionFolder.State.live
     for (suffix, meaning) in [("-delete", PartitionFolder.State.deleted), ("-future", .other), ("-stray", .stray)]

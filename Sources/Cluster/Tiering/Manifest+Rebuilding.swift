@@ -5,7 +5,7 @@ import Records
 
 /// A sound piece whose manifest is lost, as its name and its object describe it.
 package struct FoundPiece: Sendable {
-  fileprivate var piece: Piece
+  package let piece: Piece
   fileprivate var epochs = EpochCache()
 
   /// Nil unless the object is a sound piece.

@@ -14,7 +14,7 @@ enum LogDump {
     examples: [
       Example("streamsocial log dump .streamsocial/broker-1/data/posts-0", "the batches of this partition")
     ],
-    subcommands: [dump, LogRepair.check, LogRepair.repair, BucketCommands.download])
+    subcommands: [dump, LogRepair.check, LogRepair.repair, BucketCommands.download, LogRecover.command])
 
   static let dump: Command = Command(
     "dump", summary: "Print the record batches of segment files, one JSON object a line",

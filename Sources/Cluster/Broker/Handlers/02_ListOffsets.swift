@@ -34,7 +34,9 @@ final class ListOffsetsHandler {
   ) {
     let isConsumer = operation.request.replicaId == -1
     let wantsStart = wanted.timestamp == -2 || wanted.timestamp == -4
-    if let code = partition.checkListOffsets(
+    // As in Kafka, a tool with the replica id −2 may also ask a follower.
+    let asksAnyReplica = operation.request.replicaId == -2 && wantsStart && !partition.isLeader
+    if !asksAnyReplica, let code = partition.checkListOffsets(
       currentEpoch: LeaderEpoch(wanted.currentLeaderEpoch), needsHighWatermark: isConsumer && !wantsStart)
     {
       // Clients before version 5 do not know OFFSET_NOT_AVAILABLE.

@@ -174,22 +174,25 @@ package struct BucketCommand {
   // MARK: log download
 
   private func download(_ nodes: [BrokerConfiguration], _ stores: [any ObjectStore], _ text: RestoreText) throws {
-    var topics: Set<String> = []
     for (node, store) in zip(nodes, stores) {
       let done = try Node.download(node, from: store, bench)
-      topics.formUnion(done.topics)
       show(
         ["node": node.nodeID.rawValue.json, "partitions": done.partitions.json, "bytes": done.bytes.json],
         "Node \(node.nodeID) has all its records on its disk. Downloaded: \(done.bytes) bytes of \(done.partitions) "
           + "partitions.")
     }
     Terminal.printError("No record leaves these disks for the bucket until you run: \(typed) --undo")
-    guard !topics.isEmpty else { return }
-    Terminal.printError("When every node has downloaded its records and runs again, you can turn tiering off:")
-    let settings = "-c remote.storage.enable=false -c remote.log.delete.on.disable=true"
-    for topic in topics.sorted() {
-      Terminal.printError("  " + text.clusterCommand("topics alter \(Shell.word(topic)) \(settings)"))
-    }
+    Terminal.printError(
+      "When every node has downloaded its records and runs again, turn tiering off: "
+        + text.clusterCommand("bucket untier"))
+  }
+
+  /// Reads the `SetAsideRecords` of a topic with the settings in a node's file. Returns the keys of unreadable objects.
+  package func readSetAside(
+    of topic: String, file: String, _ visit: (UnsafeRawBufferPointer, PartitionID) throws -> Void
+  ) throws -> [String] {
+    let node = try SettingArguments(file: file, overrides: "").configuration()
+    return try SetAsideRecords(of: topic, node, BrokerProcess.open(Self.bucket(of: node)), bench).read(visit)
   }
 
   private func undoDownload(_ nodes: [BrokerConfiguration]) throws {

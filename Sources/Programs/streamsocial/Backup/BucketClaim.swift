@@ -13,8 +13,9 @@ enum BucketClaim {
     "set-aside", help: "Set the other history aside. Without this, the command only says what it would do")
 
   static let command: Command = Command(
-    "bucket", summary: "Choose which copy of a cluster gets the bucket",
-    examples: [Example("streamsocial bucket claim", "says whether another copy has the bucket")], subcommands: [claim])
+    "bucket", summary: "Choose which copy of a cluster gets the bucket, or end tiering",
+    examples: [Example("streamsocial bucket claim", "says whether another copy has the bucket")],
+    subcommands: [claim, BucketUntier.command])
 
   private static let claim: Command = Command(
     "claim", summary: "Give the bucket to this cluster, after going back to a copy of its directories",

@@ -4,7 +4,7 @@ import CommandLineTool
 
 /// `streamsocial restore` and `streamsocial log download`.
 enum BucketCommands {
-  private static let config = Option.repeated(
+  static let config = Option.repeated(
     "config", "FILE", kind: .path, help: "A node's server.properties; by default all nodes in --data-dir")
   private static let from = Option.text(
     "from", "URL", help: "Copy the backup from this address into the nodes' own bucket")
@@ -72,12 +72,7 @@ enum BucketCommands {
       Example("streamsocial log download", "all nodes of the cluster in ./.streamsocial"),
     ]
   ) { arguments in
-    let files = try configurations(arguments)
-    guard !files.isEmpty else {
-      throw UsageError(
-        "\(arguments[SharedOptions.dataDirectory]) has no cluster. Name a node's settings with --config",
-        path: arguments.path)
-    }
+    let files = try existingConfigurations(arguments)
     var command = bucketCommand(.download, named: "log download", arguments)
     if arguments[undo] { command.flags.insert(.undo) }
     try command.run(files: files)
@@ -115,6 +110,17 @@ enum BucketCommands {
     command.origin = .up(options: options, clusterID: String(id.prefix { !$0.isNewline }))
     command.typed += options
     return command
+  }
+
+  /// The settings' files of at least one node.
+  static func existingConfigurations(_ arguments: Arguments) throws -> [String] {
+    let files = try configurations(arguments)
+    guard !files.isEmpty else {
+      throw UsageError(
+        "\(arguments[SharedOptions.dataDirectory]) has no cluster. Name a node's settings with --config",
+        path: arguments.path)
+    }
+    return files
   }
 
   private static func configurations(_ arguments: Arguments) throws -> [String] {

@@ -33,7 +33,10 @@ struct DivergedRecords {
     try deleting.finish()
   }
 
-  mutating func add(_ bytes: UnsafeRawBufferPointer, of place: TopicPartition, from first: Int64) throws {
+  /// - Parameter areCommitted: whether the batches' transactions are known to be committed.
+  mutating func add(
+    _ bytes: UnsafeRawBufferPointer, of place: TopicPartition, from first: Int64, areCommitted: Bool = false
+  ) throws {
     var batches = RecordBatchSequence(bytes)
     while let (header, batch) = try batches.next() {
       let next = header.nextOffset.rawValue
@@ -59,7 +62,9 @@ struct DivergedRecords {
         fields.headers = try record.headers().map { (Array($0.key), $0.value.map(Array.init)) }
         var text = RecordJSON.text(fields)
         // Its transaction may not have been committed. `produce` refuses the line until somebody has decided that.
-        if header.isTransactional { text = text.dropLast() + ",\"transaction_of_producer\":\(header.producerID)}" }
+        if header.isTransactional, !areCommitted {
+          text = text.dropLast() + ",\"transaction_of_producer\":\(header.producerID)}"
+        }
         count += 1
         try all.add(text)
         guard Self.deletes(fields) else { continue }
