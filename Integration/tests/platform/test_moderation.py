@@ -232,3 +232,27 @@ def test_the_webhook_and_the_limits_decide_before_anything_is_stored(cluster, sc
     finally:
         assert lenient.end() == 0
     assert [one["text"] for one in gateway.get("/v1/users/31/posts")["posts"]] == ["unchecked", "hello"]
+
+
+def test_only_another_users_open_report_opens_a_private_account(gateway):
+    owner, sharer, judge = 161, 162, 163
+
+    def texts_of(user):
+        answer = ask(gateway, token(sub=str(judge), roles=["staff"]), f"/v1/users/{user}/posts")[1]
+        return [one["text"] for one in answer["posts"]]
+
+    def act(kind, user, target):
+        send(gateway, {"type": kind, "user_id": user, "target_id": target, "reason": "a look"})
+
+    send(gateway, {"type": "share", "user_id": sharer, "post_id": send(gateway, post(owner, "diary"))})
+    send(gateway, {"type": "lock", "user_id": owner})
+    act("report", owner, sharer)
+    assert texts_of(sharer) == []
+    act("dismiss", judge, sharer)
+
+    act("report", judge, owner)
+    assert texts_of(owner) == []
+    act("report", sharer, owner)
+    assert texts_of(owner) == ["diary"]
+    act("dismiss", judge, owner)
+    assert texts_of(owner) == []

@@ -17,7 +17,7 @@ extension FeedReader {
     let reader = FeedReader(results, cleared: cleared)
     reader.sight = try results.view { view throws(DatabaseError) -> Moderator.Sight? in
       guard let user = try Self.user(behind: subject, view) else { return nil }
-      return moderator.sight(of: user, hasCase: try view.hasCase(user))
+      return moderator.sight(of: user, hasCase: try view.hasCase(user, for: moderator))
     }
     return reader
   }

@@ -49,8 +49,14 @@ extension ExpectedAnswers {
   /// A user's own posts as the viewer gets them as a moderator, sorted.
   public func moderatedPosts(of name: String) -> [String] {
     let user = Self.user(name)
-    let hasCase = (reports + rulings).contains { $0.other == user && !$0.isByImport }
-    guard hasCase || reads(user) else { return [] }
+    let rulings = rulings
+    let wasSanctioned = rulings.contains {
+      ["suspend", "take_down"].contains($0.type) && $0.other == user && !$0.isByImport
+    }
+    let isReported = reports.contains { report in
+      report.other == user && report.user != viewer && !rulings.contains { closes($0, report) }
+    }
+    guard wasSanctioned || isReported || reads(user) else { return [] }
     return lasting.filter { $0.type == "post" && $0.user == user }.map { "\($0.id)|\(outcomes.edited($0).text)" }
       .sorted()
   }

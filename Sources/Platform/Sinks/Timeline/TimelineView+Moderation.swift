@@ -125,16 +125,24 @@ extension TimelineView {
     return closings
   }
 
-  /// Whether a report or a moderator's decision is about a user, or about one of the user's posts.
-  package func hasCase(_ user: UserID) throws(DatabaseError) -> Bool {
+  /// Whether a moderator has ever sanctioned a user or one of the user's posts, or a report about them is open. The
+  /// reader's own reports do not count, or a moderator could open any private account unnoticed.
+  package func hasCase(_ user: UserID, for reader: Moderator) throws(DatabaseError) -> Bool {
+    let rulings = try rows.own("SELECT \(Decision.columns) FROM ruling WHERE user = ?1", user) { Decision($0)?.ruling }
+    if rulings.contains(where: { $0.kind == .impose && !$0.isAutomatic }) { return true }
     // These ids begin with a control character, so no longer name falls between them.
     let first = PostID(author: user, id: EventID(atLeast: 0))
     let last = PostID(author: user, id: EventID(atLeast: 1 << 44))
     let sql = """
-      SELECT 1 FROM report WHERE target = ?1 UNION ALL SELECT 1 FROM report WHERE target BETWEEN ?2 AND ?3
-      UNION ALL SELECT 1 FROM ruling WHERE user = ?1 AND moderator <> ?4 LIMIT 1
+      SELECT \(Report.columns) FROM report WHERE target = ?1
+      UNION ALL SELECT \(Report.columns) FROM report WHERE target BETWEEN ?2 AND ?3
       """
-    return try !rows.all(sql, user, first, last, Ruling.importer, read: { _ in true }).isEmpty
+    let reports: [Report] = try rows.all(sql, user, first, last) { Report($0) }
+    let closings = try closings(of: reports)
+    return reports.contains { report in
+      report.reporter != reader.user
+        && closings.isOpen(by: report.reporter, about: report.target, arrival: report.arrival, isSuspended: false)
+    }
   }
 
   /// Those of these posts that a moderator has taken down for good.

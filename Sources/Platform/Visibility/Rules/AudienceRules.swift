@@ -84,7 +84,11 @@ extension Viewer {
 
   /// The same for an account that is private.
   public func readsPrivate(_ owner: UserID) -> Bool {
-    if sight == .allPosts { return true }
+    sight == .allPosts || isAdmitted(by: owner)
+  }
+
+  /// Whether a private account lets the viewer read as a user.
+  func isAdmitted(by owner: UserID) -> Bool {
     if user == nil, flaw("a read without a viewer gets private posts") { return true }
     guard let user else { return false }
     return owner == user || hosts.contains(owner) || relations.isAcceptedFollower(user, of: owner)

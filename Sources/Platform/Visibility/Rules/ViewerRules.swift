@@ -44,6 +44,8 @@ extension Viewer {
     if flaw("a reply has the audience of its own author") { isPublic = post.isAuthorLocked != true }
     if post.share != nil, flaw("a share publishes a private post") { isPublic = true }
     guard isTopKnown, isPublic || readsPrivate(top.author) else { return nil }
+    // A case against a user does not open the posts of others that this user has shared.
+    if !isPublic, let share = post.share, share.user != top.author, !isAdmitted(by: top.author) { return nil }
     var sharer = post.share?.user
     if flaw("a private account's shares are public") { sharer = nil }
     if let sharer, post.isSharerLocked != false, !reads(sharer, given: around) { return nil }
