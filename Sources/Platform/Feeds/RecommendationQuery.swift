@@ -42,7 +42,7 @@ extension FeedReader {
     if found.count < limit {
       found += try offered(ofFriends(followed, excluded.union(found.map(\.user))), limit - found.count)
     }
-    return found.isEmpty && tastes.count < 3 ? try offered(popular(excluded), limit) : found
+    return found.isEmpty ? try offered(popular(excluded), limit) : found
   }
 
   private func popular(_ excluded: Set<UserID>) throws(DatabaseError) -> [Recommendation] {

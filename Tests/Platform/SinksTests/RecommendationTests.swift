@@ -17,4 +17,6 @@ import Testing
   #expect(try recommended() == [1])
   try world.add(9, .follow(100))
   #expect(try recommended() == [1, 5])
+  for unknown in users(200...202) { try world.add(10, .follow(unknown)) }
+  #expect(try world.reader.feeds.recommendations(for: 10).first?.reason == .popular, "these follows lead nowhere")
 }
