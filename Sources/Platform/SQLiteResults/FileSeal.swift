@@ -18,6 +18,8 @@ enum FileSeal {
       sink: .timeline, name: "post", renamed: "app_id",
       columns: "user, id, kind, about, text, stamp, edited, attachments, app_id"),
     Table(sink: .timeline, name: "stub", renamed: "about", columns: "user, id, about"),
+    // An open stream asks for a post's edits before it sends the post of a user who was ever suspended or locked.
+    Table(sink: .timeline, name: "amend", renamed: "attachments", columns: "user, id, stamp, text, attachments"),
     Table(sink: .searchIndex, name: "doc", renamed: "about", columns: "place, offset, user, id, about, text, terms"),
   ]
 

@@ -42,7 +42,8 @@ final class PartitionTables: CommonTables {
     insertAside = try connection.prepare("INSERT OR REPLACE INTO aside VALUES (?, ?, ?, ?)")
     findEnd = try connection.prepare("SELECT stamp FROM ended WHERE user = ? AND kind = ? AND target = ?")
     insertEnd = try connection.prepare("INSERT OR REPLACE INTO ended VALUES (?, ?, ?, ?)")
-    findAmendment = try connection.prepare("SELECT stamp, text, attachments FROM amend WHERE user = ? AND id = ?")
+    findAmendment = try connection.prepare(
+      FileSeal.expanding("SELECT stamp, text, attachments FROM amend_row WHERE user = ? AND id = ?"))
     insertAmendment = try connection.prepare("INSERT OR REPLACE INTO amend VALUES (?, ?, ?, ?, ?)")
     if flaw("a new owner forgets which events were applied") { try connection.execute("DELETE FROM seen") }
     try load(cursor)
