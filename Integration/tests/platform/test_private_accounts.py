@@ -89,9 +89,25 @@ def test_all_files_are_sealed_before_a_lock_is_written(gateway, scratch):
     files = list(scratch.glob("**/timeline/user-actions-*.db"))
     assert len(files) == 3
     for path in files:
-        with contextlib.closing(sqlite3.connect(path)) as file, pytest.raises(sqlite3.OperationalError, match="about"):
-            # Release 0.4 asks this before it streams a reply.
-            file.execute("SELECT about FROM stub")
+        # Release 0.4 asks these before it streams a reply, and a post whose author was suspended and is no longer.
+        for query in ("SELECT about FROM stub", "SELECT attachments FROM amend"):
+            with contextlib.closing(sqlite3.connect(path)) as file, pytest.raises(sqlite3.Error, match="column"):
+                file.execute(query)
+
+
+def test_the_rules_hold_below_posts_that_the_timeline_lacks(gateway, consumers):
+    first = send(gateway, "post", 51, text="no replies, please")
+    send(gateway, "limit_replies", 51, post_id=first, repliers="nobody")
+    send(gateway, "lock", 52)
+    assert consumers["timeline"].end() == 0
+    try:
+        addition = offer(gateway, "comment", 51, post_id=first, text="one more thing")["post_id"]
+        diary = offer(gateway, "post", 52, text="diary")["post_id"]
+        assert offer(gateway, "comment", 53, 403, post_id=addition, text="hi")["error"]["code"] == "replies_limited"
+        assert offer(gateway, "comment", 53, 403, post_id=diary, text="hi")["error"]["code"] == "private"
+    finally:
+        consumers["timeline"].start()
+        send(gateway, "unlock", 52)
 
 
 def test_an_author_limits_replies_and_mutes_the_thread(gateway):

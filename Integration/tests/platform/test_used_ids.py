@@ -3,12 +3,14 @@
 import contextlib
 import json
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import confluent_kafka
 import pytest
 
 from support.gateway import new_id, post
 from support.patient_client import PatientClient
+from support.platform_processes import Gateway
 from support.ports import free_port
 from support.postgres import Machine, Postgres, address
 from support.stream import Stream
@@ -68,3 +70,18 @@ def test_a_used_id_is_known_before_and_after_a_restart(machine, cluster):
     assert gateway.post(others[0], status=409)["error"]["code"] == "id_used"
     assert gateway.post(retry)["post_id"] == kept["post_id"]
     try_others()
+
+
+def test_two_gateways_do_not_both_confirm_an_id(cluster, tmp_path):
+    with contextlib.ExitStack() as stack, ThreadPoolExecutor(2) as pool:
+        gateways = []
+        for _ in range(2):
+            gateways.append(Gateway(cluster.bootstrap, tmp_path, "--create-topics"))
+            stack.callback(gateways[-1].end)
+            # A stream begins when its gateway reads the log.
+            Stream(gateways[-1], "/v1/stream").close()
+        for _ in range(50):
+            used = new_id()
+            bodies = [json.dumps(post(3, text, id=used)) for text in ("one", "another")]
+            statuses = pool.map(lambda gateway, body: gateway.ask("POST", "/v1/events", body)[0], gateways, bodies)
+            assert sorted(statuses) == [200, 409]

@@ -61,6 +61,8 @@ final class GatewayService: @unchecked Sendable {
     probe.eachSecond = { [unowned self] in
       replaceProducer()
       facts.load()
+      usedIDs.tick()
+      intake?.releaseHeld()
       streams?.forgetErased(below: deletions.erasedBelow)
       streams?.tick()
       if writeTrouble == nil { timekeeper?.tick(reviewing: intake?.handleRaces.tick() ?? []) }
@@ -123,12 +125,14 @@ final class GatewayService: @unchecked Sendable {
           answers.freshness.began(streams.partitions.names[partition], at: unread)
         case .found(let partition, let offset):
           answers.freshness.found(streams.partitions.names[partition], offset)
-        case .read(let entry, _):
+        case .read(let entry, let use):
+          if let link = use?.link { facts.threads.add(link) }
           let name = streams.partitions.names[entry.partition]
           answers.freshness.saw(name, entry.next - 1, at: now)
           if let event = entry.event { facts.note(event, arrival: entry.arrival, partition: name.partition, offset: entry.next - 1) }
         }
       }
+      intake?.releaseHeld()
       streams.take(events)
       guard !early.isEmpty, streams.isReady else { return }
       for (request, responder) in early { streams.answer(request, Caller(request.user), responder) }
@@ -140,6 +144,7 @@ final class GatewayService: @unchecked Sendable {
     facts.asked = AskedFacts(loop, SocialReader(reader.place), counts) { [answers] partition, progress, time in
       answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)
     }
+    facts.asked?.recentThreads = { [unowned facts] in facts.threads.threads(above: $0) }
     intake?.onStored = { [answers] partition, offset in
       answers.freshness.stored(partition, offset, at: MonotonicClock.nanoseconds / 1_000_000)
     }

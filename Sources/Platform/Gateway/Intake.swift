@@ -308,7 +308,19 @@ final class Intake {
   // MARK: - Answers
 
   /// Handles the results of records.
-  func take(_ reports: [DeliveryReport]) {
+  func take(_ reports: [DeliveryReport]) { conclude(reports.filter { !hold($0) }) }
+
+  /// Answers the events that have waited for the records before them.
+  func releaseHeld() { conclude(usedIDs.release()) }
+
+  private func hold(_ report: DeliveryReport) -> Bool {
+    let slot = report.number >> Self.placeBits
+    let place = report.number & (1 << Self.placeBits - 1)
+    guard report.error == 0, requests.indices.contains(slot), let request = requests[slot] else { return false }
+    return request.submission.topic(at: place) == .userActions && usedIDs.hold(report, of: request.accepted.uses[place])
+  }
+
+  private func conclude(_ reports: [DeliveryReport]) {
     for report in reports {
       let slot = report.number >> Self.placeBits
       guard requests.indices.contains(slot), let submission = requests[slot]?.submission else { continue }
@@ -320,6 +332,7 @@ final class Intake {
         submission.ended(place, .refused(.idUsed))
       } else if report.error == 0 {
         if let (event, arrival) = decisive { facts.note(event, arrival: arrival, partition: report.partition, offset: report.offset) }
+        if let link = requests[slot]?.accepted.uses[place]?.link { facts.threads.add(link) }
         kept += 1
         evidence.noteStored(in: submission.topic(at: place), partition: report.partition, offset: report.offset)
         onStored?(PartitionName(submission.topic(at: place), report.partition), report.offset)

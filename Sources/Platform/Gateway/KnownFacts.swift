@@ -27,6 +27,7 @@ final class KnownFacts: @unchecked Sendable {
   /// gateway's own, and its posts stand for themselves.
   private var shared: [PostID: PostID] = [:]
   private var sharedBefore: [PostID: PostID] = [:]
+  var threads = RecentThreads()
 
   /// Nil if the gateway reads the log, and until the topics are found.
   var asked: AskedFacts?
@@ -129,10 +130,11 @@ final class KnownFacts: @unchecked Sendable {
     if let asked { return asked.applyRules(to: batch, then: done) }
     let suspects = writeGuard.suspects(in: batch)
     guard !suspects.isEmpty else { return done(batch) }
+    let recent = threads.threads(above: suspects)
     loop.offload { [reader, missed = hasLoadedAll ? [:] : starts] () -> WriteFacts? in
       // Results that lack records from before the gateway's start may have a block that has ended.
       guard missed.isEmpty || Self.reach((try? reader.progress(of: .timeline)) ?? [:], missed) else { return nil }
-      return try? reader.facts(forWriting: suspects)
+      return try? reader.facts(forWriting: suspects, recent: recent)
     } then: { [self] stored in
       var batch = batch
       if stored == nil { batch.putOffDecisions() }

@@ -36,3 +36,27 @@ private func use(_ text: String, at time: Int64 = 1) throws -> IDUse {
   for step: Int64 in 0..<3 { _ = ids.note(try use("text", at: hour + step), at: step) }
   #expect(ids.mayLack(EventID(atLeast: hour)) && !ids.mayLack(EventID(atLeast: hour + 1)))
 }
+
+@Test func anAnswerWaitsOnlyForTheRecordsOfOthers() {
+  var answers = HeldAnswers<String>(readingFrom: 5)
+  let ownWait = [5, 6].map { answers.hold("own", at: $0, mayHaveRival: true) }
+  #expect(ownWait == [false, false])
+  _ = answers.hold("after a gap", at: 8, mayHaveRival: true)
+  _ = answers.hold("behind it", at: 9, mayHaveRival: false)
+  let early = answers.release()
+  answers.noteRead(upTo: 8)
+  let due = answers.release()
+  #expect(early.isEmpty && due == ["after a gap", "behind it"])
+}
+
+@Test func writesGoOnWhileTheLogCannotBeRead() {
+  var answers = HeldAnswers<String>(readingFrom: 0)
+  _ = answers.hold("first", at: 3, mayHaveRival: true)
+  answers.tick()
+  answers.tick()
+  let overdue = answers.release()
+  let waitsMeanwhile = answers.hold("second", at: 5, mayHaveRival: true)
+  answers.noteRead(upTo: 6)
+  let waitsAfterwards = answers.hold("third", at: 7, mayHaveRival: true)
+  #expect(overdue == ["first"] && !waitsMeanwhile && waitsAfterwards)
+}

@@ -10,12 +10,17 @@ struct IDUse: Sendable {
 
   let key: Key
   let digest: EventDigest
+  /// The post or comment that has this id if the event is the first.
+  let link: RecentThreads.Link?
+  /// Whether this gateway has just made the id, so that no earlier record can have it.
+  var isMadeHere = false
 
   /// Nil for an event whose id nobody guards.
   init?(_ event: Event, partition: Int32) {
     guard event.claimsItsID else { return nil }
     key = Key(id: event.id, partition: partition)
     digest = EventDigest(of: event)
+    link = RecentThreads.Link(event)
   }
 }
 

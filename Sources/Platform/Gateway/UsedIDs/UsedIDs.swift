@@ -1,5 +1,6 @@
 import EventLoop
 import Feeds
+import KafkaClient
 import Primitives
 import Sinks
 import Social
@@ -9,6 +10,8 @@ import Social
 final class UsedIDs {
   var recent = RecentIDs()
   private let stored: SharedLookUp<Event, Set<EventDigest>>
+  /// For each partition of `user-actions` that the gateway reads.
+  private var held: [Int32: HeldAnswers<DeliveryReport>] = [:]
 
   init(_ loop: EventLoop, _ reader: SocialReader) {
     stored = SharedLookUp(loop, patience: .milliseconds(1000)) { events in
@@ -38,8 +41,9 @@ final class UsedIDs {
     var uses: [Int: IDUse] = [:]
     for place in batch.entries.indices {
       guard case .success(let accepted) = batch.entries[place].result,
-        let use = IDUse(accepted.event, partition: accepted.route.partition)
+        var use = IDUse(accepted.event, partition: accepted.route.partition)
       else { continue }
+      use.isMadeHere = accepted.event.id == batch.entries[place].newID
       // An event that has the id of its own post needs no memory.
       if accepted.event.about != accepted.event.postID, recent.reserve(use) {
         uses[place] = use
@@ -50,14 +54,38 @@ final class UsedIDs {
     return uses
   }
 
+  /// Keeps the report of a stored event until `release`. False if it is known already whether the event was the first.
+  func hold(_ report: DeliveryReport, of use: IDUse?) -> Bool {
+    held[report.partition]?.hold(report, at: report.offset, mayHaveRival: use?.isMadeHere == false) ?? false
+  }
+
+  /// Removes the reports that wait no longer.
+  func release() -> [DeliveryReport] {
+    var due: [DeliveryReport] = []
+    var place = held.startIndex
+    while place != held.endIndex {
+      due += held.values[place].release()
+      held.formIndex(after: &place)
+    }
+    return due
+  }
+
+  /// Call it every second.
+  func tick() {
+    for partition in Array(held.keys) { held[partition]?.tick() }
+  }
+
   /// Learns from the log, and empties a record that has no effect, so that neither streams nor rules get it.
   func screen(_ event: LogTail.Event, _ partitions: PartitionNumbers) -> LogTail.Event {
     switch event {
     case .began(let number, let offset, _) where partitions.names[number].topic == .userActions:
-      recent.forget(partition: partitions.names[number].partition, from: offset)
+      let partition = partitions.names[number].partition
+      held[partition, default: HeldAnswers(readingFrom: offset)].restart(at: offset)
+      recent.forget(partition: partition, from: offset)
       recent.beginReading(now: EventLoop.wallClockMilliseconds)
-    case .read(let entry, let use?):
-      let hasEffect = recent.note(use, at: entry.next - 1)
+    case .read(let entry, let use) where partitions.names[entry.partition].topic == .userActions:
+      held[partitions.names[entry.partition].partition]?.noteRead(upTo: entry.next)
+      let hasEffect = use.map { recent.note($0, at: entry.next - 1) } ?? true
       if !hasEffect { return .read(StreamEntry(partition: entry.partition, next: entry.next)) }
     case .began, .found, .read: break
     }

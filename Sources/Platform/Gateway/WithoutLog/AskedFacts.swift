@@ -35,6 +35,8 @@ final class AskedFacts {
   private var unapplied = UnappliedEvents()
   /// The next attempts of the requests that wait for the results.
   private var attempts: [() -> Void] = []
+  /// The posts above some events that this gateway has written lately.
+  var recentThreads: ([Event]) -> Threads = { _ in Threads() }
 
   static var now: Int64 { MonotonicClock.nanoseconds / 1_000_000 }
 
@@ -50,11 +52,12 @@ final class AskedFacts {
 
   private lazy var rules = SharedLookUp<Event, Rules>(loop, patience: patience.lookUp) { [unowned self] events in
     let moderators = events.compactMap(\.ruling?.moderator)
+    let recent = recentThreads(events)
     return { [reader, partitions = unapplied.partitions.union(moderators.map(partition))] in
       try? Rules(
         progress: partitions.isEmpty ? [:] : reader.progress(of: .timeline, only: partitions),
         gone: reader.gone(Array(Set(events.map(\.initiator)))),
-        facts: reader.facts(forWriting: events.filter { !$0.isImported }))
+        facts: reader.facts(forWriting: events.filter { !$0.isImported }, recent: recent))
     }
   }
 

@@ -77,15 +77,19 @@ extension SocialReader {
     try view { view throws(DatabaseError) in try view.rows.scan("SELECT user FROM gone") { take($0.user(0)) } }
   }
 
-  public func facts(forWriting events: [Event]) throws(DatabaseError) -> WriteFacts {
-    try view { view throws(DatabaseError) in try view.facts(forWriting: events) }
+  /// `recent` has posts above the events that the results may lack.
+  public func facts(forWriting events: [Event], recent: Threads = Threads()) throws(DatabaseError) -> WriteFacts {
+    try view { view throws(DatabaseError) in try view.facts(forWriting: events, recent: recent) }
   }
 }
 
 extension TimelineView {
-  fileprivate func facts(forWriting events: [Event]) throws(DatabaseError) -> WriteFacts {
+  fileprivate func facts(forWriting events: [Event], recent: Threads) throws(DatabaseError) -> WriteFacts {
     var facts = WriteFacts()
-    let threads = try threads(above: events.filter { $0.topic == .userActions }.compactMap(\.about))
+    let named = events.filter { $0.topic == .userActions }.compactMap(\.about)
+    var threads = try threads(above: named + named.map(recent.top))
+    threads.parents.merge(recent.parents.filter { !threads.tops.contains($0.key) }) { stored, _ in stored }
+    threads.tops.formUnion(recent.tops.filter { threads.parents[$0] == nil })
     facts.relations.threads = threads
     let reactions = events.flatMap { event in
       facts.posts(above: event).map { Reaction(event.user, to: .post($0), at: 0) }
