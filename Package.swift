@@ -244,7 +244,7 @@ let operations: [Target] = part(
     library(
       "Takeover", ["Primitives", "Wire", "Records", "Settings", "Security", "Mirroring", "ClusterQueries"],
       settings: testable),
-    library("CommandLineTool", ["Primitives"], settings: testable),
+    library("CommandLineTool", ["Primitives", "JSON"], settings: testable),
   ])
 
 /// Load, faults, simulations, and the checker that judges them.
@@ -350,7 +350,7 @@ let alwaysOptimized: Set = ["Primitives", "JSON", "WireFormat", "Records", "Simu
 let optimized = alwaysOptimized.union([
   "Machine", "BrokerMetrics", "Settings",
   "Broker", "MirrorLinks", "Partitions", "CommitLog", "Replication", "Consensus",
-  "KafkaClient",
+  "KafkaClient", "CommandLineTool",
   "Social", "Language", "Visibility", "Sinks", "SQLiteResults", "PostgresResults", "Feeds", "Gateway", "Importer",
   "CheckerInput", "Lab",
   "EventLoop", "PosixFiles", "HTTPServer", "TLS", "Signatures", "Database", "Postgres", "ICU",

@@ -71,12 +71,10 @@ struct SavedTopic {
     let source = try InputSource(path)
     var topic: SavedTopic?
     var (seal, isSealed, number) = (Seal(), false, 0)
-    var rest: [UInt8] = []
+    var lines = WholeLines()
     while case let chunk = try await source.chunk(), !chunk.isEmpty {
-      var lines = (rest + chunk).split(separator: 0x0A, omittingEmptySubsequences: false)
-      rest = Array(lines.removeLast())
       var records: [RecordFields] = []
-      for line in lines.map({ Array($0.last == 0x0D ? $0.dropLast() : $0) }) {
+      for line in lines.add(chunk) {
         number += 1
         isSealed = line.starts(with: Seal.start.utf8) && line.elementsEqual(seal.text.utf8)
         seal.add(line)
@@ -94,7 +92,7 @@ struct SavedTopic {
       }
       try await each(records)
     }
-    guard let topic, isSealed, rest.isEmpty else {
+    guard let topic, isSealed, !lines.isWithinLine else {
       throw damage("is incomplete: it does not end with its checksum. Use another copy")
     }
     return topic

@@ -1,18 +1,16 @@
-import CommandLineTool
-
 /// Splits input into lines. A line is either a JSON object that describes a record, or the record's value itself.
-struct JSONLines {
+package struct JSONLines {
   private var rest: [UInt8] = []
   private var number = 0
   private let isText: Bool
 
   /// - Parameter isText: whether to remove byte order marks and carriage returns from the ends of each line. Files that
   ///   were joined have them only in some lines.
-  init(isText: Bool) { self.isText = isText }
+  package init(isText: Bool) { self.isText = isText }
 
   /// The records of all complete lines. An empty chunk means the end of the input, and completes the last line. Empty
   /// lines are skipped.
-  mutating func records(_ chunk: [UInt8]) throws -> [RecordFields] {
+  package mutating func records(_ chunk: [UInt8]) throws -> [RecordFields] {
     rest += chunk
     var records: [RecordFields] = []
     var start = 0

@@ -1,19 +1,18 @@
-import CommandLineTool
 import JSON
 import Primitives
 
 /// Records as JSON. Keys, values and headers are text if they are UTF-8, and otherwise base64 under another name. So
 /// `produce` reads back exactly the bytes that `consume` printed.
-enum RecordJSON {
+package enum RecordJSON {
   /// `name` with a text, `name_base64`, or `name` with null.
-  static func member(_ name: String, _ bytes: (some Collection<UInt8>)?) -> (String, JSON) {
+  package static func member(_ name: String, _ bytes: (some Collection<UInt8>)?) -> (String, JSON) {
     guard let bytes else { return (name, .null) }
     if let text = String(validating: bytes, as: UTF8.self) { return (name, .string(text)) }
     return ("\(name)_base64", .string(Base64.text(bytes)))
   }
 
   /// What `consume` prints.
-  static func text(_ record: RecordFields) -> String {
+  package static func text(_ record: RecordFields) -> String {
     var members: [(String, JSON)] = [
       ("topic", .string(record.topic)), ("partition", .integer(Int(record.partition ?? -1))),
       ("offset", .integer(Int(record.offset))), ("timestamp", .integer(Int(record.timestamp ?? -1))),
@@ -29,7 +28,7 @@ enum RecordJSON {
 
   /// What `produce` reads: the same format, with all members optional. Headers may also be an object. A value that is
   /// neither text nor null is sent as JSON, exactly as it is written.
-  static func record(_ line: [UInt8]) throws -> RecordFields {
+  package static func record(_ line: [UInt8]) throws -> RecordFields {
     let members: [(name: String, value: JSON, text: [UInt8])]
     do throws(JSONError) { members = try JSON.members(of: line) } catch {
       throw RecordInputError(
