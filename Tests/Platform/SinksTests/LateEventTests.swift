@@ -131,3 +131,13 @@ extension World {
   try world.reader.eachImportedUser { found.insert($0) }
   #expect(found == [1, 2, 3], "a hidden user's blocks were imported, too")
 }
+
+@Test(arguments: Store.allCases) func aRetryOfAnErasedPostIsStillARetry(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: Blank.text))
+  let retry = Event(id: post.id, user: 1, .post(text: "a regret"))
+  let other = Event(id: post.id, user: 1, .block(2))
+  #expect(try world.reader.withUsedIDs(among: [retry, other]).count == 2, "the post lives, so this is its real text")
+  try world.add(1, .delete(post))
+  #expect(try world.reader.withUsedIDs(among: [retry, other]) == [EventDigest(of: other)])
+}

@@ -59,9 +59,21 @@ extension SocialReader {
     var found: Set<EventDigest> = []
     for case (let event, let first?) in zip(events, stored) {
       let digest = EventDigest(of: event)
-      if digest != first { found.insert(digest) }
+      if digest != first, try !isErased(event, leaving: first) { found.insert(digest) }
     }
     return found
+  }
+
+  /// Whether a digest is that of what erasure has left of this event, after its post's deletion. Rebuilt results have no
+  /// other. A refusal would tell the client to publish the deleted text under a new id.
+  private func isErased(_ event: Event, leaving digest: EventDigest) throws(DatabaseError) -> Bool {
+    guard let post = event.writing?.post, let blank = try? Event(json: Blank.bare(event, user: event.user) { $0 }),
+      EventDigest(of: blank) == digest
+    else { return false }
+    return try store.read(.timeline) { rows throws(DatabaseError) in
+      let sql = "SELECT 1 FROM amend WHERE user = ?1 AND id = ?2 AND text IS NULL"
+      return try !rows.own(sql, post.author, post.id, read: { _ in true }).isEmpty
+    }
   }
 }
 
