@@ -263,3 +263,42 @@ def test_tiering_ends_only_when_every_replica_has_its_records(buckets, scratch):
         assert "No longer tiered: posts" in cluster.run("bucket", "untier")
         until(lambda: "remote." not in cluster.run("topics", "describe", "posts"), 30, "the settings are gone")
         assert cluster.values("posts") == [b"precious"]
+
+
+def test_a_running_cluster_mends_a_bucket_that_has_kept_only_the_records(buckets, scratch):
+    bucket = next(buckets)
+    with History(scratch / "mended", brokers=1, properties=bucket.properties() + QUICK) as cluster:
+        cluster.create_topic("posts", 1, 1, TIERED)
+        cluster.add("posts", b"precious")
+        cluster.await_empty_disks("posts")
+        cluster.await_backup()
+        lost = {key for key in bucket.objects() if key.endswith(("catalog", "manifest")) or "/settings/" in key}
+        assert len(lost) == 4
+        for key in lost:
+            assert bucket.ask("DELETE", f"/{key}") is not None
+        cluster.add("posts", b"later")
+        until(lambda: lost <= set(bucket.objects()), 90, "the objects are back", every=0.5)
+        cluster.await_empty_disks("posts")
+        assert cluster.values("posts") == [b"precious", b"later"]
+
+        cluster.down()
+        cluster.run("restore", "--check")
+        (report,) = [key for key in bucket.objects() if "/reports/" in key]
+        bucket.ask("DELETE", f"/{report}")
+        assert "anything may be missing" in cluster.run("restore", "--check", code=1)
+
+
+def test_a_topic_that_was_deleted_without_the_bucket_leaves_it_later(buckets, scratch):
+    bucket = next(buckets)
+    with History(scratch / "paused", brokers=1, properties=bucket.properties() + QUICK) as cluster:
+        cluster.create_topic("posts", 1, 1)
+        cluster.add("posts", b"regretted")
+        until(lambda: bucket.holders(b"regretted"), 60, "the record is in the bucket", every=0.5)
+        cluster.down()
+        cluster.properties = QUICK
+        cluster.up()
+        cluster.run("topics", "delete", "posts")
+        cluster.down()
+        cluster.properties = bucket.properties() + QUICK
+        cluster.up()
+        until(lambda: not bucket.holders(b"regretted"), 60, "the record leaves the bucket", every=0.5)

@@ -48,7 +48,7 @@ extension Restoration {
   ) throws -> RestorePlan {
     let nodes = try newNodes(for: survey.backup, files: survey.files, isInPlace: isInPlace)
     survey.place(on: nodes)
-    try survey.checkPartitions(copyingTo: isInPlace ? nil : target, readsAll: readsAll)
+    try survey.checkPartitions(copyingTo: isInPlace ? nil : target, tieredBytes: readsAll ? .max : tieredBytes)
     survey.checkSettings(newFile: configuration.values, keepsExpired: keepsExpired)
     guard allowsLoss || !survey.hasNewLoss else { throw RestoreRefusal.loss(survey.findings) }
     return try RestorePlan(writing: survey, to: target, replacing: tag)
@@ -88,11 +88,6 @@ extension Restoration {
   }
 
   private func hasBackup(_ id: String) throws(ObjectFailure) -> Bool {
-    let backup = bucket(of: id, in: source)
-    do { try backup.perform(.head(backup.layout.catalog)) } catch {
-      guard error.kind == .missing else { throw error }
-      return false
-    }
-    return true
+    try bucket(of: id, in: source).hasCatalog()
   }
 }

@@ -23,8 +23,10 @@ package struct Restoration {
   package var allowsLoss = false
   /// Whether the old objects may stay behind. With a `source`, they always do.
   package var makesCopy = false
-  /// Whether to check the records of tiered topics, too.
+  /// Whether to check the records of all tiered topics.
   package var readsAll = false
+  /// How much of the tiered topics is checked otherwise. They stay in the bucket, and to read all may take days.
+  var tieredBytes = 1 << 30
   /// Whether topics whose retention would delete records at once get an unlimited one.
   package var keepsExpired = false
   /// An id that no user has chosen. Nodes that have it take the old cluster's instead.
@@ -55,7 +57,7 @@ package struct Restoration {
   package func check(knowsNodes: Bool = true) throws -> RestoreFindings {
     let backup = bucket(of: try sourceCluster(), in: source)
     var survey = try Survey(of: backup, for: backup)
-    try survey.checkPartitions(copyingTo: nil, readsAll: true)
+    try survey.checkPartitions(copyingTo: nil, tieredBytes: .max)
     survey.checkSettings(newFile: configuration.values, keepsExpired: keepsExpired)
     let isInPlace = source == nil && !makesCopy
     if knowsNodes { survey.place(on: try newNodes(for: survey.backup, files: survey.files, isInPlace: isInPlace)) }

@@ -32,7 +32,8 @@ extension RestoreFindings {
       "has_rights": hasRights.json, "brokers": brokers.json, "voters": voters.json,
       "voters_in_metadata": nodes.storesVoters.json, "topics_with_fewer_replicas": topicsWithFewerReplicas.json,
       "groups_return_to_ms": groupsReturnTo.json, "rewound_groups": rewoundGroups.sorted().json,
-      "groups_ahead": groupsAhead.sorted().json,
+      "groups_ahead": groupsAhead.sorted().json, "unread_topics": unreadTopics.json,
+      "unknown_folders": unknownFolders.json, "uses_spare_catalog": usesSpareCatalog.json,
     ]
   }
 
@@ -49,6 +50,9 @@ extension RestoreFindings {
       let reason = KeptSetting.Reason(rawValue: row.word("reason")) ?? .oldDefault
       return KeptSetting(topic: row.word("topic"), name: row.word("name"), value: row.word("value"), reason: reason)
     }
+    unreadTopics = json.words("unread_topics")
+    unknownFolders = json.words("unknown_folders")
+    usesSpareCatalog = json["uses_spare_catalog"]?.bool ?? false
     missingLines = json.words("missing_lines")
     expiringTopics = json.words("expiring_topics")
     hasRights = json["has_rights"]?.bool ?? false

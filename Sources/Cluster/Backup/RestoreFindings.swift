@@ -23,8 +23,13 @@ package struct RestoreFindings: Equatable, Sendable {
   /// The topics, settings, users and rights are at least as new as this moment.
   package var catalogAt: Int64?
   /// When the restore began.
-  var restoredAt: Int64
+  package var restoredAt: Int64
   package var partitions: [Partition] = []
+  /// The tiered topics of which only the indexes and tags were checked.
+  package var unreadTopics: [String] = []
+  /// The folders of topics that the catalog does not have. They are neither restored nor deleted.
+  package var unknownFolders: [String] = []
+  package var usesSpareCatalog = false
 
   package var nodes = NewNodes()
   /// The topics that had more replicas than the new cluster has brokers.

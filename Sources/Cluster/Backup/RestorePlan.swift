@@ -57,7 +57,10 @@ struct RestorePlan {
   ) throws -> StoredCatalog {
     var catalog = catalog
     catalog.restoration = Array(findings.json().text().utf8)
-    return try StoredCatalog(catalog, tag: bucket.replace(bucket.layout.catalog, tagged: tag, by: catalog.encoded))
+    let bytes = catalog.encoded
+    let newTag = try bucket.replace(bucket.layout.catalog, tagged: tag, by: bytes)
+    try bucket.perform(.put(bucket.layout.spareCatalog, bytes))
+    return try StoredCatalog(catalog, tag: newTag)
   }
 
   /// Whether a leader has written a manifest since the plan was made.

@@ -14,6 +14,8 @@ package enum RestoreRefusal: Error, Equatable, Sendable {
   case directoryNotEmpty(path: String)
   /// There is no backup at the address, or none of this cluster.
   case noBackup(cluster: String?)
+  /// Neither the catalog nor its spare can be read.
+  case damagedCatalog(key: String)
   case severalBackups([Choice])
   /// The nodes have an id of their own, but nobody has asked for a copy.
   case otherID(old: String, own: String)

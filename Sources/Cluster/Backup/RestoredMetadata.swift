@@ -38,7 +38,14 @@ struct RestoredMetadata {
       }
     }
     let settings = findings.keptSettings.map { MetadataImage.config(.topic($0.topic), $0.name, $0.value) }
-    return kept + settings + [.featureLevel(elections), .producerIds(ids)]
+    return kept + settings + deletionOfTransactions + [.featureLevel(elections), .producerIds(ids)]
+  }
+
+  /// The record that lets the brokers delete the objects of `__transaction_state`, which is not restored.
+  private var deletionOfTransactions: [MetadataRecord] {
+    guard let id = old.topicID(InternalTopics.transactions) else { return [] }
+    let list = (old.topicsDeletedInBucket + [id]).suffix(1400).map(\.description).joined(separator: ",")
+    return [MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteDeleted.name, list)]
   }
 
   /// A partition keeps its brokers if all of them return. The others get the new brokers in turn.

@@ -1,4 +1,5 @@
 import JSON
+import Machine
 import Metadata
 import Primitives
 import Quorum
@@ -8,14 +9,18 @@ import Tiering
 /// A catalog as it was read from a bucket.
 struct StoredCatalog {
   let catalog: Catalog
-  let tag: String
+  /// That of the object `catalog`. Nil if it is missing.
+  let tag: String?
+  /// Whether that object is missing or damaged, so that its spare was read.
+  let isSpare: Bool
   let image: MetadataImage
   /// Nil unless a restore has written it.
   let findings: RestoreFindings?
 
-  init(_ catalog: Catalog, tag: String) throws {
+  init(_ catalog: Catalog, tag: String?, isSpare: Bool = false) throws {
     self.catalog = catalog
     self.tag = tag
+    self.isSpare = isSpare
     var image = MetadataImage()
     for record in try MetadataSnapshot.decode(catalog.snapshot) { try image.apply(record, at: catalog.end - 1) }
     self.image = image
@@ -51,6 +56,33 @@ struct CatalogPartition {
 extension BucketTool {
   /// Nil if the cluster has no backup.
   func catalog() throws -> StoredCatalog? {
-    try get(layout.catalog).map { try StoredCatalog(Catalog($0.bytes), tag: $0.tag) }
+    let first = try get(layout.catalog)
+    if let catalog = try Self.soundCatalog(in: first) { return try StoredCatalog(catalog, tag: first?.tag) }
+    let spare = try get(layout.spareCatalog)
+    if let catalog = try Self.soundCatalog(in: spare) {
+      return try StoredCatalog(catalog, tag: first?.tag, isSpare: true)
+    }
+    guard first == nil, spare == nil else { throw RestoreRefusal.damagedCatalog(key: layout.catalog) }
+    return nil
+  }
+
+  func hasCatalog() throws(ObjectFailure) -> Bool {
+    for key in [layout.catalog, layout.spareCatalog] {
+      do {
+        try perform(.head(key))
+        return true
+      } catch {
+        guard error.kind == .missing else { throw error }
+      }
+    }
+    return false
+  }
+
+  private static func soundCatalog(in object: ObjectAnswer?) throws(ObjectFailure) -> Catalog? {
+    guard let object else { return nil }
+    do { return try Catalog(object.bytes) } catch {
+      guard error.kind == .damaged else { throw error }
+      return nil
+    }
   }
 }

@@ -34,6 +34,7 @@ struct Survey {
     let goal = report.reached[BackupReport.catalog]
     findings.catalogAt = goal.flatMap { $0.range.upperBound <= backup.catalog.end ? $0.at : nil }
     findings.missingSecrets = MissingSecret.all(in: backup.image)
+    findings.usesSpareCatalog = backup.isSpare
     findings.hasRights = !backup.image.security.acls.entries.isEmpty
     // An earlier restore has deleted the reports, and has changed the metadata.
     guard let earlier = backup.findings else { return }
@@ -44,14 +45,22 @@ struct Survey {
     findings.missingLines = earlier.missingLines
   }
 
-  /// - Parameter copy: where to copy the sound pieces. Nil if they stay where they are.
-  mutating func checkPartitions(copyingTo copy: BucketTool?, readsAll: Bool) throws {
+  /// - Parameters:
+  ///   - copy: where to copy the sound pieces. Nil if they stay where they are.
+  ///   - tieredBytes: how much may be read of the topics that are neither copied nor downloaded.
+  mutating func checkPartitions(copyingTo copy: BucketTool?, tieredBytes: Int) throws {
+    var bytesLeft = tieredBytes
     let earlier = Dictionary((backup.findings?.partitions ?? []).map { ($0.name, $0) }) { first, _ in first }
     for topic in backup.topics {
       source.bench.tell("\(copy == nil ? "Checking" : "Copying") \(topic.name)")
       let partitions = backup.partitions(of: topic)
       let stored = try partitions.map { try source.manifest(of: $0.id) }
-      let progress = Progress(totalBytes: stored.flatMap { $0?.pieces ?? [] }.recordBytes, source.bench)
+      let bytes = stored.flatMap { $0?.pieces ?? [] }.recordBytes
+      let progress = Progress(totalBytes: bytes, source.bench)
+      let readsAll = bytes <= bytesLeft
+      if copy == nil, partitions.contains(where: \.staysInBucket) {
+        if readsAll { bytesLeft -= bytes } else { findings.unreadTopics.append(topic.name) }
+      }
       for (partition, manifest) in zip(partitions, stored) {
         let check = PartitionCheck(
           partition: partition, source: source, copy: copy, readsAll: readsAll, progress: progress)
@@ -59,6 +68,13 @@ struct Survey {
       }
     }
     try checkGroups(in: copy ?? source)
+    findings.unknownFolders = try unknownFolders()
+  }
+
+  private func unknownFolders() throws -> [String] {
+    let known = Set(backup.image.topics.keys).union(backup.image.topicsDeletedInBucket)
+    let stored = try source.perform(.folders(source.layout.topics)).entries.compactMap { TopicID($0.name) }
+    return stored.filter { !known.contains($0) }.map { source.layout.folder(of: $0) }.sorted()
   }
 
   private mutating func add(_ check: PartitionCheck, _ stored: Manifest?, earlier: RestoreFindings.Partition?) throws {

@@ -41,7 +41,9 @@ extension ActiveController {
   /// into a setting.
   func recordsForBucket(deleting records: [MetadataRecord]) -> [MetadataRecord] {
     let ids = records.compactMap { if case .removeTopic(let removal) = $0 { removal.topicId } else { nil } }
-    guard configuration.hasBucket, !ids.isEmpty else { return [] }
+    // A cluster that once had a bucket may get it again.
+    let hadBucket = image.configs[.clusterDefault]?[Setting.streamsocialRemoteHistory.name] != nil
+    guard configuration.hasBucket || hadBucket, !ids.isEmpty else { return [] }
     let list = (image.topicsDeletedInBucket + ids).suffix(1400).map(\.description).joined(separator: ",")
     return [MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteDeleted.name, list)]
   }

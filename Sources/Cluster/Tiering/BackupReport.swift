@@ -25,6 +25,12 @@ package struct BackupReport: Equatable, Sendable {
     reached.merge(other.reached) { $0.at >= $1.at ? $0 : $1 }
   }
 
+  /// Forgets what a clock that was ahead has claimed. Such moments would count as newer than the true ones.
+  package mutating func forgetMoments(after now: Int64) {
+    writtenAt = min(writtenAt, now)
+    reached = reached.filter { $0.value.at <= now }
+  }
+
   package var encoded: [UInt8] {
     var out = FieldWriter(.report)
     out.add(writtenAt)

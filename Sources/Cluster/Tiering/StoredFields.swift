@@ -114,6 +114,8 @@ package struct BucketLayout: Equatable, Sendable {
   package init(cluster: String) { root = cluster + "/" }
 
   package var catalog: String { root + "catalog" }
+  /// A second copy of the catalog, because no record can be restored without one.
+  package var spareCatalog: String { root + "spare-catalog" }
   package var reports: String { root + "reports/" }
   package var topics: String { root + "topics/" }
   package func folder(of topic: TopicID) -> String { "\(topics)\(topic)/" }

@@ -59,6 +59,23 @@ extension Uploader {
     return .publish(successor(of: next, log))
   }
 
+  /// The manifest that replaces a lost one. It has only the records that have left the disk, and the rest is uploaded
+  /// again. Nil unless the pieces have all of them.
+  package func replaceLostManifest(from found: [FoundPiece], _ log: Log, wallClock: Int64) -> Manifest? {
+    // After a choice between histories, only the manifest knew whose pieces they are.
+    guard log.hasOffloaded, log.lineage.choice == 0 else { return nil }
+    let needed = log.start..<log.localStart
+    var next = Manifest(id, rebuiltFrom: found, reported: needed)
+    guard next.writer <= epoch, next.gaps.isEmpty, next.covers(below: log.localStart, of: log.epochs),
+      next.fork(from: log.epochs, within: needed) == nil
+    else { return nil }
+    if next.end > log.localStart {
+      next.cut(at: log.localStart, logStart: log.start, because: .unexplained, now: wallClock)
+    }
+    next.vouch(log.stamp)
+    return successor(of: next, log)
+  }
+
   /// The manifest that replaces an abandoned history's. It keeps the records that both have in common, and sets all
   /// pieces aside, so that the other history can take the bucket back. Nil if records that are no longer local are in
   /// none of the manifests.

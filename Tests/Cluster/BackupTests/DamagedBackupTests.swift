@@ -1,6 +1,8 @@
 import Machine
+import Metadata
 import Primitives
 import Testing
+import Tiering
 
 @testable import Backup
 
@@ -26,6 +28,40 @@ private let lostMiddle = ["posts-0: offsets 1 to 1 are missing or damaged"]
     #expect(try old.restoration().check().exceptions == lostMiddle)
     #expect(old.written == [])
     #expect(try old.refusal { $0.readsAll = true }.findings?.exceptions == lostMiddle)
+  }
+
+  @Test func aRestoreReadsSmallTieredTopicsAndNamesTheOthers() throws {
+    try old.addTopic("posts", tiered)
+    old.damage("posts", at: 1)
+    #expect(try old.refusal().findings?.exceptions == lostMiddle)
+    #expect(try old.restore { $0.tieredBytes = 100 }.unreadTopics == ["posts"])
+  }
+
+  @Test(arguments: [false, true]) func theSpareStandsInForTheCatalog(isMissing: Bool) throws {
+    try old.addTopic("posts")
+    let moment = old.now
+    old.bucket.objects[old.layout.catalog]?.bytes[70] ^= 1
+    if isMissing { old.bucket.objects[old.layout.catalog] = nil }
+    let findings = try old.restore()
+    #expect(findings.usesSpareCatalog && findings.completeAt == moment)
+    #expect(try old.restoredOffsets("posts") == [0, 1, 2])
+    #expect(try !old.restoration().check().usesSpareCatalog)
+  }
+
+  @Test func withoutASoundCatalogNothingIsChanged() throws {
+    try old.addTopic("posts")
+    for key in [old.layout.catalog, old.layout.spareCatalog] { old.bucket.objects[key]?.bytes[70] ^= 1 }
+    #expect(try old.refusal { $0.allowsLoss = true } == .damagedCatalog(key: "old/catalog"))
+  }
+
+  @Test func topicsThatTheCatalogLacksAreNamed() throws {
+    try old.addTopic(InternalTopics.transactions)
+    let older = old.bucket.objects[old.layout.catalog]
+    try old.addTopic("posts", tiered)
+    old.bucket.objects[old.layout.catalog] = older
+    let folders = try old.restore().unknownFolders
+    #expect(folders.map { $0 + "0/manifest" } == [old.manifestKey("posts")])
+    #expect(try old.restoration().check().unknownFolders == folders)
   }
 
   @Test func damageAfterTheFirstNodeCostsOnlyWhatNoNodeHas() throws {

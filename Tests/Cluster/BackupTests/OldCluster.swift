@@ -116,7 +116,7 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
       report.reached[manifest.id] = Uploader.Goal(manifest.start..<manifest.end, at: now)
     }
     let catalog = Catalog(end: Offset(100), topics: [], snapshot: try MetadataSnapshot.encode(records, now: now))
-    _ = bucket.perform(.put(layout.catalog, catalog.encoded))
+    for key in [layout.catalog, layout.spareCatalog] { _ = bucket.perform(.put(key, catalog.encoded)) }
     report.reached[BackupReport.catalog] = Uploader.Goal(.zero..<catalog.end, at: now)
     writeReport()
   }

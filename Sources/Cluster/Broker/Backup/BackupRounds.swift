@@ -23,6 +23,8 @@ final class BackupRounds {
   /// The `Lineage.choice` of the last round. What was reported or has failed before a choice no longer counts.
   private var choice: Int64 = 0
   private var setback: Setback?
+  /// When the settings and the catalog are written again, in case the store has lost or damaged them.
+  private var nextRenewal = Instant.zero
   /// The moment of the last round that was completed, or else the start. Milliseconds since 1970.
   private var completeAt: Int64
 
@@ -73,6 +75,11 @@ final class BackupRounds {
   }
 
   private func storeSettingsAndBackUp(_ moment: Int64, _ done: @escaping (ObjectFailure?) -> Void) {
+    if data.now >= nextRenewal {
+      nextRenewal = data.now + tiers.interval * 15
+      settings = SettingsKeeper()
+      catalog.renewSoon()
+    }
     settings.store(data.cluster, in: tiers.bucket) { [self] failure in
       if let failure { done(failure) } else { backUp(moment, done) }
     }
@@ -120,6 +127,8 @@ final class BackupRounds {
       news.interval = tiers.interval.milliseconds
       news.reached = tiers.reached
       news.reached[BackupReport.catalog] = catalog
+      next.forgetMoments(after: news.writtenAt)
+      news.forgetMoments(after: news.writtenAt)
       next.merge(news)
       let deleted = Set(data.cluster.image.topicsDeletedInBucket)
       next.reached = next.reached.filter { !deleted.contains($0.key.topic) }

@@ -15,6 +15,7 @@ final class CatalogKeeper {
   private let data: DataLoop
   /// The catalog that this broker has last seen or written.
   private var known: (tag: String, end: Offset)?
+  private var isRenewalDue = false
   /// The stores' trial objects at the last search, and the time for the next one.
   private var trials: (keys: [String], nextSearch: Instant) = ([], .zero)
 
@@ -23,13 +24,17 @@ final class CatalogKeeper {
     self.data = data
   }
 
+  /// Lets the catalog be written again, even if the metadata does not change.
+  func renewSoon() { isRenewalDue = true }
+
   /// Succeeds if the stored catalog has this history's metadata up to `end`, or newer one.
   func store(_ image: MetadataImage, end: Offset, _ done: @escaping Done) {
     guard let known else { return compare(with: image, end: end, done) }
     bucket.send(.head(bucket.layout.catalog)) { [self] result in
       if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
       guard (try? result.get().tag) == known.tag else { return compare(with: image, end: end, done) }
-      if known.end >= end { done(nil) } else { write(image, end: end, replacing: known.tag, done) }
+      let mayStay = known.end > end || (known.end == end && !isRenewalDue)
+      if mayStay { done(nil) } else { write(image, end: end, replacing: known.tag, done) }
     }
   }
 
@@ -58,9 +63,14 @@ final class CatalogKeeper {
     } then: { [weak self] bytes in
       guard let self else { return }
       guard let bytes else { return done(.damaged("catalog")) }
-      bucket.send(.put(bucket.layout.catalog, bytes, .replaces(tag))) { [self] result in
-        known = (try? result.get()).map { ($0.tag, end) }
-        if case .failure(let failure) = result { done(failure) } else { done(nil) }
+      // The spare comes first, because a stored catalog ends the attempts.
+      bucket.send(.put(bucket.layout.spareCatalog, bytes)) { [self] result in
+        if let failure = result.failure { return done(failure) }
+        bucket.send(.put(bucket.layout.catalog, bytes, .replaces(tag))) { [self] result in
+          known = (try? result.get()).map { ($0.tag, end) }
+          if known != nil { isRenewalDue = false }
+          done(result.failure)
+        }
       }
     }
   }

@@ -6,7 +6,7 @@ import Records
 import Settings
 import Tiering
 
-/// Stores the settings of this broker's file in the bucket, once after each start. The file is lost with the machine,
+/// Stores the settings of this broker's file in the bucket, unless it has done so. The file is lost with the machine,
 /// but it decides how long topics keep their records.
 final class SettingsKeeper {
   private var isStored = false

@@ -156,10 +156,7 @@ package struct BucketCommand {
   private func check(_ restoration: Restoration, _ text: RestoreText) throws {
     let findings = try restoration.check(knowsNodes: origin != .bucketAlone)
     show(findings.json(command: text.command(giving:)), text.report(findings))
-    guard findings.partitions.allSatisfy(\.badObjects.isEmpty), !findings.hasLoss else {
-      let next = findings.hasLoss ? " A restore without these records: \(typed) --read-all --allow-loss" : ""
-      throw ConfigurationError("the backup is damaged. Nothing was changed.\(next)")
-    }
+    if let complaint = text.complaint(about: findings) { throw ConfigurationError(complaint) }
     Terminal.printError("Every record was read, and none is damaged. Nothing was changed.")
   }
 

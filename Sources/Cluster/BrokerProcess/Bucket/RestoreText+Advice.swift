@@ -33,6 +33,22 @@ extension RestoreText {
     return lines
   }
 
+  /// Why the backup fails its check. Nil if it passes.
+  func complaint(about findings: RestoreFindings) -> String? {
+    if findings.hasLoss {
+      return """
+        the backup is damaged. Nothing was changed.
+        If the cluster runs, move the damaged objects out of the bucket. Within 15 intervals of the backup, the leaders upload again what their disks have.
+        A restore without these records: \(command.typed) --read-all --allow-loss
+        """
+    }
+    if findings.usesSpareCatalog || findings.partitions.contains(where: { !$0.badObjects.isEmpty }) {
+      return "the backup is damaged, but a restore loses no record by that. Nothing was changed."
+    }
+    guard findings.completeAt == nil else { return nil }
+    return "the backup is not known to be complete. Nothing was changed. To see why: \(clusterCommand("status"))"
+  }
+
   /// A cluster's folder, and a command that deletes it if the bucket's name is known.
   private static func folder(of cluster: String, in bucket: BucketSettings) -> String {
     let command = bucket.bucket.map { name in
@@ -51,9 +67,15 @@ extension RestoreText {
       return "the bucket has no backup of a cluster with the id \(cluster)"
     case .noBackup where command.values[.from] != nil:
       return "there is no backup at the address of --from. It must be the old cluster's streamsocial.remote.url"
+    case .noBackup where command.flags.contains(.check):
+      return "there is no backup at the nodes' streamsocial.remote.url. If the cluster has just got its bucket, wait "
+        + "a minute. For a backup at another address: \(again) --from OLD_ADDRESS"
     case .noBackup:
       return "there is no backup at the nodes' streamsocial.remote.url. Give them the old cluster's address, or copy "
         + "the backup from there: \(again) --from OLD_ADDRESS"
+    case .damagedCatalog(let key):
+      return "the object \(key) is missing or damaged, and has no sound spare. No topic can be restored without it. "
+        + "If the cluster still has its disks, restart it. Otherwise put the object back from a copy"
     case .severalBackups(let choices):
       let lines = choices.map { choice -> String in
         let time = choice.writtenAt.map(Self.time) ?? "at an unknown time"

@@ -11,7 +11,8 @@ struct RestoreText {
   let node: BrokerConfiguration
 
   func report(_ findings: RestoreFindings) -> String {
-    [records(findings), nodes(findings), groups(findings), settings(findings)].joined().joined(separator: "\n")
+    [records(findings), doubts(findings), nodes(findings), groups(findings), settings(findings)].joined().joined(
+      separator: "\n")
   }
 
   func records(_ findings: RestoreFindings) -> [String] {
@@ -36,6 +37,21 @@ struct RestoreText {
       }
     }
     return lines + section("These objects are missing or damaged:", objects)
+  }
+
+  private func doubts(_ findings: RestoreFindings) -> [String] {
+    var lines: [String] = []
+    if let moment = findings.completeAt, moment > findings.restoredAt {
+      lines.append("That moment is in the future. Either this machine's clock is wrong, or the backup is older.")
+    }
+    if findings.usesSpareCatalog { lines.append("The object `catalog` is missing or damaged, so its spare was read.") }
+    lines += section(
+      "These tiered topics are large, so their records were not read. `restore --check` finds damage in them:",
+      findings.unreadTopics)
+    lines += section(
+      "These folders have topics that are newer than the backup, or another history's. They stay, but are not restored:",
+      findings.unknownFolders)
+    return lines
   }
 
   private func nodes(_ findings: RestoreFindings) -> [String] {

@@ -20,6 +20,7 @@ final class LeaderUploads {
   /// Whether a compacted log has got all records back that the bucket can give.
   private var isRefilled = false
   private var isDeleting = false
+  private lazy var search = PieceSearch(bucket, core.id)
   private let began: Int64
   /// The `Lineage.choice` when it began. By the next one, another history may have replaced the manifest.
   private let choice: Int64
@@ -108,7 +109,8 @@ final class LeaderUploads {
       case .isNew: done(nil)
       case .adopt(let stored) where log.config.compacts: refill(from: stored, done)
       case .adopt(let stored): tier.adopt(stored, done)
-      case .incomplete: done(.incompleteManifest)
+      case .incomplete where stored == nil: replaceLostManifest(done)
+      case .incomplete: done(missingRecords)
       case .foreign: done(.otherHistory)
       case .abandoned(let stored): takeOver(stored, done)
       // A real successor would end this leadership before the failure is reported.
@@ -124,6 +126,24 @@ final class LeaderUploads {
         publish(next, done)
       }
     }
+  }
+
+  private func replaceLostManifest(_ done: @escaping PartitionTier.Done) {
+    search.run(now: data.storage.retentionTime) { [self] result in
+      guard case .success(let found) = result, isCurrent else { return done(result.failure) }
+      guard let next = core.replaceLostManifest(from: found, facts, wallClock: data.storage.retentionTime) else {
+        return done(missingRecords)
+      }
+      data.log.warn("a lost manifest is made again", "partition=\(partition.name) objects=\(next.pieces.count)")
+      publish(next, done)
+    }
+  }
+
+  private var missingRecords: ObjectFailure {
+    ObjectFailure(
+      .damaged,
+      "the manifest is missing or damaged, or lacks records below offset \(log.localStartOffset), which have left the "
+        + "disk. Put the objects back, or delete up to there with kafka-delete-records.sh")
   }
 
   private func refill(from stored: Manifest, _ done: @escaping PartitionTier.Done) {
@@ -144,7 +164,7 @@ final class LeaderUploads {
     AbandonedManifests(bucket: bucket, id: core.id).add(stored, choice: choice) { [self] result in
       guard case .success(let earlier) = result, isCurrent else { return done(result.failure) }
       guard let next = core.takeOver(stored, earlier: earlier, facts, wallClock: data.storage.retentionTime) else {
-        return done(.incompleteManifest)
+        return done(missingRecords)
       }
       if next.start > log.logStartOffset {
         data.log.warn(

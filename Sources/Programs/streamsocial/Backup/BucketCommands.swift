@@ -13,7 +13,7 @@ enum BucketCommands {
     "broker-ids", "1,2,3", help: "The new cluster's brokers; by default the old ones, or else the voters in the file")
   private static let check = Option.flag("check", help: "Only read the whole backup, and say what a restore would give")
   private static let allowLoss = Option.flag("allow-loss", help: "Go on without objects that are missing or damaged")
-  private static let readAll = Option.flag("read-all", help: "Also look for damage in the records of tiered topics")
+  private static let readAll = Option.flag("read-all", help: "Look for damage in all tiered topics, beyond 1 GiB")
   private static let keepExpired = Option.flag(
     "keep-expired", help: "Give retention.ms=-1 to topics whose records have expired by now")
   private static let copy = Option.flag("copy", help: "Leave the old objects behind, and give the nodes a copy of them")
