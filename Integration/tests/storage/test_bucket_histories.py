@@ -295,8 +295,8 @@ def test_a_topic_that_was_deleted_without_the_bucket_leaves_it_later(buckets, sc
         cluster.add("posts", b"regretted")
         until(lambda: bucket.holders(b"regretted"), 60, "the record is in the bucket", every=0.5)
         cluster.down()
-        cluster.properties = QUICK
-        cluster.up()
+        words = ["up", "--detach", "--port", cluster.port, "--data-dir", cluster.directory, *cluster.options]
+        assert "nothing is backed up" in cluster.command(*words, limit=180).stderr
         cluster.run("topics", "delete", "posts")
         cluster.down()
         cluster.properties = bucket.properties() + QUICK

@@ -53,6 +53,7 @@ enum Up {
     guard let cluster = try options.makeCluster() else { return .failure }
     // First, so that a taken port causes one error, and not one for each part of the cluster.
     try cluster.checkPorts()
+    if let warning = ForgottenBucket.warning(for: options) { Terminal.printError(warning) }
     return arguments[detach]
       ? try await inBackground(options, arguments)
       : try await inForeground(cluster, options, arguments)
