@@ -68,7 +68,11 @@ final class SimulatedDevice {
     guard let listener else { return }
     listener.reviews?.forget()
     var text = ""
+    // An event needs one review before the timeline catches up, and one after.
+    var reviewsLeft = 2 * unjudged.count + 10
     repeat {
+      guard reviewsLeft > 0 else { throw Broken(promise: "C7: the stream of \(user) waits for ever") }
+      reviewsLeft -= 1
       try review(listener, &ring, isPatient: isPatient)
       if listener.number == nil, !listener.isStalled { _ = listener.enter(ring) }
       text += drain(listener, &ring)
