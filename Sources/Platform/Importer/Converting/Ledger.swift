@@ -58,6 +58,8 @@ final class Ledger {
       // Release 0.3 kept no list of authors.
       if file.changes > 0, !file.lacksUnnamedPosts { hasMissedUsers = true }
     }
+    // Release 0.4 wrote no locks. So a later one has imported here, and has told the log about the hidden users.
+    if try file.has("SELECT 1 FROM stored_lock") { hasMissedUsers = false }
     guard stored > known || hasMissedUsers else { return false }
     try PlatformState.forAll(platform.eachImportedPost) { post in
       try UnnamedPosts(file: file).add(post)
