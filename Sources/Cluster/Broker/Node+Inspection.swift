@@ -41,14 +41,46 @@ extension Node {
     package let isr: [BrokerID]
   }
 
+  /// The numbers of a replica. They are cheap enough to compare after every turn.
+  package struct ReplicaFigures: Equatable {
+    package let id: TopicIDPartition
+    package let isLeader: Bool
+    package let leaderEpoch: LeaderEpoch
+    package let highWatermark: Offset
+    package let start: Offset
+    package let localStart: Offset
+    package let end: Offset
+    package let cleanedUpTo: Offset
+  }
+
+  /// In no particular order.
+  package var replicaFigures: [ReplicaFigures] {
+    guard let broker else { return [] }
+    return broker.partitions.all.map { partition in
+      let log = partition.log
+      return ReplicaFigures(
+        id: partition.id, isLeader: partition.isLeader, leaderEpoch: partition.leaderEpoch,
+        highWatermark: partition.highWatermark, start: log.logStartOffset, localStart: log.localStartOffset,
+        end: log.logEndOffset, cleanedUpTo: log.cleanedUpTo)
+    }
+  }
+
+  package func replica(_ id: TopicIDPartition) -> Replica? { broker?.partitions[id].map(Self.replica) }
+
+  package func replica(named name: TopicPartition) -> Replica? {
+    broker?.partitions.all.first { $0.name == name }.map(Self.replica)
+  }
+
   /// Sorted by id.
   package var replicas: [Replica] {
     guard let broker else { return [] }
-    return broker.partitions.all.map {
-      Replica(
-        id: $0.id, name: $0.name, log: $0.log, isLeader: $0.isLeader, leaderEpoch: $0.leaderEpoch,
-        highWatermark: $0.highWatermark, isr: $0.isr)
-    }.sorted { $0.id < $1.id }
+    return broker.partitions.all.sorted { $0.id < $1.id }.map(Self.replica)
+  }
+
+  private static func replica(of partition: HostedPartition) -> Replica {
+    Replica(
+      id: partition.id, name: partition.name, log: partition.log, isLeader: partition.isLeader,
+      leaderEpoch: partition.leaderEpoch, highWatermark: partition.highWatermark, isr: partition.isr)
   }
 
   /// The keys and values that its transaction coordinator has in memory. Nil unless it serves the partition, and all its

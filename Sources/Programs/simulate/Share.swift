@@ -25,6 +25,7 @@ struct Share {
   ) -> ExitCode {
     var total: [String: Int] = [:]
     defer { for (name, value) in total { Terminal.print("count \(value) \(name)") } }
+    var code = ExitCode.success
     for seed in seeds where Int(seed % UInt64(of)) == number {
       Terminal.print("seed \(seed)")
       var simulation = Simulation(seed: seed)
@@ -33,9 +34,9 @@ struct Share {
       total.merge(outcome.counts, uniquingKeysWith: +)
       guard let violation = outcome.violation else { continue }
       Terminal.print("broken seed \(seed): \(violation)")
-      return .invariantViolated
+      code = .invariantViolated
     }
-    return .success
+    return code
   }
 
   /// Whether a seed finds the flaw: it must break one of the promises that this rule protects, and no other promise

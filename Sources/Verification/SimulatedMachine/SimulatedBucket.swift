@@ -6,6 +6,8 @@ import Primitives
 /// Unchecked: a whole world runs on one thread.
 public final class SimulatedBucket: ObjectStore, @unchecked Sendable {
   public var objects: [String: ObjectAnswer] = [:]
+  /// If set, this is only the way to a bucket in another world, which has the objects.
+  public var store: SimulatedBucket?
   public var isAway = false
   /// Writes of keys that begin like this fail, as when S3 slows one prefix down.
   public var refusedPrefix: String?
@@ -47,6 +49,7 @@ public final class SimulatedBucket: ObjectStore, @unchecked Sendable {
   }
 
   public func perform(_ request: ObjectRequest) -> Result<ObjectAnswer, ObjectFailure> {
+    if let store { return store.perform(request) }
     switch request {
     case .get(let key, let range):
       return find(key).map { object in

@@ -128,7 +128,7 @@ final class SimulatedConnection: Connection {
     isDelivering = true
     defer { isDelivering = false }
     while !isClosed, !isBlocked {
-      if unread > 0 {
+      if unread >= loop.world.network.windowUpdateBytes {
         transmit(.taken(unread))
         unread = 0
       }

@@ -26,6 +26,8 @@ public final class SimulatedNetwork {
   /// Whether a process sees its peers' numeric addresses instead of their names. A broker with an authorizer can
   /// forward a client's request only then; otherwise the client must find the controller's node.
   public var showsAddresses = false
+  /// How many bytes a process reads before the sender hears that there is room again. More bytes mean fewer events.
+  public var windowUpdateBytes = 1
   private var ways: [Ends: Way] = [:]
   /// How long it takes until a lost packet is sent again.
   private static let retransmission = TimeSpan.milliseconds(200)

@@ -58,6 +58,8 @@ final class NodeInvariants {
 
   /// The `compression.type` of `events`. Nil if its batches keep their producers' codecs.
   var topicCodec: CompressionCodec?
+  /// Whether the logs begin with records that were committed in another cluster.
+  var isRestored = false
   private(set) var violation: String?
   var counters = NodeCounters()
   /// Called with the committed metadata before and after each change.
@@ -77,6 +79,7 @@ final class NodeInvariants {
   private var deletedBelow: [TopicPartition: Offset] = [:]
   private var committed: [TopicIDPartition: Committed] = [:]
   private var seen: [Int: [TopicIDPartition: Seen]] = [:]
+  private var figures: [Int: (life: Int, replicas: [Node.ReplicaFigures])] = [:]
   /// Partitions that a leader has just given up. The records that it committed in the same turn were not seen. `by` is
   /// this leader. Everything up to `acknowledged` must be committed in the end.
   private var givenAway: [TopicIDPartition: (by: Int, acknowledged: Offset)] = [:]
@@ -100,6 +103,19 @@ final class NodeInvariants {
 
   static func isCompacted(_ topic: String) -> Bool {
     topic == "latest" || topic == TransactionHistory.compacted || InternalTopics.contains(topic)
+  }
+
+  /// Takes over what another cluster has promised, because this one starts on a copy of its disks.
+  func inherit(from original: NodeInvariants) {
+    image = original.image
+    imageEnd = original.imageEnd
+    images = original.images
+    snapshots = original.snapshots
+    quorumLeaders = original.quorumLeaders
+    leaders = original.leaders
+    deletedBelow = original.deletedBelow
+    committed = original.committed
+    givenAway = original.givenAway
   }
 
   // MARK: metadata
@@ -157,6 +173,19 @@ final class NodeInvariants {
 
   /// Call it after each turn of the loop that owns the node's partitions.
   func lookAtReplicas(of node: Node, _ index: Int, life: Int) {
+    let now = node.replicaFigures
+    let before = figures.updateValue((life, now), forKey: index)
+    guard let before, before.life == life, before.replicas.elementsEqual(now, by: { $0.id == $1.id }) else {
+      return lookAtAllReplicas(of: node, index, life: life)
+    }
+    for (old, new) in zip(before.replicas, now) where old != new && !rejoined.contains(new.id) {
+      guard let replica = node.replica(new.id), var state = seen[index]?[new.id] else { continue }
+      look(at: replica, &state, index)
+      seen[index]?[new.id] = state
+    }
+  }
+
+  private func lookAtAllReplicas(of node: Node, _ index: Int, life: Int) {
     var now: [TopicIDPartition: Seen] = [:]
     let before = seen[index] ?? [:]
     for replica in node.replicas where !rejoined.contains(replica.id) {
@@ -176,14 +205,14 @@ final class NodeInvariants {
   func lookAtMemberships(of node: Node, _ index: Int) {
     let id = BrokerID(Int32(index + 1))
     guard node.brokerEpoch != .none, image.broker(id)?.epoch == node.brokerEpoch else { return }
-    for replica in node.replicas where !rejoined.contains(replica.id) {
-      guard let partition = image.partition(replica.id), partition.isr.contains(id) || partition.elr.contains(id),
-        let known = committed[replica.id]
+    for figures in node.replicaFigures {
+      guard let end = committed[figures.id]?.end, figures.end < end, !rejoined.contains(figures.id),
+        let partition = image.partition(figures.id), let replica = node.replica(figures.id)
       else { continue }
       require(
-        replica.log.logEndOffset >= known.end,
+        !partition.isr.contains(id) && !partition.elr.contains(id),
         "P3: node \(index + 1) of ISR \(partition.isr), ELR \(partition.elr) has \(replica.name) to "
-          + "\(replica.log.logEndOffset), not \(known.end)")
+          + "\(figures.end), not \(end)")
     }
   }
 
@@ -223,6 +252,11 @@ final class NodeInvariants {
   func expired(before offset: Offset, of id: TopicIDPartition) {
     let start = max(committed[id]?.start ?? .zero, offset)
     committed[id, default: Committed()].start = start
+  }
+
+  /// Retention also deletes in the bucket, so a cluster that shares it may lack these records, too.
+  func shareExpiry(with other: NodeInvariants) {
+    for (id, log) in committed where log.start > .zero { other.expired(before: log.start, of: id) }
   }
 
   func deleted(before offset: Offset, of name: TopicPartition) {
@@ -273,7 +307,8 @@ final class NodeInvariants {
     let mark = replica.highWatermark
     let known = committed[replica.id]?.end ?? .zero
     if mark > known {
-      guard replica.isLeader || state.isLeader || givenAway[replica.id] != nil else {
+      let isFromBackup = isRestored && known == .zero
+      guard replica.isLeader || state.isLeader || givenAway[replica.id] != nil || isFromBackup else {
         return broken("P5: follower \(index + 1) of \(replica.name) has high watermark \(mark), not \(known)")
       }
       commit(replica, from: known, upTo: mark)

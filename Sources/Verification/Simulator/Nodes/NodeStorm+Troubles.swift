@@ -21,7 +21,8 @@ extension NodeStorm {
   private func disturb(_ kind: NodeDisturbance, _ mean: TimeSpan) {
     guard !isCalm else { return }
     schedule(kind, mean: mean)
-    guard !isQuiet || (kind.isWork && !kind.isOrder) else { return }
+    // A deed takes long, so the clients do less meanwhile.
+    guard !isQuiet || (kind.isWork && !kind.isOrder && chance.chance(0.25)) else { return }
     let index = anyPresent()
     switch kind {
     case .produce: producers.randomElement(using: &chance)?.produce()

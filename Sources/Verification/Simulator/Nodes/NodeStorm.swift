@@ -74,6 +74,7 @@ final class NodeStorm {
     cluster.nodeEnded = { [unowned self] index, end in self.ended(index, end) }
     connectAll()
     if world.showsAddresses { cluster.world.network.showsAddresses = true }
+    if primary == nil { cluster.world.network.windowUpdateBytes = world.windowUpdateBytes }
     if world.clockRates != NodeWorld().clockRates { accidents.insert(.driftingClocks) }
     guard let primary else { return }
     primary.standby = self
@@ -133,8 +134,10 @@ final class NodeStorm {
   private func lookForStandstill() {
     guard isSound else { return progress.excuse() }
     let image = invariants.image
-    let leaders = cluster.nodes.flatMap { $0?.replicas ?? [] }.filter {
-      $0.isLeader && $0.leaderEpoch == image.partition($0.id)?.leaderEpoch
+    let leaders = cluster.nodes.compactMap(\.self).flatMap { node in
+      node.replicaFigures
+        .filter { $0.isLeader && $0.end > $0.highWatermark && $0.leaderEpoch == image.partition($0.id)?.leaderEpoch }
+        .compactMap { node.replica($0.id) }
     }
     if let standstill = progress.look(at: leaders, at: now) { invariants.broken("\(standstill); \(state)") }
   }

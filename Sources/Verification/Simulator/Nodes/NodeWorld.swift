@@ -14,6 +14,8 @@ package struct NodeWorld: Sendable {
   var hasClients = true
   /// See `SimulatedNetwork.showsAddresses`.
   var showsAddresses = false
+  /// See `SimulatedNetwork.windowUpdateBytes`.
+  var windowUpdateBytes = 1
   package var delay: ClosedRange<TimeSpan> = .microseconds(50) ... .microseconds(500)
   /// The probability that a packet is lost and must be sent again.
   package var loss = 0.0

@@ -44,7 +44,7 @@ extension Operator {
     for _ in 0..<20 {
       guard let choice = region.bucketReports.compactMap(\.fork?.choice).max() else { return }
       cluster.narrate("the operator claims the bucket")
-      bucket.areManifestsReplaced = true
+      bucket.isClaimed = true
       let claim = IncrementalAlterConfigsRequest(type: 4, name: "", [("streamsocial.remote.choice", "\(choice)")])
       region.insist(claim, version: 1) { $0.responses.first?.errorCode == 0 }
       storm.run(for: .seconds(2))

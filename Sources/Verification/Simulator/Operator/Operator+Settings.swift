@@ -55,8 +55,7 @@ extension Operator {
     // Requests may still be on their way to the bucket.
     storm.run(for: .seconds(1))
     let keys = (cluster.manifest(of: id)?.pieces ?? []).map { cluster.layout.key(of: $0, in: id) }
-    storm.bucket?.areManifestsReplaced = true
-    _ = bucket.perform(.delete(cluster.layout.manifest(of: id)))
+    storm.bucket?.deleteManifest(of: id)
     try start(storm.present)
     try awaitBackup()
     storm.invariants.require(keys.allSatisfy { bucket.objects[$0] != nil }, "O5: objects of a lost manifest are gone")

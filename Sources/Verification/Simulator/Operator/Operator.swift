@@ -5,8 +5,8 @@ import Wire
 /// The person who does the `Deed`s of a history, and writes records of their own before and after each.
 ///
 /// - O1: after each deed, the cluster becomes healthy, takes writes, and its backup becomes current.
-/// - O2: each of the operator's acknowledged records is at its offset, and the logs have none of a `Twin`. With a
-///   bucket, no producer gets an id that a twin has given out.
+/// - O2: each of the operator's acknowledged records is at its offset, and the logs have none of a `Twin`. No
+///   producer gets an id that a twin has given out.
 /// - O3: a restore does not take over the objects of a cluster that runs.
 /// - O4: downloaded records stay on the disks.
 /// - O5: the objects of a lost manifest stay in the bucket.
@@ -45,7 +45,7 @@ final class Operator: Workload {
     try write()
     try awaitBackup()
     try checkRecords()
-    storm.bucket?.areManifestsReplaced = false
+    storm.bucket?.isClaimed = false
     storm.bucket?.deletedByTwin = nil
     storm.accidents.insert(.deed(deed))
     letAccidentsHappen()

@@ -13,7 +13,8 @@ final class Twin {
   init(of original: NodeStorm, seed: UInt64) throws {
     self.original = original
     storm = try NodeStorm(original.world, seed: seed, narrates: original.cluster.narrates)
-    storm.isObserved = false
+    storm.invariants.inherit(from: original.invariants)
+    storm.invariants.wasBroken = { [unowned original] in original.invariants.broken("\($0) (in the twin)") }
     storm.present = original.present
     storm.cluster.founder = original.cluster.founder
     storm.cluster.tellsAs = ("twin", original.cluster)
@@ -39,7 +40,8 @@ final class Twin {
       original.bucket?.deletedByTwin = Operator.drafts.topic
       region.delete(topic: Operator.drafts.topic)
     }
-    if original.world.hasBucket { storm.run(for: .seconds(4)) }
+    // Brokers wait for one heartbeat of the bucket's owner before they write, and without a backup that takes long.
+    if original.world.hasBucket { storm.run(for: .seconds(original.world.features.contains(.backup) ? 5 : 14)) }
     try storm.stopIfBroken()
     return records
   }
@@ -47,19 +49,17 @@ final class Twin {
   private func shareBucket() {
     guard let shared = original.cluster.bucket else { return }
     let view = SimulatedBucket(in: storm.cluster.world, random: storm.chance.stream("bucket"))
-    view.changed = { [unowned view] key, _ in
-      _ = shared.perform(view.objects[key].map { .put(key, $0.bytes) } ?? .delete(key))
-    }
+    view.store = shared
     storm.cluster.bucket = view
+    storm.invariants.offloaded = { [unowned original] replica, range in
+      original.cluster.batchesInBucket(of: replica.id, in: range).flatMap(\.bytes)
+    }
   }
 
   private func keepInStep() {
-    // Retention also deletes in the bucket, and a copy of the directories does not bring those records back.
-    for replica in storm.cluster.nodes.flatMap({ $0?.replicas ?? [] }) where original.world.hasBucket {
-      original.invariants.expired(before: replica.log.logStartOffset, of: replica.id)
-    }
+    if original.world.hasBucket { storm.invariants.shareExpiry(with: original.invariants) }
     original.run(for: storm.now - original.now)
-    storm.cluster.bucket?.objects = original.cluster.bucket?.objects ?? [:]
+    if original.world.hasBucket { original.invariants.shareExpiry(with: storm.invariants) }
     storm.cluster.world.schedule(after: .milliseconds(10)) { [weak self] in self?.keepInStep() }
   }
 }

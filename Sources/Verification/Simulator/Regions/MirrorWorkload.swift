@@ -39,8 +39,6 @@ final class MirrorWorkload: Workload {
 
   func conclude() throws {
     if storm.world.hasClients {
-      // The other workloads' clients know only east.
-      storm.cluster.client.end()
       // Each cluster would apply its retention at other times, so the copies could not be compared.
       pair.east.delete(topic: "brief")
       try history.mendCopies()

@@ -132,7 +132,7 @@ final class Region {
   }
 
   func replicas(of place: TopicPartition) -> [(node: Int, replica: Node.Replica)] {
-    nodes.indices.compactMap { index in nodes[index]?.replicas.first { $0.name == place }.map { (index, $0) } }
+    nodes.indices.compactMap { index in nodes[index]?.replica(named: place).map { (index, $0) } }
   }
 
   /// The one with the highest epoch.

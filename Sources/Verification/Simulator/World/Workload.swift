@@ -21,7 +21,7 @@ protocol Workload: AnyObject {
   func recover() throws
   /// The cluster is healthy, and clients must be able to finish their work.
   func finish() throws
-  /// The logs have been judged, so it may now delete topics or move to another cluster.
+  /// The logs have been judged and the clients have ended, so it may delete topics or move to another cluster.
   func conclude() throws
   func count(into counters: inout WorldCounters)
 }

@@ -45,6 +45,7 @@ struct WorldHistory {
       storm.recover()
       try tellWorkloads { try $0.finish() }
       storm.judge()
+      storm.cluster.client.end()
     }
     try tellWorkloads { try $0.conclude() }
   }

@@ -36,6 +36,7 @@ package struct WorldSimulation: WorldPreset {
     world.disturbances = world.disturbances.filter { !$0.kind.isWork }.map { ($0.kind, $0.mean * 2) }
     world.add(.produce, every: 25)
     world.showsAddresses = true
+    world.windowUpdateBytes = 16 << 10
     world.safetyPhase = .seconds(6)
     // Each choice has a stream of its own, so a new feature or deed changes no other choice.
     func isChosen(_ name: String, _ probability: Double) -> Bool {

@@ -8,7 +8,8 @@ import Wire
 /// The bucket of a history, its faults, and a consumer that reads old records again and again.
 ///
 /// - B1: what a replica has removed from its disk is in the bucket, unless it was deleted.
-/// - B2: a manifest names only objects that exist, and never gives way to an older one.
+/// - B2: a manifest names only objects that exist, and never gives way to an older one. Only a claim may do that,
+///   and it sets all pieces aside.
 /// - B3: a consumer gets every batch in order, is never told that its offset is out of range, and finds records by time.
 /// - B4: without faults, deleted records, deleted topics and objects that no manifest names leave the bucket.
 final class BucketWorkload: Workload {
@@ -16,8 +17,8 @@ final class BucketWorkload: Workload {
   var counters = BucketCounters()
   /// Objects that the bucket has acknowledged but not stored.
   private(set) var swallowed: Set<String> = []
-  /// Whether the operator is replacing manifests, so that they may go back.
-  var areManifestsReplaced = false
+  /// Whether the operator has just claimed the bucket from another history.
+  var isClaimed = false
   /// A topic that a twin has deleted. Its objects may be gone until the operator's deed ends.
   var deletedByTwin: String?
   private unowned let storm: NodeStorm
@@ -122,6 +123,11 @@ final class BucketWorkload: Workload {
     bucket.swallows = nil
   }
 
+  func deleteManifest(of id: TopicIDPartition) {
+    manifests[layout.folder(of: id)] = nil
+    _ = bucket.perform(.delete(layout.manifest(of: id)))
+  }
+
   // MARK: B1 and B2
 
   private func objectChanged(_ key: String) {
@@ -134,8 +140,10 @@ final class BucketWorkload: Workload {
     let folder = layout.folder(of: id)
     if parts[4] == "manifest" {
       let (old, new) = (manifests[folder], storm.cluster.manifest(of: id))
+      let aside = Set((new?.setAside ?? []).map(\.name))
+      let isTakenOver = isClaimed && aside.isSuperset(of: (old?.pieces ?? []).map(\.name))
       invariants.require(
-        areManifestsReplaced || name == deletedByTwin
+        isTakenOver || name == deletedByTwin
           || (new?.writer ?? .none >= old?.writer ?? .none && new?.end ?? .none >= old?.end ?? .none),
         "B2: the manifest of \(name)-\(number) went back to epoch \(new?.writer ?? .none), end \(new?.end ?? .none)")
       manifests[folder] = new
@@ -150,9 +158,9 @@ final class BucketWorkload: Workload {
 
   private func look() {
     for (index, node) in storm.cluster.nodes.enumerated() {
-      for replica in node?.replicas ?? [] where replica.log.hasOffloadedRecords {
-        let start = replica.log.localStartOffset
-        guard localStarts[index, default: [:]].updateValue(start, forKey: replica.id) != start else { continue }
+      for figures in node?.replicaFigures ?? [] where figures.localStart > figures.start {
+        let before = localStarts[index, default: [:]].updateValue(figures.localStart, forKey: figures.id)
+        guard before != figures.localStart, let replica = node?.replica(figures.id) else { continue }
         counters.offloads += 1
         _ = isSafe(replica)
       }
@@ -201,7 +209,7 @@ final class BucketWorkload: Workload {
   }
 
   private func take(_ bytes: [UInt8], from node: Int) {
-    let replica = storm.cluster.nodes[node]?.replicas.first { $0.name == TopicPartition("events", PartitionID(0)) }
+    let replica = storm.cluster.nodes[node]?.replica(named: TopicPartition("events", PartitionID(0)))
     bytes.withUnsafeBytes { raw in
       var batches = RecordBatchSequence(raw)
       while let (header, _) = try? batches.next() {
@@ -234,21 +242,30 @@ final class BucketWorkload: Workload {
   // MARK: B4
 
   private func checkDeletions() {
+    let region = Region(storm, client: "janitor")
     // Without a backup, the brokers look at the bucket only about once a minute.
-    let delay = TimeSpan.seconds(storm.world.features.contains(.backup) ? 0 : 120)
-    storm.run(for: delay + .seconds(12)) { leftover == nil }
+    let isSlow = !storm.world.features.contains(.backup)
+    let delay = TimeSpan.seconds(isSlow ? 120 : 0)
+    if isSlow { wait(for: .seconds(1)) { leftover == nil } }
+    // Then a leader's next search for late writes is a quarter of an hour away, but a new leader begins with one.
+    for index in storm.clients.brokers where isSlow && leftover?.hasPrefix("orphans") == true {
+      region.kill(index)
+      region.start(index)
+      storm.awaitAllInSync("B4")
+    }
+    wait(for: delay + .seconds(12)) { leftover == nil }
     if let leftover { return invariants.broken("B4: the bucket keeps \(leftover)") }
     guard let topic = invariants.image.topicID("brief") else { return }
-    var (request, wanted) = (DeleteTopicsRequest(), DeleteTopicsRequest.DeleteTopicState())
-    wanted.name = "brief"
-    (request.timeoutMs, request.topics) = (1000, [wanted])
-    // The connection may be one that a fault has broken.
-    for _ in 0..<5 where invariants.image.topic(topic) != nil {
-      storm.admin[storm.clients.brokers[0]].send(request, version: 6, timeout: .seconds(2)) { _ in }
-      storm.run(for: .seconds(2)) { invariants.image.topic(topic) == nil }
-    }
-    let isGone = storm.run(for: delay + .seconds(8)) { bucket.entries(under: layout.folder(of: topic)).isEmpty }
+    region.delete(topic: "brief")
+    var isGone: Bool { bucket.entries(under: layout.folder(of: topic)).isEmpty }
+    wait(for: delay + .seconds(8)) { isGone }
     invariants.require(isGone, "B4: the bucket keeps a deleted topic")
+  }
+
+  /// Looks only a few times a second, because each look goes through all objects.
+  private func wait(for span: TimeSpan, until isDone: () -> Bool) {
+    let end = storm.now + span
+    while storm.now < end, invariants.violation == nil, !isDone() { storm.run(for: .milliseconds(130)) }
   }
 
   private var leftover: String? {

@@ -23,6 +23,7 @@ final class RestoreTrial {
   private var catalogs: [(at: Int64, names: Set<String>)] = []
   private var backup: SimulatedBucket?
   private var cluster: NodeCluster?
+  private var restarts = 0
   private var invariants: NodeInvariants { storm.invariants }
   private var now: Int64 { storm.cluster.client.data.wallClock }
 
@@ -72,6 +73,8 @@ final class RestoreTrial {
         return try restoration.run()
       }
     }
+    // The invariants know no logs with gaps.
+    if findings?.partitions.allSatisfy(\.lost.isEmpty) == true { watch(cluster) }
     for index in cluster.hosts.indices { try cluster.start(index) }
     var leaders: [Node.Replica] { cluster.nodes.flatMap { $0?.replicas ?? [] }.filter(\.isLeader) }
     var isWhole: Bool {
@@ -88,6 +91,21 @@ final class RestoreTrial {
     checkOffsets(cluster, leaders, findings)
     checkCatalog(of: cluster, at: findings.catalogAt ?? 0)
     if storm.world.deeds.contains(.loseSettings) { try checkRetention(in: cluster) }
+  }
+
+  /// Holds the restored nodes to the same rules as the old ones.
+  private func watch(_ cluster: NodeCluster) {
+    let watcher = NodeInvariants()
+    watcher.isRestored = true
+    watcher.offloaded = { [unowned cluster] in cluster.batchesInBucket(of: $0.id, in: $1).flatMap(\.bytes) }
+    watcher.wasBroken = { [invariants] in invariants.broken("\($0) (in the restored cluster)") }
+    for (index, host) in cluster.hosts.enumerated() {
+      host.turnEnded = { [unowned self, unowned cluster] isData in
+        guard let node = cluster.nodes[index] else { return }
+        guard isData else { return watcher.look(at: node, index, life: restarts) }
+        watcher.lookAtReplicas(of: node, index, life: restarts)
+      }
+    }
   }
 
   private static func names(in image: MetadataImage) -> Set<String> {
@@ -109,6 +127,7 @@ final class RestoreTrial {
 
   /// The old brokers kept the operator's records for ever, and the default is a week.
   private func checkRetention(in cluster: NodeCluster) throws {
+    restarts += 1
     for (index, host) in cluster.hosts.enumerated() {
       host.wallClockSkew = 30 * 86_400_000
       cluster.ownSettings[index] = ["log.retention.check.interval.ms=100"]

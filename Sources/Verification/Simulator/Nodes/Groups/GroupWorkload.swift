@@ -36,10 +36,21 @@ final class GroupWorkload: Workload {
   /// G3 and G4. Call it from time to time.
   func look(at node: Node, _ index: Int) {
     guard let shard = node.groupShard(PartitionID(0)),
-      let replica = node.replicas.first(where: { $0.name.topic == InternalTopics.offsets }),
+      let replica = node.replica(named: TopicPartition(InternalTopics.offsets, PartitionID(0))),
       shard.servingEpoch == storm.invariants.image.partition(replica.id)?.leaderEpoch
     else { return }
-    let memory = shard.stored
+    if members.count > 1 { checkOwners(in: shard.stored) }
+    let end = replica.log.logEndOffset
+    guard compared.end != end, compared.next <= storm.now, replica.highWatermark == end, shard.isSettled else { return }
+    // A longer log takes longer to replay, so it is compared less often.
+    compared = (end, storm.now + .milliseconds(max(50, Int64(replica.log.sizeInBytes) / 100)))
+    if let group = shard.stored.difference(from: replay(replica)) {
+      storm.invariants.broken(
+        "G3: what node \(index + 1) remembers of group \(group) is not what its log has to \(end)")
+    }
+  }
+
+  private func checkOwners(in memory: StoredGroups) {
     let current = memory.members(of: Self.group)
     var owners: [TopicPartition: String] = [:]
     for member in members where current.contains(member.id) {
@@ -47,13 +58,6 @@ final class GroupWorkload: Workload {
         guard let other = owners.updateValue(member.id, forKey: partition) else { continue }
         storm.invariants.broken("G4: \(other) and \(member.id) both own \(partition)")
       }
-    }
-    let end = replica.log.logEndOffset
-    guard shard.isSettled, replica.highWatermark == end, compared.end != end, compared.next <= storm.now else { return }
-    compared = (end, storm.now + .milliseconds(50))
-    if let group = memory.difference(from: replay(replica)) {
-      storm.invariants.broken(
-        "G3: what node \(index + 1) remembers of group \(group) is not what its log has to \(end)")
     }
   }
 

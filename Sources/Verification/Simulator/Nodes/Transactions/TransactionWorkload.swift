@@ -63,7 +63,8 @@ final class TransactionWorkload: Workload {
 
   /// T5. Call it from time to time.
   func look(at node: Node, _ index: Int) {
-    guard let replica = node.replicas.first(where: { $0.name.topic == InternalTopics.transactions && $0.isLeader }),
+    guard let replica = node.replica(named: TopicPartition(InternalTopics.transactions, PartitionID(0))),
+      replica.isLeader,
       compared[index].map({ $0 != (replica.leaderEpoch, replica.log.logEndOffset) }) ?? true,
       let memory = node.transactionRecords(in: replica.id.partition)
     else { return }
