@@ -17,6 +17,8 @@ extension Uploader {
   package mutating func published(_ new: Manifest) -> [Piece] {
     let needed = Set(new.namedPieces.map(\.number))
     let dropped = (manifest?.namedPieces ?? []).filter { !needed.contains($0.number) }
+    // An upload that failed may have arrived since the last sweep, with records that are deleted now.
+    if let manifest, new.start > manifest.start { sweep = .due }
     state = .claimed(new)
     let inLog = Set(new.pieces.map(\.number))
     suspects.removeAll { !inLog.contains($0.number) }

@@ -158,6 +158,22 @@ private struct Fork {
   #expect(next.setAside.map(\.name) == [precious.name])
 }
 
+@Test func aLateUploadDoesNotOutliveTheDeletionOfItsRecords() throws {
+  var cluster = Cluster()
+  var stored = try cluster.uploadTenRecords()
+  var leader = cluster.leader
+  _ = leader.published(stored)
+  _ = leader.listed([], at: .zero)
+  #expect(!leader.mayHaveLeftovers)
+  let late = Piece(Offset(0)..<Offset(10), writer: leader.epoch, number: 7, now: 0)
+  stored.advanceStart(to: Offset(10))
+  _ = leader.published(stored)
+  let step = leader.step(cluster.log, at: .zero, wallClock: 0) { _ in 0 }
+  #expect(leader.mayHaveLeftovers && step == .sweep)
+  let deleted = leader.listed([(late.name, "")], at: .zero)
+  #expect(deleted == [late.name])
+}
+
 @Test(arguments: [true, false]) func onlyRecordsThatNobodyHasDiscardedCountAsLost(isOrdered: Bool) throws {
   var cluster = Cluster()
   let stored = try cluster.uploadTenRecords()
