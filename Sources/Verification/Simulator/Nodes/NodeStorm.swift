@@ -132,13 +132,13 @@ final class NodeStorm {
   }
 
   private func lookForStandstill() {
-    guard isSound else { return progress.excuse() }
     let image = invariants.image
     let leaders = cluster.nodes.compactMap(\.self).flatMap { node in
       node.replicaFigures
         .filter { $0.isLeader && $0.end > $0.highWatermark && $0.leaderEpoch == image.partition($0.id)?.leaderEpoch }
         .compactMap { node.replica($0.id) }
     }
+    guard !leaders.isEmpty, isSound else { return progress.excuse() }
     if let standstill = progress.look(at: leaders, at: now) { invariants.broken("\(standstill); \(state)") }
   }
 

@@ -31,7 +31,7 @@ extension Operator {
       }
     }
     try start(storm.present)
-    storm.run(for: .seconds(1))
+    storm.run(for: storm.world.timeToOwnBucket + .seconds(1))
     if let replica = cluster.nodes.flatMap({ $0?.replicas ?? [] }).first(where: \.log.hasOffloadedRecords) {
       throw Violation(text: "O4: the downloaded records of \(replica.name) have left a disk again")
     }

@@ -40,8 +40,7 @@ final class Twin {
       original.bucket?.deletedByTwin = Operator.drafts.topic
       region.delete(topic: Operator.drafts.topic)
     }
-    // Brokers wait for one heartbeat of the bucket's owner before they write, and without a backup that takes long.
-    if original.world.hasBucket { storm.run(for: .seconds(original.world.features.contains(.backup) ? 5 : 14)) }
+    if original.world.hasBucket { storm.run(for: original.world.timeToOwnBucket + .seconds(2)) }
     try storm.stopIfBroken()
     return records
   }

@@ -92,6 +92,8 @@ package struct WorldSimulation: WorldPreset {
 
 extension NodeWorld {
   var hasBucket: Bool { features.contains(.tiers) || features.contains(.backup) }
+  /// For how long brokers leave the bucket alone after all have started. They wait for a heartbeat of its owner.
+  var timeToOwnBucket: TimeSpan { .seconds(features.contains(.backup) ? 3 : 12) }
 
   mutating func leaveOutExcludedAccidents() {
     let excluded = Encounter.all.filter { features.contains($0.feature) && $0.exclusion != nil }.map(\.accident)

@@ -24,6 +24,8 @@ final class RestoreTrial {
   private var backup: SimulatedBucket?
   private var cluster: NodeCluster?
   private var restarts = 0
+  /// The node that is restored first: the oldest one that was not leaving.
+  private var firstNode = 0
   private var invariants: NodeInvariants { storm.invariants }
   private var now: Int64 { storm.cluster.client.data.wallClock }
 
@@ -52,7 +54,10 @@ final class RestoreTrial {
     if storm.world.deeds.contains(.loseSettings) { settings.removeAll { !$0.contains("remote.") } }
     settings.append("log.retention.check.interval.ms=600000")
     let cluster = try NodeCluster(
-      seed: storm.seed, settings: settings.joined(separator: "\n"), region: storm.world.region)
+      seed: storm.seed, settings: settings.joined(separator: "\n"), joiners: storm.world.joiners,
+      racks: storm.world.racks, region: storm.world.region)
+    cluster.founder = storm.cluster.founder
+    firstNode = storm.present.first { !invariants.image.isRetiring(BrokerID(Int32($0 + 1))) } ?? 0
     cluster.tellsAs = ("restored", storm.cluster)
     cluster.world.run(for: storm.now - cluster.world.time)
     backup = SimulatedBucket(in: cluster.world, random: RandomSource(seed: storm.seed))
@@ -64,24 +69,28 @@ final class RestoreTrial {
   func restore() throws {
     // The bucket may have been away all the time.
     guard let cluster, let backup, backup.objects[cluster.layout.catalog] != nil else { return }
-    var findings: RestoreFindings?
-    for (index, host) in cluster.hosts.enumerated() {
+    func restoreNode(_ index: Int) throws -> RestoreFindings {
+      let host = cluster.hosts[index]
       try host.disk.makeDirectory("/data")
-      findings = try storm.runCommand(on: host, of: cluster) { bench in
+      return try storm.runCommand(on: host, of: cluster) { bench in
         var restoration = Restoration(try cluster.configuration(index), backup, bench)
         restoration.allowsLoss = !workload.swallowed.isEmpty
         return try restoration.run()
       }
     }
+    // The first node's restore names all others.
+    var findings = try restoreNode(firstNode)
+    let nodes = findings.nodes.ids.map { Int($0.rawValue) - 1 }
+    for index in nodes where index != firstNode { findings = try restoreNode(index) }
     // The invariants know no logs with gaps.
-    if findings?.partitions.allSatisfy(\.lost.isEmpty) == true { watch(cluster) }
-    for index in cluster.hosts.indices { try cluster.start(index) }
+    if findings.partitions.allSatisfy(\.lost.isEmpty) { watch(cluster) }
+    for index in nodes { try cluster.start(index) }
     var leaders: [Node.Replica] { cluster.nodes.flatMap { $0?.replicas ?? [] }.filter(\.isLeader) }
     var isWhole: Bool {
-      leaders.count == findings?.partitions.count && leaders.allSatisfy { $0.highWatermark == $0.log.logEndOffset }
+      leaders.count == findings.partitions.count && leaders.allSatisfy { $0.highWatermark == $0.log.logEndOffset }
     }
     for _ in 0..<100 where !isWhole { cluster.world.run(for: .milliseconds(100)) }
-    guard let findings, isWhole else { return invariants.broken("B5: the restored cluster does not become healthy") }
+    guard isWhole else { return invariants.broken("B5: the restored cluster does not become healthy") }
     for replica in leaders {
       guard let found = findings.partitions.first(where: { $0.name == replica.name }), found.lost.isEmpty else {
         continue
@@ -115,7 +124,7 @@ final class RestoreTrial {
 
   private func checkCatalog(of cluster: NodeCluster, at moment: Int64) {
     guard let first = catalogs.lastIndex(where: { $0.at + storm.clockLeadMilliseconds < moment }),
-      let image = cluster.nodes[0]?.metadata.image
+      let image = cluster.nodes[firstNode]?.metadata.image
     else { return }
     let restored = Self.names(in: image)
     let lacking = catalogs[first...].reduce(catalogs[first].names) { $0.intersection($1.names) }.subtracting(restored)
@@ -128,7 +137,7 @@ final class RestoreTrial {
   /// The old brokers kept the operator's records for ever, and the default is a week.
   private func checkRetention(in cluster: NodeCluster) throws {
     restarts += 1
-    for (index, host) in cluster.hosts.enumerated() {
+    for (index, host) in cluster.hosts.enumerated() where cluster.nodes[index] != nil {
       host.wallClockSkew = 30 * 86_400_000
       cluster.ownSettings[index] = ["log.retention.check.interval.ms=100"]
       try cluster.start(index)
@@ -137,7 +146,8 @@ final class RestoreTrial {
       cluster.nodes.flatMap { $0?.replicas ?? [] }.first { $0.name == Operator.memos && $0.isLeader }
     }
     for _ in 0..<100 where memos == nil { cluster.world.run(for: .milliseconds(200)) }
-    cluster.world.run(for: .seconds(1))
+    // Retention reaches the bucket only when the brokers have waited for a heartbeat of its owner.
+    cluster.world.run(for: .seconds(15))
     guard let log = memos?.log, log.logEndOffset > .zero else { return }
     storm.accidents.insert(.deed(.loseSettings))
     invariants.require(log.logStartOffset == .zero, "B10: retention has deleted restored records of \(Operator.memos)")
@@ -201,7 +211,8 @@ final class RestoreTrial {
     (topic.name, topic.partitionIndexes) = ("events", Array(0..<NodeStorm.eventPartitions))
     (request.groupId, request.topics) = (SimulatedGroupMember.group, [topic])
     cluster.world.run(for: .milliseconds(500))
-    for row in cluster.hosts.indices.flatMap({ cluster.ask($0, request, version: 5)?.topics.first?.partitions ?? [] }) {
+    let brokers = findings.nodes.brokers.map { Int($0.rawValue) - 1 }
+    for row in brokers.flatMap({ cluster.ask($0, request, version: 5)?.topics.first?.partitions ?? [] }) {
       if row.committedOffset > 0 { workload.counters.offsetsOfRestores += 1 }
       let end = leaders.first { $0.name == TopicPartition("events", PartitionID(row.partitionIndex)) }?.log.logEndOffset
       invariants.require(
