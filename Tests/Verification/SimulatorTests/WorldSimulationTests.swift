@@ -9,6 +9,12 @@ private let batch = SimulationBatch<WorldSimulation>(
 /// `scripts/check-release` runs enough of them to reach every pair.
 @Test func featuresKeepTheirPromisesTogether() { batch.keepsItsPromises() }
 
+@Test func aGrownClusterIsRestoredWithAllItsNodes() {
+  let outcome = WorldSimulation(seed: 204).run()
+  #expect(outcome.violation == nil)
+  #expect(outcome.counters.growth.joins > 1 && outcome.counters.bucket.claimsOfRestores > 0)
+}
+
 @Test func seedsChooseEveryDeedWithEveryFeature() {
   let worlds = (1...300).map { WorldSimulation(seed: $0).world }
   for feature in WorldFeature.allCases {
