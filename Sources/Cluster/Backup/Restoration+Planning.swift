@@ -39,6 +39,7 @@ extension Restoration {
   /// Whether the options ask for nothing that an earlier plan lacks. A plan of release 0.4 does not name its nodes.
   func agrees(with earlier: RestoreFindings) -> Bool {
     if keepsExpired, !earlier.expiringTopics.isEmpty { return false }
+    if readsAll, !earlier.unreadTopics.isEmpty { return false }
     let wanted = brokers.isEmpty ? allNodes.filter(\.roles.isBroker).map(\.nodeID) : brokers
     return wanted.isEmpty || earlier.nodes.brokers.isEmpty || Set(wanted) == Set(earlier.nodes.brokers)
   }

@@ -35,6 +35,8 @@ private let lostMiddle = ["posts-0: offsets 1 to 1 are missing or damaged"]
     old.damage("posts", at: 1)
     #expect(try old.refusal().findings?.exceptions == lostMiddle)
     #expect(try old.restore { $0.tieredBytes = 100 }.unreadTopics == ["posts"])
+    old.disks = [:]
+    #expect(try old.refusal { $0.readsAll = true }.findings?.exceptions == lostMiddle)
   }
 
   @Test(arguments: [false, true]) func theSpareStandsInForTheCatalog(isMissing: Bool) throws {
