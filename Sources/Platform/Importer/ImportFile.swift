@@ -17,6 +17,8 @@ final class ImportFile {
   /// Whether a row without attachments means that its post has none. JSON leaves empty members out.
   private(set) var statesAttachments = false
   private var secondUserID: FileColumn?
+  /// Whether it would publish a user whom a newer file has marked.
+  private var isOutdated = false
 
   /// Nil if the file is empty.
   init?(_ source: ImportSource, _ options: ImportOptions, _ times: TimeReader) throws {
@@ -38,7 +40,8 @@ final class ImportFile {
     secondUserID = survey.secondUserID
     times.settleOrder()
     layout.nulls = reader.evidence.nulls.isEmpty ? reader.evidence.nullsInWords : reader.evidence.nulls
-    let notes = survey.notes + reader.notes
+    var notes = survey.notes + reader.notes
+    if isOutdated { notes.append("users whom a newer file has marked stay private or hidden. Export it again") }
     plan.files.append(survey.summary(format: isJSON ? "json" : layout.dialect.rawValue))
     plan.notes += notes.map { "\(source.name): \($0)" }
     plan.questions += survey.questions(among: others)
@@ -90,36 +93,60 @@ final class ImportFile {
     if row.type == .comment, row[.post] != nil {
       (namesPosts, omitsParents) = (true, omitsParents || row[.parent] == nil)
     }
-    try learnPrivacy(from: row, fields, ledger.privateUsers)
+    try learnPrivacy(from: row, fields, ledger)
     if let mark = row.mark {
       hasMarks = true
       if let (id, kind) = try Draft.ownID(of: row) { try ledger.hide(id, kind) }
-      if row.type == .profile { try ledger.hiddenUsers.hide(Draft.actor(of: row), by: mark) }
-      if let user = row.user(describedBy: mark.column) { try ledger.hiddenUsers.hide(user, by: mark) }
+      if row.type == .profile { try hide(Draft.actor(of: row), by: mark, ledger) }
+      if let user = row.user(describedBy: mark.column) { try hide(user, by: mark, ledger) }
     } else if row.type?.publishes == true {
       for field in fields where field.column.person != nil && field.column.canMark {
         if let user = row.user(describedBy: field.column) {
-          try ledger.hiddenUsers.show(user) { $0 == field.column.key }
+          try show(user, by: [field], ledger)
         }
       }
     }
     guard row.type == .profile, let user = try? Draft.actor(of: row) else { return }
     if let handle = row[.handle] { try ledger.add(handle: handle, of: user, isDeleted: row.mark?.weight == .deleted) }
     try ProfileParts.note(row, of: user, in: ledger.file)
-    if row.mark == nil { try ledger.hiddenUsers.show(user) { key in fields.contains { $0.column.key == key } } }
+    if row.mark == nil { try show(user, by: fields, ledger) }
   }
 
-  private func learnPrivacy(from row: Row, _ fields: [Field], _ users: PrivateUsers) throws {
+  private func hide(_ user: UserID, by mark: Mark, _ ledger: Ledger) throws {
+    try ledger.hiddenUsers.hide(user, by: mark)
+    try ledger.noteMark(of: user, exported: exported)
+  }
+
+  /// Ends what an earlier import has said, but only for a row that has the column that said it.
+  private func show(_ user: UserID, by fields: [Field], _ ledger: Ledger) throws {
+    guard let key = try ledger.hiddenUsers.earlierColumn(hiding: user),
+      fields.contains(where: { $0.column.key == key }), try mayPublish(user, ledger)
+    else { return }
+    try ledger.hiddenUsers.show(user)
+  }
+
+  private func mayPublish(_ user: UserID, _ ledger: Ledger) throws -> Bool {
+    guard try ledger.hasMark(of: user, newerThan: exported) else { return true }
+    isOutdated = true
+    return false
+  }
+
+  private func learnPrivacy(from row: Row, _ fields: [Field], _ ledger: Ledger) throws {
     guard let type = row.type, type.publishes else { return }
+    let users = ledger.privateUsers
     func user(of column: FileColumn) throws(Mistake) -> UserID? {
       type == .profile ? try Draft.actor(of: row) : row.user(describedBy: column)
     }
     for lock in row.locks {
-      if let user = try user(of: lock.column) { try users.lock(user, by: lock.column) }
+      guard let user = try user(of: lock.column) else { continue }
+      try users.lock(user, by: lock.column)
+      try ledger.noteMark(of: user, exported: exported)
     }
     for field in fields where field.column.canMark || field.column.isIgnored {
-      guard !field.isNested, let user = try? user(of: field.column), try users.has(user) else { continue }
-      if Mark(field, of: type) == nil { try users.unlock(user, by: field.column) }
+      guard !field.isNested, let user = try? user(of: field.column), try users.wasLocked(user, by: field.column) else {
+        continue
+      }
+      if Mark(field, of: type) == nil, try mayPublish(user, ledger) { try users.unlock(user) }
     }
   }
 

@@ -46,6 +46,17 @@ private let onePost = posts("lang", ["en"])
   #expect(try changes("f,f") == [.unlock])
 }
 
+@Test(arguments: ["is_private", "banned"]) func anOlderFilePublishesNobody(_ column: String) throws {
+  let bench = Bench()
+  bench.modified = 2000
+  bench.store(try bench.run("id,\(column)\n7,t", as: "users.csv"))
+  bench.modified = 1000
+  #expect(try bench.run("id,\(column)\n7,f", as: "users.csv").allSatisfy { $0.type == .profile })
+  #expect(bench.plan.notes.contains { $0.contains("a newer file") })
+  bench.modified = 3000
+  #expect(try bench.run("id,\(column)\n7,f", as: "users.csv").types.contains(column == "banned" ? .unsuspend : .unlock))
+}
+
 @Test(arguments: ["is_private", "banned"]) func thePlatformReplacesALostLedger(_ column: String) throws {
   let first = try Bench().run("id,\(column)\n7,t", as: "users.csv")
   let bench = Bench()

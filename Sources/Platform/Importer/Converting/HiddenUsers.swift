@@ -50,9 +50,13 @@ final class HiddenUsers {
     try file.run("INSERT OR IGNORE INTO certain_user VALUES (?)", user.description)
   }
 
-  /// Ends what an earlier import has said, but only for a row that has the column that said it.
-  func show(_ user: UserID, ifRowHas hasColumn: (String) -> Bool) throws {
-    guard let column = try column(hiding: user), hasColumn(column), try weight(of: user) == nil else { return }
+  /// The column with which an earlier import has hidden the user. Nil if this import marks the user, too.
+  func earlierColumn(hiding user: UserID) throws -> String? {
+    guard let column = try column(hiding: user), try weight(of: user) == nil else { return nil }
+    return column
+  }
+
+  func show(_ user: UserID) throws {
     try file.run("DELETE FROM hidden_user WHERE id = ?", user.description)
   }
 

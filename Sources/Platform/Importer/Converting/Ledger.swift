@@ -28,6 +28,17 @@ final class Ledger {
   func knows(_ fact: String) throws -> Bool { try file.has("SELECT 1 FROM fact WHERE text = ?", fact) }
   func note(_ fact: String) throws { try file.run("INSERT OR IGNORE INTO fact VALUES (?)", fact) }
 
+  /// Remembers the time of the newest file that marks a user as private or hidden.
+  func noteMark(of user: UserID, exported: Int64) throws {
+    try file.run(
+      "INSERT INTO marked_user VALUES (?1, ?2) ON CONFLICT DO UPDATE SET exported = max(exported, ?2)",
+      user.description, number: exported)
+  }
+
+  func hasMark(of user: UserID, newerThan exported: Int64) throws -> Bool {
+    try file.has("SELECT 1 FROM marked_user WHERE id = ? AND exported > ?", user.description, number: exported)
+  }
+
   // MARK: - Posts
 
   func post(_ appID: String, _ kind: Kind) throws -> PostID? {

@@ -48,11 +48,13 @@ final class PrivateUsers {
     try file.run("INSERT OR IGNORE INTO newly_private VALUES (?)", user.description)
   }
 
-  /// Does nothing unless this column has locked the account, in an earlier import.
-  func unlock(_ user: UserID, by column: FileColumn) throws {
-    guard try lockID(of: user) == Self.id(user, column.key),
-      try !file.has("SELECT 1 FROM newly_private WHERE id = ?", user.description)
-    else { return }
+  /// Whether this column has locked the account, in an earlier import.
+  func wasLocked(_ user: UserID, by column: FileColumn) throws -> Bool {
+    guard let lock = try lockID(of: user), lock == Self.id(user, column.key) else { return false }
+    return try !file.has("SELECT 1 FROM newly_private WHERE id = ?", user.description)
+  }
+
+  func unlock(_ user: UserID) throws {
     try file.run("DELETE FROM private_user WHERE id = ?", user.description)
     try file.run("DELETE FROM stored_lock WHERE id = ?", user.description)
     try file.run("INSERT OR IGNORE INTO newly_public VALUES (?)", user.description)
