@@ -10,7 +10,7 @@ import pytest
 
 from support.gateway import new_id, post
 from support.patient_client import PatientClient
-from support.platform_processes import Gateway
+from support.platform_processes import Consumer, Gateway
 from support.ports import free_port
 from support.postgres import Machine, Postgres, address
 from support.stream import Stream
@@ -73,13 +73,31 @@ def test_a_used_id_is_known_before_and_after_a_restart(machine, cluster):
 
 
 def test_two_gateways_do_not_both_confirm_an_id(cluster, tmp_path):
-    with contextlib.ExitStack() as stack, ThreadPoolExecutor(2) as pool:
+    with contextlib.ExitStack() as stack:
         gateways = []
         for _ in range(2):
             gateways.append(Gateway(cluster.bootstrap, tmp_path, "--create-topics"))
             stack.callback(gateways[-1].end)
             # A stream begins when its gateway reads the log.
             Stream(gateways[-1], "/v1/stream").close()
+        race_for_ids(gateways)
+
+
+def test_nor_do_gateways_that_read_no_log(start_cluster, tmp_path):
+    cluster = start_cluster()
+    with contextlib.ExitStack() as stack:
+        gateways = []
+        for _ in range(2):
+            gateways.append(Gateway(cluster.bootstrap, tmp_path, "--create-topics", "--streams", "off"))
+            stack.callback(gateways[-1].end)
+        stack.callback(Consumer("timeline", cluster, tmp_path).end)
+        first = gateways[0].post(post(3, "the timeline runs"))
+        gateways[0].get(f"/v1/posts/{first['post_id']}?after={first['at']}")
+        race_for_ids(gateways)
+
+
+def race_for_ids(gateways):
+    with ThreadPoolExecutor(2) as pool:
         for _ in range(50):
             used = new_id()
             bodies = [json.dumps(post(3, text, id=used)) for text in ("one", "another")]

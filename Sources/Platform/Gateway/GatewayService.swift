@@ -145,6 +145,8 @@ final class GatewayService: @unchecked Sendable {
       answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)
     }
     facts.asked?.recentThreads = { [unowned facts] in facts.threads.threads(above: $0) }
+    usedIDs.rivals = RivalWatch(loop, SocialReader(reader.place))
+    usedIDs.rivals?.released = { [unowned self] report, isUsed in intake?.conclude([report], hasUsedID: isUsed) }
     intake?.onStored = { [answers] partition, offset in
       answers.freshness.stored(partition, offset, at: MonotonicClock.nanoseconds / 1_000_000)
     }

@@ -320,13 +320,16 @@ final class Intake {
     return request.submission.topic(at: place) == .userActions && usedIDs.hold(report, of: request.accepted.uses[place])
   }
 
-  private func conclude(_ reports: [DeliveryReport]) {
+  /// `hasUsedID`: whether the results have shown that other events had the ids first.
+  func conclude(_ reports: [DeliveryReport], hasUsedID: Bool = false) {
     for report in reports {
       let slot = report.number >> Self.placeBits
       guard requests.indices.contains(slot), let submission = requests[slot]?.submission else { continue }
       let place = report.number & (1 << Self.placeBits - 1)
       let decisive = deciding.isEmpty ? nil : deciding.removeValue(forKey: report.number)
-      if report.error == 0, let use = requests[slot]?.accepted.uses[place], !usedIDs.recent.note(use, at: report.offset) {
+      if report.error == 0, let use = requests[slot]?.accepted.uses[place],
+        hasUsedID || !usedIDs.recent.note(use, at: report.offset)
+      {
         // Another gateway was quicker with this id.
         refused[Refusal.idUsed.code, default: 0] += 1
         submission.ended(place, .refused(.idUsed))

@@ -14,6 +14,8 @@ struct IDUse: Sendable {
   let link: RecentThreads.Link?
   /// Whether this gateway has just made the id, so that no earlier record can have it.
   var isMadeHere = false
+  /// Nil unless a `RivalWatch` has to ask the results about it.
+  var doubtful: Event?
 
   /// Nil for an event whose id nobody guards.
   init?(_ event: Event, partition: Int32) {

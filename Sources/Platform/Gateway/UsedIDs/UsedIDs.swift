@@ -9,6 +9,8 @@ import Social
 /// about ids that are older than its own memory. It runs on the loop's thread.
 final class UsedIDs {
   var recent = RecentIDs()
+  /// Nil if the gateway reads the log.
+  var rivals: RivalWatch?
   private let stored: SharedLookUp<Event, Set<EventDigest>>
   /// For each partition of `user-actions` that the gateway reads.
   private var held: [Int32: HeldAnswers<DeliveryReport>] = [:]
@@ -19,7 +21,10 @@ final class UsedIDs {
     }
   }
 
-  func close() { stored.close() }
+  func close() {
+    stored.close()
+    rivals?.close()
+  }
 
   /// Refuses the events whose ids the results have for other events. Writes go on while the results cannot be read.
   func check(_ batch: Batch, then done: @escaping (Batch) -> Void) {
@@ -44,6 +49,7 @@ final class UsedIDs {
         var use = IDUse(accepted.event, partition: accepted.route.partition)
       else { continue }
       use.isMadeHere = accepted.event.id == batch.entries[place].newID
+      if rivals != nil, !use.isMadeHere { use.doubtful = accepted.event }
       // An event that has the id of its own post needs no memory.
       if accepted.event.about != accepted.event.postID, recent.reserve(use) {
         uses[place] = use
@@ -56,7 +62,8 @@ final class UsedIDs {
 
   /// Keeps the report of a stored event until `release`. False if it is known already whether the event was the first.
   func hold(_ report: DeliveryReport, of use: IDUse?) -> Bool {
-    held[report.partition]?.hold(report, at: report.offset, mayHaveRival: use?.isMadeHere == false) ?? false
+    if let rivals { return rivals.hold(report, of: use?.doubtful) }
+    return held[report.partition]?.hold(report, at: report.offset, mayHaveRival: use?.isMadeHere == false) ?? false
   }
 
   /// Removes the reports that wait no longer.
