@@ -8,6 +8,8 @@ import Visibility
 public final class FeedReader {
   public let results: SocialReader
   let cleared: ClearedChecks.Access?
+  /// Give all readers the same, so that they share the work.
+  public lazy var popularPosts = PopularPostMemory()
   /// The viewer of the last page, for the profiles that go with it.
   var lastViewer: Viewer?
   /// For a user's copy, which also has what this user's sanctions hide.

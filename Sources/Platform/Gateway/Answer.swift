@@ -21,6 +21,8 @@ extension Question {
     case .search(let text, let before, let viewer):
       try out.page(reader.search(text, as: viewer, limit: limit, before: before))
     case .timeline(let user, let before): try out.page(reader.timeline(of: user, limit: limit, before: before))
+    case .forYou(let before, let viewer):
+      try out.page(reader.postsForYou(as: viewer, now: now, limit: limit, before: before))
     case .posts(let user, let before, let viewer):
       try out.page(reader.posts(of: user, as: viewer, limit: limit, before: before))
     case .post(let reference, let before, let viewer):

@@ -26,6 +26,8 @@ final class Answers {
     var progress: [PartitionName: SocialReader.Progress]
     /// The time of the query.
     var time: Int64
+    /// How much longer than usual it stays in the cache.
+    var extraNanoseconds: Int64 = 0
   }
 
   private struct Waiting {
@@ -62,6 +64,7 @@ final class Answers {
   /// The last progress that a database has told, and when it was asked.
   private var lastProgress: [Sink: (progress: [PartitionName: SocialReader.Progress], time: Int64)] = [:]
   private let cleared = ClearedChecks()
+  private let popularPosts = PopularPostMemory()
   private var lastComplaint = ""
   /// Requests that have no answer yet.
   private(set) var open = 0
@@ -77,6 +80,9 @@ final class Answers {
   private static let interval = TimeSpan.milliseconds(10)
   /// How long to cache answers that are the same for all users. They need much work and change slowly.
   private static let cacheNanoseconds: Int64 = 1_000_000_000
+  /// The hour's trends are kept this many times as long as they took, so their share of the time does not grow.
+  private static let restFactor: Int64 = 100
+  private static let longestRestNanoseconds: Int64 = 60_000_000_000
   private static let progressNanoseconds: Int64 = 30_000_000
 
   /// `reader` tells how far the results are, and answers a second question about a sink. The first gets a reader of that
@@ -131,7 +137,7 @@ final class Answers {
   private func askNext(_ sink: Sink) {
     while let reader = idle[sink]?.last, let waiting = queues[sink]?.first {
       queues[sink]?.removeFirst()
-      if let found = cache[waiting.key], found.time >= waiting.since {
+      if let found = cache[waiting.key], found.time + found.extraNanoseconds >= waiting.since {
         respond(waiting, .success(found))
       } else {
         idle[sink]?.removeLast()
@@ -144,12 +150,13 @@ final class Answers {
     let (sink, key, time) = (waiting.sink, waiting.key, MonotonicClock.nanoseconds)
     let recent = recentProgress(for: waiting, at: time)
     let checks = cleared.access(at: time, repeatsChecks: waiting.place != nil)
-    loop.offload {
+    loop.offload { [popularPosts] in
       Result { () throws(DatabaseError) in
         // Read the progress first, so that the results are at least as new.
         let progress = if let recent { recent } else { try reader.progress(of: sink) }
         let now = EventLoop.wallClockMilliseconds
         let feeds = FeedReader(reader, cleared: checks)
+        feeds.popularPosts = popularPosts
         return Found(
           answer: try key.question.answer(from: feeds, limit: key.limit, now: now), progress: progress, time: time)
       }
@@ -157,8 +164,11 @@ final class Answers {
       // The shared reader stays the last choice.
       if reader === self.reader { idle[sink]?.insert(reader, at: 0) } else { idle[sink]?.append(reader) }
       if case .success(let found) = result, recent == nil { note(found.progress, of: sink, askedAt: time) }
-      if case .success(let found) = result, key.question.isAboutEverybody {
-        cache = cache.filter { time - $0.value.time < Self.cacheNanoseconds }
+      if case .success(var found) = result, key.question.isAboutEverybody {
+        if key.question == .trends(minutes: 60) {
+          found.extraNanoseconds = min(Self.restFactor * (MonotonicClock.nanoseconds - time), Self.longestRestNanoseconds)
+        }
+        cache = cache.filter { time - $0.value.time < Self.cacheNanoseconds + $0.value.extraNanoseconds }
         cache[key] = found
       }
       respond(waiting, result)

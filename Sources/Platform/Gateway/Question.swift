@@ -9,6 +9,7 @@ enum Question: Hashable, Sendable {
   /// `viewer` is the user whose blocks and mutes hold, and whose likes and shares are marked.
   case search(String, before: SearchPosition?, viewer: UserID?)
   case timeline(UserID, before: EventID?)
+  case forYou(before: ForYouPosition?, viewer: UserID?)
   case post(PostReference, before: EventID?, viewer: UserID?)
   case profile(UserID, viewer: UserID?)
   case posts(UserID, before: EventID?, viewer: UserID?)
@@ -39,7 +40,7 @@ enum Question: Hashable, Sendable {
     case .moderating(let question, _, _): question.sink
     case .search: .searchIndex
     case .timeline, .post, .profile, .posts, .followers, .following, .mutes, .blocks, .requests: .timeline
-    case .thread, .likes, .people, .handle, .hidden, .queue, .decisions: .timeline
+    case .thread, .likes, .people, .handle, .hidden, .queue, .decisions, .forYou: .timeline
     case .notifications: .notifications
     case .recommendations: .recommendations
     case .trends, .counts, .views: .analytics
@@ -84,7 +85,7 @@ extension Question {
       user
     case .search(_, _, let viewer), .post(_, _, let viewer), .profile(_, let viewer), .posts(_, _, let viewer),
       .followers(_, _, let viewer), .thread(_, _, let viewer), .likes(_, _, let viewer), .views(_, let viewer),
-      .people(_, let viewer), .handle(_, let viewer):
+      .people(_, let viewer), .handle(_, let viewer), .forYou(_, let viewer):
       viewer
     case .moderating(let question, _, _): question.owner
     case .trends, .counts, .queue, .decisions: nil

@@ -1,3 +1,4 @@
+import Feeds
 import Sinks
 import Social
 
@@ -15,6 +16,9 @@ struct Read: Sendable {
     },
     Read(path: "/v1/users/{user}/timeline", parameters: ["limit", "before", "after"]) { request throws(Refusal) in
       .timeline(try request.user(), before: try request.before { EventID($0) })
+    },
+    Read(path: "/v1/for-you", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
+      .forYou(before: try request.before { ForYouPosition($0) }, viewer: try request.viewer())
     },
     Read(path: "/v1/posts/{post}", parameters: ["as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .post(request.post, before: try request.before { EventID($0) }, viewer: try request.viewer())

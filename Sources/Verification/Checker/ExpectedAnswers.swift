@@ -136,6 +136,9 @@ public struct ExpectedAnswers {
     }
   }
 
+  /// Those who have a post that is shown.
+  public var authors: [String] { Set(lasting.filter { $0.type == "post" && shows($0) }.map { "\($0.user)" }).sorted() }
+
   /// A search for a word that all texts have.
   public var search: [String] {
     lasting.filter { ["post", "comment"].contains($0.type) && shows($0) }.map { line($0) }

@@ -53,6 +53,7 @@ extension ConsumerSimulation: FlawedSimulation {
     privacyFlaw("the threads of a deleted private account open"),
     privacyFlaw("the rules end at some depth"),
     privacyFlaw("counts include uninvited replies"),
+    privacyFlaw("the posts for you forget their earlier pages"),
     privacyFlaw("a search is ahead of a lock"),
     privacyFlaw("strangers get a private account's followers"),
     privacyFlaw("recommendations tell whom a private account follows"),

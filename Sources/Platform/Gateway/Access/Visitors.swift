@@ -8,7 +8,7 @@ extension AccessPolicy.Visitors {
   static let ofPlatform = Self(
     paths: [
       "/v1/search", "/v1/trends", "/v1/posts/*", "/v1/users/*", "/v1/users/*/posts", "/v1/users/*/followers",
-      "/v1/posts/*/thread", "/v1/posts/*/likes", "/v1/posts/*/views", "/v1/people", "/v1/handles/*",
+      "/v1/posts/*/thread", "/v1/posts/*/likes", "/v1/posts/*/views", "/v1/people", "/v1/handles/*", "/v1/for-you",
     ],
     closedParameters: ["as"], user: UserID.nobody.description)
 }

@@ -46,13 +46,16 @@ extension SocialReader {
         if tags.isEmpty { return trends.map { Trend(tag: shown[$0.tag] ?? $0.tag, people: $0.people, usual: $0.usual) } }
         checked.formUnion(tags)
         for (tag, posts) in try Self.uses(of: tags, in: first..<first + minutes, rows) {
-          people[tag]? -= try Self.people(withOnly: hidden, among: posts)
+          people[tag] = try Self.visiblePeople(among: posts, hidden: hidden)
         }
       }
     }
   }
 
-  private static let tagsOfAQuery = 16
+  private static let tagsOfAQuery = 64
+  /// The most people of a tag, and the most posts of each, whose visibility is checked.
+  private static let checkedPeople = 200
+  private static let checkedPosts = 10
 
   private static func uses(of tags: [String], in minutes: Range<Int64>, _ rows: any SinkRows) throws(DatabaseError)
     -> [String: [PostID]]
@@ -68,20 +71,22 @@ extension SocialReader {
     return uses
   }
 
-  /// The number of people whose posts are all hidden. It looks at 500 people at a time, until it finds none among them.
-  private static func people(withOnly hidden: ([PostID]) throws(DatabaseError) -> Set<PostID>, among posts: [PostID])
+  /// The number of people with a post that is not hidden. Beyond `checkedPeople`, it is estimated from an even sample.
+  private static func visiblePeople(among posts: [PostID], hidden: ([PostID]) throws(DatabaseError) -> Set<PostID>)
     throws(DatabaseError) -> Int64
   {
-    var rest = Array(Dictionary(grouping: posts, by: \.author).values)[...]
-    var count = 0
-    while !rest.isEmpty {
-      let next = rest.prefix(500)
-      let found = try hidden(Array(next.joined()))
-      if found.isEmpty { break }
-      count += next.count { $0.allSatisfy(found.contains) }
-      rest = rest.dropFirst(500)
-    }
-    return Int64(count)
+    var authors: Set<UserID> = []
+    let firsts = posts.filter { authors.insert($0.author).inserted }
+    let size = min(firsts.count, checkedPeople)
+    // One post settles it for nearly everybody.
+    let doubtful = try Set(hidden((0..<size).map { firsts[$0 * firsts.count / size] }).map(\.author))
+    if doubtful.isEmpty { return Int64(firsts.count) }
+    let lists = Dictionary(grouping: posts.filter { doubtful.contains($0.author) }, by: \.author).values
+      .map { $0.suffix(checkedPosts) }
+    let found = try hidden(Array(lists.joined()))
+    let visible = Int64(size - lists.count { $0.allSatisfy(found.contains) })
+    // An estimate alone must not make a trend of a tag that is nearly private.
+    return visible < trendingPeople ? visible : visible * Int64(firsts.count) / Int64(size)
   }
 
   /// How often a post was viewed in each hour of the last 7 days, the oldest first. Hours without views are missing.

@@ -2,14 +2,17 @@
 /// The tables begin empty, and release 0.4 can go on using the others.
 package struct TimelineUpgrade: Sendable {
   package static let all = [
-    TimelineUpgrade(tables: [AudienceTables.limits], indexes: AudienceTables.indexes)
+    TimelineUpgrade(tables: [AudienceTables.limits], indexes: AudienceTables.indexes),
+    TimelineUpgrade(tables: [], indexes: TimelineView.recentIndexes, firstIndex: "post_recent")
   ]
 
   let tables: [ResultTable]
   let indexes: String
+  /// Needed for a step without tables.
+  var firstIndex: String?
 
-  /// The table whose absence shows that the step is needed.
-  package var marker: String { tables[0].name }
+  /// The table or index whose absence shows that the step is needed.
+  package var marker: String { firstIndex ?? tables[0].name }
 
   package func script(_ schema: (ResultTable) -> String) -> String { tables.map(schema).joined() + indexes }
 }

@@ -11,6 +11,7 @@ import Visibility
 final class AnswerHistory {
   private let results: LaggingResults
   private let devices: [SimulatedDevice]
+  private let popularPosts = PopularPostMemory { _ in 120_000 }
   private var random: RandomSource
   private var people: Neighbours
   private var ring = EventRing(partitions: SimulatedDevice.numbers.count)
@@ -131,5 +132,6 @@ final class AnswerHistory {
     let threads = subject.map { [$0.post] } ?? (0..<3).map { _ in pick(people.posts) }
     try check.run(about: user, threads: threads, isCurrent: isCurrent)
     if people.hasPrivacy { try check.checkPrivacy(wholeLog: results.whole) }
+    try check.checkPostsForYou(now: people.now, remembered: popularPosts)
   }
 }

@@ -127,7 +127,7 @@ struct PageCheck {
     )
   }
 
-  private static func line(_ post: VisiblePost) -> String {
+  static func line(_ post: VisiblePost) -> String {
     if post.isPlaceholder { return "\(post.post.id.digits)|placeholder\(post.text)" }
     let marks = post.marks ?? VisiblePost.Marks()
     return "\(post.post.id.digits)|\(post.text)|\(post.attachments ?? "")|\(post.sharedBy?.description ?? "")|"
