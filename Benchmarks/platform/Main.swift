@@ -8,6 +8,7 @@ import Social
 /// Measures the processor time of the platform's consumers with the usual mix of events.
 ///
 ///     platform-benchmark [EVENTS]                  for `scripts/benchmark sinks`
+///     platform-benchmark --posts FILE              for `scripts/benchmark posts`
 ///     platform-benchmark --recommendations FILE    for `scripts/benchmark recommendations`
 ///
 /// Exit codes: 0, or 12 if all sinks together need more than 35 µs for each event, at 10,000 events per second.
@@ -21,6 +22,10 @@ struct PlatformBenchmark {
     let words = CommandLine.arguments.dropFirst()
     if words.first == "--recommendations", let path = words.last {
       exit(try RecommendationQuality(path: path).measure() ? 0 : 12)
+    }
+    if words.first == "--posts", let path = words.last {
+      var quality = try PostQuality(path: path)
+      return try quality.measure()
     }
     let count = max(1, words.first.flatMap { Int($0) } ?? 300_000)
     let log = makeLog(count)

@@ -18,6 +18,8 @@ BENCHMARKS = {
     "gateway": ("gateway", "the gateway's processor time for an event"),
     "sinks": ("sinks", "the consumers' processor time for an event, without a cluster"),
     "builds": ("builds", "the processor time of the platform's consumers and reads, beside another build"),
+    "reads": ("reads", "the processor time of posts for you, people to follow and trends, at two sizes"),
+    "posts": ("posts", "the quality of the posts for you"),
     "latency": ("latency", "how long the platform's users wait under load"),
     "scale": ("scale", "an event's bytes and processor time in each part, and what 100 million users would need"),
     "database": ("database", "the platform on PostgreSQL"),

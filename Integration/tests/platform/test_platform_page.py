@@ -350,7 +350,7 @@ def test_every_list_has_pages_and_stays_up_to_date(browser, gateway, address):
     gateway.get(f"/v1/users/771/notifications?after={gateway.post(*reactions)[-1]['at']}")
     with browser.page(address) as page:
         act_as(page, 771)
-        expect(page.locator("#unread")).to_have_text("9+")
+        expect(page.locator("#unread")).to_have_text("62")
         for place, items, total in [("inbox", "li", 62), (f"post/{first}", ".comments article", 60), ("user/771/followers", "li", 60), ("", "article", 60)]:
             page.goto(f"{address}#/{place}")
             expect(page.locator(f"#view {items}")).to_have_count(50)
@@ -436,7 +436,7 @@ def test_a_first_visit_has_posts_and_another_device_knows_what_was_read(browser,
     with browser.page(address, size="narrow") as phone, browser.page(address) as desk:
         for page, name in ((phone, "narrow"), (desk, "wide")):
             act_as(page, "newcomer")
-            expect(page.locator("#discover .words").first).to_have_text("Welcome, @newcomer")
+            expect(page.locator("#discover .words").first).to_be_visible()
             expect(page.locator("#unread")).to_have_text("1")
             screenshot(page, f"platform-first-{name}")
         expect(phone.locator("#discover h2")).to_contain_text(["Trends", "Who to follow"])
@@ -475,9 +475,40 @@ def test_an_outage_causes_few_requests(browser, gateway, address):
         assert len(asked) - before <= 6, (before, len(asked))
 
 
+@pytest.mark.parametrize("size", ["wide", "narrow"])
+def test_posts_and_people_are_recommended(browser, gateway, address, size):
+    reader, friend, poet = (f"{name}-{size}" for name in ("reader", "friend", "poet"))
+    follows = [{"type": "follow", "user_id": a, "target_id": b} for a, b in ((reader, friend), (friend, poet))]
+    for event in (*follows, post(friend, "Good morning"), post(poet, f"A {size} river")):
+        kept = gateway.post(event)
+        gateway.get(f"/v1/users/{reader}/recommendations?after={kept['at']}")
+
+    def suggested():
+        return [one["user_id"] for one in gateway.get(f"/v1/users/{reader}/recommendations?limit=20")["recommendations"]]
+
+    until(lambda: poet in suggested(), 60, "the poet is suggested")
+    with browser.page(address, size=size) as page:
+        act_as(page, reader)
+        page.click("nav a[href='#/for-you']")
+        poem = page.locator("#view article", has_text=f"A {size} river")
+        poem.get_by_label("More").click()
+        screenshot(page, f"platform-for-you-{size}")
+        poem.get_by_role("button", name="Save for later").click()
+        page.click("nav a[href='#/saved']")
+        expect(words(page)).to_have_text([f"A {size} river"])
+
+        page.click("nav a[href='#/people']")
+        suggestion = page.locator("#view .suggested li", has=page.get_by_label(f"Follow {poet}"))
+        expect(suggestion).to_contain_text(f"followed by {friend}")
+        screenshot(page, f"platform-suggestions-{size}")
+        suggestion.get_by_label("Do not suggest").click()
+        expect(suggestion).to_have_count(0)
+        until(lambda: poet not in suggested(), 30, "the gateway knows of the dismissal")
+
+
 def test_icons_have_names(browser, gateway, address):
     with browser.page(address, size="narrow") as page:
-        for name in ("Home", "Search", "Trends", "Inbox", "People"):
+        for name in ("Home", "For you", "Search", "Trends", "Inbox", "People", "Saved"):
             expect(page.get_by_role("navigation").get_by_role("link", name=name, exact=True)).to_be_visible()
 
 

@@ -19,7 +19,7 @@ sys.path.append(str(ROOT / "Benchmarks"))
 from suite import BENCHMARKS, compare, jit, projection, scale, trial  # noqa: E402
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
-IN_SWIFT = ("sinks", "recommendations")
+IN_SWIFT = ("sinks", "posts", "recommendations")
 NEEDS = {"bucket": [pytest.mark.skipif(not bucket.PROGRAM.exists(), reason=bucket.MISSING)]}
 # Their program is compiled only after the tests that run side by side.
 NEEDS |= {name: [pytest.mark.alone] for name in IN_SWIFT}
@@ -46,7 +46,7 @@ def test_a_tiny_run_reports_and_leaves_nothing(name, tmp_path):
 def test_the_older_commands_and_the_manual_have_all_benchmarks():
     page = (ROOT / "docs/reference/benchmarks.md").read_text()
     assert [name for name in BENCHMARKS if f"scripts/benchmark {name}" not in page] == []
-    for name in BENCHMARKS.keys() - {"sinks", "scale"}:
+    for name in BENCHMARKS.keys() - {"sinks", "scale", "posts", "reads"}:
         command = ROOT / "Benchmarks" / name.replace("failover", "run")
         assert subprocess.check_output([command, "--help"], text=True).startswith(f"usage: scripts/benchmark {name}")
 

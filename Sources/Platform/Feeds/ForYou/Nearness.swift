@@ -38,7 +38,8 @@ struct Nearness {
 
     let friends = try feed.present(Array(nearest.filter(followed.contains).prefix(Self.friendCount)))
     let closed = try feed.closed(among: friends)
-    let follows = try feed.view.bonds(of: friends.filter { !closed.contains($0) }, .follow, limit: Self.followsOfAFriend)
+    let follows = try feed.view.bonds(
+      of: friends.filter { !closed.contains($0) }, .follow, limit: Self.followsOfAFriend)
     var further: [UserID: Double] = [:]
     for user in follows.map(\.recipient) where values[user] == nil && isWanted(user) {
       further[user] = min(Self.ofFollowed, further[user, default: 0] + Self.ofSecondStep)

@@ -63,7 +63,8 @@ struct PopularPosts: Sendable {
   private static func varied(_ posts: [PostID]) -> [PostID] {
     var taken: [UserID: Set<EventID>] = [:]
     return posts.filter { post in
-      taken[post.author, default: []].count < postsOfAnAuthor && taken[post.author, default: []].insert(post.id).inserted
+      taken[post.author, default: []].count < postsOfAnAuthor
+        && taken[post.author, default: []].insert(post.id).inserted
     }
   }
 }

@@ -32,8 +32,9 @@ function old() {
  * @param {unknown} given.empty what to show without items
  * @param {string} [given.older] the words on the button
  * @param {(item: Item) => boolean} [given.waits] whether a new item waits behind a button, so that the list stays still
+ * @param {boolean} [given.isRanked] whether the gateway's order changes all the time. The shown items then keep theirs
  */
-export function paged({ path, parameters = {}, items, key, list, draw, empty, older = "Show more", waits }) {
+export function paged({ path, parameters = {}, items, key, list, draw, empty, older = "Show more", waits, isRanked }) {
   const nothing = make("p", { class: "empty", hidden: true }, empty);
   const behind = old();
   const more = make("button", { type: "button", class: "wide", hidden: true, onclick: loadOlder }, older);
@@ -74,6 +75,22 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
     }
   }
 
+  /** Updates the items of a ranked list, and removes those that it no longer has. Such a list is short. */
+  async function renew(/** @type {string} */ after) {
+    /** @type {Map<unknown, Item>} */
+    const fresh = new Map();
+    /** @type {string | undefined} */
+    let before;
+    do {
+      const page = await ask(query(path, { after, ...parameters, limit: before ? 200 : 2 * PAGE, before }));
+      behind.tell(page.behind_ms);
+      for (const item of await items(page)) fresh.set(key(item), item);
+      before = page.next;
+    } while (before && !shown.every((item) => fresh.has(key(item))));
+    shown = shown.flatMap((item) => fresh.get(key(item)) ?? []);
+    redraw();
+  }
+
   async function load(/** @type {string | undefined} */ after, showsAll = false) {
     const { fresh, before } = await read(after);
     const places = new Map(shown.map((item, place) => [key(item), place]));
@@ -97,5 +114,5 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
     redraw();
   }
 
-  return { elements: [behind, news, list, nothing, more], refresh: (/** @type {string} */ after) => load(after), count: () => shown.length };
+  return { elements: [behind, news, list, nothing, more], refresh: (/** @type {string} */ after) => (isRanked && shown.length ? renew(after) : load(after)), count: () => shown.length };
 }

@@ -41,7 +41,7 @@ function open() {
   refresh();
 }
 
-const routes = { search: pages.search, trends: pages.trends, inbox: pages.inbox, people, post: pages.post, likes, user, moderation };
+const routes = { "for-you": pages.forYou, saved: pages.saved, search: pages.search, trends: pages.trends, inbox: pages.inbox, people, post: pages.post, likes, user, moderation };
 
 /** A part of the address, which can be any text. */
 function decoded(text) {
@@ -116,15 +116,15 @@ async function discover(isNeeded) {
     return element("discover").replaceChildren();
   }
   if (!discovery) {
-    discovery = [...(beside.offsetParent ? [] : [pages.trends(), suggested()]), pages.recent()];
+    discovery = [...(beside.offsetParent ? [] : [pages.trends(), suggested()]), pages.forYou()];
     element("discover").replaceChildren(...discovery.flatMap((part) => part.elements));
   }
   await Promise.all(discovery.map((part) => part.refresh()));
 }
 
-function showUnread(number) {
+function showUnread({ unread: number, more }) {
   element("unread").hidden = number === 0;
-  element("unread").textContent = number > 9 ? "9+" : number;
+  element("unread").textContent = more || number > 99 ? `${Math.min(number, 99)}+` : number;
   element("unread").parentElement.setAttribute("aria-label", number ? `Inbox, ${element("unread").textContent} unread` : "Inbox");
 }
 

@@ -24,11 +24,14 @@ export function home() {
   return { title: "Home", composer: true, ...posts(`users/${pathOf(me())}/timeline`, {}, hint) };
 }
 
-/** Other people's newest posts. */
-export function recent() {
-  const items = (answer) => answer.posts.filter((post) => String(post.user_id) !== me());
-  const all = paged({ path: "search", parameters: { as: me() }, items, key: postID, list: make("div", { class: "posts" }), draw: showPosts, empty: "Nobody else has posted yet.", older: "Older posts", waits: () => true });
-  return { elements: [make("h2", {}, "Recent posts from everybody"), ...all.elements], refresh: all.refresh };
+export function forYou() {
+  const all = paged({ path: "for-you", parameters: { as: me() }, items: (answer) => answer.posts, key: postID, list: make("div", { class: "posts" }), draw: showPosts, empty: "Nobody else has posted yet.", isRanked: true });
+  return { title: "For you", elements: [make("h2", {}, "Posts for you"), ...all.elements], refresh: all.refresh };
+}
+
+export function saved() {
+  const all = paged({ path: `users/${pathOf(me())}/saved`, items: (answer) => answer.posts, key: postID, list: make("div", { class: "posts" }), draw: showPosts, empty: "Choose “Save for later” in a post's menu to keep it here." });
+  return { title: "Saved", elements: [make("h2", {}, "Saved posts"), ...all.elements], refresh: all.refresh };
 }
 
 export function search(_, parameters) {
@@ -130,11 +133,7 @@ const did = { like: "liked", comment: "commented on", share: "shared", mention: 
 const inboxPath = () => `users/${pathOf(me())}/notifications`;
 const noticeKey = ({ kind, post_id: id, time }) => `${time} ${kind} ${id}`;
 
-/** The number of unread notifications, up to 10. */
-export async function unread(after) {
-  const { notifications } = await ask(query(inboxPath(), { after, limit: 10 }));
-  return notifications.filter((notice) => notice.unread).length;
-}
+export const unread = (after) => ask(query(`users/${pathOf(me())}/unread`, { after }));
 
 export function inbox() {
   const user = me();

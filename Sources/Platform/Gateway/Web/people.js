@@ -2,7 +2,7 @@
 
 import { accountButtons, followerButton, requests } from "./account.js";
 import { ask, query } from "./api.js";
-import { count, make, show } from "./dom.js";
+import { count, icon, make, show } from "./dom.js";
 import { paged } from "./lists.js";
 import { act, isDone, me } from "./me.js";
 import { face, handle, lookOf, nameOf, pathOf, person, remember } from "./names.js";
@@ -159,32 +159,46 @@ function hiddenReplies() {
   return { elements, refresh };
 }
 
-/** @typedef {{ user_id: User, because?: User, followed_by?: User, popular?: boolean }} Suggestion */
+/** @typedef {{ user_id: User, because?: User, followed_by?: User, follows_you?: boolean, nearby?: boolean, popular?: boolean }} Suggestion */
 
-/** Recommendations need some likes or follows on the platform. Until then, recent authors are suggested. */
-async function suggestions(/** @type {{ recommendations: Suggestion[] }} */ { recommendations }) {
-  if (recommendations.length) return recommendations;
-  const [recent, { following }] = await Promise.all([ask(query("search", { as: me() })), ask(`users/${pathOf(me())}/following`)]);
-  const known = new Set([me(), ...following.map(String)]);
-  const authors = /** @type {Suggestion[]} */ (recent.posts).filter(({ user_id: id }) => !known.has(String(id)) && known.add(String(id)));
-  return authors.map(({ user_id }) => /** @type {Suggestion} */ ({ user_id })).slice(0, 10);
+/** @param {Suggestion} suggestion */
+function reasonFor(suggestion) {
+  if (suggestion.because) return ["similar to ", person(suggestion.because)];
+  if (suggestion.followed_by) return ["followed by ", person(suggestion.followed_by)];
+  if (suggestion.follows_you) return "follows you";
+  if (suggestion.nearby) return "in your wider circle";
+  return suggestion.popular ? "popular" : "active here";
 }
 
 export function suggested() {
-  const list = make("ul", { class: "rows" });
-  const nothing = make("p", { class: "empty", hidden: true }, "Nobody else has posted yet.");
+  const list = make("ul", { class: "rows suggested" });
+  const nothing = make("p", { class: "empty", hidden: true }, "There is nobody to suggest yet.");
   /** @type {Suggestion[]} */
-  let shown = [];
+  let found = [];
+
+  /** @param {User} id */
+  function dismissButton(id) {
+    function onclick() {
+      act("dismiss_suggestion", { target_id: String(id) });
+      draw();
+      document.getElementById("main")?.focus({ preventScroll: true });
+    }
+    const label = `Do not suggest ${nameOf(id)} again`;
+    return make("button", { type: "button", class: "dismiss", "aria-label": label, title: label, onclick }, icon("close"));
+  }
+
+  function draw() {
+    const shown = found.filter((one) => !isDone("dismiss_suggestion", one.user_id));
+    show(list, shown, JSON.stringify, (/** @type {Suggestion} */ one) => row(one.user_id, reasonFor(one), [bond("follow", one.user_id), dismissButton(one.user_id)]));
+    nothing.hidden = shown.length > 0;
+  }
+
   /** @param {string} after */
   async function refresh(after) {
-    const found = await suggestions(await ask(query(`users/${pathOf(me())}/recommendations`, { after })));
-    // Recent authors change all the time, and a button must not move away under the pointer.
-    if (!shown.length || found.some((one) => one.because ?? one.followed_by)) shown = found;
-    else shown = shown.filter(({ user_id: id }) => !isDone("mute", id) && !isDone("block", id));
-    show(list, shown, JSON.stringify, (/** @type {Suggestion} */ { user_id: id, because, followed_by: friend, popular }) =>
-      row(id, because ? ["similar to ", person(because)] : friend ? ["followed by ", person(friend)] : popular ? "popular" : "posted recently", bond("follow", id))
-    );
-    nothing.hidden = shown.length > 0;
+    const { recommendations } = await ask(query(`users/${pathOf(me())}/recommendations`, { after, limit: 20 }));
+    // A button must not move away under the pointer.
+    if (!list.matches(":hover")) found = recommendations;
+    draw();
   }
   return card("Who to follow", { elements: [list, nothing], refresh });
 }

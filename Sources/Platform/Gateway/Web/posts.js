@@ -46,6 +46,15 @@ function menu(items) {
   return make("details", { class: "menu", name: "menu", ontoggle }, make("summary", { "aria-label": "More", title: "More" }, icon("more")), list);
 }
 
+function saveButton(id) {
+  function onclick() {
+    act("save", { post_id: id });
+    button.textContent = "Saved";
+  }
+  const button = make("button", { type: "button", onclick }, "Save for later");
+  return button;
+}
+
 /** Stands for a post that is not shown, but has replies. */
 function placeholder() {
   return make("article", { class: "placeholder" }, make("p", {}, "This was deleted or hidden."));
@@ -106,6 +115,7 @@ export function card(first) {
           action("mute", "Mute the author", () => leave("mute", { target_id: author })),
           action("block", "Block the author", () => confirm(`Block ${nameOf(author)}? You will no longer see each other.`) && leave("block", { target_id: author })),
           menu(() => [
+            saveButton(id),
             shown.about && [authorOf(shown.about), shown.keeper].includes(me()) && make("button", { type: "button", onclick: () => leave("hide", { post_id: id }) }, "Hide this reply"),
             withReason("report", { post_id: id }),
             role.isModerator && withReason("take_down", { post_id: id }),

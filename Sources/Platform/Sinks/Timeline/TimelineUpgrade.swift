@@ -3,7 +3,7 @@
 package struct TimelineUpgrade: Sendable {
   package static let all = [
     TimelineUpgrade(tables: [AudienceTables.limits], indexes: AudienceTables.indexes),
-    TimelineUpgrade(tables: [], indexes: TimelineView.recentIndexes, firstIndex: "post_recent")
+    TimelineUpgrade(tables: [], indexes: TimelineView.recentIndexes, firstIndex: "post_recent"),
   ]
 
   let tables: [ResultTable]

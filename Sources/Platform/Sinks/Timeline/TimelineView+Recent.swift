@@ -34,7 +34,8 @@ extension TimelineView {
   }
 
   /// The posts among each author's newest `count` posts and shares of a period.
-  package func newestPosts(of authors: [UserID], in period: Range<Int64>, count: Int) throws(DatabaseError) -> [PostID] {
+  package func newestPosts(of authors: [UserID], in period: Range<Int64>, count: Int) throws(DatabaseError) -> [PostID]
+  {
     let sql = """
       SELECT id, kind FROM post INDEXED BY post_shown WHERE user = ?1 AND id >= ?2 AND id < ?3
       AND kind <> \(post: .comment) ORDER BY id DESC LIMIT ?4
