@@ -47,8 +47,11 @@ extension Feed {
     }
     all += try candidates(by: nearness.nearest, besides: popular, until: time)
     all.removeAll { nearness.unwanted.contains($0.post.author) || viewer.hides($0.post.author) }
+    // In a large app, a friend's post needs a head start to stand beside the popular ones.
+    let headStart = popular.candidates.prefix(10).map(\.support).min() ?? 0
     for place in all.indices {
       all[place].authorNearness = nearness.values[all[place].post.author] ?? 0
+      all[place].support += all[place].authorNearness * headStart
       if all[place].authorNearness > 0 { all[place].isVouchedFor = true }
     }
     return all

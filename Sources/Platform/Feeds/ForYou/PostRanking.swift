@@ -12,11 +12,12 @@ struct PostCandidate: Sendable {
   var reactorNearness = 0.0
   var hasReadersReaction = false
 
+  /// The decay was chosen on the data of `scripts/benchmark posts`, without the fifth that it measures.
   func score(at time: Int64) -> Double {
-    let days = Double(max(0, time - post.id.milliseconds)) / 86_400_000
-    let appeal = (1 + support + 2 * reactorNearness).squareRoot() * (1 + 3 * authorNearness)
+    let hours = 2 + Double(max(0, time - post.id.milliseconds)) / 3_600_000
+    let appeal = (1 + support + 2 * reactorNearness) * (1 + 3 * authorNearness)
     let novelty = hasReadersReaction ? 0.25 : 1
-    return appeal * novelty / ((1 + days) * (1 + days))
+    return appeal * novelty / (hours * hours.squareRoot())
   }
 }
 
