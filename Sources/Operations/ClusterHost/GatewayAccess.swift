@@ -47,6 +47,7 @@ public enum GatewayAccess {
   public static let options: [OptionSpec] =
     [address.spec, hosts.spec, origins.spec, streams.spec].under("Options for the platform's API")
     + logins.under("Options for users' logins") + TextOptions.options.under("Options for users' texts")
+    + NotifyOptions.options.under("Options for notifications")
 
   private static let logins = [
     tokens.spec, keyFile.spec, jwtKeys.spec, jwtSecrets.spec, jwtIssuer.spec, jwtAudiences.spec, jwtUserClaim.spec,
@@ -57,6 +58,7 @@ public enum GatewayAccess {
   @discardableResult
   public static func checkLogin(_ arguments: Arguments) throws(UsageError) -> Bool {
     try TextOptions.check(arguments)
+    try NotifyOptions.check(arguments)
     if arguments[visitors], arguments[tokens] == "optional" {
       throw UsageError(
         "with --tokens optional, visitors could write as anybody. Leave it out to use --visitors", path: arguments.path)
@@ -77,7 +79,8 @@ public enum GatewayAccess {
     let single = [address, tokens, keyFile, jwtIssuer, jwtUserClaim, streams].filter(arguments.has)
     let repeated = [hosts, origins, jwtKeys, jwtSecrets, jwtAudiences, jwtModerators]
     let flags = arguments[visitors] ? ["--visitors"] : []
-    return flags + TextOptions.words(arguments) + single.flatMap { ["--\($0.spec.name)", arguments[$0]] }
+    let others = TextOptions.words(arguments) + NotifyOptions.words(arguments)
+    return flags + others + single.flatMap { ["--\($0.spec.name)", arguments[$0]] }
       + repeated.flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
   }
 

@@ -37,7 +37,7 @@ extension FeedReader {
   }
 }
 
-private struct Inbox {
+struct Inbox {
   let user: UserID
   let rows: InboxView
   let feed: Feed
@@ -53,8 +53,8 @@ private struct Inbox {
     static func < (a: Entry, b: Entry) -> Bool { a.notice.newest < b.notice.newest }
   }
 
-  private typealias Group = InboxView.Group
-  private typealias Sum = InboxView.Sum
+  typealias Group = InboxView.Group
+  typealias Sum = InboxView.Sum
 
   func page(limit: Int, before: EventID) throws(DatabaseError) -> Page<Notice, EventID> {
     let ends = try view.mentionKeys(of: user).mapValues { $0 == .max ? .afterAll : EventID(atLeast: $0) }
@@ -75,7 +75,7 @@ private struct Inbox {
     }
   }
 
-  private func visible(_ notices: [Notice], keys: [String]) throws(DatabaseError) -> [Notice?] {
+  func visible(_ notices: [Notice], keys: [String]) throws(DatabaseError) -> [Notice?] {
     let ids = notices.compactMap(\.post)
     let (posts, timeline) = try view.storedWithProgress(ids + notices.compactMap(\.comment))
     let missing = ids.filter { posts[$0] == nil }
@@ -198,7 +198,7 @@ private struct Inbox {
   }
 
   /// The reactions that count for nobody, as far as the viewer's own blocks do not tell.
-  private func barredReactions(in groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> BarredReactions {
+  func barredReactions(in groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> BarredReactions {
     if flaw("what moderation hides still notifies") { return BarredReactions() }
     var ids = try view.withheld(from: groups.map(\.key.about))
     let commented = groups.filter { $0.key.kind == .comment }.compactMap { group, sum in group.post.map { ($0, sum.newest) } }
@@ -214,7 +214,7 @@ private struct Inbox {
   }
 }
 
-private struct BarredReactions {
+struct BarredReactions {
   /// By what they are about. Likes and follows have no ids of their own.
   var ids: [Bond.Target: Set<PostID>] = [:]
 

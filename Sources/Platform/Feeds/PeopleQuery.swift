@@ -127,7 +127,7 @@ extension Feed {
   }
 
   /// Without the people whom the viewer may not see, and without handles that belong to others.
-  fileprivate func people(_ users: [UserID], withBio: Bool) throws(DatabaseError) -> [VisiblePerson] {
+  func people(_ users: [UserID], withBio: Bool) throws(DatabaseError) -> [VisiblePerson] {
     let stored = try view.people(users, withBio: withBio)
     let handles: [String] = stored.map { $0.parts[.handle] ?? "" }
     func check(_ place: Int) -> ClearedChecks.Check { .handle(stored[place].user, handles[place]) }

@@ -195,7 +195,7 @@ struct AnswerWriter {
     try profiles(of: page.items.flatMap(\.names))
   }
 
-  private static func excerpt(of text: String) -> String {
+  static func excerpt(of text: String) -> String {
     guard text.utf8.count > excerptCount, case let start = text.prefix(excerptCount), start.endIndex < text.endIndex
     else {
       return text

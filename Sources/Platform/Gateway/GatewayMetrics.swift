@@ -38,6 +38,8 @@ struct GatewayMetrics: Sendable {
   var errors: [Sink: Int] = [:]
   /// The age of the oldest deletion that is not erased, in milliseconds. Nil while it is unknown.
   var erasure: (age: Int64, isInUse: Bool)?
+  /// Nil if the gateway sends no notifications.
+  var webhook: (report: NotifierReport, now: Int64)?
 
   func page(process: ProcessFigures, now: Instant) -> [UInt8] {
     var page = PrometheusWriter(reserving: 16 << 10)
@@ -57,6 +59,7 @@ struct GatewayMetrics: Sendable {
     if let erasure { page.sample(Double(erasure.age) / 1000) }
     page.metric("streamsocial_erasure_in_use", .gauge, "1 once an erasure was begun on this platform.")
     if let erasure { page.sample(erasure.isInUse ? 1 : 0) }
+    if let webhook { webhook.report.write(to: &page, now: webhook.now) }
     page.write(process)
     return page.bytes
   }

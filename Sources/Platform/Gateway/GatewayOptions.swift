@@ -29,6 +29,8 @@ public struct GatewayOptions: Sendable {
   public var textLimits = TextLimits()
   /// Nil if the app checks no texts.
   public var webhook: TextWebhook?
+  /// Nil if this gateway sends no notifications.
+  public var notificationWebhook: NotificationWebhook?
   public var bootstrapServers: String
   public var results: ResultPlace
   /// Tells this gateway from the others that use the database.

@@ -84,5 +84,6 @@ public final class GatewayServer: Sendable {
         loop.submit { service.close() }
       }
     }
+    await service.notifier?.stop()
   }
 }

@@ -9,6 +9,7 @@ import Primitives
 import ProcessResources
 import Sinks
 import Social
+import Synchronization
 
 /// The gateway's routes and their handlers. It runs on the loop's thread.
 final class GatewayService: @unchecked Sendable {
@@ -23,6 +24,7 @@ final class GatewayService: @unchecked Sendable {
   private let servesStreams: Bool
   private let textLimits: TextLimits
   private let textCheck: TextCheck?
+  let notifier: Notifier?
   private let say: @Sendable (String) -> Void
   private let failed: @Sendable (GatewayError) -> Void
 
@@ -54,6 +56,7 @@ final class GatewayService: @unchecked Sendable {
     bootstrapServers = options.bootstrapServers
     textLimits = options.textLimits
     textCheck = options.webhook.map { TextCheck(loop, $0, say: say) }
+    notifier = Notifier(options, url: server.url, say: say)
     servesStreams = options.servesStreams
     facts = KnownFacts(loop, options.results, readsLog: servesStreams)
     usedIDs = UsedIDs(loop, SocialReader(options.results))
@@ -84,6 +87,7 @@ final class GatewayService: @unchecked Sendable {
       let producer = GatewayProducer(first, source: next)
       self.producer = producer
       answers.counts = counts
+      notifier?.start(counts)
       probe.cluster = (producer, counts)
       copies = UserCopies(servers: bootstrapServers, counts, reader) { [loop] in loop.submit($0) }
       timekeeper = Timekeeper(loop, reader, producer, counts)
@@ -111,6 +115,7 @@ final class GatewayService: @unchecked Sendable {
       producer?.take(reports)
       intake?.take(reports)
       probe.take(reports)
+      notifier?.follow(probe.core)
       timekeeper?.take(reports)
       streams?.take(reports)
       replaceProducer()
@@ -258,6 +263,7 @@ final class GatewayService: @unchecked Sendable {
     json.member("starting", intake == nil && probe.core.isStarting)
     json.member("standby", probe.core.isStandby)
     probe.report(to: &json)
+    if let notifier { json.member("webhook", notifier.report.withLock { $0 }.json(now: WallClock.milliseconds)) }
     json.member("erasure", deletions.finding.map { ["oldest_deletion": $0.oldest.json, "in_use": $0.isInUse.json] as JSON })
     json.close("}")
     responder.respond(.json(json.bytes, status: writeTrouble == nil ? 200 : 503))
@@ -307,6 +313,7 @@ final class GatewayService: @unchecked Sendable {
     metrics.answers = answers.answered
     metrics.failures = answers.failures
     metrics.progress = progress
+    metrics.webhook = notifier.map { notifier in (notifier.report.withLock { $0 }, WallClock.milliseconds) }
     metrics.erasure = deletions.finding.map { finding in
       (finding.oldest.map { max(0, WallClock.milliseconds - $0) } ?? 0, finding.isInUse)
     }

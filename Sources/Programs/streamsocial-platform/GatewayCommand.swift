@@ -45,6 +45,7 @@ enum GatewayCommand {
     setenv("UV_THREADPOOL_SIZE", "8", 0)
     try applyAccess(arguments, to: &options)
     try applyTextOptions(arguments, to: &options)
+    options.notificationWebhook = notificationWebhook(arguments, directory: directory)
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
@@ -60,6 +61,13 @@ enum GatewayCommand {
       break
     }
     return .success
+  }
+
+  private static func notificationWebhook(_ arguments: Arguments, directory: String) -> NotificationWebhook? {
+    guard arguments.has(NotifyOptions.url) else { return nil }
+    let file = arguments[NotifyOptions.secret]
+    let sender = PlatformIdentity(directory: directory + "/platform").name
+    return NotificationWebhook(url: arguments[NotifyOptions.url], sender: sender) { NotifyOptions.secrets(in: file) }
   }
 
   private static func applyTextOptions(_ arguments: Arguments, to options: inout GatewayOptions) throws {

@@ -48,6 +48,7 @@ enum Status {
       let isStandby = platform.gateways.contains { $0.isStandby == true }
       let line = platform.erasure?.text(at: look.model.at, isStandby: isStandby, command: erase)
       if let line { Terminal.print("\n\(line)") }
+      if let webhook = platform.webhook { Terminal.print("\n\(webhook.text)") }
     }
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")
@@ -112,6 +113,7 @@ enum Status {
         ("platform", platform?.json ?? .null), ("produce_p99_ms", .null), ("sees_all_topics", seesAll.json),
         ("gateways", .array((look.model.platform?.gateways ?? []).map(json))),
         ("erasure", look.model.platform?.erasure.map { ["oldest_deletion": $0.oldestDeletion.json, "in_use": $0.isInUse.json] } ?? .null),
+        ("webhook", json(webhook: look.model.platform?.webhook)),
         ("alerts", .array(look.alerts.firing.map(json))),
       ])
   }
@@ -121,6 +123,11 @@ enum Status {
       "url": gateway.url.json, "state": .string(gateway.state.rawValue),
       "trouble": gateway.trouble.json,
     ]
+  }
+
+  private static func json(webhook: PlatformView.Webhook?) -> JSON {
+    guard let webhook else { return .null }
+    return ["state": webhook.state.json, "behind_ms": webhook.behindMilliseconds.json, "trouble": webhook.trouble.json]
   }
 
   private static func json(_ alert: Alert) -> JSON {

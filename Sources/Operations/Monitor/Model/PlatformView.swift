@@ -8,6 +8,26 @@ public struct PlatformView: Codable, Sendable, Equatable {
   public var database: Database?
   /// Absent until a gateway has found it out.
   public var erasure: Erasure?
+  /// That of the gateway which is furthest behind. Absent if none sends notifications.
+  public var webhook: Webhook?
+
+  /// How far the webhook for notifications is.
+  public struct Webhook: Codable, Sendable, Equatable {
+    /// starting, sending or standby.
+    public var state: String
+    public var behindMilliseconds: Int
+    /// The last reason why notifications had to wait.
+    public var trouble: String?
+
+    /// The line for `status`.
+    public var text: String {
+      if state == "standby" { return "Notifications: this region stands by, and sends none." }
+      var progress = "is \(Phrase.time(Double(behindMilliseconds))) behind"
+      if behindMilliseconds == 0 { progress = "has them all" }
+      if state == "starting" { progress = "is starting" }
+      return "Notifications: the webhook \(progress)." + (trouble.map { " The last trouble: \($0)." } ?? "")
+    }
+  }
 
   public struct Erasure: Codable, Sendable, Equatable {
     /// The time of the oldest deletion or edit that is not erased, in Unix milliseconds. Absent if there is none.

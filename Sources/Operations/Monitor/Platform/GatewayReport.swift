@@ -13,6 +13,7 @@ struct GatewayReport: Sendable, Equatable {
   var setAside: PlatformView.SetAside?
   var database: PlatformView.Database?
   var erasure: PlatformView.Erasure?
+  var webhook: PlatformView.Webhook?
   /// Nothing listens at its address.
   var wasRefused = false
 
@@ -51,6 +52,10 @@ struct GatewayReport: Sendable, Equatable {
     if let isInUse = json["erasure"]?["in_use"]?.bool {
       erasure = .init(
         oldestDeletion: json["erasure"]?["oldest_deletion"]?.integer.map { Int64(max(0, $0)) }, isInUse: isInUse)
+    }
+    if let sender = json["webhook"], let behind = sender["behind_ms"]?.integer {
+      let trouble = sender["trouble"]?.string == nil ? nil : Self.text(sender["trouble"])
+      webhook = .init(state: Self.text(sender["state"]), behindMilliseconds: max(0, behind), trouble: trouble)
     }
     if let aside = json["set_aside"], let count = aside["count"]?.integer, let partition = aside["partition"]?.integer,
       let offset = aside["offset"]?.integer, (0..<Int.max).contains(offset)

@@ -30,7 +30,8 @@ public struct PlatformObservation: Sendable, Equatable {
     let database = gateways.compactMap(\.database).max { $0.members.count < $1.members.count }
     return PlatformView(
       gateways: gateways.map(\.gateway), setAside: gateways.compactMap(\.setAside).first, database: database,
-      erasure: gateways.compactMap(\.erasure).first)
+      erasure: gateways.compactMap(\.erasure).first,
+      webhook: gateways.compactMap(\.webhook).max { $0.behindMilliseconds < $1.behindMilliseconds })
   }
 
   /// The local consumers and those that gateways report. Of several reports about a consumer, the worst counts.

@@ -49,6 +49,7 @@ struct ProbeCore {
   private var readers: [Sink: Reader] = [:]
 
   var isStarting: Bool { seconds < Self.startPatience }
+  var isLastProbeStored: Bool { turn > 0 && failure == nil }
 
   /// Why writes fail. Nil if they succeed.
   var writeTrouble: String? {

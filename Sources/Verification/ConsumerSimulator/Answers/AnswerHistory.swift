@@ -12,6 +12,7 @@ final class AnswerHistory {
   private let results: LaggingResults
   private let devices: [SimulatedDevice]
   private let popularPosts = PopularPostMemory { _ in 120_000 }
+  private let sender: SimulatedSender
   private var random: RandomSource
   private var people: Neighbours
   private var ring = EventRing(partitions: SimulatedDevice.numbers.count)
@@ -20,6 +21,7 @@ final class AnswerHistory {
   init(seed: UInt64, usesDatabase: Bool, hasPrivacy: Bool) throws {
     let results = try LaggingResults(usesDatabase: usesDatabase)
     self.results = results
+    sender = SimulatedSender(seed: seed, results)
     devices = [
       SimulatedDevice(1, isHome: true, results), SimulatedDevice(2, isHome: true, results),
       SimulatedDevice(3, isHome: false, results),
@@ -45,9 +47,11 @@ final class AnswerHistory {
     story.append("all consumers catch up")
     try results.catchUp(LaggingResults.sinks)
     for viewer: UserID? in [nil, 1, 2, 3, 4] { try readPages(as: viewer, isCurrent: true) }
-    guard people.hasPrivacy else { return }
-    try stallOnePartition()
-    try addPrivateNewcomer()
+    if people.hasPrivacy {
+      try stallOnePartition()
+      try addPrivateNewcomer()
+    }
+    try sender.finish()
   }
 
   /// The timeline stops in the partition of the private accounts, while everything else goes on. No stream waits for it.
@@ -100,6 +104,7 @@ final class AnswerHistory {
     ring.append(SimulatedDevice.entry(record, partition), now: people.now)
     story.append("\(partition)@\(record.offset) " + String(decoding: event.clientJSON, as: UTF8.self))
     if people.hasPrivacy { try checkRefusal(of: event) }
+    try sender.note(event, in: partition, at: record.offset)
   }
 
   /// The event is in the log whatever a gateway says, because other programs can write there, too.

@@ -1,0 +1,85 @@
+import Feeds
+import JSON
+import Primitives
+import Signatures
+import Sinks
+import Social
+import Visibility
+
+/// The app's webhook, which gets each notification.
+public struct NotificationWebhook: Sendable {
+  public var url: String
+  /// Tells this platform's machine and folder from others, and stays the same after a restart.
+  public var sender: String
+  /// Reads the present secrets. Nil if they cannot be read.
+  public var secrets: @Sendable () -> [[UInt8]]?
+
+  public init(url: String, sender: String, secrets: @escaping @Sendable () -> [[UInt8]]?) {
+    self.url = url
+    self.sender = sender
+    self.secrets = secrets
+  }
+}
+
+/// A message in the form of Standard Webhooks.
+struct WebhookMessage: Sendable {
+  var id: String
+  var body: [UInt8]
+
+  /// The headers of one try, with a signature for each secret. `seconds` is the Unix time.
+  func headers(secrets: [[UInt8]], seconds: Int64) -> [String] {
+    let content = Array("\(id).\(seconds).".utf8) + body
+    let signatures = secrets.map { "v1," + Base64.text(HashFunction.sha256.hmac(content, key: $0)) }
+    return [
+      "Content-Type: application/json", "User-Agent: streamsocial-gateway", "webhook-id: \(id)",
+      "webhook-timestamp: \(seconds)", "webhook-signature: \(signatures.joined(separator: " "))",
+    ]
+  }
+}
+
+extension WebhookMessage {
+  init(_ outgoing: OutgoingNotice) {
+    let notice = outgoing.notice
+    // Two users can give their events the same id. No offset is a part of it, so it is the same in every copy of the log.
+    let parts = [notice.newest.description, notice.names.first?.description ?? "", outgoing.recipient.description]
+    id = "msg_" + Self.digest(of: parts)
+
+    var json = JSONWriter()
+    json.open("{")
+    json.member("type", "notification.\(notice.kind.rawValue)")
+    json.member("timestamp", String(decoding: Timestamp.text(milliseconds: notice.newest.milliseconds), as: UTF8.self))
+    json.name("data")
+    json.open("{")
+    json.member("recipient_id", outgoing.recipient)
+    json.member("kind", notice.kind.rawValue)
+    json.member("event_id", notice.newest.description)
+    json.member("time", notice.newest.milliseconds)
+    if let actor = outgoing.actor {
+      json.name("actor")
+      json.open("{")
+      AnswerWriter.write(actor, [.name, .handle, .picture], to: &json)
+      json.close("}")
+    }
+    if let post = notice.post { json.member("post_id", post.description) }
+    if let comment = notice.comment { json.member("comment_id", comment.description) }
+    if let text = notice.text { json.member("text", AnswerWriter.excerpt(of: text)) }
+    if notice.quoted?.isPrivate == true { json.member("private", true) }
+    if let terms = notice.terms { AnswerWriter.write(terms: terms, to: &json) }
+    json.close("}")
+    json.close("}")
+    body = json.bytes
+  }
+
+  /// 32 hexadecimal digits that depend only on these texts.
+  static func digest(of parts: [String]) -> String {
+    let digits = Array("0123456789abcdef".utf8)
+    let hash = HashFunction.sha256.hash(Array(parts.joined(separator: "\n").utf8))
+    var text: [UInt8] = []
+    text.reserveCapacity(32)
+    for byte in hash.prefix(16) {
+      text.append(digits[Int(byte >> 4)])
+      text.append(digits[Int(byte & 15)])
+    }
+    return String(decoding: text, as: UTF8.self)
+  }
+}
