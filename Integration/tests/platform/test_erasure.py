@@ -395,7 +395,7 @@ def test_a_user_gets_everything_about_themselves_and_nobody_else_does(start_clus
     head, *lines = map(json.loads, answer.body.splitlines())
     events = [line for line in lines if "type" in line]
     assert head["export_of"] == "zé" and head["complete"]
-    assert [event["type"] for event in events] == ["post", "post", "delete", "like", "save"]
+    assert [event["type"] for event in events] == ["post", "post", "delete", "bookmark", "like", "save"]
     assert (events[0]["text"], events[0]["mood"]) == ("two\nlines", "calm")
     assert [line["followers"] for line in lines if line.get("result") == "followers"] == [[8]]
     assert b"regretted" not in answer.body and b"not hers" not in answer.body

@@ -44,6 +44,9 @@ struct Inbox {
   let readMark: Int64
   let hasDecisions: Bool
 
+  /// The most follows of a private account that count in a half day, because each needs look-ups.
+  private static let maximumRequests = 500
+
   private var view: TimelineView { feed.view }
   private var viewer: Viewer { feed.viewer }
 
@@ -89,7 +92,6 @@ struct Inbox {
     let mentioning = try naming(quoted, keys: keys)
     return notices.map { notice -> Notice? in
       var notice = notice
-      if notice.kind == .follow, viewer.isLocked { notice.kind = .followRequest }
       guard let id = notice.post, notice.terms == nil else { return notice }
       if notice.kind == .mention {
         // The time in an id may be ahead of the event's stamp.
@@ -135,7 +137,7 @@ struct Inbox {
       // Without its hidden people, a group can only be older.
       if viewer.estranged.isEmpty {
         let barred = try barredReactions(in: groups.filter { $0.value.newest >= before })
-        groups.removeAll { $0.value.newest >= before && barred.ids[$0.key.about] == nil }
+        groups.removeAll { $0.value.newest >= before && barred.ids[$0.key.about] == nil && !hasRequests($0.key) }
       }
       var rest = groups.sorted { $0.value.newest > $1.value.newest }[...]
       while let next = rest.first, found.count < count || found[count - 1].notice.newest < next.value.newest {
@@ -150,12 +152,13 @@ struct Inbox {
 
   /// Without the groups whose people are all hidden.
   private func notices(_ groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> [Notice] {
-    var notices: [Notice] = []
-    var (open, depth) = (groups, 4)
+    var open = groups.filter { !hasRequests($0.key) }
+    var depth = 4
     let barred = try barredReactions(in: groups)
     func heeds(_ told: InboxView.Told, _ group: Group) -> Bool {
       viewer.heeds(told.reaction) && (barred.isEmpty || !barred.contains(told, in: group))
     }
+    var notices = try requestNotices(groups.map(\.key).filter(hasRequests), where: heeds)
     // Someone may have reacted many times, or be hidden. So read deeper until three people are found.
     while !open.isEmpty {
       let lists = try rows.newest(in: open.map(\.key), count: depth)
@@ -193,6 +196,31 @@ struct Inbox {
       notices += large.map(\.notice)
       open = deeper
       depth *= 8
+    }
+    return notices
+  }
+
+  private func hasRequests(_ group: Group) -> Bool { group.kind == .follow && viewer.isLocked }
+
+  /// Divides each group of a private account's follows into open requests and accepted followers.
+  private func requestNotices(_ groups: [Group], where heeds: (InboxView.Told, Group) -> Bool) throws(DatabaseError) -> [Notice] {
+    if groups.isEmpty { return [] }
+    let lists = zip(groups, try rows.newest(in: groups, count: Self.maximumRequests)).map { group, all in
+      all.sorted { $0.id > $1.id }.prefix(Self.maximumRequests).filter { heeds($0, group) }
+    }
+    let ties = try view.ties(for: lists.joined().map(\.reaction))
+    var notices: [Notice] = []
+    for list in lists {
+      let waiting = list.filter { ties.isStillRequest($0.reaction) }
+      let accepted = list.filter { ties.isAcceptedFollower($0.reaction.user, of: user) }
+      for (kind, follows) in [(Notice.Kind.followRequest, waiting), (.follow, accepted)] {
+        guard let newest = follows.first else { continue }
+        var met: Set<UserID> = []
+        let people = follows.map(\.reaction.user).filter { met.insert($0).inserted }
+        var notice = Notice(kind: kind, post: nil, people: Int64(people.count), names: Array(people.prefix(3)), newest: newest.id)
+        notice.stamp = follows.reduce(0) { max($0, $1.reaction.stamp) }
+        notices.append(notice)
+      }
     }
     return notices
   }

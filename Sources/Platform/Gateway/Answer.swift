@@ -77,6 +77,11 @@ extension Question {
     case .blocks(let user): try out.users("blocks", reader.targets(of: user, .block))
     case .notifications(let user, let before):
       try out.notices(reader.notifications(of: user, limit: limit, before: before))
+    case .unread(let user):
+      let unread = try reader.unread(of: user)
+      out.json.member("unread", Int64(unread.count))
+      out.json.member("more", unread.hasMore)
+    case .saved(let user, let before): try out.page(reader.saved(by: user, limit: limit, before: before))
     case .recommendations(let user): try out.recommendations(reader.recommendations(for: user, limit: limit))
     case .trends(let minutes): try out.trends(reader.trends(minutes: minutes, now: now, limit: limit))
     case .counts(let minutes, _):

@@ -57,6 +57,8 @@ final class Answers {
   var freshness = Freshness()
   /// Nil until the topics were found.
   var counts: PartitionCounts?
+  /// For each partition, the offset of the last bookmark that this gateway has written beside a save.
+  var lastBookmarks: [PartitionName: Int64] = [:]
   private var queues: [Sink: [Waiting]] = [:]
   private var patients: [Sink: [Patient]] = [:]
   private var asking: Set<Sink> = []
@@ -111,7 +113,7 @@ final class Answers {
       return responder.respond(Refusal.busy("\(open) requests are already waiting; try again after a second").response)
     }
     let sink = question.sink
-    let place = place.flatMap { sink.topics.contains($0.partition.topic) ? $0 : nil }
+    let place = place.flatMap { sink.topics.contains($0.partition.topic) ? $0 : placeOfBookmark(for: question) }
     if let place, !mayWait(for: place) {
       return responder.respond(Refusal.busy("too many requests are already waiting for events").response)
     }
@@ -234,6 +236,15 @@ final class Answers {
   }
 
   // MARK: - Events that were just written
+
+  /// The `at` of a save does not say where its bookmark is. So the saved posts wait for all known records of their
+  /// user's partition. Nil for other questions.
+  private func placeOfBookmark(for question: Question) -> LogPlace? {
+    guard case .saved(let user, _) = question, let counts else { return nil }
+    let partition = PartitionName(.userActions, user.partition(of: counts[.userActions]))
+    let lastKnown = (freshness.ends[partition] ?? 0) - 1
+    return LogPlace(partition, offset: max(lastKnown, lastBookmarks[partition] ?? 0))
+  }
 
   /// Whether there is room for one more request that waits. Events that are not in the log may never come, so requests for
   /// them can use only a part of the places.

@@ -42,7 +42,8 @@ struct Batch {
             references[entries.count] = .id(post)
             ownShares.insert(accepted.event.postID)
           case .unshare(let post): references[entries.count] = .id(post)
-          case .like(let post), .unlike(let post), .comment(let post, _), .report(.post(let post), _):
+          case .like(let post), .unlike(let post), .comment(let post, _), .report(.post(let post), _),
+            .save(let post), .bookmark(let post), .unsave(let post):
             if shares.mayContain(post) || ownShares.contains(post) { references[entries.count] = .id(post) }
           default: break
           }

@@ -35,6 +35,7 @@ final class GatewayService: @unchecked Sendable {
   private var copies: UserCopies?
   private var timekeeper: Timekeeper?
   private let deletions = DeletionWatch()
+  private var saveUpgrade: Task<Void, Never>?
   private var deletionSearch: Task<Void, Never>?
   /// Stream requests that arrived before the log was read. They wait, because after an error browsers do not reconnect.
   private var early: [(HTTPRequest, HTTPResponder)] = []
@@ -97,7 +98,12 @@ final class GatewayService: @unchecked Sendable {
       intake = Intake(loop, producer, counts, facts, usedIDs, evidence: evidence)
       intake?.textLimits = textLimits
       intake?.textCheck = textCheck
+      intake?.onBookmark = { [answers] partition, offset in answers.lastBookmarks[partition] = offset }
       guard servesStreams else { return doWithoutLog(counts) }
+      saveUpgrade = Task.detached { [servers = bootstrapServers, place = reader.place, say] in
+        var upgrade = SaveUpgrade(servers: servers, counts, SocialReader(place), source: Intake.source)
+        await upgrade.run(say: say)
+      }
       deletionSearch = Task.detached { [deletions, servers = bootstrapServers, place = reader.place] in
         await deletions.run(servers: servers, counts: counts, results: SocialReader(place)) { try place.lastCleaning() }
       }
@@ -172,6 +178,7 @@ final class GatewayService: @unchecked Sendable {
       usedIDs.close()
       probe.close()
       deletionSearch?.cancel()
+      saveUpgrade?.cancel()
       answers.close()
       loop.stop()
       done()

@@ -15,7 +15,7 @@ final class Intake {
   struct Limits {
     var events = 20_000
     var bytes = 32 << 20
-    /// At most 1024, because a record's number has 10 bits for this.
+    /// At most `Submission.firstCopyPlace`.
     var eventsOfARequest = 1000
     var bytesOfARequest = 1 << 20
   }
@@ -41,7 +41,7 @@ final class Intake {
     var uses: [Int: IDUse]
 
     /// Whether a user may wait for one of them.
-    var isUrgent: Bool { events.isEmpty || events.contains { $0.event.route.topic == .userActions } }
+    var isUrgent: Bool { events.isEmpty || events.contains { $0.event.route.topic == .userActions && !Submission.isCopy($0.place) } }
   }
 
   private let producer: GatewayProducer
@@ -78,8 +78,10 @@ final class Intake {
   private var rates = RateLimit()
   /// Gets the partition and offset of each stored event, before its request is answered.
   var onStored: ((PartitionName, Int64) -> Void)?
+  /// The same for the bookmarks that it writes beside saves.
+  var onBookmark: ((PartitionName, Int64) -> Void)?
 
-  private static let placeBits = 10
+  private static let placeBits = 11
   /// The longest time that an urgent event waits for others.
   private static let pause = TimeSpan.milliseconds(20)
   static let source = Array("/streamsocial/gateway".utf8)
@@ -200,6 +202,10 @@ final class Intake {
         accepted.append((place, entry.range, event))
         submission.add(event.event, to: event.route.topic)
         facts.noteAccepted(event.event)
+        guard let copy = event.event.lastingCopy else { continue }
+        let record = EventCheck.Accepted(event: copy, route: copy.route(counts), value: copy.json)
+        accepted.append((submission.addCopy(of: place), entry.range, record))
+        eventsUnderWay += 1
       case .failure(let refusal):
         eventsUnderWay -= 1
         refused[refusal.code, default: 0] += 1
@@ -282,7 +288,7 @@ final class Intake {
   private func fail(_ place: Int, slot: Int, _ refusal: Refusal) {
     guard let request = requests[slot] else { return }
     guard !producer.awaitsReplacement else { return stranded.append((request.serial, place, slot)) }
-    refused[refusal.code, default: 0] += 1
+    if !Submission.isCopy(place) { refused[refusal.code, default: 0] += 1 }
     request.submission.ended(place, .refused(refusal))
   }
 
@@ -336,7 +342,7 @@ final class Intake {
       } else if report.error == 0 {
         if let (event, arrival) = decisive { facts.note(event, arrival: arrival, partition: report.partition, offset: report.offset) }
         if let link = requests[slot]?.accepted.uses[place]?.link { facts.threads.add(link) }
-        kept += 1
+        if Submission.isCopy(place) { onBookmark?(PartitionName(.userActions, report.partition), report.offset) } else { kept += 1 }
         evidence.noteStored(in: submission.topic(at: place), partition: report.partition, offset: report.offset)
         onStored?(PartitionName(submission.topic(at: place), report.partition), report.offset)
         submission.ended(place, .kept(partition: report.partition, offset: report.offset))

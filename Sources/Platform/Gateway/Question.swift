@@ -19,6 +19,8 @@ enum Question: Hashable, Sendable {
   case blocks(UserID)
   case requests(UserID, before: EventID?)
   case notifications(UserID, before: EventID?)
+  case unread(UserID)
+  case saved(UserID, before: EventID?)
   case recommendations(UserID)
   case thread(PostReference, before: EventID?, viewer: UserID?)
   case likes(PostReference, before: EventID?, viewer: UserID?)
@@ -40,8 +42,8 @@ enum Question: Hashable, Sendable {
     case .moderating(let question, _, _): question.sink
     case .search: .searchIndex
     case .timeline, .post, .profile, .posts, .followers, .following, .mutes, .blocks, .requests: .timeline
-    case .thread, .likes, .people, .handle, .hidden, .queue, .decisions, .forYou: .timeline
-    case .notifications: .notifications
+    case .thread, .likes, .people, .handle, .hidden, .saved, .queue, .decisions, .forYou: .timeline
+    case .notifications, .unread: .notifications
     case .recommendations: .recommendations
     case .trends, .counts, .views: .analytics
     }
@@ -81,6 +83,7 @@ extension Question {
   var owner: UserID? {
     switch self {
     case .timeline(let user, _), .following(let user), .mutes(let user), .blocks(let user),
+      .unread(let user), .saved(let user, _),
       .notifications(let user, _), .recommendations(let user), .hidden(let user, _), .requests(let user, _):
       user
     case .search(_, _, let viewer), .post(_, _, let viewer), .profile(_, let viewer), .posts(_, _, let viewer),

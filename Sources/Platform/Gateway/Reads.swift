@@ -70,6 +70,12 @@ struct Read: Sendable {
     Read(path: "/v1/users/{user}/notifications", parameters: ["limit", "before", "after"]) { request throws(Refusal) in
       .notifications(try request.user(), before: try request.before { EventID($0) })
     },
+    Read(path: "/v1/users/{user}/unread", parameters: ["after"]) { request throws(Refusal) in
+      .unread(try request.user())
+    },
+    Read(path: "/v1/users/{user}/saved", parameters: ["limit", "before", "after"]) { request throws(Refusal) in
+      .saved(try request.user(), before: try request.before { EventID($0) })
+    },
     Read(path: "/v1/users/{user}/recommendations", parameters: ["limit", "after"]) { request throws(Refusal) in
       .recommendations(try request.user())
     },

@@ -16,7 +16,25 @@ final class Submission {
     var author: UserID?
     var topic = SocialTopic.userActions
     var outcome = Outcome.underWay
+    /// That of the event's `lastingCopy`. Nil if it has none.
+    var copyOutcome: Outcome?
+
+    /// An event counts as stored only together with its copy.
+    var refusal: Refusal? {
+      switch (outcome, copyOutcome) {
+      case (.kept, .refused?), (.refused, .kept?):
+        var refusal = Refusal(503, "unknown_outcome", "only a part of it was acknowledged; send it again with the same id, which is harmless")
+        refusal.event = id
+        refusal.retryAfterSeconds = 1
+        return refusal
+      case (.refused(let refusal), _): return refusal
+      default: return nil
+      }
+    }
   }
+
+  /// The place of an event's `lastingCopy` is that of the event plus this.
+  static let firstCopyPlace = 1024
 
   /// Whether the answer is a single object and not an array.
   let isSingle: Bool
@@ -43,30 +61,42 @@ final class Submission {
   /// Adds the next event, which was rejected.
   func add(_ refusal: Refusal) { entries.append(Entry(outcome: .refused(refusal))) }
 
-  func topic(at place: Int) -> SocialTopic { entries[place].topic }
+  /// Makes the answer wait for the `lastingCopy` of an event, too. Returns the copy's place.
+  func addCopy(of place: Int) -> Int {
+    entries[place].copyOutcome = .underWay
+    missing += 1
+    return Self.firstCopyPlace + place
+  }
+
+  static func isCopy(_ place: Int) -> Bool { place >= firstCopyPlace }
+
+  func topic(at place: Int) -> SocialTopic { Self.isCopy(place) ? .userActions : entries[place].topic }
 
   func ended(_ place: Int, _ outcome: Outcome) {
-    guard entries.indices.contains(place), entries[place].outcome == .underWay else { return }
+    let index = place % Self.firstCopyPlace
+    guard entries.indices.contains(index) else { return }
+    let present = Self.isCopy(place) ? entries[index].copyOutcome : entries[index].outcome
+    guard present == .underWay else { return }
+    var outcome = outcome
     if case .refused(var refusal) = outcome {
-      refusal.event = entries[place].id
-      entries[place].outcome = .refused(refusal)
-    } else {
-      entries[place].outcome = outcome
+      refusal.event = entries[index].id
+      outcome = .refused(refusal)
     }
+    if Self.isCopy(place) { entries[index].copyOutcome = outcome } else { entries[index].outcome = outcome }
     missing -= 1
   }
 
   /// The answer. For a single event it is the event's result. For several events it is an array in their order, with
   /// status 207 if one of them was rejected.
   var response: HTTPResponse {
-    if isSingle, case .refused(let refusal) = entries.first?.outcome { return refusal.response }
+    if isSingle, let refusal = entries.first?.refusal { return refusal.response }
     var json = JSONWriter(reserving: 16 + entries.count * 160)
     var status = 200
     // The longest pause that a rejected event needs.
     var retryAfterSeconds = 0
     if !isSingle { json.open("[") }
     for entry in entries {
-      if case .refused(let refusal) = entry.outcome {
+      if let refusal = entry.refusal {
         status = 207
         retryAfterSeconds = max(retryAfterSeconds, refusal.retryAfterSeconds ?? 0)
         refusal.write(to: &json)

@@ -115,7 +115,7 @@ extension Event {
     case .post: appID == nil ? .stub : .ids
     case .profile(let parts): parts[.handle] == nil ? .stub : .ids
     case .share, .unshare, .like, .unlike, .edit, .follow, .unfollow, .mute, .unmute: .stub
-    case .markRead: .stub
+    case .markRead, .bookmark, .unsave: .stub
     // Open reports stay open, and closed ones stay closed.
     case .report, .rule: .ids
     }
@@ -140,7 +140,7 @@ extension Event.Action {
     case .rule(let ruling): .rule(ruling.blanked)
     case .profile(let parts): .profile([.handle: parts[.handle].map { $0.isEmpty ? "" : pseudonym($0) } ?? ""])
     case .share, .unshare, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock,
-      .deleteAccount, .view, .click, .save, .system, .hide, .unhide, .markRead:
+      .deleteAccount, .view, .click, .save, .bookmark, .unsave, .system, .hide, .unhide, .markRead:
       self
     }
   }

@@ -16,6 +16,8 @@ public struct Bond: Hashable, Sendable {
     case acceptance
     /// The user has muted the thread of a post.
     case threadMute
+    /// The user has saved a post.
+    case bookmark = 13
   }
 
   public enum Target: Hashable, Sendable {

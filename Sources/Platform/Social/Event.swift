@@ -58,6 +58,9 @@ public struct Event: Sendable, Equatable {
     case view(PostID, milliseconds: Int64)
     case click(PostID)
     case save(PostID)
+    /// Adds a post to the user's saved posts. See `lastingCopy`.
+    case bookmark(PostID)
+    case unsave(PostID)
     case react(PostID, String)
     case system(EventType, host: String, detail: String)
   }
@@ -80,7 +83,7 @@ public struct Event: Sendable, Equatable {
   public var about: PostID? {
     switch action {
     case .comment(let post, _), .share(let post), .like(let post), .unlike(let post), .delete(let post),
-      .edit(let post, _), .unshare(let post), .view(let post, _), .click(let post), .save(let post),
+      .edit(let post, _), .unshare(let post), .view(let post, _), .click(let post), .save(let post), .bookmark(let post), .unsave(let post),
       .react(let post, _), .hide(let post), .unhide(let post), .limitReplies(let post, _), .muteThread(let post),
       .unmuteThread(let post):
       post
@@ -101,7 +104,7 @@ public struct Event: Sendable, Equatable {
     case .report(let target, _): target.user
     case .rule(let ruling): ruling.target.user
     case .post, .comment, .share, .unshare, .like, .unlike, .edit, .delete, .lock, .unlock, .limitReplies, .muteThread,
-      .unmuteThread, .profile, .deleteAccount, .hide, .unhide, .markRead, .view, .click, .save, .react, .system:
+      .unmuteThread, .profile, .deleteAccount, .hide, .unhide, .markRead, .view, .click, .save, .bookmark, .unsave, .react, .system:
       about?.author
     }
   }
@@ -113,9 +116,18 @@ public struct Event: Sendable, Equatable {
     case .edit(let post, let text): (post, text)
     case .share, .unshare, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock,
       .unlock, .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread, .profile, .deleteAccount,
-      .report, .hide, .unhide, .markRead, .rule, .view, .click, .save, .react, .system:
+      .report, .hide, .unhide, .markRead, .rule, .view, .click, .save, .bookmark, .unsave, .react, .system:
       nil
     }
+  }
+
+  /// The `bookmark` that gateways write beside a `save`, whose topic expires and is not partitioned by user. It is
+  /// marked as imported, so that counts and streams have the action only once. Nil for other events.
+  package var lastingCopy: Event? {
+    guard case .save(let post) = action else { return nil }
+    var copy = Event(id: id, user: user, .bookmark(post))
+    copy.isImported = true
+    return copy
   }
 
   /// The post or account that it deletes.
@@ -172,6 +184,8 @@ public struct Event: Sendable, Equatable {
     case .view: .view
     case .click: .click
     case .save: .save
+    case .bookmark: .bookmark
+    case .unsave: .unsave
     case .react: .react
     case .system(let type, _, _): type
     }

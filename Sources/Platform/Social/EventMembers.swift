@@ -249,6 +249,8 @@ struct EventMembers {
     case .view: .view(try post(), milliseconds: try milliseconds())
     case .click: .click(try post())
     case .save: .save(try post())
+    case .bookmark: .bookmark(try post())
+    case .unsave: .unsave(try post())
     case .react: .react(try post(), try text(.reaction))
     case .sessionStarted, .notificationSent, .cacheRefreshed, .jobFailed:
       .system(type, host: try text(.host), detail: try text(.detail))

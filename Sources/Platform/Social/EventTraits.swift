@@ -112,6 +112,8 @@ extension EventType {
     case .markRead: EventTraits(.mark, .servers, .timeline)
     case .takeDown, .restore: EventTraits(.postRuling, .readers, .timeline)
     case .suspend, .unsuspend: EventTraits(.userRuling, .readers, .timeline)
+    case .bookmark: EventTraits(.post, .servers, .timeline, bond: (.bookmark, true))
+    case .unsave: EventTraits(.post, .servers, .timeline, bond: (.bookmark, false))
     case .view: EventTraits(.view, .servers, topic: .contentInteractions)
     case .click, .save: EventTraits(.post, .servers, topic: .contentInteractions)
     case .react: EventTraits(.reaction, .servers, topic: .contentInteractions)

@@ -20,7 +20,7 @@ public struct Reaction: Hashable, Sendable {
     case .follow(let user): self.init(event.user, to: .user(user), at: stamp)
     case .post, .unshare, .unlike, .edit, .delete, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock,
       .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread, .profile, .deleteAccount, .report,
-      .hide, .unhide, .markRead, .rule, .view, .click, .save, .react, .system:
+      .hide, .unhide, .markRead, .rule, .view, .click, .save, .bookmark, .unsave, .react, .system:
       return nil
     }
   }

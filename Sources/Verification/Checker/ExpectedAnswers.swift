@@ -218,7 +218,11 @@ public struct ExpectedAnswers {
       guard event.user != viewer, !hides(event.user), counts(event),
         event.type == "follow" || post(event.about).map(shows) == true && !hasMutedThread(of: event)
       else { continue }
-      let kind = event.type == "follow" && isLocked(viewer) ? "follow_request" : event.type
+      var kind = event.type
+      if kind == "follow", isLocked(viewer), !isAccepted(event.user, by: viewer) {
+        guard requests.contains("\(event.user)") else { continue }
+        kind = "follow_request"
+      }
       let group = "\(kind)|\(event.about.suffix(32))"
       if groups[group]?.contains("\(event.user)") != true { groups[group, default: []].append("\(event.user)") }
     }

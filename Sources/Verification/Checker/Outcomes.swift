@@ -22,7 +22,7 @@ struct Outcomes {
 
   private static let kinds = [
     "like": 1, "follow": 2, "mute": 3, "share": 5, "block": 6, "hide": 8, "lock": 9, "accept_follower": 10,
-    "mute_thread": 11,
+    "mute_thread": 11, "bookmark": 13,
   ]
 
   /// The newest end of each bond, as its stamp and offset.
@@ -49,6 +49,7 @@ struct Outcomes {
 
   private static func kind(endedBy type: String) -> Int? {
     if type == "remove_follower" { return kinds["accept_follower"] }
+    if type == "unsave" { return kinds["bookmark"] }
     return type.hasPrefix("un") ? kinds[String(type.dropFirst(2))] : nil
   }
 

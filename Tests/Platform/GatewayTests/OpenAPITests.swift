@@ -1,5 +1,6 @@
 import Foundation
 import HTTPServer
+import Social
 import Testing
 
 @testable import Gateway
@@ -32,4 +33,13 @@ import Testing
   for match in text.matches(of: /#\/components\/schemas\/(\w+)/) {
     #expect(schemas[String(match.output.1)] != nil, "\(match.output.1)")
   }
+}
+
+@Test func theDocumentNamesEveryOperationAndEvent() throws {
+  let text = String(decoding: WebFiles.openAPI.body, as: UTF8.self)
+  let document = try #require(JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any])
+  let operations = try #require(document["paths"] as? [String: [String: [String: Any]]]).values.flatMap(\.values)
+  #expect(Set(operations.compactMap { $0["operationId"] as? String }).count == operations.count)
+  let types = text.matches(of: /"(\w+)": "#\/components\/schemas\/\w+Event"/).map { String($0.output.1) }
+  #expect(Set(types) == Set(EventType.allCases.map(\.rawValue)))
 }

@@ -4,6 +4,7 @@ package struct TimelineUpgrade: Sendable {
   package static let all = [
     TimelineUpgrade(tables: [AudienceTables.limits], indexes: AudienceTables.indexes),
     TimelineUpgrade(tables: [], indexes: TimelineView.recentIndexes, firstIndex: "post_recent"),
+    TimelineUpgrade(tables: [], indexes: TimelineView.bookmarkIndex, firstIndex: "bond_bookmark"),
   ]
 
   let tables: [ResultTable]

@@ -38,6 +38,12 @@ extension Relations {
     return answer.holds || answer.stamp < follow.stamp
   }
 
+  /// The same for a follow that its user may have repeated since. The newest one must wait, too.
+  public func isStillRequest(_ follow: Reaction) -> Bool {
+    let newest = bonds[Bond(follow.user, .follow, follow.target)]?.stamp ?? follow.stamp
+    return isRequest(follow) && isRequest(Reaction(follow.user, to: follow.target, at: max(newest, follow.stamp)))
+  }
+
   /// Whether a reply is within the lock and the limit that came before it. Gateways refuse nearly all others.
   func wasInvited(_ reply: PostFacts, below parent: PostID) -> Bool {
     let top = threads.top(of: parent)

@@ -8,7 +8,7 @@ extension Event {
     case .post, .comment, .edit, .share, .like, .follow, .profile: true
     case .unshare, .unlike, .delete, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock, .acceptFollower,
       .removeFollower, .limitReplies, .muteThread, .unmuteThread, .deleteAccount, .report, .hide, .unhide, .markRead,
-      .rule, .view, .click, .save, .react, .system:
+      .rule, .view, .click, .save, .bookmark, .unsave, .react, .system:
       false
     }
   }
@@ -43,7 +43,7 @@ extension WriteFacts {
       return isTaken(handle, for: event.user) ? .handleTaken : nil
     case .post, .unshare, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock,
       .acceptFollower, .removeFollower, .unmuteThread, .deleteAccount, .report, .unhide, .markRead, .view,
-      .click, .save, .react, .system:
+      .click, .save, .bookmark, .unsave, .react, .system:
       return nil
     }
   }

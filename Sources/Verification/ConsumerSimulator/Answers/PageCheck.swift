@@ -89,6 +89,8 @@ struct PageCheck {
   private func checkInbox(of user: UserID, isCurrent: Bool) throws {
     let inbox = try all { try feeds.notifications(of: user, limit: limit, before: $0) }
     try checkSanctionNotices(inbox)
+    let unread = min(inbox.count(where: \.isUnread), UnreadCount.maximum)
+    try compare("the count of unread notifications", ["\(feeds.unread(of: user).count)"], ["\(unread)"])
     let notices = inbox.filter { $0.terms == nil }
     let names = notices.flatMap(\.names).map(\.description)
     try compare("hidden people in the inbox", names.filter { expected.hides(user: $0) }, [])

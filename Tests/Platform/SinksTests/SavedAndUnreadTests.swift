@@ -1,0 +1,68 @@
+import Feeds
+import Sinks
+import Social
+import Testing
+import Visibility
+
+@Test(arguments: Store.allCases) func savedPostsAreThoseThatTheUserMayStillSee(_ store: Store) throws {
+  let world = try World(store)
+  func saved() throws -> [String] {
+    try pages { try world.reader.feeds.saved(by: 1, limit: 2, before: $0) }.joined().map(\.text)
+  }
+  let texts = ["kept", "unsaved", "deleted", "blocked", "locked"]
+  let posts = try zip(users(2...6), texts).map { try world.add($0, .post(text: $1)) }
+  let bookmarks = posts.reversed().compactMap { world.event(1, .save($0)).lastingCopy }
+  #expect(try world.reader.withUnknownBonds(among: bookmarks) == bookmarks)
+  try world.send(together: bookmarks)
+  #expect(try saved() == texts)
+
+  try world.add(1, .unsave(posts[1]))
+  try world.add(4, .delete(posts[2]))
+  try world.add(5, .block(1))
+  try world.add(6, .lock)
+  try world.send(together: bookmarks)
+  #expect(try saved() == ["kept"], "a second copy undoes nothing")
+  #expect(try world.reader.withUnknownBonds(among: bookmarks) == [])
+  #expect(try world.differences() == [])
+
+  try world.add(1, .deleteAccount)
+  #expect(try saved() == [])
+  #expect(try world.reader.withUnknownBonds(among: bookmarks) == [])
+}
+
+@Test(arguments: Store.allCases) func theUnreadCountIsThatOfTheInboxUpToItsLimit(_ store: Store) throws {
+  let world = try World(store)
+  func badge() throws -> String {
+    let unread = try world.reader.feeds.unread(of: 1)
+    #expect(try unread.count == min(world.inbox(1).count(where: \.isUnread), UnreadCount.maximum))
+    return "\(unread.count)\(unread.hasMore ? "+" : "")"
+  }
+  #expect(try badge() == "0")
+  try world.send(together: users(2...102).map { world.event($0, .post(text: "hello @1")) })
+  #expect(try badge() == "100+")
+  try world.add(1, .mute(2))
+  #expect(try badge() == "100")
+  try world.add(1, .markRead(until: nil))
+  #expect(try badge() == "0")
+  try world.send(together: users(2...5).map { world.event($0, .follow(1)) })
+  #expect(try badge() == "1", "the follows are one entry")
+}
+
+@Test(arguments: Store.allCases) func anAnsweredRequestIsNoLongerOpenInTheInbox(_ store: Store) throws {
+  let world = try World(store)
+  func inbox() throws -> [String] {
+    let notices = try pages { try world.reader.feeds.notifications(of: 1, limit: 1, before: $0) }.joined()
+    return notices.map { "\($0.kind.rawValue) \($0.names)" }
+  }
+  try world.add(1, .lock)
+  for asker in users(2...4) { try world.add(asker, .follow(1)) }
+  #expect(try inbox() == ["follow_request [4, 3, 2]"])
+  try world.add(1, .acceptFollower(4))
+  try world.add(1, .removeFollower(3))
+  #expect(try inbox() == ["follow [4]", "follow_request [2]"])
+  try world.add(1, .acceptFollower(2))
+  #expect(try inbox() == ["follow [4, 2]"])
+  world.wait(hours: 24)
+  try world.add(3, .follow(1))
+  #expect(try inbox() == ["follow_request [3]", "follow [4, 2]"])
+}
