@@ -10,6 +10,7 @@ import Social
 ///     platform-benchmark [EVENTS]                  for `scripts/benchmark sinks`
 ///     platform-benchmark --posts FILE              for `scripts/benchmark posts`
 ///     platform-benchmark --recommendations FILE    for `scripts/benchmark recommendations`
+///     platform-benchmark --follows FILE            for the same with `--edges`
 ///
 /// Exit codes: 0, or 12 if all sinks together need more than 35 µs for each event, at 10,000 events per second.
 @main
@@ -27,6 +28,7 @@ struct PlatformBenchmark {
       var quality = try PostQuality(path: path)
       return try quality.measure()
     }
+    if words.first == "--follows", let path = words.last { exit(try FollowQuality(path: path).measure() ? 0 : 12) }
     let count = max(1, words.first.flatMap { Int($0) } ?? 300_000)
     let log = makeLog(count)
     print("\(count) events, \(log.values.reduce(0) { $0 + $1.reduce(0) { $0 + $1.value.count } } / count) bytes each")

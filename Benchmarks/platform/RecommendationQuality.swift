@@ -1,4 +1,5 @@
 import Foundation
+import Primitives
 import Sinks
 
 /// Measures how well `ItemModel` predicts the next choices of people. Compares it with two simpler methods: the most
@@ -31,6 +32,7 @@ struct RecommendationQuality {
     let figures: [(name: String, values: [Double])] = [
       measure("popularity", random, byTime, popularity), measure("co-occurrence", random, byTime, coOccurrence),
       measure("our model", random, byTime, model), ("required", Self.wanted),
+      measure("our whole ranking", random, byTime, ranking),
     ]
     print(
       """
@@ -95,6 +97,35 @@ struct RecommendationQuality {
       let shared = shared(users, halfLife: halfLife)
       let name = halfLife.map { "half-life \(Int($0))" } ?? "no half-life"
       return Self.lambdas.flatMap { attempts(ItemModel(shared, lambda: $0), "lambda \(Int($0)), \(name)") }
+    }
+  }
+
+  /// The ranking of people to follow, with films as the followed people. Its ranker learns from each user's last
+  /// choices. So one attempt has them in order of time, and one in a random order, as a random split has them.
+  private func ranking(_ users: [User]) -> [Attempt] {
+    let count = history.itemCount
+    var source = RandomSource(seed: 1)
+    return [false, true].map { isShuffled in
+      var choices: [FollowHistory.Choice] = []
+      for (number, user) in users.enumerated() {
+        let items = isShuffled ? user.training.shuffled(using: &source) : user.training
+        for (place, item) in items.enumerated() {
+          let moment = (2 * place + 1) * 1_000_000 / items.count
+          choices.append(FollowHistory.Choice(Int32(count + number), Int32(item), at: Int64(moment)))
+        }
+      }
+      choices.sort()
+      let follows = FollowHistory(count: count + users.count, follows: choices, tastes: choices)
+      let ranking = PeopleRanking(follows)
+      let lists = follows.seekers(users.indices.map { Int32(count + $0) }).map { ranking.ranked(for: $0).map(\.person) }
+      let listsByChoices = Dictionary(zip(users.map(\.training), lists)) { first, _ in first }
+      return Attempt(settings: isShuffled ? "choices in a random order" : "choices in order of time") { user in
+        var scores = [Float](repeating: 0, count: count)
+        for (place, item) in listsByChoices[user.training, default: []].enumerated() where item < count {
+          scores[Int(item)] = 1 / Float(1 + place)
+        }
+        return scores
+      }
     }
   }
 

@@ -103,7 +103,7 @@ def test_both_stores_give_the_same_answers(machines):
     for machine in machines:
         machine.ok("kill", "recommendations")
     until(lambda: recommendations(one) == recommendations(files), 90, "both have trained on all events", every=0.5)
-    assert "because" in json.dumps(recommendations(one))
+    assert "followed_by" in json.dumps(recommendations(one))
 
 
 def test_a_gateway_that_starts_before_its_results_learns_of_old_deletions(machines):

@@ -11,8 +11,14 @@ public struct Recommendation: Sendable, Equatable {
     case because(UserID)
     /// This user, whom the reader follows, follows the recommended one.
     case followedBy(UserID)
-    /// Many people care about the recommended one, and too little is known about the reader.
+    /// The recommended one follows the reader.
+    case followsYou
+    /// A short chain of public follows links the two.
+    case nearby
+    /// Several people follow the recommended one.
     case popular
+    /// The recommended one has used the account.
+    case active
   }
 
   public var user: UserID
@@ -22,83 +28,137 @@ public struct Recommendation: Sendable, Equatable {
 extension FeedReader {
   /// Users that this user may want to follow, the best first.
   public func recommendations(for user: UserID, limit: Int = 10) throws(DatabaseError) -> [Recommendation] {
-    let limit = min(max(1, limit), 100)
-    // The newest has the highest weight.
-    let authors = try results.tastes(of: user)
-    let (fit, followed, excluded) = try read(as: user, follows: 20_000) {
-      feed throws(DatabaseError) -> (Set<UserID>, [UserID], Set<UserID>) in
-      let hidden = feed.viewer.estranged.filter { feed.viewer.hides($0) }
-      let all = feed.follows.filter { feed.viewer.heeds($0) }.map(\.recipient)
-      // Deleted and suspended users must not appear as a reason, either.
-      let fit = try Set(feed.present(authors))
-      let friends = try feed.present(Array(all.prefix(200)))
-      var closed = try feed.closed(among: friends)
-      if flaw("recommendations tell whom a private account follows") { closed = [] }
-      let rejected = try feed.view.rejected(by: user)
-      return (fit, friends.filter { !closed.contains($0) }, hidden.union(all + rejected + [user]))
+    let model = try results.peopleModel()
+    let tastes = try results.tastes(of: user, count: Seeker.longestList)
+    return try read(as: user, follows: 20_000) { feed throws(DatabaseError) in
+      var query = try RecommendationQuery(for: user, feed, model, tastes: tastes, limit: min(max(1, limit), 100))
+      return try query.run()
     }
-    let tastes = authors.enumerated().filter { fit.contains($1) }.map { ($1, ItemModel.weight(after: $0)) }
-    var found = tastes.count >= 3 ? try offered(modelled(tastes, excluded), limit) : []
-    if found.count < limit {
-      found += try offered(ofFriends(followed, excluded.union(found.map(\.user))), limit - found.count)
-    }
-    return found.isEmpty ? try offered(popular(excluded), limit) : found
+  }
+}
+
+/// Makes one list of people to follow. The model only gives leads. Whether somebody may be offered, and whether a reason
+/// may name somebody, is decided from the present results.
+private struct RecommendationQuery {
+  private static let newFollowerCount = 5
+
+  private let user: UserID
+  private let feed: Feed
+  private let model: PeopleModel
+  private let limit: Int
+  /// These three have the newest first, and no private account that the user may not read.
+  private let friends: [UserID]
+  private let newFollowers: [UserID]
+  private let tastes: [UserID]
+  /// Those who must not be offered, or were already.
+  private var excluded: Set<UserID>
+  private var found: [Recommendation] = []
+
+  init(for user: UserID, _ feed: Feed, _ model: PeopleModel, tastes: [UserID], limit: Int) throws(DatabaseError) {
+    self.user = user
+    self.feed = feed
+    self.model = model
+    self.limit = limit
+    let viewer = feed.viewer
+    var rejected = Set(try feed.view.rejected(by: user))
+    if flaw("rejected people are recommended") { rejected = [] }
+    let unwanted = rejected.union(viewer.estranged.filter { viewer.hides($0) })
+    let followed = feed.follows.filter { viewer.heeds($0) }.sorted { $0.stamp > $1.stamp }.map(\.recipient)
+    excluded = unwanted.union(followed + [user])
+
+    let fans = try feed.view.fans(of: .user(user), before: .afterAll, count: Self.newFollowerCount)
+    let newest = fans.sorted(by: >).prefix(Self.newFollowerCount).map(\.reaction).filter { viewer.heeds($0) }
+    let isLocked = viewer.relations.holds(user, .lock, user)
+    let followers = try feed.granted(newest, locked: isLocked ? [user] : []).map(\.user)
+    let nearest = Array(followed.prefix(Seeker.longestList))
+    var closed = try feed.closed(among: nearest + followers + tastes)
+    if flaw("recommendations tell whom a private account follows") { closed = [] }
+    friends = nearest.filter { !closed.contains($0) }
+    newFollowers = followers.filter { !closed.contains($0) }
+    self.tastes = tastes.filter { !closed.contains($0) && !unwanted.contains($0) }
   }
 
-  private func popular(_ excluded: Set<UserID>) throws(DatabaseError) -> [Recommendation] {
-    let known = try results.popularAuthors(count: 100).filter { !excluded.contains($0) }
-    let authors = try results.view { view throws(DatabaseError) in try view.authors(among: known) }
-    return authors.map { Recommendation(user: $0, reason: .popular) }
+  mutating func run() throws(DatabaseError) -> [Recommendation] {
+    let ranked = model.leads(for: user, following: friends, newFollowers: newFollowers, tastes: tastes, excluded: excluded)
+    if ranked.count(where: \.isNear) < 10 { try offer(presentNeighbours()) }
+    try offer(ranked)
+    if flaw("only the model finds strangers") { return found }
+    if found.count < limit { try offer(strangers()) }
+    return found
   }
 
-  /// Computes a score for every author in the model. The taste with the largest part of the score is the reason.
-  private func modelled(_ tastes: [(author: UserID, weight: Float)], _ excluded: Set<UserID>)
-    throws(DatabaseError) -> [Recommendation]
-  {
-    let model = try results.model(wanted: tastes.map(\.author))
-    let authors = model.authors
-    var scores = [Float](repeating: 0, count: authors.count)
-    var largest = scores
-    var reasons = [Int](repeating: -1, count: authors.count)
-    for (number, (author, weight)) in tastes.enumerated() {
-      model.weights[author]?.withUnsafeBytes { bytes in
-        for place in 0..<min(authors.count, bytes.count / 4) {
-          let part = weight * bytes.loadUnaligned(fromByteOffset: place * 4, as: Float.self)
-          scores[place] += part
-          if part > largest[place] { (largest[place], reasons[place]) = (part, number) }
-        }
-      }
+  /// Friends of friends and followers, for a user whose surroundings are newer than the model, or private.
+  private func presentNeighbours() throws(DatabaseError) -> [Lead] {
+    let follows = try feed.view.bonds(of: feed.present(Array(friends.prefix(20))), .follow, limit: 50)
+    let order = Dictionary(grouping: follows, by: \.recipient).sorted { ($0.value.count, $1.key) > ($1.value.count, $0.key) }
+    return order.map { Lead($0.key, friend: $0.value.first?.user) } + newFollowers.map { Lead($0, isFollower: true) }
+  }
+
+  /// People whom the model may not know yet: authors first, and among them those with the most public followers.
+  private func strangers() throws(DatabaseError) -> [Lead] {
+    let sample = try feed.view.sampleOfPeople()
+    let followers = sample.follows.map(\.user)
+    let locked = try feed.view.locked(among: followers)
+    var counts: [UserID: Int] = [:]
+    for follow in sample.follows where !locked.contains(follow.user) { counts[follow.recipient, default: 0] += 1 }
+    let people = sample.authors.union(sample.named).union(followers).union(counts.keys).map { user in
+      (user: user, posts: sample.authors.contains(user) ? 1 : 0, followers: counts[user] ?? 0)
     }
-    let order = authors.indices.filter { scores[$0] > 0 && reasons[$0] >= 0 && !excluded.contains(authors[$0]) }
-      .sorted { (scores[$0], $1) > (scores[$1], $0) }
-    return order.map { Recommendation(user: authors[$0], reason: .because(tastes[reasons[$0]].author)) }
-  }
-
-  /// Users who are followed by the users that this user follows. Those with the most such followers come first.
-  private func ofFriends(_ followed: [UserID], _ excluded: Set<UserID>) throws(DatabaseError) -> [Recommendation] {
-    // This is enough for good results, and limits the work if they all follow thousands.
-    let follows = try results.view { view throws(DatabaseError) in try view.bonds(of: followed, .follow, limit: 500) }
-    var counts: [UserID: (count: Int, by: UserID)] = [:]
-    for follow in follows where !excluded.contains(follow.recipient) {
-      counts[follow.recipient, default: (0, follow.user)].count += 1
+    return people.sorted { ($0.posts, $0.followers, $1.user) > ($1.posts, $1.followers, $0.user) }.map {
+      Lead($0.user, isPopular: $0.followers >= Lead.popularFollowers)
     }
-    let order = counts.sorted { ($0.value.count, $1.key) > ($1.value.count, $0.key) }
-    return order.map { Recommendation(user: $0.key, reason: .followedBy($0.value.by)) }
   }
 
-  /// The first of these whom a list may have, without private accounts.
-  private func offered(_ all: [Recommendation], _ limit: Int) throws(DatabaseError) -> [Recommendation] {
-    var (found, rest) = ([Recommendation](), all[...])
+  /// Fills the list with the first of these who may be offered.
+  private mutating func offer(_ leads: [Lead]) throws(DatabaseError) {
+    var rest = leads.filter { !excluded.contains($0.user) }[...]
+    var count = limit - found.count
     while found.count < limit, !rest.isEmpty {
-      let next = rest.prefix(limit)
-      let fit = try results.view { view throws(DatabaseError) -> Set<UserID> in
-        let feed = Feed(view: view, viewer: lastViewer ?? Viewer(), follows: [], cleared: cleared)
-        let users = next.map(\.user)
-        return try Set(feed.present(users)).subtracting(view.locked(among: users))
+      for one in try checked(Array(rest.prefix(count))) where found.count < limit {
+        if excluded.insert(one.user).inserted { found.append(one) }
       }
-      found += next.filter { fit.contains($0.user) }
-      rest = rest.dropFirst(limit)
+      rest = rest.dropFirst(count)
+      count *= 2
     }
-    return Array(found.prefix(limit))
+  }
+
+  /// Those who are public and present, each with the most telling reason that holds.
+  private func checked(_ leads: [Lead]) throws(DatabaseError) -> [Recommendation] {
+    let users = leads.map(\.user)
+    let similar = model.similarAuthors(to: users, among: tastes)
+    let named = Set(users + leads.compactMap(\.friend) + similar.compactMap(\.self))
+    let present = try Set(feed.present(Array(named)))
+    let locked = try feed.view.locked(among: users)
+    let claims = leads.map(claimedFollow)
+    let ties = try feed.view.ties(for: claims.compactMap(\.self))
+    func reason(_ place: Int) -> Recommendation.Reason {
+      if let follow = claims[place], present.contains(follow.user), holds(follow, ties) {
+        return follow.recipient == user ? .followsYou : .followedBy(follow.user)
+      }
+      if let author = similar[place], present.contains(author) { return .because(author) }
+      if leads[place].isNear, claims[place] == nil { return .nearby }
+      return leads[place].isPopular ? .popular : .active
+    }
+    let fit = users.indices.filter { present.contains(users[$0]) && !locked.contains(users[$0]) }
+    let all = fit.map { Recommendation(user: users[$0], reason: reason($0)) }
+    let active = try feed.view.active(among: Set(all.filter { $0.reason == .active }.map(\.user)))
+    return all.filter { $0.reason != .active || active.contains($0.user) }
+  }
+
+  /// The follow that would be the reason for a lead.
+  private func claimedFollow(_ lead: Lead) -> Reaction? {
+    if let friend = lead.friend { return Reaction(friend, to: .user(lead.user), at: 0) }
+    return lead.isFollower ? Reaction(lead.user, to: .user(user), at: 0) : nil
+  }
+
+  private func holds(_ follow: Reaction, _ ties: Relations) -> Bool {
+    if flaw("a recommendation names a follow that has ended") { return true }
+    let target = Bond.Target.user(follow.recipient)
+    guard let state = ties.bonds[Bond(follow.user, .follow, target)], state.holds else { return false }
+    if ties.isBlocked(between: follow.user, follow.recipient) { return false }
+    if follow.recipient == user, feed.viewer.relations.holds(user, .lock, user) {
+      return ties.isAcceptedFollower(follow.user, of: user)
+    }
+    return ties.counts(Reaction(follow.user, to: target, at: state.stamp))
   }
 }

@@ -216,7 +216,10 @@ struct AnswerWriter {
       case .followedBy(let friend):
         json.member("followed_by", friend)
         users.append(friend)
+      case .followsYou: json.member("follows_you", true)
+      case .nearby: json.member("nearby", true)
       case .popular: json.member("popular", true)
+      case .active: json.member("active", true)
       }
       json.close("}")
     }

@@ -96,7 +96,7 @@ final class Answers {
     self.reader = reader
     // Queries to a database mostly wait.
     let more = reader.place.database == nil ? 1 : 3
-    idle = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, [reader] + (0..<more).map { _ in SocialReader(reader.place) }) })
+    idle = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, [reader] + (0..<more).map { _ in reader.another() }) })
     self.say = say
     timer = try LoopTimer(loop) { [weak self] in self?.lookForEvents() }
   }

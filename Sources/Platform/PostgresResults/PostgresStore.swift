@@ -197,35 +197,6 @@ extension PostgresStore: ResultStore {
     let own = ((try? members()) ?? []).filter { $0.part == sink.rawValue }
     return SinkErrors(count: own.reduce(0) { $0 + $1.errors.count }, present: own.compactMap(\.errors.present).first)
   }
-
-  package func model(wanted: [UserID]) throws(DatabaseError) -> StoredModel {
-    let authors = ParameterArrays([.bytea])
-    for author in wanted { authors.bind(1, author) }
-    var model = StoredModel()
-    try pool.with { server throws(DatabaseError) in
-      try server.run(
-        "SELECT author, CASE WHEN author = ANY ($1::bytea[]) THEN weights END FROM \(catalog).model ORDER BY place",
-        authors.arrays[0].bytes)
-    }.eachRow { row in
-      model.authors.append(row.user(0))
-      if !row.isNull(1) { model.weights[row.user(0)] = Array(row.bytes(1)) }
-    }
-    return model
-  }
-
-  package func replaceModel(_ model: ItemModel, _ authors: [UserID]) throws(DatabaseError) {
-    let rows = ParameterArrays([.bytea, .bytea])
-    for (place, author) in authors.enumerated() {
-      rows.bind(1, author)
-      model.row(place).withUnsafeBytes { rows.bind(2, $0) }
-    }
-    let insert = "INSERT INTO \(catalog).model SELECT * FROM unnest($1::bytea[], $2::bytea[]) WITH ORDINALITY"
-    try pool.with(primary: true) { server throws(DatabaseError) in
-      _ = try server.commit([
-        PostgresQuery("DELETE FROM \(catalog).model"), PostgresQuery(insert, rows.arrays.map(\.bytes)),
-      ])
-    }
-  }
 }
 
 extension PartitionCounts {

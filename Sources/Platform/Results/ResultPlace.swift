@@ -62,5 +62,8 @@ extension SocialReader {
   /// `directory` must be the same as for `PartitionFile.claim`.
   public convenience init(directory: String) { self.init(ResultPlace.files(directory)) }
 
+  /// A reader for another thread. The two share the model for recommendations, which is large.
+  package func another() -> SocialReader { SocialReader(store: place.store, modelMemory: modelMemory) }
+
   public var place: ResultPlace { (store as? PostgresStore).map(ResultPlace.database) ?? .files(store.description) }
 }

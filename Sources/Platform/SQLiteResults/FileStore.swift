@@ -82,43 +82,50 @@ package final class FileStore: ResultStore {
 
   private var modelPath: String { "\(directory)/\(Sink.recommendations.rawValue)/model.db" }
 
-  package func model(wanted: [UserID]) throws(DatabaseError) -> StoredModel {
+  package func modelVersion() throws(DatabaseError) -> Int64? {
+    try readModel { file throws(DatabaseError) in try file.integer("SELECT version FROM ranking") }
+  }
+
+  package func model() throws(DatabaseError) -> StoredModel {
+    try readModel { file throws(DatabaseError) -> StoredModel? in
+      var model = StoredModel()
+      let weights = try file.prepare("SELECT weights FROM author ORDER BY place")
+      try weights.eachRow { model.weights += weights.bytes(0) }
+      let ranking = try file.prepare("SELECT content FROM ranking")
+      try ranking.eachRow { model.ranking += ranking.bytes(0) }
+      return model
+    } ?? StoredModel()
+  }
+
+  private func readModel<Value>(_ body: (Connection) throws(DatabaseError) -> Value?) throws(DatabaseError) -> Value? {
     do throws(DatabaseError) {
       let connection = try Connection(path: modelPath, .read)
       try connection.execute("BEGIN")
-      // The first training has created the file, but not stored its model yet.
-      if try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'author'") == 0 {
-        return StoredModel()
-      }
-      var model = StoredModel(
-        authors: try connection.prepare("SELECT user FROM author ORDER BY place").all { $0.user(0) })
-      let row = try connection.prepare("SELECT weights FROM author WHERE user = ?")
-      for author in wanted {
-        row.bind(1, author)
-        model.weights[author] = try row.all { Array($0.bytes(0)) }.first
-      }
-      return model
+      // The first training has not stored its model yet, or was that of an earlier release.
+      if try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'ranking'") == 0 { return nil }
+      return try body(connection)
     } catch {
       // The next training replaces a damaged model.
       guard error.isMissing || error.isCorrupt else { throw error }
-      return StoredModel()
+      return nil
     }
   }
 
   /// A damaged file is deleted first, because it has nothing else.
-  package func replaceModel(_ model: ItemModel, _ authors: [UserID]) throws(DatabaseError) {
-    do throws(DatabaseError) { try write(model, authors) } catch {
+  package func replaceModel(_ model: ItemModel, _ authors: [UserID], ranking: [UInt8]) throws(DatabaseError) {
+    do throws(DatabaseError) { try write(model, authors, ranking: ranking) } catch {
       guard error.isCorrupt else { throw error }
       SinkDirectory.removeDatabase(modelPath)
-      try write(model, authors)
+      try write(model, authors, ranking: ranking)
     }
   }
 
-  private func write(_ model: ItemModel, _ authors: [UserID]) throws(DatabaseError) {
+  private func write(_ model: ItemModel, _ authors: [UserID], ranking: [UInt8]) throws(DatabaseError) {
+    SinkDirectory(directory, .recommendations).create()
     let connection = try Connection(path: modelPath, .write)
-    // The file is never synced, because it may have 16 MB, and other processes' writes may have to wait for a sync. If
+    // The file is never synced, because it may be large, and other processes' writes may have to wait for a sync. If
     // a power loss damages it, the first training after the start replaces it.
-    try connection.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL")
+    try connection.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; PRAGMA secure_delete = ON")
     try connection.transaction { () throws(DatabaseError) in
       // The table of the first release has room only for users with numbers.
       let isOld =
@@ -129,8 +136,13 @@ package final class FileStore: ResultStore {
         \(isOld ? "DROP TABLE author;" : "")
         CREATE TABLE IF NOT EXISTS author(user PRIMARY KEY, place INTEGER NOT NULL, weights BLOB NOT NULL);
         CREATE INDEX IF NOT EXISTS author_place ON author(place, user);
-        DELETE FROM author
+        CREATE TABLE IF NOT EXISTS ranking(version INTEGER NOT NULL, content BLOB NOT NULL);
+        DELETE FROM author;
+        DELETE FROM ranking
         """)
+      let insertRanking = try connection.prepare("INSERT INTO ranking VALUES (random(), ?)")
+      ranking.withUnsafeBytes { insertRanking.bind(1, $0) }
+      try insertRanking.run()
       let insert = try connection.prepare("INSERT INTO author VALUES (?, ?, ?)")
       for (place, author) in authors.enumerated() {
         insert.bind(1, author)

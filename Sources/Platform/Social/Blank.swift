@@ -111,7 +111,7 @@ extension Event {
     case .hide, .unhide: .ids
     // Others' replies in the account's threads stay private.
     case .lock, .unlock: .ids
-    case .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread: .stub
+    case .acceptFollower, .removeFollower, .dismissSuggestion, .limitReplies, .muteThread, .unmuteThread: .stub
     case .post: appID == nil ? .stub : .ids
     case .profile(let parts): parts[.handle] == nil ? .stub : .ids
     case .share, .unshare, .like, .unlike, .edit, .follow, .unfollow, .mute, .unmute: .stub
@@ -132,7 +132,9 @@ extension Event.Action {
   fileprivate func blanked(_ pseudonym: (String) -> String) -> Self {
     switch self {
     case .post: .post(text: Blank.text)
-    case .lock, .unlock, .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread: self
+    case .lock, .unlock, .acceptFollower, .removeFollower, .dismissSuggestion, .limitReplies, .muteThread,
+      .unmuteThread:
+      self
     case .comment(let post, _): .comment(post, text: Blank.text)
     case .edit(let post, _): .edit(post, text: Blank.text)
     case .react(let post, _): .react(post, Blank.text)

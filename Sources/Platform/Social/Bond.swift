@@ -16,8 +16,10 @@ public struct Bond: Hashable, Sendable {
     case acceptance
     /// The user has muted the thread of a post.
     case threadMute
+    /// The user does not want somebody as a suggestion. No event ends it.
+    case dismissal
     /// The user has saved a post.
-    case bookmark = 13
+    case bookmark
   }
 
   public enum Target: Hashable, Sendable {

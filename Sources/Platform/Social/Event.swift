@@ -44,6 +44,8 @@ public struct Event: Sendable, Equatable {
     /// Silences the notifications from the thread that begins with this post.
     case muteThread(PostID)
     case unmuteThread(PostID)
+    /// Keeps somebody out of the user's recommendations.
+    case dismissSuggestion(UserID)
     /// An empty text removes a part.
     case profile([ProfileField: String])
     case deleteAccount
@@ -90,7 +92,7 @@ public struct Event: Sendable, Equatable {
     case .report(let target, _): target.post
     case .rule(let ruling): ruling.target.post
     case .post, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock, .acceptFollower, .removeFollower,
-      .profile, .deleteAccount, .markRead, .system:
+      .dismissSuggestion, .profile, .deleteAccount, .markRead, .system:
       nil
     }
   }
@@ -99,7 +101,7 @@ public struct Event: Sendable, Equatable {
   public var other: UserID? {
     switch action {
     case .follow(let user), .unfollow(let user), .mute(let user), .unmute(let user), .block(let user),
-      .unblock(let user), .acceptFollower(let user), .removeFollower(let user):
+      .unblock(let user), .acceptFollower(let user), .removeFollower(let user), .dismissSuggestion(let user):
       user
     case .report(let target, _): target.user
     case .rule(let ruling): ruling.target.user
@@ -115,8 +117,9 @@ public struct Event: Sendable, Equatable {
     case .post(let text), .comment(_, let text): (postID, text)
     case .edit(let post, let text): (post, text)
     case .share, .unshare, .like, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock,
-      .unlock, .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread, .profile, .deleteAccount,
-      .report, .hide, .unhide, .markRead, .rule, .view, .click, .save, .bookmark, .unsave, .react, .system:
+      .unlock, .acceptFollower, .removeFollower, .dismissSuggestion, .limitReplies, .muteThread, .unmuteThread,
+      .profile, .deleteAccount, .report, .hide, .unhide, .markRead, .rule, .view, .click, .save, .bookmark, .unsave,
+      .react, .system:
       nil
     }
   }
@@ -174,6 +177,7 @@ public struct Event: Sendable, Equatable {
     case .limitReplies: .limitReplies
     case .muteThread: .muteThread
     case .unmuteThread: .unmuteThread
+    case .dismissSuggestion: .dismissSuggestion
     case .profile: .profile
     case .deleteAccount: .accountDeleted
     case .report: .report

@@ -231,6 +231,7 @@ struct EventMembers {
     case .lock: .lock
     case .unlock: .unlock
     case .acceptFollower: .acceptFollower(try target(user))
+    case .dismissSuggestion: .dismissSuggestion(try target(user))
     case .removeFollower: .removeFollower(try target(user))
     case .limitReplies: .limitReplies(try ownPost(user, "limit the replies to"), try repliers())
     case .muteThread: .muteThread(try post())

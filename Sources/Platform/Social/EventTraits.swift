@@ -104,6 +104,7 @@ extension EventType {
     case .limitReplies: EventTraits(.limit, .servers, .timeline)
     case .muteThread: EventTraits(.post, .servers, .timeline, bond: (.threadMute, true))
     case .unmuteThread: EventTraits(.post, .servers, .timeline, bond: (.threadMute, false))
+    case .dismissSuggestion: EventTraits(.target, .secret, .timeline, bond: (.dismissal, true))
     case .profile: EventTraits(.profile, .followers, .timeline)
     case .accountDeleted: EventTraits(.user, .followers, [.timeline, .inbox, .search, .trends, .tastes])
     case .report, .dismiss: EventTraits(.confidential, .moderators, .timeline)

@@ -16,6 +16,7 @@ public enum EventType: String, CaseIterable, Sendable {
   case limitReplies = "limit_replies"
   case muteThread = "mute_thread"
   case unmuteThread = "unmute_thread"
+  case dismissSuggestion = "dismiss_suggestion"
   case bookmark, unsave
   case view, click, save, react
   case sessionStarted = "session_started"

@@ -19,8 +19,9 @@ public struct Reaction: Hashable, Sendable {
     case .like(let post), .comment(let post, _), .share(let post): self.init(event.user, to: .post(post), at: stamp)
     case .follow(let user): self.init(event.user, to: .user(user), at: stamp)
     case .post, .unshare, .unlike, .edit, .delete, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock,
-      .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread, .profile, .deleteAccount, .report,
-      .hide, .unhide, .markRead, .rule, .view, .click, .save, .bookmark, .unsave, .react, .system:
+      .acceptFollower, .removeFollower, .dismissSuggestion, .limitReplies, .muteThread, .unmuteThread, .profile,
+      .deleteAccount, .report, .hide, .unhide, .markRead, .rule, .view, .click, .save, .bookmark, .unsave, .react,
+      .system:
       return nil
     }
   }

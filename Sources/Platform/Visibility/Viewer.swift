@@ -39,7 +39,7 @@ public struct Viewer: Sendable, Equatable {
     case .follow, .mute, .threadMute: bond.user == user
     case .block: bond.user == user || bond.target.user == user
     case .acceptance: bond.target.user == user
-    case .like, .share, .attachments, .hide, .lock: false
+    case .like, .share, .attachments, .hide, .lock, .dismissal, .bookmark: false
     }
   }
 }

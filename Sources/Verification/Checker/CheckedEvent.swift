@@ -74,7 +74,7 @@ struct CheckedEvent {
       ("user-actions", ["follow", "unfollow", "mute", "unmute", "block", "unblock"], ["user_id", "target_id"]),
       ("user-actions", ["account_deleted", "profile", "mark_read"], ["user_id"]),
       ("user-actions", ["lock", "unlock"], ["user_id"]),
-      ("user-actions", ["accept_follower", "remove_follower"], ["user_id", "target_id"]),
+      ("user-actions", ["accept_follower", "remove_follower", "dismiss_suggestion"], ["user_id", "target_id"]),
       ("user-actions", ["mute_thread", "unmute_thread", "bookmark", "unsave"], ["user_id", "post_id"]),
       ("user-actions", ["limit_replies"], ["user_id", "post_id", "repliers"]),
       ("content-interactions", ["view"], ["user_id", "post_id", "millis"]),

@@ -22,7 +22,7 @@ struct Outcomes {
 
   private static let kinds = [
     "like": 1, "follow": 2, "mute": 3, "share": 5, "block": 6, "hide": 8, "lock": 9, "accept_follower": 10,
-    "mute_thread": 11, "bookmark": 13,
+    "mute_thread": 11, "dismiss_suggestion": 12, "bookmark": 13,
   ]
 
   /// The newest end of each bond, as its stamp and offset.

@@ -71,7 +71,7 @@ func someTextsAreNoUsers(_ name: String) { #expect(UserID(name) == nil) }
   let events = (0..<60_000).map { traffic.event($0).event }
   let byHand: [EventType] = [
     .report, .hide, .unhide, .markRead, .takeDown, .restore, .suspend, .unsuspend, .dismiss, .lock, .unlock,
-    .acceptFollower, .removeFollower, .limitReplies, .muteThread, .unmuteThread, .bookmark, .unsave,
+    .acceptFollower, .removeFollower, .dismissSuggestion, .limitReplies, .muteThread, .unmuteThread, .bookmark, .unsave,
   ]
   #expect(!events.contains { $0.user == 7 || $0.other == 7 })
   #expect(Set(events.map(\.type)) == Set(EventType.allCases).subtracting(byHand))

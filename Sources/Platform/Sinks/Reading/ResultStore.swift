@@ -16,17 +16,11 @@ package protocol ResultStore: Sendable {
   func errors(of sink: Sink) -> SinkErrors
   func rebuild(_ sink: Sink) throws(DatabaseError) -> Int
   func skip(_ sink: Sink, _ partition: PartitionName) throws(DatabaseError) -> Int64?
-  /// All authors of the model for recommendations, and the weights of those that are `wanted`.
-  func model(wanted: [UserID]) throws(DatabaseError) -> StoredModel
-  func replaceModel(_ model: ItemModel, _ authors: [UserID]) throws(DatabaseError)
+  /// A number that changes with each training of the model for recommendations. Nil if there is no model.
+  func modelVersion() throws(DatabaseError) -> Int64?
+  func model() throws(DatabaseError) -> StoredModel
+  /// Replaces both parts of the `StoredModel` in one transaction.
+  func replaceModel(_ model: ItemModel, _ authors: [UserID], ranking: [UInt8]) throws(DatabaseError)
   /// Shuts earlier releases out, because they would ignore a lock. It does nothing to sealed results.
   func seal() throws(DatabaseError)
-}
-
-package struct StoredModel {
-  package var authors: [UserID] = []
-  /// For each author of the model, a `Float`.
-  package var weights: [UserID: [UInt8]] = [:]
-
-  package init(authors: [UserID] = []) { self.authors = authors }
 }

@@ -40,8 +40,12 @@ public final class SocialReader: Sendable {
 
   package let store: any ResultStore
   let threadMemory = ThreadMemory()
+  package let modelMemory: ModelMemory
 
-  package init(store: any ResultStore) { self.store = store }
+  package init(store: any ResultStore, modelMemory: ModelMemory = ModelMemory()) {
+    self.store = store
+    self.modelMemory = modelMemory
+  }
 
   /// `partitions`: nil for all.
   public func progress(

@@ -74,7 +74,7 @@ package struct ResultTable: Sendable {
 
   /// The target of a bond.
   static let bondTarget = Content.target(
-    userKinds: Set([Bond.Kind.follow, .mute, .block, .lock, .acceptance].map(\.rawValue)))
+    userKinds: Set([Bond.Kind.follow, .mute, .block, .lock, .acceptance, .dismissal].map(\.rawValue)))
 
   /// The tables that all sinks have. `ended` and `amend` are for `Precedence`.
   static let common: [ResultTable] = [

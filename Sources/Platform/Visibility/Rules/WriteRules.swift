@@ -7,8 +7,8 @@ extension Event {
     switch action {
     case .post, .comment, .edit, .share, .like, .follow, .profile: true
     case .unshare, .unlike, .delete, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock, .acceptFollower,
-      .removeFollower, .limitReplies, .muteThread, .unmuteThread, .deleteAccount, .report, .hide, .unhide, .markRead,
-      .rule, .view, .click, .save, .bookmark, .unsave, .react, .system:
+      .removeFollower, .dismissSuggestion, .limitReplies, .muteThread, .unmuteThread, .deleteAccount, .report, .hide,
+      .unhide, .markRead, .rule, .view, .click, .save, .bookmark, .unsave, .react, .system:
       false
     }
   }
@@ -42,8 +42,8 @@ extension WriteFacts {
       guard let handle = parts[.handle] else { return nil }
       return isTaken(handle, for: event.user) ? .handleTaken : nil
     case .post, .unshare, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock,
-      .acceptFollower, .removeFollower, .unmuteThread, .deleteAccount, .report, .unhide, .markRead, .view,
-      .click, .save, .bookmark, .unsave, .react, .system:
+      .acceptFollower, .removeFollower, .dismissSuggestion, .unmuteThread, .deleteAccount, .report, .unhide, .markRead,
+      .view, .click, .save, .bookmark, .unsave, .react, .system:
       return nil
     }
   }

@@ -48,8 +48,10 @@ final class AnswerHistory {
     try results.catchUp(LaggingResults.sinks)
     for viewer: UserID? in [nil, 1, 2, 3, 4] { try readPages(as: viewer, isCurrent: true) }
     if people.hasPrivacy {
+      try results.reader.buildModel()
       try stallOnePartition()
       try addPrivateNewcomer()
+      try outdateModel()
     }
     try sender.finish()
   }
@@ -86,6 +88,26 @@ final class AnswerHistory {
     try readPages(as: guest, about: (owner, last.postID), isCurrent: false)
     try results.catchUp([.timeline])
     for viewer in [nil, owner] { try readPages(as: viewer, about: (owner, last.postID), isCurrent: true) }
+  }
+
+  /// The model for recommendations learns of follows, which then end, become private, or lead to a dismissed user.
+  private func outdateModel() throws {
+    story.append("the model for recommendations becomes outdated")
+    let reader: UserID = 21
+    let friend: UserID = 22
+    try write(people.act(reader, .follow(friend)))
+    for other: UserID in [23, 24, 25] { try write(people.act(friend, .follow(other))) }
+    try results.catchUp([.timeline])
+    try results.reader.buildModel()
+    let changes: [(UserID, Event.Action)] = [
+      (reader, .dismissSuggestion(23)), (friend, .unfollow(24)), (friend, .lock), (26, .post(text: "new here")),
+    ]
+    for (user, action) in changes {
+      try write(people.act(user, action))
+      try results.catchUp([.timeline])
+      let expected = results.applied.asked(by: reader.description)
+      try SuggestionCheck(feeds: results.reader.feeds, expected: expected, viewer: reader).run()
+    }
   }
 
   private func startGateway() {

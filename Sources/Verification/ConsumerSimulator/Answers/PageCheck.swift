@@ -44,11 +44,6 @@ struct PageCheck {
     try compare("the requests", requests.map(\.description), expected.requests)
     let followers = try all { try feeds.followers(of: viewer, as: viewer, limit: limit, before: $0) }
     try compare("the own followers", followers.map(\.description), expected.followers(of: "\(viewer)"))
-    let telling = try feeds.recommendations(for: viewer).filter { one in
-      if case .followedBy(let friend) = one.reason, !expected.reads("\(friend)") { return true }
-      return expected.isLocked("\(one.user)")
-    }
-    try compare("recommendations that tell of private accounts", telling.map(\.user.description), [])
   }
 
   private func checkProfile(of user: UserID) throws {
@@ -81,9 +76,7 @@ struct PageCheck {
     try compare("the followed users", feeds.followed(by: user).map(\.description), expected.following)
     try compare("the mutes", feeds.targets(of: user, .mute).map(\.description), expected.targets("mute"))
     try compare("the blocks", feeds.targets(of: user, .block).map(\.description), expected.targets("block"))
-    let people = try feeds.recommendations(for: user).map(\.user.description)
-    try compare(
-      "hidden people in recommendations", people.filter { expected.hides(user: $0) || expected.isAbsent($0) }, [])
+    try SuggestionCheck(feeds: feeds, expected: expected, viewer: user).run()
   }
 
   private func checkInbox(of user: UserID, isCurrent: Bool) throws {
