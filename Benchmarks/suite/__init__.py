@@ -21,6 +21,7 @@ BENCHMARKS = {
     "reads": ("reads", "the processor time of posts for you, people to follow and trends, at two sizes"),
     "posts": ("posts", "the quality of the posts for you"),
     "latency": ("latency", "how long the platform's users wait under load"),
+    "notifications": ("notifications", "the time from an event until the app's webhook has its notification"),
     "scale": ("scale", "an event's bytes and processor time in each part, and what 100 million users would need"),
     "database": ("database", "the platform on PostgreSQL"),
     "import": ("importing", "the time and memory of an import"),

@@ -90,6 +90,11 @@ platform:
     secretName: ""
     key: uri
   hosts: []
+  # Your app's webhook for notifications, and the Secret whose key has the `whsec_...` that signs them.
+  notifications:
+    url: ""
+    secretName: ""
+    key: secret
   # Further options of `streamsocial platform`.
   args: []
   resources:

@@ -34,6 +34,10 @@ spec:
             - --address=0.0.0.0
             - --token-key=/etc/streamsocial/secrets/token-key
             {{- include "streamsocial.hostOptions" (list . "platform" $platform.hosts) | trim | nindent 12 }}
+            {{- with ($platform.notifications).url }}
+            - {{ printf "--notify-url=%s" . | quote }}
+            - --notify-secret=/etc/streamsocial-notifications/secret
+            {{- end }}
             {{- range $platform.args }}
             - {{ quote . }}
             {{- end }}
@@ -52,9 +56,18 @@ spec:
           volumeMounts:
             {{- include "streamsocial.clientMounts" . | nindent 12 }}
             - {name: work, mountPath: /var/lib/streamsocial}
+            {{- if ($platform.notifications).url }}
+            - {name: notifications, mountPath: /etc/streamsocial-notifications, readOnly: true}
+            {{- end }}
       volumes:
         {{- include "streamsocial.clientVolumes" (list . "token-key") | nindent 8 }}
         - {name: work, emptyDir: {}}
+        {{- if ($platform.notifications).url }}
+        - name: notifications
+          secret:
+            secretName: {{ required "platform.notifications.url needs platform.notifications.secretName" $platform.notifications.secretName | quote }}
+            items: [{key: {{ default "secret" $platform.notifications.key | quote }}, path: secret}]
+        {{- end }}
 ---
 apiVersion: v1
 kind: Service
