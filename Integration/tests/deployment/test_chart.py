@@ -142,3 +142,15 @@ def test_a_pod_empties_its_volume_only_after_its_node_was_removed(tmp_path, is_r
     assert os.listdir(tmp_path / "data") == ([] if is_removed else ["posts-0"])
     assert {"node.id=3", "process.roles=broker"} <= set(words)
     assert any(word.endswith(",EXTERNAL://kafka-3.example:30095") for word in words)
+
+
+def test_the_platform_finds_the_secret_of_its_notifications():
+    url = "platform.notifications.url=https://app.example/push"
+    assert "platform.notifications.secretName" in template(EVERYTHING, url).error
+    objects = render(EVERYTHING, url, "platform.notifications.secretName=push")
+    [pod] = [one["spec"] for (_, name), one in pods(objects).items() if name.endswith("-platform")]
+    [volume] = [one for one in pod["volumes"] if one.get("secret", {}).get("secretName") == "push"]
+    [container] = pod["containers"]
+    [folder] = [one["mountPath"] for one in container["volumeMounts"] if one["name"] == volume["name"]]
+    assert f"--notify-secret={folder}/{volume['secret']['items'][0]['path']}" in container["args"]
+    assert "--notify-url=https://app.example/push" in container["args"]
