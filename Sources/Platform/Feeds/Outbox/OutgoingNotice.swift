@@ -117,7 +117,13 @@ extension Inbox {
       var isHeeded = feed.viewer.heeds(told.reaction)
       if flaw("the webhook gets the reactions of hidden people") { isHeeded = true }
       guard isHeeded, !barred.contains(told, in: group) else { return nil }
-      return Notice(kind: group.kind, post: group.post, people: 1, names: [told.reaction.user], newest: told.id)
+      var kind = group.kind
+      if kind == .follow, feed.viewer.isLocked {
+        let ties = try feed.view.ties(for: [told.reaction])
+        if ties.isStillRequest(told.reaction) { kind = .followRequest }
+        guard kind == .followRequest || ties.isAcceptedFollower(told.reaction.user, of: user) else { return nil }
+      }
+      return Notice(kind: kind, post: group.post, people: 1, names: [told.reaction.user], newest: told.id)
     case .mention(let post, let key, let id):
       guard let end = keyEnds[key], id.milliseconds < end else { return nil }
       return Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id)
