@@ -79,8 +79,9 @@ extension PartitionLog {
       try log.compareWithClose(recoveryPoint: recoveryPoint, opener)
     }
     if let mark { log.resume(mark, storedStart: start) }
-    let isChanged = log.epochs.truncate(to: log.logEndOffset)
-    if log.epochs.advanceStart(to: log.logStartOffset) || isChanged || found.firstScanned != nil || damagedEpochs
+    // In this order, a log without records keeps no epoch. The stored one may be older than its deleted records.
+    let isChanged = log.epochs.advanceStart(to: log.logStartOffset)
+    if log.epochs.truncate(to: log.logEndOffset) || isChanged || found.firstScanned != nil || damagedEpochs
       || lacksEpochs
     {
       log.areEpochsUnwritten = true

@@ -230,6 +230,19 @@ import Testing
     #expect(again.epochs == log.epochs && again.doubtfulFrom == Offset(6))
   }
 
+  /// With an old epoch at its end, a follower would be told to cut its log below the high watermark.
+  @Test func aLogWhoseRecordsAreAllDeletedKeepsNoOutdatedEpoch() throws {
+    let disk = MemoryFileSystem()
+    var old = EpochCache()
+    old.assign(.zero, startOffset: .zero)
+    try disk.makeDirectory("log")
+    try disk.replace("log/leader-epoch-checkpoint", with: Array(old.checkpoint.utf8), durable: true)
+    let log = try PartitionLog.open(
+      directory: "log", config: LogConfig(), fileSystem: disk, recoveryPoint: .zero, logStartOffset: Offset(8),
+      wasCleanShutdown: false, now: 0)
+    #expect(log.logEndOffset == Offset(8) && log.latestEpoch == nil)
+  }
+
   /// After a crash, the log's start may be an older one than the first epoch's. Without the epochs of the records that
   /// return, a leader could let followers keep records that were never committed.
   @Test(arguments: [false, true]) func recordsReturnWithTheirEpochs(isScanned: Bool) throws {
