@@ -50,7 +50,7 @@ public final class MemoryFileSystem: FileSystem {
   private var entries: [String: Set<String>] = [:]
   /// Renames that may not be durable yet. As on journaling file systems, a crash undoes a rename completely or not at
   /// all.
-  private var renames: [(from: String, to: String)] = []
+  private var renames: [(from: String, to: String, directory: String)] = []
   private var generation = 0
 
   public init() {}
@@ -85,7 +85,10 @@ public final class MemoryFileSystem: FileSystem {
     listCount += 1
     guard directories.contains(directory) else { throw FileError(.notFound, operation: "list", path: directory) }
     let paths = entries[directory, default: []].filter { $0 != directory && exists($0) }
-    return paths.map { String($0[($0.lastIndex(of: "/").map($0.index(after:)) ?? $0.startIndex)...]) }.sorted()
+    return paths.map { path in
+      guard let slash = path.utf8.lastIndex(of: UInt8(ascii: "/")) else { return path }
+      return String(path[path.utf8.index(after: slash)...])
+    }.sorted()
   }
 
   public func exists(_ path: String) -> Bool { names[path] != nil || directories.contains(path) }
@@ -135,7 +138,7 @@ public final class MemoryFileSystem: FileSystem {
     }
     if writesReplacements, names[to] != nil { file.sync() }
     names[to] = file
-    renames.append((from, to))
+    renames.append((from, to, parent(of: to)))
   }
 
   public func unlink(_ path: String) throws(FileError) {
@@ -146,9 +149,12 @@ public final class MemoryFileSystem: FileSystem {
   public func syncDirectory(_ path: String) throws(FileError) {
     try sync(path)
     guard !ignoresSyncs else { return }
-    for name in entries[path, default: []] { durableNames[name] = names[name] }
-    entries[path] = entries[path]?.filter(exists)
-    renames.removeAll { parent(of: $0.to) == path }
+    for name in entries[path, default: []] {
+      let file = names[name]
+      durableNames[name] = file
+      if file == nil, !directories.contains(name) { entries[path]?.remove(name) }
+    }
+    renames.removeAll { $0.directory == path }
   }
 
   public func space(at path: String) -> DiskSpace? {
@@ -160,7 +166,7 @@ public final class MemoryFileSystem: FileSystem {
   /// Groups the names that were part of connected renames. A crash keeps or undoes each group as a whole.
   private func renamedTogether() -> [String: String] {
     var group: [String: String] = [:]
-    for (from, to) in renames {
+    for (from, to, _) in renames {
       let (first, second) = (group[from] ?? from, group[to] ?? to)
       group[from] = first
       group[to] = first

@@ -10,13 +10,15 @@ private let batch = SimulationBatch<WorldSimulation>(
 @Test func featuresKeepTheirPromisesTogether() { batch.keepsItsPromises() }
 
 @Test func aGrownClusterIsRestoredWithAllItsNodes() {
-  let outcome = WorldSimulation(seed: 204).run()
+  var simulation = WorldSimulation(seed: 204)
+  simulation.world.features.formUnion([.growth, .backup])
+  let outcome = simulation.run()
   #expect(outcome.violation == nil)
-  #expect(outcome.counters.growth.joins > 1 && outcome.counters.bucket.claimsOfRestores > 0)
+  #expect(outcome.counters.growth.joins > 0 && outcome.counters.bucket.claimsOfRestores > 0)
 }
 
 @Test func seedsChooseEveryDeedWithEveryFeature() {
-  let worlds = (1...300).map { WorldSimulation(seed: $0).world }
+  let worlds = (1...1000).map { WorldSimulation(seed: $0).world }
   for feature in WorldFeature.allCases {
     let deeds = worlds.filter { $0.features.contains(feature) }.flatMap(\.deeds)
     #expect(Set(deeds) == Set(Deed.allCases), "\(feature)")

@@ -72,7 +72,7 @@ final class NodeInvariants {
   private var quorumLeaders: [LeaderEpoch: Int] = [:]
   private(set) var image = MetadataImage()
   private(set) var imageEnd = Offset.zero
-  private var images: [Offset: UInt64] = [:]
+  private var images: [Offset: MetadataImage] = [:]
   private var snapshots: [Offset: LeaderEpoch] = [:]
   private var applied: [Int: (life: Int, end: Offset)] = [:]
   private var leaders: [TopicIDPartition: [LeaderEpoch: Int]] = [:]
@@ -144,9 +144,10 @@ final class NodeInvariants {
   }
 
   private func lookAt(_ image: MetadataImage, _ end: Offset, _ index: Int) {
-    let hash = image.contentHash()
-    let known = images.updateValue(hash, forKey: end)
-    require(known == nil || known == hash, "R10: node \(index + 1) has different metadata at \(end)")
+    let known = images.updateValue(image, forKey: end) ?? image
+    // The hash takes longer, but leaves out the offset of the last record.
+    let isSame = known == image || known.contentHash() == image.contentHash()
+    require(isSame, "R10: node \(index + 1) has different metadata at \(end)")
     guard end > imageEnd else { return }
     let before = self.image
     imageEnd = end

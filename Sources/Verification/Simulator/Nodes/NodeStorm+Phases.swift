@@ -15,6 +15,7 @@ extension NodeStorm {
   /// P16 to P20: without faults, the cluster becomes healthy, and every producer gets its responses and can continue.
   func recover() {
     heal()
+    clients.slowness = 1
     // Replicas must agree even if nobody writes any more.
     guard run(for: .seconds(30), until: { producers.allSatisfy(\.isIdle) && isWhole }) else {
       return complain()

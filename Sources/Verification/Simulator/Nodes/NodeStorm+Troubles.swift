@@ -7,6 +7,7 @@ import Wire
 /// Random events: the actions of clients, and faults.
 extension NodeStorm {
   func scheduleDisturbances() {
+    clients.slowness = world.slowness.amidAccidents
     for disturbance in world.disturbances { schedule(disturbance.kind, mean: disturbance.mean) }
   }
 
@@ -324,6 +325,7 @@ extension NodeStorm {
     cluster.narrate("all faults end")
     repair()
     clients.isCalm = true
+    clients.slowness = world.slowness.otherwise
     if world.disturbances.contains(where: { $0.kind == .changeQuotas }) { liftQuotas() }
   }
 

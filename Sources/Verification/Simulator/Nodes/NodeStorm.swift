@@ -31,7 +31,9 @@ final class NodeStorm {
   /// The accidents that have struck.
   var accidents: Set<Accident> = []
   /// Whether accidents pause for a deed of the operator.
-  var isQuiet = false
+  var isQuiet = false {
+    didSet { clients.slowness = isQuiet ? world.slowness.otherwise : world.slowness.amidAccidents }
+  }
   /// The nodes that the operator has stopped.
   var keptDown: Set<Int> = []
   /// False while the nodes live a history that will be given up.
@@ -45,6 +47,7 @@ final class NodeStorm {
   /// At the next event of one of these kinds, the machine loses power.
   var awaitedMoments: Set<NodeDisturbance> = []
   private var quorumLeaderships: [LeaderEpoch?]
+  private var nextLook = Instant.zero
   private var progress = NodeProgress()
   private(set) var traceHash = ContentHash()
 
@@ -115,6 +118,8 @@ final class NodeStorm {
     while invariants.violation == nil, now < end {
       if isDone() { return true }
       cluster.world.run(for: .milliseconds(10)) { invariants.violation != nil }
+      guard now >= nextLook else { continue }
+      nextLook = now + .milliseconds(10 * clients.slowness)
       lookAtNodes()
       lookForStandstill()
     }

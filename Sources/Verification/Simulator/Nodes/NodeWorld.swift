@@ -16,6 +16,8 @@ package struct NodeWorld: Sendable {
   var showsAddresses = false
   /// See `SimulatedNetwork.windowUpdateBytes`.
   var windowUpdateBytes = 1
+  /// The clients' `slowness` during the accidents, and while only the operator acts or waits.
+  var slowness: (amidAccidents: Int64, otherwise: Int64) = (1, 1)
   package var delay: ClosedRange<TimeSpan> = .microseconds(50) ... .microseconds(500)
   /// The probability that a packet is lost and must be sent again.
   package var loss = 0.0

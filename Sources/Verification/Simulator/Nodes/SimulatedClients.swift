@@ -20,12 +20,17 @@ final class SimulatedClients {
   let world: NodeWorld
   /// Whether all faults have ended.
   var isCalm = false
+  /// The factor for the pauses between their requests. Busy clients are what makes a long history costly.
+  var slowness: Int64
+  /// The same for a client whose session or transaction must not time out.
+  var safeSlowness: Int64 { min(4, slowness) }
 
   init(_ cluster: NodeCluster, _ invariants: NodeInvariants, random: RandomSource, _ world: NodeWorld) {
     self.world = world
     self.cluster = cluster
     self.invariants = invariants
     self.random = random
+    slowness = world.slowness.otherwise
     channels = ClientChannels(cluster)
   }
 

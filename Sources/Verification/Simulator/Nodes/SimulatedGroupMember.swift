@@ -31,7 +31,8 @@ final class SimulatedGroupMember {
   }
 
   private func act() {
-    clients.after(.milliseconds(Int64.random(in: 5...25, using: &clients.random))) { [weak self] in self?.act() }
+    let pause = Int64.random(in: 5...25, using: &clients.random) * clients.slowness
+    clients.after(.milliseconds(pause)) { [weak self] in self?.act() }
     guard !isBusy else { return }
     guard let coordinator else { return findCoordinator() }
     guard generation >= 0 else { return join(coordinator) }
@@ -39,7 +40,7 @@ final class SimulatedGroupMember {
     if !isCalm, clients.random.chance(0.003) { return leave(coordinator) }
     let now = clients.cluster.world.time
     if now >= nextHeartbeat {
-      nextHeartbeat = now + .milliseconds(80)
+      nextHeartbeat = now + .milliseconds(80 * clients.safeSlowness)
       heartbeat(coordinator)
     } else if clients.random.chance(0.3), !isCalm || positions != committed {
       commit(positions, coordinator)

@@ -177,7 +177,7 @@ final class SimulatedProducer {
 
   private func rest() {
     isResting = true
-    clients.after(.milliseconds(30)) { [weak self] in
+    clients.after(.milliseconds(30 * clients.slowness)) { [weak self] in
       self?.isResting = false
       self?.sendOn()
     }

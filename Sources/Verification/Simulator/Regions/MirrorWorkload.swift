@@ -13,6 +13,7 @@ final class MirrorWorkload: Workload {
   init(_ storm: NodeStorm, _ conditions: RegionWorld) throws {
     var west = NodeWorld(region: "west", localRetention: conditions.localRetention, seed: storm.seed)
     west.disturbances = storm.world.disturbances.filter { !$0.kind.isWork && !$0.kind.isOrder }
+    if storm.world.hasClients { west.settings += NodeWorld.rareHeartbeats }
     self.storm = storm
     standby = try NodeStorm(west, seed: ~storm.seed, narrates: storm.cluster.narrates, beside: storm)
     if west.hasBucket { standby.workloads.append(BucketWorkload(standby)) }
@@ -42,9 +43,11 @@ final class MirrorWorkload: Workload {
       // Each cluster would apply its retention at other times, so the copies could not be compared.
       pair.east.delete(topic: "brief")
       try history.mendCopies()
+      storm.clients.slowness = storm.world.slowness.amidAccidents
       history.clients.startWriters()
       storm.bucket?.goOn()
     }
+    let tiers = RegionBuckets(pair: pair)
     try history.haveIncident()
     if pair.conditions.ending == .planned {
       try history.switchOver(to: pair.west)
@@ -53,7 +56,7 @@ final class MirrorWorkload: Workload {
     }
     try history.goBack()
     for bucket in buckets { bucket.calmDown() }
-    if pair.conditions.localRetention != nil { try RegionBuckets(pair: pair).check() }
+    if pair.conditions.localRetention != nil { try tiers.check() }
     if pair.counters.cuts > 0 { storm.accidents.insert(.linkOutage) }
     if pair.counters.killedCommands > 0 { storm.accidents.insert(.deed(.interruptCommands)) }
   }

@@ -146,7 +146,8 @@ struct RegionInvariants {
         let (replicas, wanted) = (
           region.replicas(of: place), source.leader(of: place).map { source.batches(of: $0.replica) }
         )
-        return replicas.count == 3 && replicas.allSatisfy { region.batches(of: $0.replica) == wanted }
+        let assigned = replicas.first.flatMap { region.image?.partition($0.replica.id)?.replicas }
+        return replicas.count == assigned?.count && replicas.allSatisfy { region.batches(of: $0.replica) == wanted }
       }
     }
     try pair.calmDown()

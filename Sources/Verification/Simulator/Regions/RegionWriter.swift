@@ -88,6 +88,8 @@ final class RegionWriter {
 
   private func goOn(hasFailed: Bool) {
     if hasFailed { node = (node + 1) % channels.count }
-    region.client.data.plan(after: pause) { [weak self] in self?.write() }
+    // A new writer is quick, because somebody may wait for its first records.
+    let slowness = acknowledged.count < 2 ? 1 : region.storm.clients.slowness
+    region.client.data.plan(after: pause * slowness) { [weak self] in self?.write() }
   }
 }

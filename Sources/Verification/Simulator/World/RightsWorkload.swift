@@ -43,7 +43,7 @@ final class RightsWorkload: Workload {
   }
 
   private func actLater() {
-    storm.clients.after(.milliseconds(100)) { [weak self] in
+    storm.clients.after(.milliseconds(40 * storm.clients.slowness)) { [weak self] in
       guard let self, !storm.isCalm else { return }
       trespass(at: storm.clients.anyNode)
       if random.chance(0.1) { grant() }

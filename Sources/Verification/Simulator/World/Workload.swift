@@ -9,7 +9,7 @@ protocol Workload: AnyObject {
   func begin() throws
   /// Does work that blocks, such as a command, when the accidents have begun.
   func work() throws
-  /// Checks a running node, every ten milliseconds.
+  /// Checks a running node, many times a second.
   func look(at node: Node, _ index: Int)
   /// Ends its own faults and orders, because the operator is about to do a `Deed`.
   func calmDown() throws

@@ -2,13 +2,8 @@
 package enum WorldFeature: Sendable, CaseIterable {
   case tiers, backup, mirror, growth, transactions, compaction, rights, groups, erasure
 
-  /// The share of the seeds that use it. The costly ones are rarer.
-  var probability: Double {
-    switch self {
-    case .mirror, .growth, .erasure: 0.25
-    default: 0.45
-    }
-  }
+  /// Whether it makes a history several times as long.
+  var isCostly: Bool { [.mirror, .growth, .erasure].contains(self) }
 
   /// Whether it has done its work in a history. Only then has it met the history's accidents.
   func hasWorked(_ counters: WorldCounters) -> Bool {

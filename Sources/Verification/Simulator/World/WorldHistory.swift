@@ -46,6 +46,7 @@ struct WorldHistory {
       try tellWorkloads { try $0.finish() }
       storm.judge()
       storm.cluster.client.end()
+      storm.clients.slowness = world.slowness.otherwise
     }
     try tellWorkloads { try $0.conclude() }
   }

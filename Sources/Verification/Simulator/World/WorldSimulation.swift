@@ -34,7 +34,8 @@ package struct WorldSimulation: WorldPreset {
     self.seed = seed
     world = NodeSimulation(seed: seed).world
     world.disturbances = world.disturbances.filter { !$0.kind.isWork }.map { ($0.kind, $0.mean * 2) }
-    world.add(.produce, every: 25)
+    world.settings += NodeWorld.rareHeartbeats
+    world.settings.replace(["replica.lag.time.max.ms=500"], with: ["replica.lag.time.max.ms=1000"])
     world.showsAddresses = true
     world.windowUpdateBytes = 16 << 10
     world.safetyPhase = .seconds(6)
@@ -43,7 +44,13 @@ package struct WorldSimulation: WorldPreset {
       var draw = RandomSource(seed: seed).stream("uses \(name)")
       return draw.chance(probability)
     }
-    world.features = Set(WorldFeature.allCases.filter { isChosen("\($0)", $0.probability) })
+    // The presets have busy clients in every history.
+    let isBusy = isChosen("busy clients", 0.05)
+    world.slowness = (amidAccidents: isBusy ? 1 : 4, otherwise: 10)
+    world.add(.produce, every: isBusy ? 25 : 50)
+    // The costly features share a quarter of the seeds, so that they are rare and still meet each other.
+    let ofCostly = isChosen("costly features", 0.25) ? 0.5 : 0
+    world.features = Set(WorldFeature.allCases.filter { isChosen("\($0)", $0.isCostly ? ofCostly : 0.45) })
     world.deeds = Deed.allCases.filter { isChosen("\($0)", 0.2) }
   }
 
@@ -57,7 +64,7 @@ package struct WorldSimulation: WorldPreset {
     if world.features.contains(.groups) { world.add(.startConsumer, every: 300) }
     if world.features.contains(.rights) { world.settings += RightsWorkload.settings }
     if world.features.contains(.growth) { world.addGrowth(using: &draw) }
-    if world.hasBucket { world.addBucket(using: &draw) }
+    if world.hasBucket { world.addBucket(backupIntervalMilliseconds: 600, using: &draw) }
     if world.features.contains(.mirror) { world.addMirror(seed: seed) }
     world.leaveOutExcludedAccidents()
     return world
@@ -91,6 +98,9 @@ package struct WorldSimulation: WorldPreset {
 }
 
 extension NodeWorld {
+  /// The settings that make idle nodes cheaper.
+  static let rareHeartbeats = ["broker.heartbeat.interval.ms=200"]
+
   var hasBucket: Bool { features.contains(.tiers) || features.contains(.backup) }
   /// For how long brokers leave the bucket alone after all have started. They wait for a heartbeat of its owner.
   var timeToOwnBucket: TimeSpan { .seconds(features.contains(.backup) ? 3 : 12) }

@@ -20,7 +20,7 @@ package struct BucketSimulation: WorldPreset {
     world.features.formUnion([.tiers, .backup])
     world.leaveOutExcludedAccidents()
     (world.codecs, world.topicCodec, world.snapshotDamage, world.safetyPhase) = ([], nil, 0, .seconds(6))
-    world.addBucket(using: &draw)
+    world.addBucket(backupIntervalMilliseconds: 300, using: &draw)
   }
 
   package static let flaws = [
@@ -65,8 +65,8 @@ extension NodeWorld {
     ]
   }
 
-  mutating func addBucket(using draw: inout RandomSource) {
-    settings += bucketSettings(backupIntervalMilliseconds: 300)
+  mutating func addBucket(backupIntervalMilliseconds: Int, using draw: inout RandomSource) {
+    settings += bucketSettings(backupIntervalMilliseconds: backupIntervalMilliseconds)
     settings += [
       "log.roll.ms=\(Int.random(in: 100...600, using: &draw))",
       "log.local.retention.\(draw.chance(0.5) ? "ms" : "bytes")=\(Int.random(in: 0...600, using: &draw))",

@@ -165,7 +165,7 @@ final class BucketWorkload: Workload {
         _ = isSafe(replica)
       }
     }
-    storm.cluster.world.schedule(after: .milliseconds(20)) { [weak self] in self?.look() }
+    storm.cluster.world.schedule(after: .milliseconds(20 * storm.clients.safeSlowness)) { [weak self] in self?.look() }
   }
 
   private func isSafe(_ replica: Node.Replica) -> Bool {
@@ -187,7 +187,8 @@ final class BucketWorkload: Workload {
   // MARK: B3
 
   private func consume() {
-    let again = { [weak self] in self?.storm.clients.after(.milliseconds(30)) { [weak self] in self?.consume() } ?? () }
+    let pause = TimeSpan.milliseconds(30 * storm.clients.slowness)
+    let again = { [weak self] in self?.storm.clients.after(pause) { [weak self] in self?.consume() } ?? () }
     let node = random.chance(0.2) ? storm.clients.anyNode : storm.clients.leader(of: "events", 0) ?? 0
     if let known = read.randomElement(using: &random), random.chance(0.2) {
       return find(known.maxTimestamp, at: node, again)

@@ -12,6 +12,18 @@ import Wire
 struct RegionBuckets {
   let pair: RegionPair
   private var regions: [Region] { [pair.east, pair.west] }
+  /// The names of the pieces that a claim of the bucket has set aside.
+  private var earlierAside: Set<String> = []
+
+  /// Create it before the rejoins.
+  init(pair: RegionPair) {
+    self.pair = pair
+    earlierAside = Set(RegionPair.places.flatMap { piecesAside(of: $0, in: pair.east) }.map(\.name))
+  }
+
+  private func piecesAside(of place: TopicPartition, in region: Region) -> [Piece] {
+    region.leader(of: place).flatMap { region.cluster.manifest(of: $0.replica.id)?.setAside } ?? []
+  }
 
   func check() throws {
     try pair.calmDown()
@@ -64,10 +76,8 @@ struct RegionBuckets {
   }
 
   private func checkCut(of place: TopicPartition, in region: Region) throws {
-    guard case .tail(let fork, _) = region.image?.mark(ofTopic: place.topic)?.cuts[place.partition],
-      let id = region.leader(of: place)?.replica.id
-    else { return }
-    let aside = region.cluster.manifest(of: id)?.setAside ?? []
+    guard case .tail(let fork, _) = region.image?.mark(ofTopic: place.topic)?.cuts[place.partition] else { return }
+    let aside = piecesAside(of: place, in: region).filter { !earlierAside.contains($0.name) }
     try pair.require(aside.allSatisfy { $0.end > fork }, "B8: \(place) has given up pieces below its fork at \(fork)")
   }
 }

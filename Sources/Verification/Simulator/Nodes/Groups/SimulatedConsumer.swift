@@ -59,9 +59,8 @@ final class SimulatedConsumer {
         self.vouched = self.vouched?.intersection(reported) ?? reported
       }
       self.handle(code)
-      self.clients.after(self.clients.random.span(in: .milliseconds(5) ... .milliseconds(70))) { [weak self] in
-        self?.act()
-      }
+      let pause = self.clients.random.span(in: .milliseconds(5) ... .milliseconds(70 * self.clients.safeSlowness))
+      self.clients.after(pause) { [weak self] in self?.act() }
     }
   }
 

@@ -42,7 +42,7 @@ final class FounderHistory {
   private func write() {
     guard isWriting else { return }
     storm.producers.randomElement(using: &storm.chance)?.produce()
-    storm.clients.after(.milliseconds(50)) { [weak self] in self?.write() }
+    storm.clients.after(.milliseconds(50 * storm.clients.safeSlowness)) { [weak self] in self?.write() }
   }
 
   private func insist(_ failure: String, _ order: () -> Void, until isDone: () -> Bool) {

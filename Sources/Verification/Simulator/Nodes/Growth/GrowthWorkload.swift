@@ -167,9 +167,11 @@ final class GrowthWorkload: Workload {
 
   // MARK: the end
 
-  func calmDown() {
-    // Orders that are on their way may still be carried out.
-    storm.run(for: .seconds(4))
+  func calmDown() { settle(after: .seconds(1)) }
+
+  /// - Parameter pause: the time for orders that are on their way.
+  private func settle(after pause: TimeSpan) {
+    storm.run(for: pause)
     if let index = lost, !image.isRetiring(id(index)) {
       lost = nil
       storm.start(index)
@@ -180,7 +182,7 @@ final class GrowthWorkload: Workload {
   /// Ends the faults, and checks that the cluster comes to rest. Then one more broker joins.
   func recover() {
     storm.heal()
-    calmDown()
+    settle(after: .seconds(4))
     guard storm.invariants.violation == nil else { return }
     let last = storm.cluster.hosts.count - 1
     var copying: Instant?

@@ -165,7 +165,9 @@ final class SimulatedTransactor {
         (producer, sequences) = (ProducerIdentity(ProducerID(response.producerId), epoch: response.producerEpoch), [:])
       }
       let mustRaise = !raisesEpoch && client.isInDoubt
-      clients.after(.milliseconds(Int64.random(in: 0...20, using: &clients.random))) { [self] in
+      // A transaction costs as much as dozens of other requests.
+      let longestPause = 20 * clients.slowness * clients.slowness
+      clients.after(.milliseconds(Int64.random(in: 0...longestPause, using: &clients.random))) { [self] in
         if mustRaise { initialize() } else { begin() }
       }
     }

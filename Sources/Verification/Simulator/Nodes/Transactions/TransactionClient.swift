@@ -37,7 +37,9 @@ final class TransactionClient {
     func again() {
       coordinators[target] = nil
       clients.refresh()
-      clients.after(.milliseconds(20)) { self.call(request, version: version, at: target, error: error, done: done) }
+      clients.after(.milliseconds(20 * clients.slowness)) {
+        self.call(request, version: version, at: target, error: error, done: done)
+      }
     }
     find(target) { [self] node in
       guard let node else { return again() }
