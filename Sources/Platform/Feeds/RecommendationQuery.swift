@@ -29,7 +29,7 @@ extension FeedReader {
   /// Users that this user may want to follow, the best first.
   public func recommendations(for user: UserID, limit: Int = 10) throws(DatabaseError) -> [Recommendation] {
     let model = try results.peopleModel()
-    let tastes = try results.tastes(of: user, count: Seeker.longestList)
+    let tastes = try results.tastes(of: user, count: Seeker.mostTastes)
     return try read(as: user, follows: 20_000) { feed throws(DatabaseError) in
       var query = try RecommendationQuery(for: user, feed, model, tastes: tastes, limit: min(max(1, limit), 100))
       return try query.run()

@@ -6,7 +6,7 @@ struct AuthorModel: Sendable {
   private static let fewestFans = 20
   /// These values are from `scripts/benchmark recommendations`.
   private static let lambda = 300.0
-  private static let halfLife = 50.0
+  private static let halfLife = 100.0
 
   /// The most popular first.
   let authors: [Int32]
@@ -27,7 +27,7 @@ struct AuthorModel: Sendable {
     let authors = fans.indices.filter { fans[$0] > 0 }.sorted { fans[$0] > fans[$1] }.prefix(wanted).map(Int32.init)
     let places = Dictionary(uniqueKeysWithValues: zip(authors, 0...))
     var chosen = [[Int]](repeating: [], count: history.count)
-    for taste in history.tastes.reversed() where chosen[Int(taste.user)].count < Seeker.longestList {
+    for taste in history.tastes.reversed() where chosen[Int(taste.user)].count < Seeker.mostTastes {
       if let place = places[taste.target] { chosen[Int(taste.user)].append(place) }
     }
     var choices = SharedChoices(count: authors.count, halfLife: Self.halfLife)
@@ -39,7 +39,7 @@ struct AuthorModel: Sendable {
   func scores(for tastes: [Int32]) -> (lasting: [Float], recent: [Float]) {
     var lasting = [Float](repeating: 0, count: authors.count)
     var recent = lasting
-    for (newer, taste) in tastes.prefix(Seeker.longestList).enumerated() {
+    for (newer, taste) in tastes.prefix(Seeker.mostTastes).enumerated() {
       guard let place = places[taste] else { continue }
       items.row(place).withUnsafeBufferPointer { row in
         Self.add(row, times: 1, to: &lasting)

@@ -64,8 +64,9 @@ package struct FollowHistory: Sendable {
 
 /// The user who asks for people to follow. The lists have the newest first, and may be newer than the graph.
 package struct Seeker: Sendable {
-  /// How many of the follows, of the followers and of the tastes count.
+  /// How many of the follows and of the followers count.
   package static let longestList = 200
+  package static let mostTastes = 400
 
   /// Nil if the graph does not have the user.
   var person: Int32?
