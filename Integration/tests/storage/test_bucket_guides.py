@@ -100,7 +100,8 @@ def test_a_record_goes_into_the_bucket_through_a_restore_and_back_to_the_disk(bu
     # This takes some checks of the retention.
     add_tiered_topic("later")
     at(cluster, "topics", "save", "likes", tmp_path / "likes.jsonl")
-    at(cluster, *untier)
+    assert "later-0 only in the bucket" in run(PROGRAM, *untier, "--data-dir", cluster.directory).error
+    at(cluster, *untier, "--topic", "posts")
     at(cluster, *undo)
     await_empty_disk(cluster, "likes")
     assert cluster.log_size(1, "posts") > 0
