@@ -38,7 +38,7 @@ def test_a_providers_users_write_and_visitors_only_read(start_cluster, provider,
     gateway = GatewayClient(start_cluster(brokers=1, platform=True, options=options).ports.gateway)
     assert status(gateway, token(old, aud=None, client_id="ios", sub="7"), 7) == 200
 
-    for target in ("search?q=hello", "users/7/posts"):
+    for target in ("search?q=hello", "users/7/posts", "for-you"):
         until(lambda target=target: gateway.ask("GET", f"/v1/{target}")[2].get("posts"), 60, "visitors see the post")
     post = gateway.get("/v1/users/7/posts")["posts"][0]["post_id"]
     assert gateway.get(f"/v1/posts/{post}")["post"]["text"] == "hello"

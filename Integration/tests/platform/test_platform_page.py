@@ -496,6 +496,9 @@ def test_posts_and_people_are_recommended(browser, gateway, address, size):
         poem.get_by_role("button", name="Save for later").click()
         page.click("nav a[href='#/saved']")
         expect(words(page)).to_have_text([f"A {size} river"])
+        poem.get_by_label("More").click()
+        poem.get_by_role("button", name="Remove from saved").click()
+        expect(poem).to_have_count(0)
 
         page.click("nav a[href='#/people']")
         suggestion = page.locator("#view .suggested li", has=page.get_by_label(f"Follow {poet}"))

@@ -3,7 +3,7 @@
 
 import { outbox, send, waiting } from "./outbox.js";
 
-const undoes = { unlike: "like", unshare: "share", unfollow: "follow", unmute: "mute", unblock: "block", unhide: "hide", unmute_thread: "mute_thread" };
+const undoes = { unlike: "like", unshare: "share", unsave: "save", unfollow: "follow", unmute: "mute", unblock: "block", unhide: "hide", unmute_thread: "mute_thread" };
 
 /** Recent actions: `like:POST` is true, or false if the like was removed. */
 const recent = new Map();

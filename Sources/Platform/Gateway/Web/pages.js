@@ -30,7 +30,7 @@ export function forYou() {
 }
 
 export function saved() {
-  const all = paged({ path: `users/${pathOf(me())}/saved`, items: (answer) => answer.posts, key: postID, list: make("div", { class: "posts" }), draw: showPosts, empty: "Choose “Save for later” in a post's menu to keep it here." });
+  const all = paged({ path: `users/${pathOf(me())}/saved`, items: (answer) => answer.posts.map((post) => ({ ...post, saved: true })), key: postID, list: make("div", { class: "posts" }), draw: showPosts, empty: "Choose “Save for later” in a post's menu to keep it here." });
   return { title: "Saved", elements: [make("h2", {}, "Saved posts"), ...all.elements], refresh: all.refresh };
 }
 

@@ -46,12 +46,14 @@ function menu(items) {
   return make("details", { class: "menu", name: "menu", ontoggle }, make("summary", { "aria-label": "More", title: "More" }, icon("more")), list);
 }
 
-function saveButton(id) {
+/** Only the list of saved posts says that a post is saved. */
+function saveButton({ post_id: id, saved }) {
+  const label = () => (isDone("save", id, saved) ? "Remove from saved" : "Save for later");
   function onclick() {
-    act("save", { post_id: id });
-    button.textContent = "Saved";
+    act(isDone("save", id, saved) ? "unsave" : "save", { post_id: id });
+    button.textContent = label();
   }
-  const button = make("button", { type: "button", onclick }, "Save for later");
+  const button = make("button", { type: "button", onclick }, label());
   return button;
 }
 
@@ -115,7 +117,7 @@ export function card(first) {
           action("mute", "Mute the author", () => leave("mute", { target_id: author })),
           action("block", "Block the author", () => confirm(`Block ${nameOf(author)}? You will no longer see each other.`) && leave("block", { target_id: author })),
           menu(() => [
-            saveButton(id),
+            saveButton(shown),
             shown.about && [authorOf(shown.about), shown.keeper].includes(me()) && make("button", { type: "button", onclick: () => leave("hide", { post_id: id }) }, "Hide this reply"),
             withReason("report", { post_id: id }),
             role.isModerator && withReason("take_down", { post_id: id }),
