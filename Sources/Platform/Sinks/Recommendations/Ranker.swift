@@ -28,11 +28,11 @@ package struct Ranker: Sendable, Equatable {
     weights[.common] = 0.4
     weights[.rare] = 0.5
     weights[.third] = 0.3
-    weights[.follower] = 0.5
+    weights[.follower] = 0.2
     weights[.newFollower] = 0.5
-    weights[.links] = -0.4
-    weights[.followers] = 0.3
-    weights[.gained] = 0.2
+    weights[.links] = -0.25
+    weights[.followers] = 0.35
+    weights[.gained] = 0.3
     weights[.made] = 0.1
     weights[.idle] = -0.15
     weights[.posts] = 1
