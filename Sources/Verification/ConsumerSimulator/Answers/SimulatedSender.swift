@@ -73,8 +73,9 @@ final class SimulatedSender {
     }
   }
 
-  /// Ends all faults, and checks that nothing was lost and that the rules are the inbox's. The results must be current.
+  /// Ends all faults, and checks that nothing was lost and that the rules are the inbox's.
   func finish() throws {
+    try results.catchUp(ResultHorizon.sinks)
     for _ in 0..<3 {
       now += 60_000
       try step(failureChance: 0)
