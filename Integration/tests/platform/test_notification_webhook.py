@@ -54,7 +54,7 @@ class App:
 
         def is_done():
             lags = [row["lag"] for row in self.positions().get("offsets", [])]
-            return lags == [0, 0, 0]
+            return set(lags) == {0}
 
         until(is_done, 120, "the sender has finished the log", every=0.3)
 
@@ -242,17 +242,17 @@ def test_machines_on_postgres_share_the_work_and_take_it_over(start_cluster, rec
         until(lambda: all(one.sender()["state"] == "sending" for one in apps), 90, "both have their partitions")
 
         app = apps[0]
-        app.gateway.post(*[post(user, "Hello @ada") for user in range(1, 13)])
+        app.gateway.post(*[post(user, "Hello @ada") for user in range(1, 49)])
         app.finish()
-        assert len(receiver.accepted) == 12
-        assert app.news() == [("ada", "mention", user) for user in range(1, 13)]
+        assert len(receiver.accepted) == 48
+        assert app.news() == [("ada", "mention", user) for user in range(1, 49)]
 
         receiver.status = lambda _: 500
-        app.gateway.post(*[bond("follow", user, "ada") for user in range(1, 13)])
+        app.gateway.post(*[bond("follow", user, "ada") for user in range(1, 49)])
         until(lambda: all(one.sender()["behind_ms"] > 0 for one in apps), 60, "both have follows that wait")
         machines[1].ok("kill", "gateway")
         receiver.status = lambda _: 204
-        assert app.news() == [("ada", "follow", user) for user in range(1, 13)]
+        assert app.news() == [("ada", "follow", user) for user in range(1, 49)]
 
 
 def test_wrong_options_are_refused_before_anything_starts(receiver, tmp_path):
