@@ -59,7 +59,7 @@ def measure(options: argparse.Namespace, report: Report) -> None:
     column = "PostgreSQL" if options.postgres else "SQLite"
     report.add("events per second", events / seconds, column, at_least=0.9 * options.rate)
     report.add("notifications per second", len(delays) / seconds, column)
-    report.add("repeated", len(delays) - len({one.headers["webhook-id"] for one in receiver.accepted}), column)
+    report.add("repeated", len(delays) - len({one.body for one in receiver.accepted}), column)
     report.add("median delay, ms", delays[len(delays) // 2], column)
     report.add("99th percentile, ms", delays[len(delays) * 99 // 100], column, at_most=1000)
     report.add("longest delay, ms", delays[-1], column)

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import threading
+import time
 
 import pytest
 from standardwebhooks import Webhook, WebhookVerificationError
@@ -119,6 +120,17 @@ def test_the_webhook_gets_what_the_inbox_shows(app):
     [message] = app.messages()
     assert (message["data"]["recipient_id"], message["data"]["statement"]) == ("cy", "No greetings")
     assert "judge" not in str(message) and "internal" not in str(message)
+
+
+def test_a_repeated_reaction_keeps_its_id(app):
+    bread, cake = app.publish("ada", "Rye bread"), app.publish("ada", "Plum cake")
+    events = [bond("follow", "bob", "ada"), reaction("share", "bob", bread)]
+    events += [reaction("like", "bob", bread), reaction("like", "bob", cake)]
+    yesterday = (time.time() // 86_400 - 1) * 86_400
+    for second in (1, 2):
+        app.gateway.post(*[event | {"id": new_id(yesterday + second)} for event in events])
+        app.finish()
+    assert [kind for _, kind, _ in app.news()] == ["follow", "like", "like", "share"]
 
 
 def test_notifications_outlast_an_outage_and_a_kill_and_are_judged_again(app, receiver):

@@ -41,7 +41,7 @@ extension WebhookMessage {
   init(_ outgoing: OutgoingNotice) {
     let notice = outgoing.notice
     // Two users can give their events the same id. No offset is a part of it, so it is the same in every copy of the log.
-    let parts = [notice.newest.description, notice.names.first?.description ?? "", outgoing.recipient.description]
+    let parts = [Self.occasion(of: notice), notice.names.first?.description ?? "", outgoing.recipient.description]
     id = "msg_" + Self.digest(of: parts)
 
     var json = JSONWriter()
@@ -68,6 +68,17 @@ extension WebhookMessage {
     json.close("}")
     json.close("}")
     body = json.bytes
+  }
+
+  /// What makes a notification new. Like the inbox, it counts a user's repeated follow, like or share once in a half day.
+  private static func occasion(of notice: Notice) -> String {
+    let halfDay = InboxView.slot(notice.newest)
+    return switch notice.kind {
+    // A request may be accepted between two tries.
+    case .follow, .followRequest: "follow \(halfDay)"
+    case .like, .share: "\(notice.kind.rawValue) \(notice.post?.description ?? "") \(halfDay)"
+    default: notice.newest.description
+    }
   }
 
   /// 32 hexadecimal digits that depend only on these texts.
