@@ -401,3 +401,22 @@ def test_a_user_gets_everything_about_themselves_and_nobody_else_does(start_clus
     assert b"regretted" not in answer.body and b"not hers" not in answer.body
     assert export("--user", 8).status == 403
     assert export("--user", "any").status == 200
+
+
+@pytest.mark.embedded_only
+def test_a_deleted_account_leaves_the_model_for_recommendations(start_cluster):
+    cluster = start_cluster(brokers=1, platform=True)
+    machine = machine_of(cluster)
+
+    def is_in_model():
+        for path in (cluster.directory / "platform" / "recommendations").glob("model.db*"):
+            with contextlib.suppress(FileNotFoundError):
+                if b"leavingfan" in path.read_bytes():
+                    return True
+        return False
+
+    machine.gateway.post({"type": "follow", "user_id": "leavingfan", "target_id": 8})
+    until(is_in_model, 180, "the model has the follow")
+    machine.gateway.post({"type": "account_deleted", "user_id": "leavingfan"})
+    erase(machine)
+    assert not is_in_model()

@@ -108,12 +108,15 @@ final class LocalEraserHost: EraserHost, @unchecked Sendable {
 
   func clean(_ cleaning: ResultCleaning) throws {
     switch options.results {
-    case .files(let directory): try FileCleaning(directory).clean(cleaning)
+    case .files(let directory):
+      try FileCleaning(directory).clean(cleaning)
+      try FileCleaning(directory).removeRanking()
     case .database(let store):
       try store.clean(cleaning, rewritingUpTo: options.isImmediate ? .max : 256 << 20) {
         report("waiting for the end of old transactions in the database")
         try pause(milliseconds: 250)
       }
+      try store.removeRanking()
     }
   }
 }

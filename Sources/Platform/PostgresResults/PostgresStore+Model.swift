@@ -39,6 +39,15 @@ extension PostgresStore {
     }
   }
 
+  /// Removes the copy of the follows, with the bytes of all earlier ones. The next training writes a new one.
+  package func removeRanking() throws(DatabaseError) {
+    let server = try pool.connect(primary: true)
+    guard try hasRanking(server) else { return }
+    server.patienceMilliseconds = .max
+    try server.execute("SET statement_timeout = 0; SET lock_timeout = '60s'")
+    try server.execute("TRUNCATE \(catalog).ranking")
+  }
+
   private func hasRanking(_ server: PostgresConnection) throws(DatabaseError) -> Bool {
     try server.run("SELECT 1 WHERE to_regclass($1::text) IS NOT NULL", "\(catalog).ranking".parameter).count == 1
   }

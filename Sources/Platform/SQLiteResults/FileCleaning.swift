@@ -38,6 +38,19 @@ package struct FileCleaning {
     }
   }
 
+  /// Removes the copy of the follows from the model for recommendations. The next training writes a new one.
+  package func removeRanking() throws(DatabaseError) {
+    let path = FileStore.modelPath(in: directory)
+    do throws(DatabaseError) {
+      let connection = try Connection(path: path, .update, patienceMilliseconds: 60_000)
+      try connection.execute("DROP TABLE IF EXISTS ranking")
+      try connection.removeDeletedBytes()
+    } catch {
+      guard error.isMissing || error.isCorrupt else { throw error }
+      if error.isCorrupt { SinkDirectory.removeDatabase(path) }
+    }
+  }
+
   private var notePath: String { directory + "/erased.json" }
 
   package func lastCleaning() throws(DatabaseError) -> [UInt8] {

@@ -80,7 +80,9 @@ package final class FileStore: ResultStore {
 
   // MARK: - The model for recommendations
 
-  private var modelPath: String { "\(directory)/\(Sink.recommendations.rawValue)/model.db" }
+  static func modelPath(in directory: String) -> String { "\(directory)/\(Sink.recommendations.rawValue)/model.db" }
+
+  private var modelPath: String { Self.modelPath(in: directory) }
 
   package func modelVersion() throws(DatabaseError) -> Int64? {
     try readModel { file throws(DatabaseError) in try file.integer("SELECT version FROM ranking") }
