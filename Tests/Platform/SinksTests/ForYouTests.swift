@@ -85,6 +85,13 @@ func aHundredFreshAccountsCannotLiftEachOther(_ store: Store, isAppOld: Bool) th
   #expect(authors.indices.filter { authors[$0] == 1 } == [0, 5])
 }
 
+@Test(arguments: Store.allCases) func aFloodOfPostsDoesNotBuryOtherAuthors(_ store: Store) throws {
+  let world = try World(store)
+  let quiet = try world.add(each: users(2...12), .post(text: "quiet"))
+  try world.add(each: Array(repeating: 1, count: 350), .post(text: "loud"))
+  #expect(try Set(world.forYou(nil)).isSuperset(of: quiet))
+}
+
 @Test(arguments: Store.allCases) func pagesNeitherRepeatNorSkipWhileScoresChange(_ store: Store) throws {
   let world = try World(store)
   try world.establish()

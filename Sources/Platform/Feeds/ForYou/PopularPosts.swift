@@ -9,6 +9,8 @@ struct PopularPosts: Sendable {
   /// The ages at which one sample ends and the next begins. A burst of posts or likes fills only its own samples.
   private static let boundaryMinutes: [Int64] = [1, 5, 20, 60, 180, 480, 1440, 4320, windowMinutes]
   private static let newestCount = 300
+  private static let floodDepth = 3000
+  private static let postsBehindAFlood = 100
   private static let postsOfASample = 30
   private static let likesOfASample = 300
   private static let postsOfAnAuthor = 20
@@ -19,7 +21,7 @@ struct PopularPosts: Sendable {
   private(set) var reactions: [UserID: [Int]] = [:]
   /// The time from which a post is recent. It counts back from the newest post, so a quiet app has some, too.
   private(set) var start: Int64 = 0
-  /// The number of posts and reactions that were judged.
+  /// The number of posts and reactions that were looked at.
   private(set) var work = 0
 
   /// `feed` has no viewer.
@@ -28,7 +30,8 @@ struct PopularPosts: Sendable {
     guard let last = newest.first.map({ min(now, $0.id.milliseconds) }) else { return }
     start = last - Self.windowMinutes * 60_000
     let sampled = try Self.sample(feed.view, newestPost: last, now: now)
-    let recent = Self.varied((sampled + newest).filter { $0.id.milliseconds >= start })
+    let buried = try Self.posts(behind: newest, in: start..<now + 1, feed.view)
+    let recent = Self.varied((sampled + newest + buried).filter { $0.id.milliseconds >= start })
     let posts = try feed.visible(recent).compactMap { $0?.about == nil && $0?.sharedBy == nil ? $0?.post : nil }
 
     var reactors = try feed.view.firstReactors(to: posts, count: Self.reactorsOfAPost)
@@ -43,7 +46,7 @@ struct PopularPosts: Sendable {
       for user in reactors[place] { reactions[user, default: []].append(candidates.count) }
       candidates.append(judged[place])
     }
-    work = recent.count + reactors.joined().count
+    work = max(recent.count, newest.count) + reactors.joined().count
   }
 
   /// The most liked and the newest posts of each period.
@@ -57,6 +60,16 @@ struct PopularPosts: Sendable {
       posts += counts.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.prefix(postsOfASample).map(\.key)
     }
     return try posts + view.newestPosts(in: periods, count: postsOfASample)
+  }
+
+  /// If few authors have written all the newest posts, the last post of some others.
+  private static func posts(behind newest: [PostID], in period: Range<Int64>, _ view: TimelineView)
+    throws(DatabaseError) -> [PostID]
+  {
+    var authors = Set(newest.map(\.author))
+    guard newest.count == newestCount, authors.count < newestCount / 2 else { return [] }
+    let others = try view.newestPosts(in: [period], count: floodDepth).filter { authors.insert($0.author).inserted }
+    return Array(others.prefix(postsBehindAFlood))
   }
 
   /// Each post once, and only the first few of each author.
