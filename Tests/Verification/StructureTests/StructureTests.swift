@@ -232,12 +232,16 @@ private func unseeded(_ file: SourceText) -> [Int] {
 /// Each flaw in shipped code must be in a simulation's list, and the other way round.
 @Test func everyPlantedFlawIsLookedFor() throws {
   func names(after opening: String, in module: String) throws -> Set<String> {
-    Set(
-      try SourceText.files(of: module).flatMap { file in
-        SourceText.withoutComments(file.text).components(separatedBy: opening).dropFirst()
-          .map { $0.drop(while: \.isWhitespace) }.filter { $0.first == "\"" }
-          .map { String($0.dropFirst().prefix { $0 != "\"" }) }
-      })
+    var names: Set<String> = []
+    for file in try SourceText.files(of: module) {
+      for rest in SourceText.withoutComments(file.text).components(separatedBy: opening).dropFirst() {
+        let argument: Substring = rest.drop { $0.isWhitespace }
+        guard argument.first == "\"" else { continue }
+        let name: Substring = argument.dropFirst().prefix { $0 != "\"" }
+        names.insert(String(name))
+      }
+    }
+    return names
   }
   let cluster = reached + ["Takeover", "ClusterQueries", "ClusterErasure", "Redundancy"]
   let platform = ["Social", "Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Feeds", "Erasure"]
