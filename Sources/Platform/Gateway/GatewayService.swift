@@ -69,6 +69,8 @@ final class GatewayService: @unchecked Sendable {
       intake?.releaseHeld()
       streams?.forgetErased(below: deletions.erasedBelow)
       streams?.tick()
+    }
+    probe.afterReading = { [unowned self] in
       if writeTrouble == nil { timekeeper?.tick(reviewing: intake?.handleRaces.tick() ?? []) }
     }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }

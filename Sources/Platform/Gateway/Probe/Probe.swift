@@ -39,6 +39,8 @@ final class Probe {
   var cluster: (producer: GatewayProducer, counts: PartitionCounts)?
 
   var eachSecond: () -> Void = {}
+  /// For other regular queries. Beside the probe's own, each would keep a further connection to the database open.
+  var afterReading: () -> Void = {}
 
   /// Whether the gateway can answer reads, for load balancers.
   var isReadable: Bool { database?.isReadable != false && Sink.allCases.allSatisfy { core.results(of: $0).isReadable } }
@@ -57,7 +59,10 @@ final class Probe {
     timer?.start(after: .zero, every: .milliseconds(1000))
   }
 
-  func close() { timer?.close() }
+  func close() {
+    timer?.close()
+    afterReading = {}
+  }
 
   /// Finds the probe's result among the producer's reports.
   func take(_ reports: [DeliveryReport]) {
@@ -110,6 +115,7 @@ final class Probe {
       self.database = database
       isReading = false
       for reading in readings { take(reading) }
+      afterReading()
     }
   }
 
