@@ -184,7 +184,12 @@ let platform: [Target] = part(
     library(
       "Feeds", ["Primitives", "Sinks", "Visibility", "Social", "Language", "Database", "JSON"], settings: testable),
     library("Language", ["ICU"]),
-    library("Sinks", ["Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc", "JSON", "Signatures"]),
+    library(
+      "Sinks",
+      [
+        "Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc", "JSON",
+        "Signatures",
+      ]),
     library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library("Erasure", ["Sinks", "SQLiteResults", "Database", "Social", "Language", "JSON", "Primitives"]),
     library("BrokerLogs", ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "Records", "JSON", "Primitives"]),
@@ -312,9 +317,8 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial",
       dependencies: [
-        "BrokerProcess", "WebClient", "CRelease", "Eraser", "Erasure", "ClusterErasure", "ClusterQueries", "ClusterConnection",
-        "PostgresResults",
-        "Results",
+        "BrokerProcess", "WebClient", "CRelease", "Eraser", "Erasure", "ClusterErasure", "ClusterQueries",
+        "ClusterConnection", "PostgresResults", "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
         "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover", "Redundancy",
@@ -520,7 +524,8 @@ let testParts: [[Target]] = [
       tests("SimulatorTests", ["Quorum", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
       tests("CheckerTests", ["Checker", "Primitives"]),
       tests(
-        "LabTests", ["Lab", "Checker", "KafkaClient", "KafkaTestCluster", "Sinks", "Social", "CommandLineTool", "JSON"]),
+        "LabTests",
+        ["Lab", "Checker", "KafkaClient", "KafkaTestCluster", "Sinks", "Social", "CommandLineTool", "JSON"]),
       tests("StructureTests", []),
     ]),
   part(
