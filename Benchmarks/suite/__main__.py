@@ -11,11 +11,11 @@ import sys
 import types
 
 from support.meter import OtherWork, describe_machine
-from support.paths import IS_SHIPPED, ROOT
+from support.paths import IS_SHIPPED, PROGRAM, ROOT
 from support.processes import Family
 from support.report import LIMIT_MISSED, Failure, Report
 
-from . import BENCHMARKS
+from . import BENCHMARKS, pages, reports
 from .options import Pace, between
 
 INTERRUPTED = 130
@@ -36,10 +36,15 @@ def parse(name: str, benchmark: types.ModuleType, words: list[str]) -> argparse.
     add("--port", type=between(1024, 65000), help="the first broker's port on 127.0.0.1 (default: a free one)")
     add("--output", default="text", metavar="text|json|FILE", help="a Markdown table, JSON, or both: the JSON in FILE")
     add("--tiny", action="store_true", help="only try the benchmark for some seconds, without Java and limits")
+    add("--write", action="store_true", help="store the report in Benchmarks/reports, and renew the manual's figures")
     if parser.parse_args(words).tiny:
         parser.set_defaults(**benchmark.TINY)
         Pace.is_tiny = True
     options = parser.parse_args(words)
+    if options.write and options.tiny:
+        parser.error("the figures of --tiny mean nothing, so leave out --write")
+    if options.write and getattr(options, "binaries", None):
+        parser.error("the manual has only figures of this checkout's build, so leave out --write or --binaries")
     options.file = None if options.output in ("text", "json") else pathlib.Path(options.output)
     if options.file and (options.file.is_dir() or not os.access(options.file.parent, os.W_OK)):
         parser.error(f"--output: cannot write {options.file}")
@@ -54,11 +59,22 @@ def build_programs() -> None:
         subprocess.run([ROOT / "streamsocial", "--version"], stdout=subprocess.DEVNULL, check=True)
 
 
-def run(benchmark: types.ModuleType, options: argparse.Namespace) -> int:
+def store(words: list[str], version: str, report: Report) -> None:
+    if report.exit_code:
+        print("The run has failed, so its report was not stored.", file=sys.stderr)
+        return
+    stored = reports.of_run(words, version, describe_machine(), report)
+    stored.save()
+    pages.write(reports.load())
+    print(f"Stored Benchmarks/reports/{stored.file_name}, and renewed the manual's figures.", file=sys.stderr)
+
+
+def run(benchmark: types.ModuleType, options: argparse.Namespace, words: list[str]) -> int:
     if sys.platform != "linux":
         raise Failure("the benchmarks need Linux")
     if not getattr(options, "binaries", None):
         build_programs()
+    version = subprocess.check_output([PROGRAM, "--version"], text=True) if options.write else ""
     report, other_work, family = Report(), OtherWork(), Family()
     os.environ.update(family.mark)
     try:
@@ -69,19 +85,24 @@ def run(benchmark: types.ModuleType, options: argparse.Namespace) -> int:
         report.notes.append("This was a tiny run. Its figures mean nothing, and its limits do not count.")
     elif (cores := other_work.cores()) > DISTURBING_CORES:
         report.notes.append(f"Other work took {cores:.2f} cores meanwhile, which distorts the figures.")
-    if not (IS_SHIPPED or options.tiny or getattr(options, "binaries", None)):
+    if not (IS_SHIPPED or options.tiny or options.write or getattr(options, "binaries", None)):
         report.notes.append("This was the quick build. To measure the one that is shipped, set OPTIMIZE_ALL=1.")
     document = json.dumps(report.for_programs(describe_machine()), indent=2)
     print(document if options.output == "json" else report.markdown(describe_machine()))
     if options.file:
         options.file.write_text(document + "\n")
+    if options.write:
+        store(words, version, report)
     return report.exit_code or (LIMIT_MISSED if report.is_missed and not options.tiny else 0)
 
 
 def main(name: str = "--help", *words: str) -> int:
+    if name == "--check":
+        return reports.check(reports.load(), reports.this_release())
     if name not in BENCHMARKS:
         lines = "".join(f"  {one:17}{subject}\n" for one, (_, subject) in BENCHMARKS.items())
         usage = f"Usage: scripts/benchmark NAME [OPTION]...\n\n{lines}\nMore on each: scripts/benchmark NAME --help"
+        usage += "\nWhich stored reports a release must not publish: scripts/benchmark --check"
         if name in ("--help", "-h"):
             print(usage)
             return 0
@@ -95,7 +116,7 @@ def main(name: str = "--help", *words: str) -> int:
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     try:
-        return run(benchmark, options)
+        return run(benchmark, options, [name, *words])
     except (Failure, AssertionError, OSError, subprocess.SubprocessError) as error:
         print(f"{name}: {error}", file=sys.stderr)
         return error.exit_code if isinstance(error, Failure) else 1

@@ -1,4 +1,4 @@
-"""Measures three of our brokers, then three of Apache Kafka, and prints the table of docs/reference/benchmarks.md.
+"""Measures three of our brokers, then three of Apache Kafka. docs/reference/benchmarks.md describes the loads.
 
   KAFKA_HOME=/opt/kafka scripts/benchmark compare
   scripts/benchmark compare --binaries .build/release --binaries OLD --rows spread,eager,full --rounds 5

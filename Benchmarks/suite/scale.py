@@ -7,7 +7,6 @@ Simulated users write through one gateway, with the five consumers on SQLite. No
 import argparse
 import contextlib
 import pathlib
-import re
 import sqlite3
 import time
 
@@ -16,21 +15,18 @@ from support.cluster import Cluster
 from support.gateway import GatewayClient
 from support.load import crowd
 from support.meter import Meter
-from support.paths import PLATFORM, ROOT
-from support.report import Failure, Report, rounded, table
+from support.paths import PLATFORM
+from support.report import Report
 from support.waiting import until
 
 from . import projection
 from .engines import running
 from .latency import offsets
-from .options import WRONG_USAGE, announce, between, paced
+from .options import announce, between, paced
 from .projection import Measured
 
 TINY = {"rate": 100, "seconds": 0.5, "partitions": 3}
 TOPICS = ("user-actions", "content-interactions", "system-events")
-BENCHMARKS_PAGE = ROOT / "docs/reference/benchmarks.md"
-GROWTH_PAGE = ROOT / "docs/internals/growth.md"
-MEASURED_HEAD = "for an event"
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -38,7 +34,6 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--rate", type=between(1, 10**6), default=2920, help="of `traffic`, whose users' profiles add a fifth (2920)")
     add("--partitions", type=between(1, 10_000), default=48, help="of the two large topics (48)")
     add("--seconds", type=between(0.1, 3600, float), default=30, help="of load (30)")
-    add("--write", action="store_true", help="put both tables into the manual")
 
 
 def meters(cluster: Cluster) -> dict[str, Meter]:
@@ -112,36 +107,10 @@ def run(options: argparse.Namespace) -> Measured:
     } | {name: 1e6 * grown[name] / events for name in times}
 
 
-def read_table(page: str, head: str) -> re.Match[str]:
-    """The table whose first cell is `head`."""
-    if not (found := re.search(rf"^\| {re.escape(head)} .*\n(\|.*\n)+", page, re.MULTILINE)):
-        raise Failure(f"the manual has no table that begins with {head!r}")
-    return found
-
-
-def published() -> Measured:
-    """The figures in the manual."""
-    lines = read_table(BENCHMARKS_PAGE.read_text(), MEASURED_HEAD)[0].splitlines()[2:]
-    rows = ([cell.strip() for cell in line.split("|")[1:-1]] for line in lines)
-    return {name: float(figure.replace(",", "")) for name, figure in rows}
-
-
-def replace_table(file: pathlib.Path, head: str, text: str) -> None:
-    page = file.read_text()
-    start, end = read_table(page, head).span()
-    file.write_text(f"{page[:start]}{text}\n{page[end:]}")
-
-
 def measure(options: argparse.Namespace, report: Report) -> None:
-    if options.write and options.tiny:
-        raise Failure("the figures of --tiny mean nothing, so leave out --write", WRONG_USAGE)
     measured = run(options)
     for name, value in measured.items():
         report.add(name, value)
-    if options.write:
-        rows = [(name, rounded(value)) for name, value in measured.items()]
-        replace_table(BENCHMARKS_PAGE, MEASURED_HEAD, table([(MEASURED_HEAD, "measured"), *rows]))
-        # With the rounded figures, everybody can repeat the computation.
-        measured = published()
-        replace_table(GROWTH_PAGE, projection.HEAD, projection.markdown(measured))
-    report.notes.append(projection.markdown(measured))
+    # The manual has this table on the page on growth.
+    if not options.write:
+        report.notes.append(projection.markdown(measured))

@@ -26,6 +26,8 @@ PREVIOUS_RELEASE = "072ce4f3"
 FOLDER = ROOT / ".build" / "check-release"
 # What a check's result depends on.
 CODE = ("Package.swift", "streamsocial", "compose.yaml", ".dockerignore", "Sources", "Integration", "scripts", "deploy")
+# This check runs each time, so that a new report of a benchmark does not make all other checks run again.
+FIGURES = "figures"
 INTERRUPTED = 130
 
 
@@ -38,6 +40,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
     # It also fails if a kind of event, or a pair of feature and accident, was never reached.
     simulate = "scripts/simulate --complete"
     return {
+        FIGURES: "scripts/benchmark --check",
         "flaws": "scripts/simulate --flaws",
         "seeds-world": f"{simulate} --world --seeds 2000",
         "seeds-nodes": f"{simulate} --nodes --seeds 1000",
@@ -144,7 +147,7 @@ def main() -> int:
         parser.error(f"there is no check {unknown[0]!r}. These exist: {', '.join(known)}")
     checks = [Check(name, command, code).resumed() for name, command in known.items()]
     chosen = [check for check in checks if check.name in (options.names or known) and not options.list]
-    waiting = [check for check in chosen if options.again or check.result != "passed"]
+    waiting = [check for check in chosen if options.again or check.result != "passed" or check.name == FIGURES]
     if "KAFKA_HOME" not in os.environ and any("KAFKA_HOME" in check.command for check in waiting):
         print("KAFKA_HOME names no folder with Apache Kafka, so the check `applications` will fail.", file=sys.stderr)
     FOLDER.mkdir(parents=True, exist_ok=True)

@@ -94,7 +94,8 @@ class Report:
         ]
         return self.document or {"machine": machine, "rows": rows, "notes": self.notes}
 
-    def markdown(self, machine: str) -> str:
+    def lines(self, machine: str, with_limits: bool = True) -> list[tuple[str, ...]]:
+        """The cells of the table. The first line has the heads."""
         rows = self.rows.values()
         names = list(dict.fromkeys(column for row in rows for column in row.rounds))
         columns = [[machine, *self.rows]]
@@ -107,9 +108,12 @@ class Report:
         if self.has_ratio and len(names) >= 2:
             pairs = ((row.medians.get(names[0]), row.medians.get(names[1])) for row in rows)
             columns.append(["ratio", *(rounded(one / other) if one and other else "" for one, other in pairs)])
-        if any(row.limit for row in rows):
+        if with_limits and any(row.limit for row in rows):
             columns.append(["limit", *(row.limit for row in rows)])
-        return "\n\n".join([table(list(zip(*columns, strict=True)))] * bool(rows) + self.notes)
+        return list(zip(*columns, strict=True))
+
+    def markdown(self, machine: str) -> str:
+        return "\n\n".join([table(self.lines(machine))] * bool(self.rows) + self.notes)
 
 
 def table(lines: Sequence[Sequence[str]]) -> str:

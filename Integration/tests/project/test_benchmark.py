@@ -2,11 +2,11 @@
 
 import json
 import os
-import re
 import shutil
 import signal
 import socket
 import subprocess
+import sys
 
 import pytest
 
@@ -14,6 +14,10 @@ from support.load import Generator
 from support.paths import PROGRAM, RELEASE, ROOT
 from support.report import Failure
 from support.waiting import until
+
+sys.path.append(str(ROOT / "Benchmarks"))
+
+from suite import pages  # noqa: E402
 
 pytestmark = pytest.mark.embedded_only
 
@@ -51,11 +55,10 @@ def labels(table):
 
 def test_the_table_has_the_rows_of_the_manual(compare):
     page = (ROOT / "docs" / "reference" / "benchmarks.md").read_text()
-    first_table = re.search(r"(^\|.*\n)+", page, re.MULTILINE)[0]
     table = output(compare("--tiny"))
-    shown = len(labels(first_table))
-    assert labels(table)[:shown] == labels(first_table)
-    assert all(f"- **{label.split(':')[0][2:].title()}** " in page for label in labels(table)[shown:])
+    assert {f"| {row}" for benchmark, row in pages.HEADLINES.values() if benchmark == "compare"} <= set(labels(table))
+    described = labels(table)[3:]  # After the start and the idle brokers, each row has a load.
+    assert all(f"- **{label.split(':')[0][2:].title()}** " in page for label in described)
     floors = [line.split("|") for line in table.splitlines()[2:] if line.startswith("|") and line.split("|")[3].strip()]
     assert [cells[1].split(":")[0].strip() for cells in floors if float(cells[3]) > 0] == ["full", "spread"]
 

@@ -16,7 +16,7 @@ from support.report import Report
 
 sys.path.append(str(ROOT / "Benchmarks"))
 
-from suite import BENCHMARKS, compare, jit, projection, scale, trial  # noqa: E402
+from suite import BENCHMARKS, compare, jit, trial  # noqa: E402
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 IN_SWIFT = ("sinks", "posts", "recommendations")
@@ -100,12 +100,3 @@ def test_the_meter_sees_what_a_process_has_used_also_after_its_end():
 def test_a_jit_has_settled_only_after_two_quiet_runs_in_a_row():
     assert jit.is_settled([1.5, 0.04, 0.01])
     assert not any(map(jit.is_settled, [[0.01], [0.01, 0.6, 0.01], [0.01, 0.01, 0.6]]))
-
-
-def test_the_page_on_growth_follows_from_the_published_measurements():
-    page = scale.GROWTH_PAGE.read_text()
-    assert scale.read_table(page, projection.HEAD)[0].strip() == projection.markdown(scale.published())
-    # 100 million events a day with 100 bytes each, in three copies.
-    needs = projection.needs(dict.fromkeys(scale.published(), 100) | {projection.ACTIONS_SHARE: 1}, 10**6)
-    assert needs["`user-actions`, kept forever, three copies, TB a year"] == pytest.approx(10.95)
-    assert needs["cores of the brokers then"] == pytest.approx(0.347, abs=0.001)

@@ -41,11 +41,11 @@ def check(tree, *words):
 def test_a_failure_stops_no_other_check_and_only_it_is_repeated(tree):
     (tree / "test-packages.does").write_text("echo no room; exit 1")
     code, calls, text = check(tree)
-    assert (code, calls[0], calls[-1]) == (1, "simulate", "soak")
+    assert (code, calls[:2], calls[-1]) == (1, ["benchmark", "simulate"], "soak")
     (row,) = (line for line in text.splitlines() if "FAILED" in line)
     assert "packages" in row and "no room" in row
     (tree / "test-packages.does").unlink()
-    assert check(tree)[:2] == (0, ["test-packages"])
+    assert check(tree)[:2] == (0, ["benchmark", "test-packages"])
     assert {row["result"] for row in json.loads(check(tree, "--list", "--output", "json")[2])} == {"passed"}
 
 
@@ -59,6 +59,12 @@ def test_a_result_holds_only_for_its_code_and_options(tree):
     code, calls, text = check(tree, "soak")
     assert (code, calls) == (1, ["soak"]) and "code changed" in text
     assert check(tree, "soke")[:2] == (2, [])
+
+
+def test_the_figures_are_checked_each_time(tree):
+    assert check(tree, "figures")[:2] == (0, ["benchmark"])
+    (tree / "benchmark.does").write_text("exit 1")
+    assert check(tree, "figures")[:2] == (1, ["benchmark"])
 
 
 def test_an_interrupted_run_continues(tree):

@@ -1,0 +1,90 @@
+"""Puts the stored reports into the manual. A generated part stands between `<!-- figures: NAME -->` and `<!-- end -->`.
+
+NAME is a benchmark, `others` for the benchmarks without a part of their own, `headlines` or `projection`.
+"""
+
+import pathlib
+import re
+
+from support.paths import ROOT
+from support.report import table
+
+from . import projection
+from .reports import StoredReport
+
+PAGES = [ROOT / "README.md", ROOT / "docs/reference/benchmarks.md", ROOT / "docs/internals/growth.md"]
+PART = re.compile(r"^(<!-- figures: (\S+) -->\n).*?^(?=<!-- end -->$)", re.MULTILINE | re.DOTALL)
+
+# The README's table. For each of its rows: the benchmark, and the row in that benchmark's report.
+HEADLINES = {
+    "start, until a new topic is in sync, s": ("compare", "start: until a new topic is in sync, s"),
+    "memory when idle, with Kafka's default heap, MB": ("compare", "idle: memory, MB"),
+    "cores for 10,000 events a second, with `linger.ms=5`": ("compare", "gentle: cores"),
+    "time in which 99 % of them are acknowledged, ms": ("compare", "gentle: latency p99, ms"),
+    "cores for the same events, with `linger.ms=0`": ("compare", "eager: cores"),
+    "time in which 99 % of those are acknowledged, ms": ("compare", "eager: latency p99, ms"),
+    "writing at full speed, MB/s": ("compare", "bulk: MB/s"),
+    "median pause of writes after `kill -9` of a leader, with few partitions, ms": (
+        "failover",
+        "leader: kill until all partitions acknowledge, ms",
+    ),
+    "pause with 10,000 partitions, s": ("partitions", "10,000 partitions, leader killed: longest wait of a client, s"),
+    "pause if a broker freezes instead, s": ("silent-broker", "longest write, librdkafka, s"),
+}
+OUR_COLUMN = re.compile(r"StreamSocial|embedded|measured")
+KAFKA_COLUMN = re.compile(r"Apache Kafka|kafka")
+
+
+def shown(report: StoredReport) -> str:
+    commit = "" if report.commit == "unknown" else f", commit {report.commit}"
+    parts = [f"`{report.command}`, release {report.release}{commit}, {report.build} build:"]
+    if report.rows:
+        parts.append(table([(report.machine, *report.columns), *((name, *row) for name, row in report.rows.items())]))
+    else:
+        parts.append(f"The machine had {report.machine}.")
+    # A note of several lines is the output of a program.
+    return "\n\n".join(parts + [f"```\n{note}\n```" if "\n" in note else note for note in report.notes])
+
+
+def cell(report: StoredReport, row: str, column: re.Pattern[str]) -> str:
+    return next((text for head, text in zip(report.columns, report.rows[row], strict=True) if column.match(head)), "")
+
+
+def headlines(stored: list[StoredReport]) -> str:
+    """Both figures of a row are from one run: the newest with both engines, or else the newest with ours."""
+    lines = [("three brokers", "StreamSocial", "Apache Kafka", "release")]
+    for label, (benchmark, row) in HEADLINES.items():
+        ours = [one for one in stored if one.benchmark == benchmark and row in one.rows and cell(one, row, OUR_COLUMN)]
+        both = [one for one in ours if cell(one, row, KAFKA_COLUMN)]
+        for report in (both or ours)[:1]:
+            theirs = cell(report, row, KAFKA_COLUMN) or "not measured"
+            lines.append((label, cell(report, row, OUR_COLUMN), theirs, report.release))
+    return table(lines)
+
+
+def projected(stored: list[StoredReport]) -> str:
+    """It uses the rounded figures of the newest report, so that everybody can repeat the computation."""
+    for report in stored:
+        if report.benchmark == "scale":
+            return projection.markdown({name: float(row[0].replace(",", "")) for name, row in report.rows.items()})
+    return "No run of `scripts/benchmark scale` is stored."
+
+
+def renewed(page: str, stored: list[StoredReport]) -> str:
+    names = {part[2] for part in PART.finditer(page)}
+
+    def content(name: str) -> str:
+        if name == "headlines":
+            return headlines(stored)
+        if name == "projection":
+            return projected(stored)
+        if name == "others":
+            return "\n\n".join(shown(report) for report in stored if report.benchmark not in names)
+        return "\n\n".join(shown(report) for report in stored if report.benchmark == name)
+
+    return PART.sub(lambda part: part[1] + (f"\n{text}\n\n" if (text := content(part[2])) else ""), page)
+
+
+def write(stored: list[StoredReport], pages: list[pathlib.Path] = PAGES) -> None:
+    for page in pages:
+        page.write_text(renewed(page.read_text(), stored))

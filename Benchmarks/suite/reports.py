@@ -1,0 +1,98 @@
+"""The stored reports in Benchmarks/reports, from which the manual gets its figures."""
+
+import dataclasses
+import datetime
+import json
+import pathlib
+import re
+import shlex
+
+from support.paths import ROOT
+from support.report import Failure, Report
+
+FOLDER = ROOT / "Benchmarks/reports"
+
+
+@dataclasses.dataclass(frozen=True)
+class StoredReport:
+    """One run as it was printed, and where it came from."""
+
+    command: str
+    release: str
+    # As `--version` shows it, so it may be "unknown" or end with ".modified".
+    commit: str
+    build: str
+    machine: str
+    # In UTC. It is empty if nobody has noted it.
+    time: str
+    columns: list[str]
+    rows: dict[str, list[str]]
+    notes: list[str]
+
+    @property
+    def benchmark(self) -> str:
+        return self.command.split()[1]
+
+    @property
+    def file_name(self) -> str:
+        """Each command has one report."""
+        return "-".join(re.findall(r"[\w.]+", self.command.removeprefix("scripts/benchmark"))) + ".json"
+
+    def save(self, folder: pathlib.Path = FOLDER) -> None:
+        (folder / self.file_name).write_text(json.dumps(dataclasses.asdict(self), indent=2, ensure_ascii=False) + "\n")
+
+    def objections(self, release: str) -> list[str]:
+        """Why this release must not publish the report."""
+        reasons = []
+        if self.release != release:
+            reasons.append(f"it is of release {self.release}")
+        if self.build != "optimized":
+            reasons.append(f"its build is {self.build}")
+        if not re.fullmatch(r"[0-9a-f]{8}", self.commit):
+            reasons.append(f"its commit is {self.commit}")
+        return reasons
+
+
+def of_run(words: list[str], version: str, machine: str, report: Report) -> StoredReport:
+    """Takes the words after `scripts/benchmark`, and what `streamsocial --version` has printed."""
+    if not (found := re.search(r"(\d+\.\d+)\.\d+\+(\S+)\.(\w+)$", version)):
+        raise Failure(f"the programs' version {version.strip()!r} names no build; build them with scripts/build")
+    # The folders of one machine mean nothing to a reader.
+    shown = [re.sub(r"(^|=)\S*/(?=[^/])", r"\1", word) for word in words if word != "--write"]
+    heads, *lines = report.lines(machine, with_limits=False)
+    return StoredReport(
+        command=shlex.join(["scripts/benchmark", *shown]),
+        release=found[1],
+        commit=found[2],
+        build=found[3],
+        machine=machine,
+        time=datetime.datetime.now(datetime.UTC).isoformat(timespec="seconds"),
+        columns=list(heads[1:]),
+        rows={name: cells for name, *cells in lines},
+        notes=list(report.notes),
+    )
+
+
+def load(folder: pathlib.Path = FOLDER) -> list[StoredReport]:
+    """The newest come first."""
+    found = []
+    for file in sorted(folder.glob("*.json"), reverse=True):
+        try:
+            found.append(StoredReport(**json.loads(file.read_text())))
+        except (ValueError, TypeError) as error:
+            raise Failure(f"{file} is no stored report: {error}. Restore it from git, or delete it") from None
+    return sorted(found, key=lambda report: report.time, reverse=True)
+
+
+def this_release() -> str:
+    return str(re.findall(r'NUMBER "(\d+\.\d+)', (ROOT / "Sources/Base/CRelease/release.c").read_text())[0])
+
+
+def check(stored: list[StoredReport], release: str) -> int:
+    """Names each report that this release must not publish. Returns the exit code."""
+    refused = [report for report in stored if report.objections(release)]
+    for report in refused:
+        print(f"Benchmarks/reports/{report.file_name}: {', '.join(report.objections(release))}.")
+        print(f"  Delete it, or measure again: OPTIMIZE_ALL=1 {report.command} --write")
+    print(f"{len(stored) - len(refused)} of {len(stored)} reports are from the optimized build of release {release}.")
+    return int(bool(refused))

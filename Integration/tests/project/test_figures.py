@@ -1,0 +1,100 @@
+"""The manual's figures follow from the stored reports, and a release publishes only its own."""
+
+import dataclasses
+import os
+import subprocess
+import sys
+
+import pytest
+
+from support.paths import ROOT
+from support.report import Report
+
+sys.path.append(str(ROOT / "Benchmarks"))
+
+from suite import pages, projection, reports  # noqa: E402
+
+OPTIMIZED = "streamsocial 0.5.0+1a2b3c4d.optimized\n"
+
+
+def run(command: str, figures: dict[str, float], version: str = OPTIMIZED) -> reports.StoredReport:
+    """A run with the row of idle memory, and a figure for each engine. It misses its limit."""
+    report = Report()
+    report.has_ratio = True
+    for engine, figure in figures.items():
+        report.add("idle: memory, MB", figure, engine, at_most=1)
+    return reports.of_run(command.split(), version, "2 cores", report)
+
+
+def page_with(*names: str) -> str:
+    return "".join(f"Text.\n<!-- figures: {name} -->\nstale\n<!-- end -->\n" for name in names)
+
+
+def words(text: str) -> str:
+    return " ".join(text.split())
+
+
+def test_the_pages_show_the_stored_reports() -> None:
+    stored = reports.load()
+    if os.environ.get("UPDATE_MANUAL"):
+        pages.write(stored)
+    for page in pages.PAGES:
+        text = page.read_text()
+        assert pages.PART.search(text), f"{page} has lost its generated figures"
+        assert text == pages.renewed(text, stored), "renew the pages: UPDATE_MANUAL=1 Integration/run test_figures.py"
+    assert {report.file_name for report in stored} == {file.name for file in reports.FOLDER.iterdir()}
+
+
+def test_a_run_replaces_only_the_report_of_its_own_command(tmp_path) -> None:
+    run("compare --rows idle --write", {"StreamSocial": 70, "Apache Kafka": 700}).save(tmp_path)
+    run("compare --write --rows idle", {"StreamSocial": 80, "Apache Kafka": 800}).save(tmp_path)
+    run("compare --rows start,idle --engines streamsocial", {"StreamSocial": 90}).save(tmp_path)
+    text = words(pages.renewed(page_with("compare"), reports.load(tmp_path)))
+    assert "`scripts/benchmark compare --rows idle`, release 0.5, commit 1a2b3c4d, optimized build" in text
+    assert "| idle: memory, MB | 80 | 800 | 0.100 |" in text
+    assert "| 2 cores | StreamSocial | |" in text and "| idle: memory, MB | 90 |" in text
+    assert [word for word in ("700", "stale", "MISSED") if word in text] == []
+
+
+def test_a_benchmark_without_a_section_is_shown_among_the_others() -> None:
+    stored = [run("compare", {"StreamSocial": 80}), run("posts --data /home/ada/travel", {"measured": 90})]
+    _, compared, others = pages.renewed(page_with("compare", "others"), stored).split("Text.")
+    assert "80" in compared and "90" not in compared
+    assert "`scripts/benchmark posts --data travel`" in others and "80" not in others
+
+
+def test_a_headline_never_joins_figures_of_two_runs() -> None:
+    newer = run("compare --engines streamsocial", {"StreamSocial": 90})
+    older = dataclasses.replace(run("compare", {"StreamSocial": 80, "Apache Kafka 4.3.1": 800}), release="0.4")
+    assert "MB | 80 | 800 | 0.4 |" in words(pages.headlines([newer, older]))
+    assert "MB | 90 | not measured | 0.5 |" in words(pages.headlines([newer]))
+
+
+@pytest.mark.parametrize(
+    ("version", "reason"),
+    [
+        ("0.4.0+1a2b3c4d.optimized", "it is of release 0.4"),
+        ("0.5.0+1a2b3c4d.quick", "its build is quick"),
+        ("0.5.0+1a2b3c4d.modified.optimized", "its commit is 1a2b3c4d.modified"),
+    ],
+)
+def test_a_release_refuses_the_report_of_other_programs(version: str, reason: str, capsys) -> None:
+    good = run("scale", {"measured": 1})
+    assert reports.check([good], "0.5") == 0
+    assert reports.check([good, run("compare", {"StreamSocial": 80}, version)], "0.5") == 1
+    assert f"Benchmarks/reports/compare.json: {reason}.\n" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("option", ["--tiny", "--binaries=old"])
+def test_figures_of_a_tiny_run_or_of_another_build_are_not_stored(option: str) -> None:
+    ended = subprocess.run([ROOT / "scripts/benchmark", "compare", "--write", option], capture_output=True, text=True)
+    assert ended.returncode == 2 and "leave out --write" in ended.stderr
+
+
+def test_the_projection_multiplies_an_event_by_the_users() -> None:
+    """A million users cause 100 million events a day. Each has 100 bytes, in three copies."""
+    names = (projection.ACTION_BYTES, projection.OTHER_BYTES, projection.RESULT_BYTES)
+    times = (projection.BROKERS_TIME, projection.GATEWAY_TIME, projection.CONSUMERS_TIME)
+    needs = projection.needs(dict.fromkeys(names + times, 100) | {projection.ACTIONS_SHARE: 1}, 10**6)
+    assert needs["`user-actions`, kept forever, three copies, TB a year"] == pytest.approx(10.95)
+    assert needs["cores of the brokers then"] == pytest.approx(0.347, abs=0.001)
