@@ -141,3 +141,20 @@ extension World {
   try world.add(1, .delete(post))
   #expect(try world.reader.withUsedIDs(among: [retry, other]) == [EventDigest(of: other)])
 }
+
+@Test(arguments: Store.allCases) func anImportedPostKeepsItsID(_ store: Store) throws {
+  let world = try World(store)
+  let victim = try world.add(2, .post(text: "any opinions?"))
+  let retry = world.event(1, .post(text: "kind words"))
+  var imported = retry
+  imported.isImported = true
+  try world.send(imported)
+  let otherText = Event(id: retry.id, user: 1, .post(text: "cruel words"))
+  let otherPlace = Event(id: retry.id, user: 1, .comment(victim, text: "kind words"))
+  var otherPicture = retry
+  otherPicture.attachments = Array(#"["cruel.png"]"#.utf8)
+  let others = [otherText, otherPlace, otherPicture]
+  #expect(try world.reader.withUsedIDs(among: others + [retry]) == Set(others.map(EventDigest.init(of:))))
+  try world.add(1, .edit(retry.postID, text: "kinder words"))
+  #expect(try world.reader.withUsedIDs(among: [retry, otherPicture]) == [EventDigest(of: otherPicture)])
+}

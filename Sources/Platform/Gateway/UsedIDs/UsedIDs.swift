@@ -6,7 +6,7 @@ import Sinks
 import Social
 
 /// Keeps an event out if another one has its id, because consumers would drop it as a retry. It asks the results only
-/// about ids that are older than its own memory. It runs on the loop's thread.
+/// about ids that its own memory may lack. It runs on the loop's thread.
 final class UsedIDs {
   var recent = RecentIDs()
   /// Nil if the gateway reads the log.
@@ -31,7 +31,7 @@ final class UsedIDs {
     var doubtful: [Event] = []
     for entry in batch.entries {
       guard case .success(let accepted) = entry.result, accepted.event.id != entry.newID else { continue }
-      if accepted.event.claimsItsID, recent.mayLack(accepted.event.id) { doubtful.append(accepted.event) }
+      if isDoubtful(accepted.event, at: batch.timestamp) { doubtful.append(accepted.event) }
     }
     guard !doubtful.isEmpty else { return done(batch) }
     stored.ask(doubtful) { used in
@@ -39,6 +39,12 @@ final class UsedIDs {
       batch.refuse { used?.contains($0) == true ? .idUsed : nil }
       done(batch)
     }
+  }
+
+  /// An id from the past may also be that of an imported post, which the memory never has.
+  private func isDoubtful(_ event: Event, at now: Int64) -> Bool {
+    guard event.claimsItsID else { return false }
+    return recent.mayLack(event.id) || event.makesPost && event.id.milliseconds + 1000 < now
   }
 
   /// Reserves the ids of a request's events, and refuses those that are taken. Returns the uses by the events' places.

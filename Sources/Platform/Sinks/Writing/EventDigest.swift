@@ -26,7 +26,7 @@ package struct EventDigest: Hashable, Sendable {
 
   package func withStoredBytes(_ body: (UnsafeRawBufferPointer) -> Void) { withUnsafeBytes(of: (first, second), body) }
 
-  private static func normalized(_ text: [UInt8]) -> [UInt8] {
+  fileprivate static func normalized(_ text: [UInt8]) -> [UInt8] {
     guard let value = try? JSON(parsing: String(decoding: text, as: UTF8.self)) else { return text }
     return Array(sorted(value).text().utf8)
   }
@@ -43,6 +43,13 @@ package struct EventDigest: Hashable, Sendable {
 extension Event {
   /// Whether the timeline's results keep the event's id with its digest.
   package var claimsItsID: Bool { topic == .userActions && !isImported }
+
+  /// Whether its id becomes that of a post, a comment or a share.
+  package var makesPost: Bool { type == .post || type == .comment || type == .share }
+
+  fileprivate func hasAttachments(_ stored: String?) -> Bool {
+    attachments.map(EventDigest.normalized) == stored.map { EventDigest.normalized(Array($0.utf8)) }
+  }
 }
 
 extension Sink {
@@ -56,12 +63,32 @@ extension SocialReader {
     let events = events.filter(\.claimsItsID)
     guard !events.isEmpty else { return [] }
     let stored = try store.read(.timeline) { rows throws(DatabaseError) in try rows.firstDigests(forIDsOf: events) }
-    var found: Set<EventDigest> = []
+    var found = try withIDsOfOtherPosts(among: events.filter(\.makesPost))
     for case (let event, let first?) in zip(events, stored) {
       let digest = EventDigest(of: event)
       if digest != first, try !isErased(event, leaving: first) { found.insert(digest) }
     }
     return found
+  }
+
+  /// The digests of those events whose ids belong to stored posts with other content. An imported post has left no digest
+  /// to compare. What an edit has replaced does not count, because a retry still has the first version.
+  private func withIDsOfOtherPosts(among events: [Event]) throws(DatabaseError) -> Set<EventDigest> {
+    guard !events.isEmpty else { return [] }
+    let sql = """
+      SELECT about, edited, text, attachments, (SELECT a.attachments FROM amend_row a WHERE a.user = ?1 AND a.id = ?2)
+      FROM post WHERE user = ?1 AND id = ?2
+      """
+    return try store.read(.timeline) { rows throws(DatabaseError) in
+      var found: Set<EventDigest> = []
+      try rows.lookUp(sql, events.map { [$0.user, $0.id] }, isOwn: true) { place, row in
+        let event = events[place]
+        let hasSameText = row.optionalInteger(1) != nil || row.text(2) == event.writing?.text ?? ""
+        let hasSameAttachments = row.optionalText(4) != nil || event.hasAttachments(row.optionalText(3))
+        if row.postID(0) != event.about || !hasSameText || !hasSameAttachments { found.insert(EventDigest(of: event)) }
+      }
+      return found
+    }
   }
 
   /// Whether a digest is that of what erasure has left of this event, after its post's deletion. Rebuilt results have no
