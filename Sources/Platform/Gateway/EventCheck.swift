@@ -1,3 +1,4 @@
+import BrokerLogs
 import Social
 import Visibility
 
@@ -34,6 +35,9 @@ struct EventCheck {
     if let field = PrivacyMark.field(in: bytes, of: event.type) {
       return .failure(.invalid(field, "says that this is not public, but it would be published at once. For a private account, send “lock”"))
     }
+    if event.type == .post, Self.limitsReplies(bytes) {
+      return .failure(.invalid("repliers", "would have no effect here. Leave it out, and send “limit_replies” after the post"))
+    }
     if event.isImported, caller != .anyone {
       return .failure(Refusal(403, "forbidden", "only a server's token may import events", field: "imported"))
     }
@@ -61,6 +65,16 @@ struct EventCheck {
     }
     do throws(EventError) { try ruling.requireUnderstood(bytes) } catch { return Refusal(error) }
     return nil
+  }
+
+  /// Reads give a post the field `repliers`, so an app may well send it with one.
+  private static func limitsReplies(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+    guard UnsafeRawBufferPointer(bytes).has("repliers") else { return false }
+    var wish: Repliers?
+    try? JSONMembers.each(in: bytes) { name, value, _ in
+      if name == "repliers" { wish = Repliers(rawValue: value) }
+    }
+    return wish != nil && wish != .everybody
   }
 
   private static func tooLarge(_ count: Int) -> Refusal {

@@ -26,6 +26,12 @@ private func id(_ offset: Int64) -> String { EventID(milliseconds: now + offset,
     #expect(accepted.route == Route(topic: .userActions, key: Array("7".utf8), partition: 1))
   }
 
+  @Test func aLimitOnRepliesInAPostIsNotIgnored() {
+    #expect(refusal(#"{"type":"post","user_id":7,"text":"hi","repliers":"nobody"}"#)?.field == "repliers")
+    #expect(refusal(#"{"type":"post","user_id":7,"text":"hi","repliers":"everybody"}"#) == nil)
+    #expect(refusal(#"{"type":"post","user_id":7,"text":"repliers","repliers":[8]}"#) == nil)
+  }
+
   @Test func anEventWithoutAnIDGetsOne() throws {
     let accepted = try check(#"{"type":"post","user_id":7,"text":"hi"}"#).get()
     let value = try #require(accepted.value)
