@@ -83,6 +83,7 @@ async function refresh(after = "") {
     try {
       if (!isRoleKnown) {
         await learnRole();
+        if (reading !== mine) return;
         isRoleKnown = true;
         if (role.user && role.user !== me()) return actAs(role.user);
         listen();
