@@ -28,7 +28,13 @@ struct PartitionCheck {
   func run(_ stored: Manifest?, reported: Range<Offset>?) throws -> Result {
     var result: Result
     do throws(ObjectFailure) {
-      if let stored { result = try securePieces(of: stored) } else { result = try rebuild(reported) }
+      if let stored, let rebuilt = try replacement(of: stored, reported) {
+        result = rebuilt
+      } else if let stored {
+        result = try securePieces(of: stored)
+      } else {
+        result = try rebuild(reported)
+      }
     } catch {
       if error.isRefusal { throw RestoreRefusal.refusedByStore(partition.name, reason: error.description) }
       throw error
@@ -36,10 +42,19 @@ struct PartitionCheck {
     let known = max(result.manifest.end, result.lost.last?.upperBound ?? .zero)
     if let end = reported?.upperBound, end > known {
       result.lost.append(known..<end)
+      result.manifest.doubtLeftovers()
       if result.badObjects.isEmpty { result.badObjects = [source.layout.manifest(of: id)] }
       if result.manifest.pieces.isEmpty { result.manifest.advanceStart(to: end) }
     }
     return result
+  }
+
+  /// What replaces a manifest that is older than the reports. Nil unless the pieces have all reported records.
+  private func replacement(of stored: Manifest, _ reported: Range<Offset>?) throws(ObjectFailure) -> Result? {
+    // A manifest that was cut is shorter, but not older.
+    guard let reported, stored.end < reported.upperBound, stored.setAside.isEmpty else { return nil }
+    let result = try rebuild(max(stored.start, reported.lowerBound)..<reported.upperBound)
+    return result.lost.isEmpty && result.manifest.end >= reported.upperBound ? result : nil
   }
 
   /// Makes a lost manifest again. A partition without records has none.

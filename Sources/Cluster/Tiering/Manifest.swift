@@ -108,10 +108,13 @@ package struct Manifest: Equatable, Sendable {
     if flaw("pieces keep the aborts from before a cut") { unrevisedCut = nil }
   }
 
+  /// Lets the next leader set the pieces aside that this manifest does not name, instead of deleting them.
+  package mutating func doubtLeftovers() { provenance.unbrokenSince = nil }
+
   /// Keeps only the pieces that have a tag here, by their numbers. For a restore.
   package mutating func keep(withTags tags: [UInt64: String], keepsAside: Bool) {
     // A damaged piece may still have sound records, so the next leader must not take it for a leftover.
-    if pieces.contains(where: { tags[$0.number] == nil }) { provenance.unbrokenSince = nil }
+    if pieces.contains(where: { tags[$0.number] == nil }) { doubtLeftovers() }
     let hasLostEnd = pieces.last.map { tags[$0.number] == nil } ?? false
     pieces = pieces.compactMap { piece in
       var kept = piece

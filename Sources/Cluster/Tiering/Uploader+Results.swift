@@ -112,6 +112,7 @@ extension Uploader {
   ///
   /// A piece that the manifest does not name can go if its writer is known to have worked on this manifest: then it was
   /// dropped, or its upload was never completed. Older ones may have the last copy of their records, and are set aside.
+  /// So may those that can have replaced a missing piece, because somebody may have put an older manifest back.
   package mutating func listed(_ objects: [(name: String, tag: String)], at now: Instant) -> [String] {
     guard case .claimed(let manifest) = state else { return [] }
     let tags = Dictionary(objects.map { ($0.name, $0.tag) }) { first, _ in first }
@@ -122,9 +123,10 @@ extension Uploader {
     let strays = others.compactMap(Piece.init(strayNamed:)).filter { $0.writer <= epoch }
     var unbrokenSince = manifest.provenance.unbrokenSince ?? epoch
     if flaw("unexplained objects are deleted") { unbrokenSince = .zero }
-    let unexplained = strays.filter { $0.writer < unbrokenSince }
+    let missingEnd = manifest.pieces.last { tags[$0.name] == nil }?.end ?? .zero
+    let unexplained = strays.filter { $0.writer < unbrokenSince || $0.base < missingEnd }
     sweep = unexplained.isEmpty ? .clean(until: now + sweepInterval) : .found(unexplained: unexplained)
-    let leftovers = strays.filter { $0.writer >= unbrokenSince }.map(\.name)
+    let leftovers = strays.filter { $0.writer >= unbrokenSince && $0.base >= missingEnd }.map(\.name)
     guard manifest.setAside.isEmpty, unexplained.isEmpty else { return leftovers }
     return leftovers + others.filter { $0.hasPrefix(Manifest.abandonedPrefix) }
   }

@@ -88,6 +88,21 @@ private let lostMiddle = ["posts-0: offsets 1 to 1 are missing or damaged"]
     #expect(try old.restoredOffsets("posts") == [0, 1, 2])
   }
 
+  @Test func anOlderManifestIsMadeAgainFromThePieces() throws {
+    try old.addTopic("posts")
+    try old.putOlderManifestBack(of: "posts")
+    let findings = try old.restore()
+    #expect(findings.exceptions == [] && findings.partitions[0].badObjects == [old.manifestKey("posts")])
+    #expect(try old.restoredOffsets("posts") == [0, 1, 2])
+  }
+
+  @Test func anOlderManifestDoesNotHideADamagedPiece() throws {
+    try old.addTopic("posts")
+    try old.putOlderManifestBack(of: "posts")
+    old.damage("posts", at: 1)
+    #expect(try old.refusal().findings?.exceptions == ["posts-0: offsets 1 to 2 are missing or damaged"])
+  }
+
   @Test(arguments: 0...2) func aPieceThatIsLostWithItsManifestIsNoticed(offset: Int) throws {
     try old.addTopic("posts")
     old.bucket.objects[old.manifestKey("posts")] = nil

@@ -134,6 +134,14 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
     _ = bucket.perform(.put(manifestKey(topic), manifest.encoded))
   }
 
+  /// Stores the manifest that had only the first piece.
+  func putOlderManifestBack(of topic: String) throws {
+    try changeManifest(of: topic) { manifest in
+      manifest.pieces = [manifest.pieces[0]]
+      manifest.end = manifest.pieces[0].end
+    }
+  }
+
   func manifestKey(_ topic: String) -> String { manifests[topic].map { layout.manifest(of: $0.id) } ?? "" }
 
   func pieceKey(_ topic: String, at offset: Int) -> String {

@@ -158,6 +158,22 @@ private struct Fork {
   #expect(next.setAside.map(\.name) == [precious.name])
 }
 
+@Test func aPieceThatMayHaveReplacedAMissingOneIsSetAside() throws {
+  var cluster = Cluster()
+  let older = try cluster.uploadTenRecords()
+  cluster.removeSegments()
+  var leader = cluster.leader
+  _ = leader.published(older)
+  let merged = Piece(Offset(0)..<Offset(20), writer: leader.epoch, number: 7, now: 0)
+  let deleted = leader.listed([(merged.name, "")], at: .zero)
+  #expect(deleted == [])
+  leader.giveUp(older.pieces[0])
+  guard case .publish(let next) = leader.step(cluster.log, at: .zero, wallClock: 0, pendingBytes: { _ in 0 }) else {
+    return #expect(Bool(false), "no manifest is written")
+  }
+  #expect(next.setAside.map(\.name) == [merged.name])
+}
+
 @Test func aLateUploadDoesNotOutliveTheDeletionOfItsRecords() throws {
   var cluster = Cluster()
   var stored = try cluster.uploadTenRecords()

@@ -109,7 +109,8 @@ final class LeaderUploads {
       case .isNew: done(nil)
       case .adopt(let stored) where log.config.compacts: refill(from: stored, done)
       case .adopt(let stored): tier.adopt(stored, done)
-      case .incomplete where stored == nil: replaceLostManifest(done)
+      // Unless a cut explains what it lacks, a stored manifest may be an older one that somebody has put back.
+      case .incomplete where stored?.setAside.isEmpty ?? true: replaceLostManifest(done)
       case .incomplete: done(missingRecords)
       case .foreign: done(.otherHistory)
       case .abandoned(let stored): takeOver(stored, done)
