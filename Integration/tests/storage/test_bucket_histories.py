@@ -138,8 +138,7 @@ def test_the_backup_is_that_of_the_chosen_history_and_empty_disks_leave_it_alone
 
         cluster.swap_disk(other_disk)
         cluster.up()
-        cluster.await_problem("another history")
-        cluster.run("bucket", "claim", "--set-aside")
+        assert "belongs to this cluster" in cluster.run("bucket", "claim", "--set-aside")
         cluster.add("posts", b"chosen")
         cluster.await_backup()
 
@@ -274,11 +273,19 @@ def test_a_running_cluster_mends_a_bucket_that_has_kept_only_the_records(buckets
         cluster.await_backup()
         lost = {key for key in bucket.objects() if key.endswith(("catalog", "manifest")) or "/settings/" in key}
         assert len(lost) == 4
+        (manifest,) = [key for key in lost if key.endswith("manifest")]
+        older = bucket.ask("GET", f"/{manifest}")
         for key in lost:
             assert bucket.ask("DELETE", f"/{key}") is not None
         cluster.add("posts", b"later")
         until(lambda: lost <= set(bucket.objects()), 90, "the objects are back", every=0.5)
         cluster.await_empty_disks("posts")
+        assert cluster.values("posts") == [b"precious", b"later"]
+
+        cluster.down()
+        assert bucket.ask("PUT", f"/{manifest}", older) is not None
+        cluster.up()
+        cluster.await_backup()
         assert cluster.values("posts") == [b"precious", b"later"]
 
         cluster.down()

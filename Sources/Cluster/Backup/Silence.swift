@@ -57,7 +57,11 @@ extension BucketTool {
     let elections = (([own] + files).map { $0.span(.controllerQuorumFetchTimeoutMs) }.max() ?? .zero) * 4
     let age = TimeSpan.milliseconds(max(0, bench.now().subtracting(clamping: last.writtenAt)))
     if flaw("a restore trusts its clock") { return interval + elections - age }
-    if hasHeartbeat { return min(interval, .seconds(20)) + Owner.stampDelay + elections }
+    if hasHeartbeat {
+      // A cluster that has just started is silent for one heartbeat, and its interval may not be the stored one.
+      let heartbeats = max(Owner.longestHeartbeat, min(interval, Owner.longestHeartbeat * 2))
+      return heartbeats + Owner.stampDelay + elections
+    }
     // A wait of hours is shortened only by what no wrong clock explains.
     let certainSilence = max(.zero, age - Self.clockDoubt)
     return max(min(interval, .seconds(60)), interval - certainSilence) + elections

@@ -11,6 +11,8 @@ package struct Owner: Equatable, Sendable {
 
   /// The time after which a running cluster's metadata has grown, so that its next stamp is a new one.
   package static let stampDelay = TimeSpan.seconds(2)
+  /// The longest time between two renewals of the stamp.
+  package static let longestHeartbeat = TimeSpan.seconds(10)
 
   package init(_ stamp: Stamp, writtenAt: Int64?) {
     self.stamp = stamp

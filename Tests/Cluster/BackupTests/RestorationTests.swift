@@ -110,6 +110,18 @@ import Wire
     #expect(try old.refusal() == .stillRuns(cluster: "old"))
   }
 
+  @Test func aClusterThatHasJustStartedWithALongerIntervalIsNotTakenOver() throws {
+    let old = try OldCluster()
+    old.bucket.objects["old/reports/1"] = nil
+    _ = old.bucket.perform(.put("old/owner", [1]))
+    let firstWrite = old.now + 12_000
+    old.failure = { [unowned old] _ in
+      if old.now > firstWrite { _ = old.bucket.perform(.put("old/owner", [2])) }
+      return nil
+    }
+    #expect(try old.refusal() == .stillRuns(cluster: "old"))
+  }
+
   @Test func anIdleOldReleaseWithoutABackupIsNotTakenOver() throws {
     let old = try OldCluster()
     try old.addTopic("posts")

@@ -157,8 +157,8 @@ final class BackupRounds {
   var status: BucketReport {
     let figures = figures
     var status = BucketReport()
-    // −1 means that the size is unknown.
-    status.storedBytes = Int64(figures.storedBytes ?? -1)
+    // −1 means that the size is unknown. Until then, the broker may still find another history.
+    status.storedBytes = tiers.ownership == .unknown ? -1 : Int64(figures.storedBytes ?? -1)
     status.pendingRecords = figures.pendingRecords
     (status.backupLag, status.backupInterval) = (
       figures.backupLag ?? -1, tiers.backsUp ? tiers.interval.milliseconds : -1

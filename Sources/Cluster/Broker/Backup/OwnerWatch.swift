@@ -28,7 +28,7 @@ final class OwnerWatch {
 
   private var bucket: Bucket { tiers.bucket }
   private var cluster: ClusterView { data.cluster }
-  private var heartbeat: TimeSpan { min(tiers.interval / 2, .seconds(10)) }
+  private var heartbeat: TimeSpan { min(tiers.interval / 2, Owner.longestHeartbeat) }
 
   init(_ tiers: Tiers, _ data: DataLoop, _ barrier: MetadataBarrier) {
     self.tiers = tiers
@@ -73,7 +73,8 @@ final class OwnerWatch {
   /// Whether this process may have started on a fresh snapshot of a cluster that has not renewed its stamp since.
   private func mayStillRun(_ owner: Owner, askedAt: Instant) -> Bool {
     guard tiers.ownership != .own, owner.writtenAt != nil, owner.stamp.term != cluster.stamp.term else { return false }
-    return askedAt < startedAt + Owner.stampDelay + heartbeat
+    // No cluster has run with a restore's stamp, which has no metadata.
+    return owner.stamp.end > .zero && askedAt < startedAt + Owner.stampDelay + heartbeat
   }
 
   /// Calls `next` with the owner and its object's tag. Calls `done` after a failure.

@@ -27,7 +27,7 @@ enum BucketClaim {
     examples: [Example("streamsocial bucket claim --set-aside", "backs this cluster up from now on")]
   ) { arguments in
     let commands = try NodeCommands(arguments)
-    let reports = try await Self.reports(commands)
+    let reports = try await Self.firstFindings(commands)
     guard !reports.isEmpty else {
       throw ClusterError(.notPossible, "this cluster has no bucket. To give it one, see docs/guides/bucket.md")
     }
@@ -54,6 +54,18 @@ enum BucketClaim {
         "The bucket belongs to this cluster, and its backup begins. To see its age: \(commands.place.command("status"))"
     )
     return .success
+  }
+
+  /// The reports, once the brokers have looked into the bucket. After a start, that takes some seconds.
+  private static func firstFindings(_ commands: NodeCommands) async throws -> [BucketReport] {
+    var found: [BucketReport] = []
+    try await commands.wait(atMost: .seconds(120)) { _ in
+      found = try await reports(commands)
+      let waiting = found.count { $0.storedBytes < 0 && $0.problems.isEmpty }
+      if waiting == 0 || found.contains(where: { $0.fork != nil }) { return nil }
+      return "Brokers that have not read the bucket yet: \(waiting)"
+    }
+    return found
   }
 
   /// The reports of the running brokers that have a bucket.
