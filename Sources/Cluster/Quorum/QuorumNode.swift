@@ -280,6 +280,10 @@ package final class QuorumNode {
     case .truncated(let offset): log.warn("metadata log truncated", "to=\(offset)")
     case .proposed(let token, let end): proposals.removeValue(forKey: token)?(.success(end))
     case .proposalRefused(let token, let refusal): proposals.removeValue(forKey: token)?(.failure(refusal))
+    case .failed(.truncationBelowHighWatermark(let offset, let committed)):
+      fail(
+        "the leader lacks this node's metadata from offset \(offset) to \(committed). Were only some nodes restored? "
+          + "See docs/guides/refusals.md")
     case .failed(let failure): fail("\(failure)")
     }
   }
