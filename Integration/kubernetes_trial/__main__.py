@@ -7,6 +7,7 @@ import tempfile
 import time
 
 from support.findings import print_pass
+from support.tls import Authority
 
 from . import release, steps
 from .load import Load
@@ -19,13 +20,18 @@ def tell(text: str) -> None:
     print(f"test-kubernetes: {text}", file=sys.stderr, flush=True)
 
 
-def try_chart(authority: pathlib.Path) -> list[tuple[str, str]]:
+def try_chart(folder: pathlib.Path) -> list[tuple[str, str]]:
+    first, second = Authority(folder, "first"), Authority(folder, "second")
+    # The clients outside read their authorities only once.
+    trusted = folder / "trusted.pem"
+    trusted.write_text(first.file.read_text() + second.file.read_text())
+    release.issue_certificate(first)
     tell("installing the chart")
     release.helm("install")
     steps.wait_for_verdict()
-    load, rows = Load(authority), []
+    load, rows = Load(trusted), []
     load.take_longest_pause()
-    for name, is_planned, step in steps.STEPS:
+    for name, is_planned, step in steps.all_steps(second):
         tell(name)
         began = time.monotonic()
         step()
@@ -43,7 +49,7 @@ def main() -> int:
     release.create_volumes(6)
     with tempfile.TemporaryDirectory() as folder, contextlib.closing(release.create_database()):
         try:
-            rows = try_chart(release.create_certificate(pathlib.Path(folder)))
+            rows = try_chart(pathlib.Path(folder))
         except AssertionError as failure:
             print(release.describe_trouble(), file=sys.stderr)
             print(f"FAIL: {failure}")

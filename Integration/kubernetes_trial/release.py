@@ -74,6 +74,13 @@ def brokers() -> dict[str, str]:
     return {pod["metadata"]["name"]: pod["metadata"]["uid"] for pod in pods}
 
 
+def clients() -> dict[str, int]:
+    """How often the container of the dashboard and that of the platform have restarted, by the pod's name."""
+    pods = get("pods", "--selector", "app.kubernetes.io/component in (dashboard,platform)")["items"]
+    staying = [pod for pod in pods if "deletionTimestamp" not in pod["metadata"]]
+    return {pod["metadata"]["name"]: pod["status"]["containerStatuses"][0]["restartCount"] for pod in staying}
+
+
 def secret(key: str) -> str:
     return kubectl("get", "secret", NAME, "--output", f'go-template={{{{index .data "{key}" | base64decode}}}}')
 
@@ -107,18 +114,17 @@ def create_volumes(count: int) -> None:
     kubectl("create", "--filename", "-", given=json.dumps({"apiVersion": "v1", "kind": "List", "items": volumes}))
 
 
-def create_certificate(folder: pathlib.Path) -> pathlib.Path:
-    """A secret like those of cert-manager. Returns the authority's file."""
-    authority = Authority(folder, "company")
-    key, certificate = folder / "tls.key", folder / "tls.crt"
+def issue_certificate(authority: Authority) -> None:
+    """Creates or renews a secret like those of cert-manager."""
+    key, certificate = authority.directory / "tls.key", authority.directory / "tls.crt"
     openssl(
         *("req", "-x509", *FRESH, "-subj", "/O=company", "-CA", authority.file, "-CAkey", authority.key, "-days", 90),
         *("-addext", f"subjectAltName=DNS:*.{NAMESPACE}.svc.cluster.local,IP:{MACHINE}"),
         *("-addext", "basicConstraints=CA:FALSE", "-keyout", key, "-out", certificate),
     )
     files = [f"--from-file={one}" for one in (key, certificate, f"ca.crt={authority.file}")]
-    kubectl("create", "secret", "generic", "certificate", "--type=kubernetes.io/tls", *files)
-    return pathlib.Path(authority.file)
+    words = ("secret", "generic", "certificate", "--type=kubernetes.io/tls", *files)
+    kubectl("apply", "--filename", "-", given=kubectl("create", *words, "--dry-run=client", "--output=json"))
 
 
 def create_database() -> Postgres:

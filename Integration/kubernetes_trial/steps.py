@@ -3,6 +3,7 @@
 import functools
 from collections.abc import Callable
 
+from support.tls import Authority
 from support.waiting import until
 
 from . import release
@@ -43,6 +44,23 @@ def update_all_pods() -> None:
     assert not set(before.values()) & set(brokers().values()), "not all pods were replaced"
 
 
+def renew_authority(authority: Authority) -> None:
+    """The brokers restart afterwards, because only new connections show whom a program trusts."""
+    clients = release.clients()
+    pods = [*brokers(), *clients]
+    release.issue_certificate(authority)
+
+    def all_have_it() -> bool:
+        file = "/etc/streamsocial/secrets/authority.pem"
+        return all(kubectl("exec", pod, "--", "cat", file) == authority.file.read_text() for pod in pods)
+
+    until(all_have_it, 300, "Kubernetes has brought the new authority into every pod", every=3)
+    kubectl("rollout", "restart", f"statefulset/{NAME}")
+    release.wait_for_pods()
+    wait_for_verdict()
+    assert release.clients() == clients, "the dashboard or the platform has restarted"
+
+
 def delete_a_pod_with_its_volume() -> None:
     pod = f"{NAME}-1"
     volume = release.get("pvc", f"data-{pod}")["spec"]["volumeName"]
@@ -76,6 +94,7 @@ def try_to_lose_replicas() -> None:
     expect_refusal("wide needs 4 brokers", lambda: helm("upgrade", {"brokers.replicas": 3}))
     expect_refusal("drained first", lambda: kubectl("scale", "statefulset", NAME, "--replicas", 3))
     expect_refusal("must stay 3", lambda: helm("upgrade", {"brokers.controllers": 1}))
+    expect_refusal("Larger volumes", lambda: helm("upgrade", {"brokers.storage.size": "2Gi"}))
     expect_refusal("one by one", lambda: helm("upgrade", {"tls.secretName": ""}))
     assert brokers() == before
 
@@ -86,13 +105,15 @@ def delete_all_pods() -> None:
     release.wait_for_pods()
 
 
-# Each has its name, and whether it is planned work that should not stop writes.
-STEPS: list[tuple[str, bool, Callable[[], None]]] = [
-    ("update all pods", True, update_all_pods),
-    ("delete a pod with its volume", True, delete_a_pod_with_its_volume),
-    ("from 3 brokers to 5", True, functools.partial(scale, 5)),
-    ("from 5 to 3", True, functools.partial(scale, 3)),
-    ("from 3 to 4", True, functools.partial(scale, 4)),
-    ("changes that are refused", True, try_to_lose_replicas),
-    ("delete all pods at once", False, delete_all_pods),
-]
+def all_steps(next_authority: Authority) -> list[tuple[str, bool, Callable[[], None]]]:
+    """Each has its name, and whether it is planned work that should not stop writes."""
+    return [
+        ("update all pods", True, update_all_pods),
+        ("renew the authority", True, functools.partial(renew_authority, next_authority)),
+        ("delete a pod with its volume", True, delete_a_pod_with_its_volume),
+        ("from 3 brokers to 5", True, functools.partial(scale, 5)),
+        ("from 5 to 3", True, functools.partial(scale, 3)),
+        ("from 3 to 4", True, functools.partial(scale, 4)),
+        ("changes that are refused", True, try_to_lose_replicas),
+        ("delete all pods at once", False, delete_all_pods),
+    ]

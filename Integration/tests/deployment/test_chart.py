@@ -1,7 +1,10 @@
 """The Helm chart, linted and rendered. scripts/test-kubernetes installs it."""
 
+import base64
+import hashlib
 import json
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -121,6 +124,8 @@ def test_settings_keep_their_values():
         ("platform.enabled=true", "platform.database.secretName"),
         ("external.enabled=true", "logins.enabled=true"),
         (f"{EVERYTHING},external.type=LoadBalancer", "external.host"),
+        ("enabled=false", "condition: streamsocial.enabled"),
+        ("ipFamilies={IPv5}", "ipFamilies"),
         ("nameOverride=a.b", "cannot begin the name of a service"),
     ],
 )
@@ -154,3 +159,111 @@ def test_the_platform_finds_the_secret_of_its_notifications():
     [folder] = [one["mountPath"] for one in container["volumeMounts"] if one["name"] == volume["name"]]
     assert f"--notify-secret={folder}/{volume['secret']['items'][0]['path']}" in container["args"]
     assert "--notify-url=https://app.example/push" in container["args"]
+
+
+def test_renewed_secrets_reach_every_container() -> None:
+    """Kubernetes renews no file that is mounted with subPath."""
+    for pod in pods(render(EVERYTHING)).values():
+        for container in pod["spec"].get("initContainers", []) + pod["spec"]["containers"]:
+            assert all(set(mount) <= {"name", "mountPath", "readOnly"} for mount in container["volumeMounts"])
+
+
+def test_the_platform_restarts_only_for_a_new_address_of_its_database(tmp_path: pathlib.Path) -> None:
+    [container] = pods(render(EVERYTHING))["Deployment", "kafka-platform"]["spec"]["containers"]
+    [folder] = [one["mountPath"] for one in container["volumeMounts"] if one["name"] == "database-address"]
+    probe = [word.replace(folder, str(tmp_path)) for word in container["livenessProbe"]["exec"]["command"]]
+    address = "postgresql://social:a%20$b@database/social\n"
+    (tmp_path / "address").write_text(address)
+    assert run(*probe, STREAMSOCIAL_DATABASE=address).code == 0
+    assert run(*probe, STREAMSOCIAL_DATABASE=address.replace("$b", "c")).code == 1
+
+
+def test_the_job_knows_the_password_that_the_chart_makes() -> None:
+    objects = render()
+    secrets = objects["Secret", "kafka"]["data"]
+    checksum = hashlib.sha256(base64.b64decode(secrets["admin-password"])).hexdigest()
+    [container] = pods(objects)["Job", "kafka-prepare"]["spec"]["containers"]
+    assert {"name": "NEW_PASSWORD_CHECKSUM", "value": checksum} in container["env"]
+    assert len(set(secrets.values())) == 4
+
+
+def test_every_service_has_the_families_of_addresses() -> None:
+    objects = render(EVERYTHING, "ipFamilyPolicy=PreferDualStack", "ipFamilies={IPv6,IPv4}")
+    specs = [one["spec"] for (kind, _), one in objects.items() if kind == "Service"]
+    assert {(spec["ipFamilyPolicy"], *spec["ipFamilies"]) for spec in specs} == {("PreferDualStack", "IPv6", "IPv4")}
+
+
+@pytest.mark.parametrize("component", ["brokers", "dashboard", "platform"])
+def test_a_component_gets_its_own_files_variables_and_place(component: str) -> None:
+    variable = {"name": "SSL_CERT_FILE", "value": "/own/ca.crt"}
+    volume = {"name": "own", "secret": {"secretName": "own"}}
+    mount = {"name": "own", "mountPath": "/own"}
+    own = {"env": [variable], "volumes": [volume], "volumeMounts": [mount], "priorityClassName": "high"}
+    own |= {"nodeSelector": {"pool": "own"}, "tolerations": [{"key": "own"}]}
+    shared = {"labels": {"team": "social", "app.kubernetes.io/name": "other"}, "priorityClassName": "low"}
+    shared |= {"nodeSelector": {"pool": "all", "os": "linux"}, "tolerations": [{"key": "all"}]}
+    for pod in pods(render(EVERYTHING, in_json={component: own, "pods": shared})).values():
+        labels, spec = pod["metadata"]["labels"], pod["spec"]
+        is_it = component.startswith(labels["app.kubernetes.io/component"])
+        assert (labels["team"], labels["app.kubernetes.io/name"]) == ("social", "streamsocial")
+        assert spec["priorityClassName"] == ("high" if is_it else "low")
+        assert spec["nodeSelector"] == {"pool": "own" if is_it else "all", "os": "linux"}
+        assert [one["key"] for one in spec["tolerations"]] == (["all", "own"] if is_it else ["all"])
+        [container] = spec["containers"]
+        found = [variable in container["env"], mount in container["volumeMounts"], volume in spec["volumes"]]
+        assert found == [is_it] * 3
+
+
+@pytest.mark.parametrize("spreads_voters", [True, False])
+def test_one_strict_rule_spreads_the_voters_or_else_all_brokers(spreads_voters: bool) -> None:
+    objects = render(EVERYTHING, "brokers.replicas=5", f"racks.spreadVoters={json.dumps(spreads_voters)}")
+    rules = pods(objects)["StatefulSet", "kafka"]["spec"]["topologySpreadConstraints"]
+    [strict] = [rule["labelSelector"] for rule in rules if rule["whenUnsatisfiable"] == "DoNotSchedule"]
+    named = [one["values"] for one in strict.get("matchExpressions", [])]
+    assert named == ([["kafka-0", "kafka-1", "kafka-2"]] if spreads_voters else [])
+
+
+def test_openshift_may_choose_the_user() -> None:
+    values = [f"pods.securityContext.{name}=null" for name in ("runAsUser", "runAsGroup", "fsGroup")]
+    assert "999" not in json.dumps(
+        [pod["spec"]["securityContext"] for pod in pods(render(EVERYTHING, *values)).values()]
+    )
+
+
+@pytest.mark.parametrize("is_enabled", [True, False])
+def test_the_chart_is_an_optional_part_of_another(tmp_path: pathlib.Path, is_enabled: bool) -> None:
+    shutil.copytree(CHART, tmp_path / "charts/streamsocial")
+    needs = [{"name": "streamsocial", "version": "*", "condition": "streamsocial.enabled"}]
+    (tmp_path / "Chart.yaml").write_text(
+        yaml.dump({"apiVersion": "v2", "name": "app", "version": "1.0.0", "dependencies": needs})
+    )
+    values = f"--set=streamsocial.enabled={json.dumps(is_enabled)},streamsocial.nameOverride=kafka"
+    text = ok(HELM, "template", "app", tmp_path, "--kube-version=1.34.0", values).text
+    assert ("kind: StatefulSet" in text) == is_enabled
+
+
+def test_the_values_of_the_previous_chart_are_enough() -> None:
+    """`helm upgrade --reuse-values` has none of the values that came later."""
+    later = ["ipFamilyPolicy", "ipFamilies", "racks.spreadVoters", "brokers.joinDelaySeconds", "pods.labels"]
+    later += [f"{part}.{name}" for part in ("dashboard", "platform") for name in ("env", "volumes", "volumeMounts")]
+    places = ("nodeSelector", "tolerations", "priorityClassName")
+    later += [f"{part}.{name}" for part in ("brokers", "dashboard", "platform") for name in places]
+    later += ["pods.priorityClassName"]
+    old = pods(render(EVERYTHING, *(f"{name}=null" for name in later)))
+    assert old == pods(render(EVERYTHING, "racks.spreadVoters=false")) | {
+        ("Job", "kafka-prepare"): old["Job", "kafka-prepare"]
+    }
+
+
+@pytest.mark.parametrize(("pod", "is_new", "waits"), [(3, True, True), (3, False, False), (2, True, False)])
+def test_only_an_added_broker_waits_for_its_name(tmp_path: pathlib.Path, pod: int, is_new: bool, waits: bool) -> None:
+    for name in ("streamsocial-broker", "sleep"):
+        (tmp_path / name).symlink_to(str(shutil.which("echo")))
+    (tmp_path / "data").mkdir()
+    if not is_new:
+        (tmp_path / "data/meta.properties").touch()
+    [container] = pods(render())["StatefulSet", "kafka"]["spec"]["containers"]
+    variables = {one["name"]: one.get("value", f"kafka-{pod}") for one in container["env"]}
+    variables |= {"VOLUME": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
+    assert subprocess.check_output([CHART / "files/start-node"], env=variables, text=True).startswith("30\n") == waits
+    assert container["startupProbe"]["failureThreshold"] * container["startupProbe"]["periodSeconds"] > 30

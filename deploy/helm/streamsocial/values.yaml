@@ -1,10 +1,15 @@
 # docs/guides/kubernetes.md explains these values.
 
+# As a dependency, the chart also takes `enabled`, for the `condition` in your Chart.yaml.
+
 # The beginning of all objects' names. Empty: the release's name.
 nameOverride: ""
 clusterDomain: cluster.local
 # Empty: made from the namespace and the name. Two clusters that mirror each other need different ids.
 clusterId: ""
+# For all services. Empty: the first family of Kubernetes, be it IPv4 or IPv6. PreferDualStack gives both.
+ipFamilyPolicy: ""
+ipFamilies: []
 
 image:
   repository: streamsocial
@@ -21,6 +26,9 @@ brokers:
   controllers: 3
   # Further lines for server.properties, such as `log.retention.hours: 24`.
   settings: {}
+  # A new broker waits so long before it joins, until name servers and load balancers know it.
+  joinDelaySeconds: 30
+  # A change needs the steps under "Larger volumes" in the guide.
   storage:
     size: 20Gi
     # Empty: the default class.
@@ -40,11 +48,18 @@ brokers:
   volumeMounts: []
   # An existing account for the brokers, for example one with a cloud identity for the bucket.
   serviceAccountName: ""
+  # These add to those in `pods`, or take their place.
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
 
 # Spreads the brokers over the values of this label of Kubernetes' machines, and each partition over these racks.
 racks:
   enabled: false
   label: topology.kubernetes.io/zone
+  # The voters must be in different racks, and the other brokers are spread if possible. If false, all brokers must be
+  # spread evenly, whichever of them vote.
+  spreadVoters: true
 
 tls:
   # A secret with tls.crt and tls.key, for *.NAMESPACE.svc.cluster.local. Empty: no encryption.
@@ -81,6 +96,14 @@ dashboard:
   args: []
   resources:
     requests: {cpu: 50m, memory: 128Mi}
+  # For files and variables that `args` needs.
+  env: []
+  volumes: []
+  volumeMounts: []
+  # These add to those in `pods`, or take their place.
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
 
 platform:
   enabled: false
@@ -99,6 +122,14 @@ platform:
   args: []
   resources:
     requests: {cpu: 100m, memory: 512Mi}
+  # For files and variables that `args` needs.
+  env: []
+  volumes: []
+  volumeMounts: []
+  # These add to those in `pods`, or take their place.
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
 
 # PodMonitors for Prometheus's operator.
 monitor:
@@ -108,10 +139,12 @@ monitor:
 
 # For all pods.
 pods:
+  labels: {}
   annotations: {}
   nodeSelector: {}
   tolerations: []
-  # OpenShift chooses the three numbers itself; set them to null there.
+  priorityClassName: ""
+  # Any numbers will do. OpenShift chooses the three itself; set them to null there.
   securityContext:
     runAsUser: 999
     runAsGroup: 999

@@ -2,14 +2,16 @@
 {{- $labels := include "streamsocial.labels" (list . "broker") | fromYaml | toJson -}}
 {{- $external := .Values.external -}}
 {{- $certificates := dict "tls" .Values.tls.secretName "external-tls" (ternary $external.tlsSecretName "" $external.enabled) -}}
+{{- /* `helm upgrade --reuse-values` leaves out the values that an earlier chart did not have. */ -}}
+{{- $joinDelay := dig "joinDelaySeconds" 30 .Values.brokers | int -}}
 metadata:
-  labels: {{ $labels }}
+  labels: {{ include "streamsocial.podLabels" (list . "broker") }}
   annotations:
     {{- $files := print (include "streamsocial.serverProperties" .) (.Files.Get "files/start-node") }}
     {{- $own := dict "streamsocial/settings" (sha256sum $files) "kubectl.kubernetes.io/default-container" "broker" }}
     {{- merge $own .Values.pods.annotations | toYaml | nindent 4 }}
 spec:
-  {{- include "streamsocial.pod" . | nindent 2 }}
+  {{- include "streamsocial.pod" (list . .Values.brokers) | nindent 2 }}
   {{- if or .Values.racks.enabled .Values.brokers.serviceAccountName }}
   serviceAccountName: {{ .Values.brokers.serviceAccountName | default (include "streamsocial.name" .) | quote }}
   {{- end }}
@@ -25,9 +27,24 @@ spec:
       {{- end }}
   {{- if .Values.racks.enabled }}
   topologySpreadConstraints:
+    {{- /* Kubernetes takes only one strict rule for a label. The voters get it, and they are brokers, too. */}}
+    {{- if .Values.racks.spreadVoters }}
     - topologyKey: {{ .Values.racks.label }}
       maxSkew: 1
       whenUnsatisfiable: DoNotSchedule
+      labelSelector:
+        matchLabels: {{ $labels }}
+        matchExpressions:
+          - key: statefulset.kubernetes.io/pod-name
+            operator: In
+            values:
+              {{- range until (int .Values.brokers.controllers) }}
+              - {{ include "streamsocial.name" $ }}-{{ . }}
+              {{- end }}
+    {{- end }}
+    - topologyKey: {{ .Values.racks.label }}
+      maxSkew: 1
+      whenUnsatisfiable: {{ if .Values.racks.spreadVoters }}ScheduleAnyway{{ else }}DoNotSchedule{{ end }}
       labelSelector: {matchLabels: {{ $labels }}}
   initContainers:
     - name: find-rack
@@ -51,6 +68,7 @@ spec:
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - {name: DOMAIN, value: {{ include "streamsocial.domain" . | quote }}}
         - {name: CONTROLLERS, value: {{ quote .Values.brokers.controllers }}}
+        - {name: JOIN_DELAY_SECONDS, value: {{ quote $joinDelay }}}
         - {name: VOLUME, value: /var/lib/streamsocial}
         {{- if .Values.racks.enabled }}
         - {name: RACK_FILE, value: /tmp/rack}
@@ -65,12 +83,15 @@ spec:
         - {name: FIRST_NODE_PORT, value: {{ quote $external.firstNodePort }}}
         {{- end }}
         {{- end }}
-        {{- range .Values.brokers.env }}
-        - {{ toJson . }}
-        {{- end }}
+        {{- include "streamsocial.entries" .Values.brokers.env | indent 8 }}
       ports:
         - {name: clients, containerPort: 9092}
         - {name: metrics, containerPort: 9404}
+      startupProbe:
+        httpGet: {path: /health/live, port: metrics}
+        periodSeconds: 1
+        timeoutSeconds: 12
+        failureThreshold: {{ add $joinDelay 60 }}
       # Rolling updates and the disruption budget wait for this probe.
       readinessProbe:
         httpGet: {path: /health/in-sync, port: metrics}
@@ -89,9 +110,7 @@ spec:
         - {name: {{ $volume }}, mountPath: /etc/streamsocial/{{ $volume }}, readOnly: true}
         {{- end }}
         {{- end }}
-        {{- range .Values.brokers.volumeMounts }}
-        - {{ toJson . }}
-        {{- end }}
+        {{- include "streamsocial.entries" .Values.brokers.volumeMounts | indent 8 }}
   volumes:
     {{- include "streamsocial.clientVolumes" (list . "node-password") | nindent 4 }}
     {{- range $volume, $secret := $certificates }}
@@ -106,7 +125,5 @@ spec:
           - serviceAccountToken: {path: token}
           - configMap: {name: kube-root-ca.crt}
     {{- end }}
-    {{- range .Values.brokers.volumes }}
-    - {{ toJson . }}
-    {{- end }}
+    {{- include "streamsocial.entries" .Values.brokers.volumes | indent 4 }}
 {{- end }}

@@ -10,6 +10,21 @@
 {{ .Values.existingSecret | default (include "streamsocial.name" .) }}
 {{- end }}
 
+{{/* Random texts for the entries that the chart does not find in its secret. All templates get the same ones. */}}
+{{- define "streamsocial.newSecrets" -}}
+{{- if not (hasKey .Values "newSecrets") -}}
+  {{- $new := dict -}}
+  {{- if not .Values.existingSecret -}}
+    {{- $present := (lookup "v1" "Secret" .Release.Namespace (include "streamsocial.name" .)).data | default dict -}}
+    {{- range list "admin-password" "node-password" "dashboard-token" "token-key" -}}
+      {{- if not (get $present .) }}{{ $_ := set $new . (randAlphaNum 40) }}{{ end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $_ := set .Values "newSecrets" $new -}}
+{{- end -}}
+{{ toJson .Values.newSecrets }}
+{{- end }}
+
 {{/* Not random, because the volumes keep it, and tools such as Argo CD render the chart anew each time. */}}
 {{- define "streamsocial.clusterId" -}}
 {{- $place := printf "%s/%s" .Release.Namespace (include "streamsocial.name" .) -}}
@@ -18,6 +33,11 @@
 
 {{- define "streamsocial.protocol" -}}
 {{ if .Values.logins.enabled }}SASL_{{ end }}{{ if .Values.tls.secretName }}SSL{{ else }}PLAINTEXT{{ end }}
+{{- end }}
+
+{{/* The size and the class of the volumes, which Kubernetes does not let a StatefulSet change. */}}
+{{- define "streamsocial.storage" -}}
+{{ .Values.brokers.storage.size }}{{ with .Values.brokers.storage.className }}/{{ . }}{{ end }}
 {{- end }}
 
 {{/* The voters' own services, which also answer while their brokers catch up. */}}
@@ -42,18 +62,45 @@ labels:
   {{- include "streamsocial.labels" (initial .) | nindent 2 }}
 {{- end }}
 
-{{/* What the specs of all pods have. */}}
+{{/* Takes the root and a component. The chart's own labels win, because its selectors need them. */}}
+{{- define "streamsocial.podLabels" -}}
+{{ merge (include "streamsocial.labels" . | fromYaml) ((first .).Values.pods.labels | default dict) | toJson }}
+{{- end }}
+
+{{/* What the specs of all services have. */}}
+{{- define "streamsocial.addressFamilies" -}}
+{{- with .Values.ipFamilyPolicy }}
+ipFamilyPolicy: {{ . }}
+{{- end }}
+{{- with .Values.ipFamilies }}
+ipFamilies: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The further entries of a list, from the values. */}}
+{{- define "streamsocial.entries" -}}
+{{- range . }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* What the specs of all pods have. Takes the root and the values of a component. */}}
 {{- define "streamsocial.pod" -}}
+{{- $all := (first .).Values.pods -}}
+{{- $own := last . -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-securityContext: {{ toJson .Values.pods.securityContext }}
-{{- with .Values.pods.nodeSelector }}
+securityContext: {{ toJson $all.securityContext }}
+{{- with merge (dict) ($own.nodeSelector | default dict) ($all.nodeSelector | default dict) }}
 nodeSelector: {{ toJson . }}
 {{- end }}
-{{- with .Values.pods.tolerations }}
+{{- with concat ($all.tolerations | default list) ($own.tolerations | default list) }}
 tolerations: {{ toJson . }}
 {{- end }}
-{{- with .Values.image.pullSecrets }}
+{{- with $own.priorityClassName | default $all.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- with (first .).Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}

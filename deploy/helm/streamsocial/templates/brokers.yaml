@@ -7,6 +7,7 @@ metadata:
     streamsocial/controllers: {{ quote .Values.brokers.controllers }}
     streamsocial/cluster-id: {{ include "streamsocial.clusterId" . | quote }}
     streamsocial/protocol: {{ include "streamsocial.protocol" . }}
+    streamsocial/storage: {{ include "streamsocial.storage" . | quote }}
 spec:
   replicas: {{ .Values.brokers.replicas }}
   serviceName: {{ include "streamsocial.name" . }}

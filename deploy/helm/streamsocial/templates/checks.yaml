@@ -3,6 +3,9 @@
 {{- $brokers := .Values.brokers }}
 {{- $external := .Values.external }}
 
+{{- if eq (toString .Values.enabled) "false" }}
+  {{- fail "enabled=false works only in a dependency. Give it `condition: streamsocial.enabled` in your Chart.yaml" }}
+{{- end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" $name) }}
   {{- fail (printf "%q cannot begin the name of a service. Set nameOverride to at most 45 small letters, digits and hyphens, with a letter first" $name) }}
 {{- end }}
@@ -30,6 +33,7 @@
   {{- end }}
 {{- end }}
 
+{{- /* files/prepare-change has these checks, too. Here they also hold with --no-hooks. */}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- $running := .metadata.annotations | default dict }}
   {{- $controllers := get $running "streamsocial/controllers" }}
@@ -39,6 +43,10 @@
   {{- $id := get $running "streamsocial/cluster-id" }}
   {{- if and $id (ne $id (include "streamsocial.clusterId" $)) }}
     {{- fail (printf "clusterId must stay %s, because the volumes have it" $id) }}
+  {{- end }}
+  {{- $storage := get $running "streamsocial/storage" }}
+  {{- if and $storage (ne $storage (include "streamsocial.storage" $)) }}
+    {{- fail (printf "the StatefulSet makes volumes of %s, and Kubernetes cannot change that. Enlarge each claim data-%s-N, run `kubectl -n %s delete statefulset %s --cascade=orphan`, and upgrade again. See \"Larger volumes\" in docs/guides/kubernetes.md" $storage $name $.Release.Namespace $name) }}
   {{- end }}
   {{- $protocol := get $running "streamsocial/protocol" }}
   {{- if and $protocol .spec.replicas (ne $protocol (include "streamsocial.protocol" $)) }}

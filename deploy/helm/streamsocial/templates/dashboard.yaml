@@ -10,11 +10,11 @@ spec:
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ include "streamsocial.podLabels" (list . "dashboard") }}
       annotations:
         {{- include "streamsocial.clientAnnotations" . | nindent 8 }}
     spec:
-      {{- include "streamsocial.pod" . | nindent 6 }}
+      {{- include "streamsocial.pod" (list . .Values.dashboard) | nindent 6 }}
       containers:
         - name: dashboard
           {{- include "streamsocial.container" . | nindent 10 }}
@@ -35,20 +35,24 @@ spec:
             {{- end }}
           env:
             {{- include "streamsocial.clientEnv" . | nindent 12 }}
+            {{- include "streamsocial.entries" .Values.dashboard.env | indent 12 }}
           ports: [{name: web, containerPort: 8080}]
           readinessProbe: {httpGet: {path: /health/live, port: web}, periodSeconds: 3, timeoutSeconds: 3}
           livenessProbe: {httpGet: {path: /health/live, port: web}, timeoutSeconds: 10}
           resources: {{ toJson .Values.dashboard.resources }}
           volumeMounts:
             {{- include "streamsocial.clientMounts" . | nindent 12 }}
+            {{- include "streamsocial.entries" .Values.dashboard.volumeMounts | indent 12 }}
       volumes:
         {{- include "streamsocial.clientVolumes" (list . "dashboard-token") | nindent 8 }}
+        {{- include "streamsocial.entries" .Values.dashboard.volumes | indent 8 }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
   {{- include "streamsocial.metadata" (list . "dashboard" "-dashboard") | nindent 2 }}
 spec:
+  {{- include "streamsocial.addressFamilies" . | indent 2 }}
   selector: {{ $labels }}
   ports: [{name: web, port: 8080}]
 {{- end }}

@@ -10,11 +10,11 @@ spec:
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ include "streamsocial.podLabels" (list . "platform") }}
       annotations:
         {{- include "streamsocial.clientAnnotations" . | nindent 8 }}
     spec:
-      {{- include "streamsocial.pod" . | nindent 6 }}
+      {{- include "streamsocial.pod" (list . $platform) | nindent 6 }}
       initContainers:
         # Without brokers the platform ends, and Kubernetes would wait longer before each new attempt.
         - name: wait-for-brokers
@@ -22,9 +22,11 @@ spec:
           args: [bash, -c, "until streamsocial nodes list; do sleep 2; done"]
           env:
             {{- include "streamsocial.clientEnv" . | nindent 12 }}
+            {{- include "streamsocial.entries" $platform.env | indent 12 }}
           resources: {{ toJson $platform.resources }}
           volumeMounts:
             {{- include "streamsocial.clientMounts" . | nindent 12 }}
+            {{- include "streamsocial.entries" $platform.volumeMounts | indent 12 }}
       containers:
         - name: platform
           {{- include "streamsocial.container" . | nindent 10 }}
@@ -43,6 +45,7 @@ spec:
             {{- end }}
           env:
             {{- include "streamsocial.clientEnv" . | nindent 12 }}
+            {{- include "streamsocial.entries" $platform.env | indent 12 }}
             - name: STREAMSOCIAL_DATABASE
               valueFrom:
                 secretKeyRef: {name: {{ quote $platform.database.secretName }}, key: {{ quote $platform.database.key }}}
@@ -52,16 +55,29 @@ spec:
             exec: {command: [bash, -c, "health-check 8081 /health/ready || health-check 8081 /health/readable"]}
             periodSeconds: 5
             timeoutSeconds: 5
+          # A variable keeps the value of the container's start. So a new address of the database needs a restart.
+          livenessProbe:
+            exec: {command: [bash, -c, 'printf %s "$STREAMSOCIAL_DATABASE" | cmp - /etc/streamsocial-database/address']}
+            timeoutSeconds: 10
           resources: {{ toJson $platform.resources }}
           volumeMounts:
             {{- include "streamsocial.clientMounts" . | nindent 12 }}
+            {{- include "streamsocial.entries" $platform.volumeMounts | indent 12 }}
             - {name: work, mountPath: /var/lib/streamsocial}
+            - {name: database-address, mountPath: /etc/streamsocial-database, readOnly: true}
             {{- if ($platform.notifications).url }}
             - {name: notifications, mountPath: /etc/streamsocial-notifications, readOnly: true}
             {{- end }}
       volumes:
         {{- include "streamsocial.clientVolumes" (list . "token-key") | nindent 8 }}
+        {{- include "streamsocial.entries" $platform.volumes | indent 8 }}
         - {name: work, emptyDir: {}}
+        - name: database-address
+          projected:
+            sources:
+              - secret:
+                  name: {{ quote $platform.database.secretName }}
+                  items: [{key: {{ quote $platform.database.key }}, path: address}]
         {{- if ($platform.notifications).url }}
         - name: notifications
           secret:
@@ -74,6 +90,7 @@ kind: Service
 metadata:
   {{- include "streamsocial.metadata" (list . "platform" "-platform") | nindent 2 }}
 spec:
+  {{- include "streamsocial.addressFamilies" . | indent 2 }}
   selector: {{ $labels }}
   ports: [{name: web, port: 8081}]
 {{- if gt (int $platform.replicas) 1 }}

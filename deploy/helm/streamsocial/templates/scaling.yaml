@@ -1,4 +1,5 @@
 {{- $name := include "streamsocial.name" . }}
+{{- $newPassword := get (include "streamsocial.newSecrets" . | fromJson) "admin-password" }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -11,11 +12,10 @@ spec:
   backoffLimit: 0
   template:
     metadata:
-      labels:
-        {{- include "streamsocial.labels" (list . "prepare") | nindent 8 }}
+      labels: {{ include "streamsocial.podLabels" (list . "prepare") }}
       annotations: {{ toJson .Values.pods.annotations }}
     spec:
-      {{- include "streamsocial.pod" . | nindent 6 }}
+      {{- include "streamsocial.pod" (list . dict) | nindent 6 }}
       restartPolicy: Never
       containers:
         - name: prepare
@@ -32,6 +32,12 @@ spec:
             - {name: NAME, value: {{ quote $name }}}
             - {name: DOMAIN, value: {{ include "streamsocial.domain" . | quote }}}
             - {name: REPLICAS, value: {{ quote .Values.brokers.replicas }}}
+            - {name: CONTROLLERS, value: {{ quote .Values.brokers.controllers }}}
+            - {name: CLUSTER_ID, value: {{ include "streamsocial.clusterId" . | quote }}}
+            - {name: PROTOCOL, value: {{ include "streamsocial.protocol" . | quote }}}
+            - {name: STORAGE, value: {{ include "streamsocial.storage" . | quote }}}
+            - {name: SPREAD_VOTERS, value: {{ and .Values.racks.enabled .Values.racks.spreadVoters | default false | quote }}}
+            - {name: NEW_PASSWORD_CHECKSUM, value: "{{ with $newPassword }}{{ sha256sum . }}{{ end }}"}
             - {name: POD_CHECKSUM, value: {{ include "streamsocial.brokerPod" . | sha256sum | quote }}}
           resources: {{ toJson .Values.dashboard.resources }}
           volumeMounts:

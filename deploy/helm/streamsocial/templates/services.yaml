@@ -6,6 +6,7 @@ kind: Service
 metadata:
   {{- include "streamsocial.metadata" (list . "broker" "") | nindent 2 }}
 spec:
+  {{- include "streamsocial.addressFamilies" $ | indent 2 }}
   selector:
     {{- $labels | nindent 4 }}
   ports: [{name: clients, port: 9092}]
@@ -19,6 +20,7 @@ kind: Service
 metadata:
   {{- include "streamsocial.metadata" (list $ "broker" (printf "-%d" $id)) | nindent 2 }}
 spec:
+  {{- include "streamsocial.addressFamilies" $ | indent 2 }}
   publishNotReadyAddresses: true
   selector:
     {{- $selector | nindent 4 }}
@@ -35,6 +37,7 @@ metadata:
   {{- include "streamsocial.metadata" (list $ "broker" (printf "-%d-external" $id)) | nindent 2 }}
   annotations: {{ toJson $external.annotations | replace "{id}" (toString $id) }}
 spec:
+  {{- include "streamsocial.addressFamilies" $ | indent 2 }}
   type: {{ $external.type }}
   publishNotReadyAddresses: true
   selector:

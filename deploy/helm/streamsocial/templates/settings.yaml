@@ -13,6 +13,7 @@ data:
     {{- .Files.Get "files/find-rack" | trim | nindent 4 }}
   # The next upgrade's job compares its own values with these.
   replicas: {{ quote .Values.brokers.replicas }}
+  storage: {{ include "streamsocial.storage" . | quote }}
   pod-checksum: {{ include "streamsocial.brokerPod" . | sha256sum | quote }}
 {{- if not .Values.existingSecret }}
 {{- $present := (lookup "v1" "Secret" .Release.Namespace (include "streamsocial.name" .)).data | default dict }}
@@ -25,6 +26,6 @@ metadata:
   annotations: {helm.sh/resource-policy: keep}
 data:
   {{- range list "admin-password" "node-password" "dashboard-token" "token-key" }}
-  {{ . }}: {{ get $present . | default (randAlphaNum 40 | b64enc) | quote }}
+  {{ . }}: {{ get $present . | default (get (include "streamsocial.newSecrets" $ | fromJson) . | b64enc) | quote }}
   {{- end }}
 {{- end }}
