@@ -29,18 +29,20 @@ COPY --from=packages /packages/*.deb /tmp/
 # Kubernetes can only verify that a user is not root by its number. Existing volumes belong to this one.
 RUN groupadd --system --gid 999 streamsocial \
     && useradd --system --uid 999 --gid 999 --home-dir /var/lib/streamsocial --no-create-home --shell /usr/sbin/nologin streamsocial \
-    && apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates tini \
+    && apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates netcat-openbsd tini \
     && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 COPY deploy/health-check deploy/start-broker /usr/local/bin/
 COPY deploy/stand-ins /usr/local/lib/stand-ins
-# What Testcontainers, workflows and Compose files expect of Kafka's images. A new volume gets its folder's owner.
+# What Testcontainers, workflows and Compose files expect of Kafka's images. A new volume gets its folder's mode,
+# so the container may run as any user.
 RUN chmod 755 /usr/local/bin/* /usr/local/lib/stand-ins/* \
-    && install -d -o streamsocial -g streamsocial /var/lib/kafka/data /opt/kafka \
+    && install -d -m 1777 -o streamsocial -g streamsocial /var/lib/streamsocial /var/lib/kafka/data /opt/kafka \
     && install -d /opt/kafka/bin /etc/kafka/docker /etc/confluent/docker \
     && ln -s /usr/local/bin/start-broker /etc/kafka/docker/run \
     && ln -s /usr/local/lib/stand-ins/kafka-tool /opt/kafka/bin/kafka-broker-api-versions.sh \
     && ln -s /usr/local/lib/stand-ins/kafka-tool /opt/kafka/bin/kafka-topics.sh \
     && ln -s /usr/local/lib/stand-ins/launch /etc/confluent/docker/launch \
+    && ln -s /usr/local/lib/stand-ins/launch /etc/confluent/docker/run \
     && install -m 755 /dev/null /etc/confluent/docker/bash-config \
     && install -m 755 /dev/null /etc/confluent/docker/configure
 USER 999:999

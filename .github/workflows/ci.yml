@@ -54,9 +54,19 @@ jobs:
   # The build of packages and images optimizes more modules, so it can fail where the tests' build does not.
   shipped:
     runs-on: ubuntu-latest
-    container: swift:6.3-bookworm
+    container:
+      image: swift:6.3-bookworm
+      options: --init
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
       - run: scripts/setup --tests
       - run: OPTIMIZE_ALL=1 Integration/run test_shipped_binaries.py test_version.py
+
+  # What a newcomer does on a Mac: the launcher installs the libraries, builds, and runs the demo.
+  macos:
+    runs-on: macos-26
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: ./streamsocial demo --duration 15 --rate 2000 --data-dir "$RUNNER_TEMP/cluster"

@@ -40,7 +40,9 @@ def write_and_read(name: str, servers: str, **login: str) -> None:
 
 
 @contextlib.contextmanager
-def started_by_script(script: str, variables: dict[str, str], line: str, list_end: str = "") -> Iterator[str]:
+def started_by_script(
+    script: str, variables: dict[str, str], line: str, list_end: str = "", vendor: str = "kafka"
+) -> Iterator[str]:
     """The container waits for a script, because the port that it must advertise is known only after its start."""
     container = (
         DockerContainer(IMAGE, entrypoint=["sh", "-c"]).with_exposed_ports(9092).with_envs(**VARIABLES, **variables)
@@ -48,7 +50,7 @@ def started_by_script(script: str, variables: dict[str, str], line: str, list_en
     with container.with_command([f"until [ -f {script} ]; do sleep 0.1; done; sh {script}"]):
         servers = f"{container.get_container_host_ip()}:{container.get_exposed_port(9092)}"
         text = f"export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://{servers},BROKER://localhost:9093{list_end}"
-        assert container.exec(["sh", "-c", f"echo '{text}; /etc/kafka/docker/run' >{script}"]).exit_code == 0
+        assert container.exec(["sh", "-c", f"echo '{text}; /etc/{vendor}/docker/run' >{script}"]).exit_code == 0
         until(lambda: line.encode() in container.get_logs()[0], 60, f"standard output has “{line}”")
         yield servers
 
@@ -76,6 +78,17 @@ def check_other_modules() -> None:
         write_and_read("the steps of .NET's module", servers)
     with started_by_script("/opt/kafka/start.sh", {"KAFKA_BROKER_ID": "1"}, "Kafka Server started") as servers:
         write_and_read("the steps of Rust's module", servers)
+    of_node = OF_JAVA | {"KAFKA_BROKER_ID": "1", "KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE": "false"}
+    with started_by_script("/tmp/start.sh", of_node, "Kafka Server started", vendor="confluent") as servers:
+        write_and_read("the steps of Node's module", servers)
+
+
+def check_other_users() -> None:
+    for user, folder in (("1000:1000", "/var/lib/streamsocial"), ("1000670000:0", "/var/lib/kafka/data")):
+        with DockerContainer(IMAGE, user=user).with_env("KAFKA_LOG_DIRS", folder) as broker:
+            until(lambda: broker.exec("health-check 9404 /health/ready").exit_code == 0, 60, f"it runs as {user}")
+            assert broker.exec("nc -z localhost 9092").exit_code == 0
+    print("other users: work")
 
 
 def check_service() -> None:
@@ -93,4 +106,5 @@ with tempfile.TemporaryDirectory() as folder:
     with podman_service(pathlib.Path(folder)) if "--podman" in sys.argv else contextlib.nullcontext():
         check_python()
         check_other_modules()
+        check_other_users()
         check_service()

@@ -2,12 +2,17 @@
 
 import json
 import os
+import pathlib
 import re
 import shutil
+import subprocess
 
 import yaml
 
-from support.paths import ROOT
+from support.commands import ok
+from support.paths import PROGRAM, ROOT
+from support.ports import free_port
+from support.waiting import until
 from test_deploy import compose_command, run
 
 DOCKERFILE = (ROOT / "deploy" / "Dockerfile").read_text()
@@ -72,3 +77,43 @@ def test_mounted_files_exist_and_prometheus_accepts_its_own():
     assert mounted and not [path for path in mounted if not (ROOT / path).exists()]
     checked = run("promtool", "check", "config", "--syntax-only", mounted[0], directory=ROOT)
     assert checked.returncode == 0, checked.stdout + checked.stderr
+
+
+def test_githubs_containers_collect_orphans() -> None:
+    """Tests wait until the brokers of a killed supervisor are gone, and GitHub's first process would leave zombies."""
+    jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text())["jobs"].values()
+    testing = [job for job in jobs if re.search(r"\.ci/run|Integration/run", str(job["steps"]))]
+    assert testing and all("--init" in job["container"]["options"] for job in testing)
+
+
+def test_a_broker_starts_as_testcontainers_for_node_starts_it(tmp_path: pathlib.Path) -> None:
+    [script] = re.findall(r"ln -s /usr/local/lib/(\S+) /etc/confluent/docker/run", DOCKERFILE)
+    outside, inside, controller, metrics = (free_port() for _ in range(4))
+    listeners = f"PLAINTEXT://127.0.0.1:{outside},BROKER://127.0.0.1:{inside}"
+    variables = {
+        "CLUSTER_ID": "4L6g3nShT-eMCtK--X86sw",
+        "KAFKA_BROKER_ID": "1",
+        "KAFKA_NODE_ID": "1",
+        "KAFKA_PROCESS_ROLES": "broker,controller",
+        "KAFKA_LISTENERS": f"{listeners},CONTROLLER://127.0.0.1:{controller}",
+        "KAFKA_ADVERTISED_LISTENERS": listeners,
+        "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+        "KAFKA_INTER_BROKER_LISTENER_NAME": "BROKER",
+        "KAFKA_CONTROLLER_LISTENER_NAMES": "CONTROLLER",
+        "KAFKA_CONTROLLER_QUORUM_VOTERS": f"1@localhost:{controller}",
+        "KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR": "1",
+        "KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": "1",
+        "KAFKA_TRANSACTION_STATE_LOG_MIN_ISR": "1",
+        "KAFKA_LOG_FLUSH_INTERVAL_MESSAGES": str(2**63 - 1),
+        "KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS": "0",
+        "KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE": "false",
+        "KAFKA_STREAMSOCIAL_METRICS_LISTENER": f"127.0.0.1:{metrics}",
+        "PATH": f"{ROOT / 'deploy'}:{PROGRAM.parent}:{os.defpath}",
+    }
+    with subprocess.Popen(["bash", ROOT / "deploy" / script], env=variables, cwd=tmp_path) as broker:
+        try:
+            check = ("bash", ROOT / "deploy/health-check", str(metrics), "/health/ready")
+            until(lambda: broker.poll() is not None or run(*check).returncode == 0, 60, "the broker is ready")
+            ok(PROGRAM, "topics", "create", "posts", "-b", f"127.0.0.1:{outside}")
+        finally:
+            broker.kill()
