@@ -49,6 +49,10 @@ class Application:
         self.process.wait()
         shutil.rmtree(self.state, ignore_errors=True)
 
+    def errors(self) -> list[str]:
+        """The last errors in its log. Connect and MirrorMaker 2 go on running after a task has failed for good."""
+        return [line[:300] for line in self.log.read_text(errors="replace").splitlines() if " ERROR " in line][-10:]
+
     def __enter__(self) -> "Application":
         self.start()
         return self
@@ -114,6 +118,9 @@ def results_under_faults(
         ending.set()
         feeder.join()
         catch_up("the last input", more=0)
+    except AssertionError as failure:
+        failure.add_note("\n".join(application.errors()))
+        raise
     finally:
         ending.set()
         feeder.join()
