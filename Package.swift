@@ -45,6 +45,17 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], resources: [Reso
     ])
 }
 
+/// The folder of Homebrew's packages. Nil on other systems than macOS.
+#if os(macOS)
+  #if arch(arm64)
+    let homebrew: String? = "/opt/homebrew/opt"
+  #else
+    let homebrew: String? = "/usr/local/opt"
+  #endif
+#else
+  let homebrew: String? = nil
+#endif
+
 func system(_ name: String, pkgConfig: String?, apt: String, brew: String) -> Target {
   .systemLibrary(
     name: name, path: "Sources/Host/\(name)", pkgConfig: pkgConfig,
@@ -67,7 +78,7 @@ let systemLibraries: [Target] = [
   system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev", brew: "zlib"),
   system("CLZ4", pkgConfig: "liblz4", apt: "liblz4-dev", brew: "lz4"),
   system("CZstd", pkgConfig: "libzstd", apt: "libzstd-dev", brew: "zstd"),
-  system("CSnappy", pkgConfig: "snappy", apt: "libsnappy-dev", brew: "snappy"),
+  system("CSnappy", pkgConfig: homebrew == nil ? "snappy" : nil, apt: "libsnappy-dev", brew: "snappy"),
   // Not through pkg-config, which would link it. It is loaded at its first use.
   system("CCurl", pkgConfig: nil, apt: "libcurl4-openssl-dev", brew: "curl"),
   system("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev", brew: "openssl@3"),
@@ -544,6 +555,20 @@ let testTargets = testParts.flatMap { $0 }
 let chosenTests = Context.environment["TESTS"].map { $0.split(separator: ",").map(String.init) }
 
 let allTargets = systemLibraries + modules + testTargets
+
+// pkg-config tells nothing usable about Homebrew's snappy and RE2, and the compiler does not search there by itself.
+if let homebrew {
+  for target in allTargets {
+    switch target.name {
+    case "CSnappy": target.path = "Sources/Host/CSnappy/Homebrew"
+    case "Records": target.linkerSettings = [.unsafeFlags(["-L\(homebrew)/snappy/lib"])]
+    case "CRE2":
+      target.cxxSettings = [.unsafeFlags(["-I\(homebrew)/re2/include", "-I\(homebrew)/abseil/include"])]
+      target.linkerSettings = (target.linkerSettings ?? []) + [.unsafeFlags(["-L\(homebrew)/re2/lib"])]
+    default: break
+    }
+  }
+}
 
 /// The libraries that other packages can use.
 let sharedLibraries = ["KafkaClient", "KafkaTestCluster"]

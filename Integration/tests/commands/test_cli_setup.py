@@ -25,7 +25,7 @@ class Machine:
         folder.mkdir()
         for name in NEEDED:
             os.symlink(shutil.which(name), folder / name)
-        self.has("swift", "echo swift")
+        self.has("swift", "echo Swift version 6.3")
         # pkg-config finds nothing until apt-get or brew has created this file.
         self.has("pkg-config", f"[[ -e {folder}/installed ]]")
 
@@ -152,3 +152,29 @@ def test_an_old_swift_is_named_before_anything_is_installed(machine, version, is
     machine.has("swiftly", "true")
     ended = machine.setup()
     assert ("swiftly install --use" in ended.stderr, "missing: " in ended.stderr) == (not is_enough, is_enough)
+
+
+def test_another_program_named_swift_is_not_taken_for_the_compiler(machine: Machine) -> None:
+    (machine.folder / "installed").touch()
+    machine.has("swift", "echo python-swiftclient 4.1.0")
+    ended = machine.setup()
+    assert ended.returncode == 1 and "is another program (python-swiftclient 4.1.0)" in ended.stderr
+
+
+@pytest.mark.parametrize(("version", "is_enough"), [("1.8.0", False), ("2.0.0", True), ("2.12.1", True)])
+def test_an_old_library_is_named(machine: Machine, version: str, is_enough: bool) -> None:
+    (machine.folder / "rdkafka.pc").write_text(f"Name: rdkafka\nDescription: a client\nVersion: {version}\n")
+    machine.has("pkg-config", f'PKG_CONFIG_PATH={machine.folder} exec {shutil.which("pkg-config")} "$@"')
+    ended = machine.setup()
+    assert (ended.returncode == 0) == is_enough, ended.stderr
+    assert is_enough or "rdkafka is 1.8.0, and 2.0.0 or newer is needed" in ended.stderr
+
+
+def test_homebrews_snappy_is_found_without_pkg_config(machine: Machine) -> None:
+    machine.has("uname", "echo Darwin")
+    machine.has("brew", f"echo {machine.folder}")
+    machine.has("pkg-config", '[[ "$*" != *snappy* ]]')
+    assert "missing: snappy" in machine.setup().stderr
+    (machine.folder / "opt/snappy/include").mkdir(parents=True)
+    (machine.folder / "opt/snappy/include/snappy-c.h").touch()
+    assert machine.setup().stderr == "setup: everything is there\n"

@@ -181,13 +181,32 @@ enum UnixSocket {
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)
     var bytes = Array(path.utf8)
-    var directory: Int32 = -1
-    defer { if directory >= 0 { close(directory) } }
     #if os(Linux)
+      var directory: Int32 = -1
+      defer { if directory >= 0 { close(directory) } }
       if bytes.count >= MemoryLayout.size(ofValue: address.sun_path), let slash = path.lastIndex(of: "/") {
         directory = Libc.open(String(path[..<slash]), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard directory >= 0 else { return -1 }
         bytes = Array("/proc/self/fd/\(directory)\(path[slash...])".utf8)
+      }
+    #else
+      // Without /proc, the short name is a link in a new folder that only we can change.
+      var shortcut: String?
+      defer {
+        if let shortcut {
+          let code = errno
+          unlink("\(shortcut)/to")
+          rmdir(shortcut)
+          errno = code
+        }
+      }
+      if bytes.count >= MemoryLayout.size(ofValue: address.sun_path), let slash = path.lastIndex(of: "/") {
+        var name = Array("/tmp/streamsocial-XXXXXX".utf8CString)
+        guard let target = resolvedPath(String(path[..<slash])), mkdtemp(&name) != nil else { return -1 }
+        let folder = String(nullTerminated: name)
+        shortcut = folder
+        guard symlink(target, "\(folder)/to") == 0 else { return -1 }
+        bytes = Array("\(folder)/to\(path[slash...])".utf8)
       }
     #endif
     guard bytes.count < MemoryLayout.size(ofValue: address.sun_path) else {

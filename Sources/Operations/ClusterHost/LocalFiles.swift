@@ -3,6 +3,10 @@ import Machine
 import PosixFiles
 import Primitives
 
+#if canImport(MachO)
+  import MachO
+#endif
+
 extension ClusterError {
   /// The last system error, as a sentence about `subject`.
   static func system(_ subject: String, _ code: Int32 = errno) -> ClusterError {

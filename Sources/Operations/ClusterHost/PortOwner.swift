@@ -5,7 +5,13 @@ import Primitives
 package enum PortOwner {
   /// The owner for a sentence like "port 9092 is taken by …", with advice if possible.
   package static func text(_ port: Int) -> String {
-    guard let process = process(at: port) else { return "another program" }
+    guard let process = process(at: port) else {
+      #if os(macOS)
+        return "another program (to see which: lsof -nP -iTCP:\(port) -sTCP:LISTEN)"
+      #else
+        return "another program"
+      #endif
+    }
     let words = read("/proc/\(process)/cmdline").split(separator: "\0").map(String.init)
     let folder = link("/proc/\(process)/cwd") ?? ""
     guard let directory = cluster(words, in: folder) else {

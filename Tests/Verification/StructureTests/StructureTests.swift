@@ -23,7 +23,7 @@ private let composition: Set<String> = [
   "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator", "Takeover",
   "MirrorLinks", "ClusterQueries", "ClusterErasure",
 ]
-private let system: Set<String> = ["Libc", "Glibc", "Darwin", "Synchronization"]
+private let system: Set<String> = ["Libc", "Glibc", "Darwin", "MachO", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
 
 private func table() throws -> ModuleTable {

@@ -1,0 +1,7 @@
+// Snappy on macOS. The paths are whole, because a search path would not reach the packages that use ours.
+#pragma once
+#ifdef __aarch64__
+#include "/opt/homebrew/opt/snappy/include/snappy-c.h"
+#else
+#include "/usr/local/opt/snappy/include/snappy-c.h"
+#endif
