@@ -8,8 +8,6 @@ import pytest
 
 from .faults import PARTITIONS, WORDS, Application, counts_are_exact, results_under_faults, word, words_into
 
-pytestmark = pytest.mark.long
-
 
 @pytest.mark.kafka_tools
 def test_each_word_is_counted_once(cluster, kafka_tools, scratch):

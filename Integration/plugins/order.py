@@ -7,7 +7,6 @@ import pytest
 # The top of a whole run's "time of each file".
 LONGEST_FILES = (
     "test_growth.py",
-    "test_tiny_benchmarks.py",
     "test_platform_postgres.py",
     "test_erasure.py",
     "test_dashboard_page.py",

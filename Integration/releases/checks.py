@@ -62,6 +62,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "three-hosts": "scripts/test-three-hosts",
         # Without Apache Kafka, most of these tests would be skipped, and the rest would pass.
         "applications": ': "${KAFKA_HOME:?must name a folder with Apache Kafka 4}" && scripts/test-applications',
+        "benchmarks": "scripts/test-benchmarks",
         "platform-faults": "scripts/test-platform-faults",
         "soak": f"scripts/soak --minutes {options.soak_minutes:g}",
     }

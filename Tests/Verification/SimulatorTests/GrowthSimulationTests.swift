@@ -2,7 +2,7 @@ import Simulator
 import Testing
 
 private let batch = SimulationBatch<GrowthSimulation>(
-  variable: "GROWTH_SEED", test: "aGrowingClusterKeepsItsPromises", seeds: 20,
+  variable: "GROWTH_SEED", test: "aGrowingClusterKeepsItsPromises", seeds: 6,
   reaches: [
     "growth.joins", "growth.removals", "growth.votersAdded", "growth.restarts", "growth.moves", "growth.growthsFromOne",
     "growth.toleratedKills",

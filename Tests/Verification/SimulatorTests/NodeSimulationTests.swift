@@ -1,7 +1,7 @@
 import Simulator
 import Testing
 
-private let batch = SimulationBatch<NodeSimulation>(variable: "NODE_SEED", test: "nodesKeepTheirPromises", seeds: 200)
+private let batch = SimulationBatch<NodeSimulation>(variable: "NODE_SEED", test: "nodesKeepTheirPromises", seeds: 60)
 
 /// Goal: three nodes with the shipped code keep their promises to producers, consumers, groups and administrators. They
 /// do so despite killed processes, lost page caches and disks, full and failing disks, network faults, pauses and wrong

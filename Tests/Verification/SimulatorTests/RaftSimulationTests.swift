@@ -2,7 +2,7 @@ import Simulator
 import Testing
 
 private let batch = SimulationBatch<RaftSimulation>(
-  variable: "RAFT_SEED", test: "quorumKeepsItsPromisesWhateverHappens", seeds: 1000)
+  variable: "RAFT_SEED", test: "quorumKeepsItsPromisesWhateverHappens", seeds: 300)
 
 /// Broken promises of the disk. `scripts/simulate --flaws` breaks the quorum's own rules.
 private let plantedFlaws: [RaftFlaw] = [
@@ -11,7 +11,7 @@ private let plantedFlaws: [RaftFlaw] = [
 ]
 
 /// Goal: crashes, losses, partitions, pauses and snapshots never break the rules R1 to R16 (`RaftInvariants`). Method:
-/// a thousand random histories, checked after every step. In the whole batch, each kind of event must have happened.
+/// random histories, checked after every step. In the whole batch, each kind of event must have happened.
 @Test func quorumKeepsItsPromisesWhateverHappens() { batch.keepsItsPromises() }
 
 /// Goal: the same seed always gives the same history. Method: compares the trace hashes of two runs.

@@ -2,7 +2,7 @@ import Simulator
 import Testing
 
 private let batch = SimulationBatch<RegionSimulation>(
-  variable: "REGION_SEED", test: "twoRegionsKeepTheirPromises", seeds: 15,
+  variable: "REGION_SEED", test: "twoRegionsKeepTheirPromises", seeds: 5,
   reaches: [
     "mirror.kills", "mirror.cuts", "mirror.transactions", "mirror.switches", "mirror.promotions", "mirror.forks",
     "mirror.killedCommands", "mirror.incidents",

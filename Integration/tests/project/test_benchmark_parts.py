@@ -1,17 +1,14 @@
-"""Every benchmark runs to its report, and the parts that they share are right. No figure is judged."""
+"""The parts that the benchmarks share. `scripts/test-benchmarks` runs each benchmark itself."""
 
-import json
 import os
-import re
 import subprocess
 import sys
 
 import pytest
 
-from support import bucket
 from support.load import Generator
 from support.meter import Meter, seconds_with_children
-from support.paths import RELEASE, ROOT
+from support.paths import ROOT
 from support.report import Report
 
 sys.path.append(str(ROOT / "Benchmarks"))
@@ -19,28 +16,6 @@ sys.path.append(str(ROOT / "Benchmarks"))
 from suite import BENCHMARKS, compare, jit, trial  # noqa: E402
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
-IN_SWIFT = ("sinks", "posts", "recommendations")
-NEEDS = {"bucket": [pytest.mark.skipif(not bucket.PROGRAM.exists(), reason=bucket.MISSING)]}
-# Their program is compiled only after the tests that run side by side.
-NEEDS |= {name: [pytest.mark.alone] for name in IN_SWIFT}
-
-
-@pytest.mark.parametrize("name", [pytest.param(name, marks=NEEDS.get(name, ())) for name in BENCHMARKS])
-def test_a_tiny_run_reports_and_leaves_nothing(name, tmp_path):
-    words = [ROOT / "scripts/benchmark", name, "--tiny", "--output", tmp_path / "report.json"]
-    if name in IN_SWIFT:
-        if not (RELEASE / "platform-benchmark").exists():
-            pytest.skip("platform-benchmark is not built; `scripts/test --long` builds it")
-        words += ["--binaries", RELEASE]
-    if name == "compare":
-        # test_benchmark.py runs all rows.
-        words += ["--rows", "small"]
-    variables = os.environ | {"TMPDIR": str(tmp_path), "STREAMSOCIAL_DATABASE": "the user's own"}
-    ended = subprocess.run(words, env=variables, capture_output=True, text=True, timeout=400)
-    assert ended.returncode == 0, ended.stdout + ended.stderr
-    assert re.search(r" \d+\.\d+|\| [1-9]\d* +\|", ended.stdout) and "tiny run" in ended.stdout
-    assert json.loads((tmp_path / "report.json").read_text())
-    assert [path.name for path in tmp_path.glob("streamsocial*")] == []
 
 
 def test_the_older_commands_and_the_manual_have_all_benchmarks():
