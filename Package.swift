@@ -95,6 +95,7 @@ let base: [Target] = part(
     library("Machine", ["Primitives"]),
     library("JSON", ["Primitives"]),
     library("BrokerMetrics", ["Primitives"], settings: testable),
+    library("Secrets", ["Primitives", "Libc"]),
     .target(name: "CRelease"),
   ])
 
@@ -155,6 +156,7 @@ let cluster: [Target] = part(
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions", "Histories",
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
+        "Secrets",
       ], settings: testable),
     library(
       "Backup",
@@ -167,7 +169,7 @@ let cluster: [Target] = part(
       [
         "IdentityProviders", "Backup", "CommandLineTool",
         "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
-        "ProcessResources", "Libc", "CRelease", "S3", "Settings", "JSON",
+        "ProcessResources", "Libc", "CRelease", "S3", "Settings", "JSON", "Secrets",
       ], settings: testable),
   ])
 
@@ -177,7 +179,10 @@ let client: [Target] = part(
   [
     library(
       "KafkaClient",
-      ["Primitives", "Wire", "Records", "TLS", "Security", "Settings", "WebTokens", "IdentityProviders", "CRDKafka"]),
+      [
+        "Primitives", "Wire", "Records", "TLS", "Security", "Settings", "WebTokens", "IdentityProviders", "CRDKafka",
+        "Secrets",
+      ]),
     library("ClusterQueries", ["Primitives", "Wire", "Records", "Settings", "Security"]),
     library("ClusterConnection", ["ClusterQueries", "KafkaClient", "Wire", "Settings", "Libc"]),
     library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
@@ -254,7 +259,7 @@ let operations: [Target] = part(
       "ClusterHost",
       [
         "Primitives", "JSON", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool",
-        "Wire", "Security",
+        "Wire", "Security", "Secrets",
       ],
       settings: testable),
     library(
@@ -303,11 +308,11 @@ let host: [Target] = part(
     library("EventLoop", ["Machine", "Primitives", "TLS", "CUV"], settings: testable),
     library("PosixFiles", ["Machine", "Primitives", "CLinuxFiles"]),
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
-    library("WebClient", ["CCurl", "Libc", "Primitives"], settings: testable),
+    library("WebClient", ["CCurl", "Libc", "Primitives", "Secrets"], settings: testable),
     library(
-      "S3", ["JSON", "Libc", "Machine", "Primitives", "Records", "Settings", "Signatures", "WebClient"],
+      "S3", ["JSON", "Libc", "Machine", "Primitives", "Records", "Secrets", "Settings", "Signatures", "WebClient"],
       settings: testable),
-    library("IdentityProviders", ["WebClient", "WebTokens", "JSON", "Primitives", "Libc"]),
+    library("IdentityProviders", ["WebClient", "WebTokens", "JSON", "Primitives", "Libc", "Secrets", "TLS"]),
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),
@@ -332,7 +337,7 @@ let programs: [Target] = part(
         "ClusterConnection", "PostgresResults", "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
-        "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover", "Redundancy",
+        "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover", "Redundancy", "Secrets",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -340,7 +345,7 @@ let programs: [Target] = part(
       dependencies: [
         "WebTokens", "PostgresResults",
         "Eraser", "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
-        "Primitives", "Social", "CRelease",
+        "Primitives", "Social", "CRelease", "Secrets",
       ],
       swiftSettings: strict),
     .executableTarget(
@@ -415,6 +420,7 @@ let testParts: [[Target]] = [
     [
       tests("PrimitivesTests", ["Primitives"]),
       tests("JSONTests", ["JSON"]),
+      tests("SecretsTests", ["Secrets"]),
       tests("BrokerMetricsTests", ["BrokerMetrics", "Primitives"]),
       tests("MachineTests", ["EventLoop", "Machine", "PosixFiles", "Primitives", "SimulatedMachine", "TLS"]),
     ]),

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import http.client
 import http.server
+import ssl
 import threading
 from collections.abc import Callable, Iterator
 
@@ -32,7 +33,7 @@ class Request:
 
 
 @contextlib.contextmanager
-def front(answer: Callable[[Request], Reply]) -> Iterator[int]:
+def front(answer: Callable[[Request], Reply], tls: ssl.SSLContext | None = None) -> Iterator[int]:
     """Yields its port."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
@@ -42,7 +43,7 @@ def front(answer: Callable[[Request], Reply]) -> Iterator[int]:
             reply = answer(Request(self.command, self.path, headers, body))
             self.send_response_only(reply.status)
             for name, value in reply.headers.items():
-                if name == "etag" or name.startswith("x-amz-"):
+                if name in ("etag", "location") or name.startswith("x-amz-"):
                     self.send_header(name, value)
             self.send_header("content-length", str(len(reply.body)))
             self.end_headers()
@@ -51,6 +52,8 @@ def front(answer: Callable[[Request], Reply]) -> Iterator[int]:
         do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = respond
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
         server.socket.listen(64)
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         try:

@@ -77,7 +77,7 @@ class Key:
 
 
 class Provider(http.server.ThreadingHTTPServer):
-    """Has its keys at /keys, and gives tokens at /token to each client whose secret is `ID-secret`."""
+    """Has its keys at /keys, and gives tokens at /token to each client that knows its secret, at first `ID-secret`."""
 
     ISSUER, AUDIENCE = "https://login.example", "kafka"
 
@@ -87,6 +87,7 @@ class Provider(http.server.ThreadingHTTPServer):
         # The first one signs.
         self.keys = keys
         self.lifetimes: dict[str, int] = {}
+        self.secrets: dict[str, str] = {}
         self.issued: list[str] = []
         # While this is not set, requests get no answer.
         self.is_there = threading.Event()
@@ -114,7 +115,7 @@ class Requests(http.server.BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         form = self.rfile.read(int(self.headers["Content-Length"]))
         user, secret = base64.b64decode(self.headers["Authorization"].split()[1]).decode().split(":")
-        if secret != f"{user}-secret" or b"grant_type=client_credentials" not in form:
+        if secret != self.server.secrets.get(user, f"{user}-secret") or b"grant_type=client_credentials" not in form:
             self.answer(401, {"error": "invalid_client", "error_description": f"{secret} is wrong"})
             return
         self.server.issued.append(user)

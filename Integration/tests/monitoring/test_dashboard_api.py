@@ -1,6 +1,8 @@
 """The dashboard's API on a live cluster, as documented in docs/reference/dashboard-api.md."""
 
 import base64
+import contextlib
+import http.client
 import re
 import socket
 
@@ -422,6 +424,21 @@ def test_other_machines_need_the_token(cluster, scratch):
         cookie = exchange.headers["Set-Cookie"]
         assert "HttpOnly" in cookie and "SameSite=Strict" in cookie
         assert api.ask("GET", "/", Cookie=cookie.split(";")[0]).status == 200
+
+
+@pytest.mark.may_skip
+def test_all_addresses_include_those_of_ipv6(cluster, scratch):
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        pytest.skip("skipped: this machine has no IPv6")
+    (scratch / "token").write_text("a-token-for-the-tests\n")
+    words = ("--dashboard-address", "0.0.0.0", "--token-file", scratch / "token")
+    with Dashboard(cluster, scratch / "ipv6.log", *words) as dashboard:
+        for host in ("::1", "127.0.0.1"):
+            with contextlib.closing(http.client.HTTPConnection(host, dashboard.port, timeout=20)) as connection:
+                connection.request("GET", "/health/live")
+                assert connection.getresponse().status == 200
 
 
 def test_a_taken_port_is_an_error_if_the_user_chose_it(cluster, port, scratch):

@@ -7,12 +7,14 @@ import itertools
 import json
 import pathlib
 import re
+import ssl
 import subprocess
 import time
 
 import confluent_kafka.admin
 import pytest
 
+from support import tls
 from support.cluster import clean_environment
 from support.commands import ok, run
 from support.frames import Closed, Connection, byte_string, string
@@ -20,6 +22,7 @@ from support.gateway import GatewayClient
 from support.kafka_tools import LIGHT_JVM
 from support.paths import BROKER, PLATFORM, PROGRAM
 from support.ports import free_port
+from support.store_front import Reply, front
 from support.waiting import until
 from support.web_tokens import Key, Provider, encoded
 
@@ -197,6 +200,7 @@ def cases(provider, folder):
         for name, token in tokens.items()
     }
     return found | {
+        ("served", "large"): message(provider.token("ada", groups=[f"group-{number}" for number in range(3000)])),
         ("served", "as itself"): message(good, "a=ada"),
         ("served", "extension"): message(good + "\x01trace=1"),
         ("failed", "as another"): message(good, "a=admin"),
@@ -380,6 +384,43 @@ def test_keys_and_tokens_can_be_files(provider, keys, tmp_path):
         ok(PROGRAM, "topics", "list", "-b", node.servers, "--command-config", client)
         jwks.write_text(json.dumps({"keys": [keys[1].web_key()]}))
         assert log_in(connection, message(keys[1].token(provider.claims("ada")))) == 600_000
+
+
+def test_a_provider_may_have_its_own_authority_and_wishes(provider, tmp_path):
+    """It redirects, shows its keys only for a token, and wants an audience."""
+    authority, context = tls.Authority(tmp_path, "authority"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    certificate, store, token = authority.certificate("127.0.0.1"), tmp_path / "trusted.p12", tmp_path / "token"
+    context.load_cert_chain(certificate)
+    tls.run("pkcs12", "-export", "-in", certificate, "-out", store, "-passout", "pass:of-the-store")
+    token.write_text("of-the-pod\n")
+
+    def answer(request):
+        if request.path == "/moved":
+            return Reply(301, headers={"location": "/keys"})
+        has_token = request.headers.get("authorization") == "Bearer of-the-pod"
+        has_audience = b"&audience=https%3A%2F%2Fkafka" in request.body
+        return request.pass_to(provider.server_port) if has_token or has_audience else Reply(403)
+
+    with front(answer, context) as port:
+        url, file = f"https://127.0.0.1:{port}", client_file(tmp_path, provider, "admin")
+        options = f'audience="https://kafka" ssl.truststore.location="{store}" ssl.truststore.password="of-the-store";'
+        file.write_text(file.read_text().replace(provider.url, url).replace('";', f'" {options}'))
+        module = f"listener.name.clients.oauthbearer.sasl.jaas.config={CLASSES}.OAuthBearerLoginModule required"
+        module += f' ssl.truststore.location="{authority.file}" jwksTokenFile="{token}";'
+        with Node(tmp_path, f"{url}/moved", module).running() as node:
+            ok(PROGRAM, "topics", "list", "-b", node.servers, "--command-config", file)
+
+
+def test_a_client_waits_for_its_provider_as_long_as_it_is_told(node, keys, tmp_path):
+    with Provider(keys) as silent:
+        silent.is_there.clear()
+        file = client_file(tmp_path, silent, "admin")
+        file.write_text(file.read_text() + "sasl.login.read.timeout.ms=300\n")
+        ended = run(PROGRAM, "topics", "list", "-b", node.servers, "--command-config", file, "--timeout", 4)
+        silent.is_there.set()
+        silent.shutdown()
+    # Otherwise the request would outlast the command, and have no error yet.
+    assert "timed out after" in ended.error, ended.error
 
 
 def test_only_those_who_use_a_provider_load_libcurl(node, tmp_path):

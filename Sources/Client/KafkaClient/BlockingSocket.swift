@@ -12,12 +12,13 @@ struct BlockingSocket: ~Copyable {
   var peerValidity: ChainValidity? { encryption?.peerValidity }
 
   /// Connects to the first address of the host that accepts.
-  init(connectingTo address: ServerAddress, _ context: TLSContext?, by deadline: Deadline) throws(BrokerError) {
+  init(connectingTo address: ServerAddress, _ security: ClientSecurity, by deadline: Deadline) throws(BrokerError) {
+    let context = security.context
     self.address = address
     let socket = try Self.connect(to: address, by: deadline)
     do throws(BrokerError) {
       encryption = try context.map { context throws(BrokerError) in
-        try EncryptedStream(context, address, over: Self.carrier(socket, address, by: deadline))
+        try EncryptedStream(context, address, over: Self.carrier(socket, address, by: deadline), security.record)
       }
       descriptor = socket
     } catch {

@@ -40,7 +40,7 @@ public final class BrokerConnection: Sendable {
     self.clientID = clientID
     self.end = end
     self.security = security
-    let socket = try BlockingSocket(connectingTo: address, security.context, by: deadline)
+    let socket = try BlockingSocket(connectingTo: address, security, by: deadline)
     certificateExpiresAt = socket.peerValidity.map { $0.end * 1000 }
     state = Mutex(State(socket: socket))
   }
@@ -62,11 +62,16 @@ public final class BrokerConnection: Sendable {
     to address: ServerAddress, clientID: String, timeout: Duration, end: ContinuousClock.Instant?,
     security: ClientSecurity
   ) throws(BrokerError) -> BrokerConnection {
+    // The provider has a timeout of its own. The login says why there is no token.
+    if let tokens = security.login?.tokens {
+      _ = try? tokens.token(by: Self.deadline(after: .milliseconds(tokens.source.access.patienceMilliseconds), end: end))
+    }
     let deadline = Self.deadline(after: timeout, end: end)
     let connection = try BrokerConnection(address, clientID: clientID, security, by: deadline, end: end)
     let response = try connection.exchange(ApiVersionsRequest(), version: 0, by: deadline)
     connection.learn(response)
     try connection.state.withLock { state throws(BrokerError) in try connection.logIn(on: &state, by: deadline) }
+    security.record.noteSuccess()
     return connection
   }
 
@@ -158,6 +163,7 @@ public final class BrokerConnection: Sendable {
     guard let login = security.login else { return }
     var client: SaslClient
     do { client = try login.client(by: deadline) } catch {
+      security.record.noteRejection(error.description)
       throw error.mayPass
         ? .unreachable(address: address.description, reason: error.description)
         : .refused(code: .saslAuthenticationFailed, message: error.description)
@@ -181,8 +187,10 @@ public final class BrokerConnection: Sendable {
         state.loginEnds = .now + lifetime * 0.8
       }
     } catch BrokerError.timedOut(let address) {
+      security.noteRefusal(nil)
       throw .unreachable(address: address, reason: BrokerError.slowLogin)
     } catch let error as BrokerError {
+      if case .refused = error { security.noteRefusal("\(address): \(error)") }
       throw error
     } catch {
       throw .refused(code: .saslAuthenticationFailed, message: "\(error)")

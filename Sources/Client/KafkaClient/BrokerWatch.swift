@@ -91,6 +91,7 @@ final class BrokerWatch: Sendable {
       sockets.bar(departed.addresses)
       // A question may go to the silent broker, so it must be given up soon. Only a slow network needs more patience.
       if brokers != nil {
+        if now > lastAnswer + Self.longestPatience * 2 { LibraryLogins.noteReturn(of: mine.client) }
         lastAnswer = now
         patience = min(max(Self.shortestPatience, (now - asked) * 2), patience)
       } else if now > lastAnswer + DepartedBrokers.longestSilence {

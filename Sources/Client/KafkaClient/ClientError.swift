@@ -97,12 +97,14 @@ enum ClientConfiguration {
     return configuration
   }
 
-  /// Creates the client. The configuration is freed in any case.
+  /// Creates the client. The configuration is freed in any case. `own`: the settings that the caller has chosen.
   static func client(
-    _ type: rd_kafka_type_t, _ configuration: OpaquePointer, _ security: ClientSecurity
+    _ type: rd_kafka_type_t, _ configuration: OpaquePointer, _ security: ClientSecurity, own: [ClientSetting]
   ) throws(ClientError) -> OpaquePointer {
     var text = [CChar](repeating: 0, count: 512)
-    let client = LibraryEncryption.completing(configuration) { rd_kafka_new(type, configuration, &text, text.count) }
+    let client = LibraryEncryption.following(security, unless: own) {
+      rd_kafka_new(type, configuration, &text, text.count)
+    }
     guard let client else {
       rd_kafka_conf_destroy(configuration)
       throw ClientError(code: rd_kafka_last_error().rawValue, String(nullTerminated: text))

@@ -1,5 +1,6 @@
 import IdentityProviders
 import Primitives
+import Secrets
 import Security
 import Synchronization
 import TLS
@@ -21,11 +22,17 @@ public final class ClientSecurity: Sendable {
 
   /// The file's `bootstrap.servers`.
   public let bootstrapServers: String?
-  let context: TLSContext?
   /// Whether connections use TLS.
   public var isEncrypted: Bool { context != nil }
-  var login: Login? { presentLogin.withLock { $0 } }
-  private let presentLogin = Mutex<Login?>(nil)
+  var context: TLSContext? { secrets.value.context }
+  var login: Login? { secrets.value.login }
+  let record = LoginRecord()
+  /// Why the brokers have lately rejected these clients, as a sentence. Nil if they have not.
+  package var trouble: String? {
+    guard let rejection = record.trouble else { return nil }
+    guard let failure = login?.tokens?.failure, !rejection.contains(failure) else { return rejection }
+    return "\(rejection). The provider gives no new token: \(failure)"
+  }
   /// Nil without a password.
   package var credentials: (mechanism: String, user: String, password: String)? {
     login.flatMap { $0.tokens == nil ? ($0.mechanism.name, $0.user, $0.password) : nil }
@@ -33,14 +40,26 @@ public final class ClientSecurity: Sendable {
   package var usesTokens: Bool { login?.tokens != nil }
   /// The same settings for librdkafka.
   var settings: [ClientSetting] {
-    guard let login else { return transportSettings }
-    guard login.tokens == nil else { return transportSettings + [ClientSetting("sasl.mechanisms", login.mechanism.name)] }
-    return transportSettings + [
-      ClientSetting("sasl.mechanisms", login.mechanism.name), ClientSetting("sasl.username", login.user),
-      ClientSetting("sasl.password", login.password),
-    ]
+    let present = secrets.value
+    guard let login = present.login else { return present.transportSettings }
+    let settings = present.transportSettings + [ClientSetting("sasl.mechanisms", login.mechanism.name)]
+    guard login.tokens == nil else { return settings }
+    return settings + [ClientSetting("sasl.username", login.user), ClientSetting("sasl.password", login.password)]
   }
-  private let transportSettings: [ClientSetting]
+  /// Nil unless this was made of properties.
+  private let stated: StatedSecurity?
+  private let secrets: RenewedSecret<Opened>
+
+  /// Gets the news about secrets and logins in this process, on any thread. Only services have one.
+  package static let log = Mutex<(@Sendable (String) -> Void)?>(nil)
+  @Sendable static func say(_ text: String) { log.withLock { $0 }?(text) }
+
+  /// What a new connection needs.
+  private struct Opened: Sendable {
+    var context: TLSContext?
+    var transportSettings: [ClientSetting] = []
+    var login: Login?
+  }
 
   struct Login: Sendable {
     var mechanism: SaslMechanism
@@ -69,14 +88,16 @@ public final class ClientSecurity: Sendable {
   /// No encryption, no login.
   public init() {
     bootstrapServers = nil
-    context = nil
-    transportSettings = []
+    stated = nil
+    secrets = RenewedSecret(Opened())
   }
 
   /// The same encryption with another login. Only for a `BrokerConnection`.
   package init(_ other: ClientSecurity, mechanism: SaslMechanism, user: String, password: String) {
-    (bootstrapServers, context, transportSettings) = (other.bootstrapServers, other.context, [])
-    presentLogin.withLock { $0 = Login(mechanism: mechanism, user: user, password: password) }
+    bootstrapServers = other.bootstrapServers
+    stated = nil
+    let login = Login(mechanism: mechanism, user: user, password: password)
+    secrets = RenewedSecret(Opened(context: other.context, login: login))
   }
 
   /// Reads a file of client properties. The error names the wrong property.
@@ -89,79 +110,53 @@ public final class ClientSecurity: Sendable {
 
   private init(_ properties: ClientProperties) throws(ClientError) {
     bootstrapServers = try properties.plainValue("bootstrap.servers")
-    let stated = try properties.plainValue("security.protocol") ?? "PLAINTEXT"
-    let name = stated.uppercased()
-    let known = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"]
-    guard known.contains(name) else {
-      throw properties.problem(
-        "security.protocol=\(stated) is unknown; use one of \(known.joined(separator: ", "))",
-        with: "security.protocol")
+    let stated = try StatedSecurity(properties)
+    self.stated = stated
+    let tokens = stated.tokenSource.map { RenewedToken($0, say: Self.say, changed: LibraryLogins.renewTokens) }
+    do throws(TLSError) { secrets = RenewedSecret(try Self.open(stated, tokens)) } catch {
+      throw properties.problem("\(error)")
     }
-    var settings = [ClientSetting("security.protocol", name)]
-    if name.hasSuffix("SSL") {
-      let stated = try Self.encryption(properties)
-      do throws(TLSError) {
-        let tls = try stated.opened()
-        settings += try LibraryEncryption.settings(tls)
-        context = try TLSContext(tls, isServer: false)
-      } catch { throw properties.problem("\(error)") }
-    } else {
-      context = nil
-    }
-    transportSettings = name == "PLAINTEXT" ? [] : settings
-    let login = name.hasPrefix("SASL") ? try Self.login(properties) : nil
-    presentLogin.withLock { $0 = login }
   }
 
-  /// From now on, new connections use the user's newest password in this file, so that a service outlives a change.
-  package func followPassword(in file: String) {
-    guard credentials != nil else { return }
-    Task { [weak self] in
-      while (try? await Task.sleep(for: .milliseconds(500))) != nil, let self, let old = self.login {
-        guard let new = try? Self.login(ClientProperties(file: file)), new.user == old.user, new.password != old.password
-        else { continue }
-        self.presentLogin.withLock { $0?.password = new.password }
-        LibraryLogins.renew(self)
+  private static func open(_ stated: StatedSecurity, _ tokens: RenewedToken?) throws(TLSError) -> Opened {
+    var opened = Opened()
+    if stated.protocolName != "PLAINTEXT" {
+      opened.transportSettings = [ClientSetting("security.protocol", stated.protocolName)]
+    }
+    if let tls = try stated.tls?.opened() {
+      opened.transportSettings += try LibraryEncryption.settings(tls)
+      opened.context = try TLSContext(tls, isServer: false)
+    }
+    opened.login = stated.mechanism.map {
+      Login(mechanism: $0, user: stated.user, password: stated.password, tokens: tokens)
+    }
+    return opened
+  }
+
+  /// From now on, new connections use the newest secrets in the file that this was made of, and in its stores.
+  package func follow(_ file: String) {
+    guard let first = stated, isEncrypted || login != nil, SmallFile.canBeReadAgain(file) else { return }
+    let tokens = login?.tokens
+    secrets.follow(named: file, inUse: first, say: Self.say) {
+      try StatedSecurity(ClientProperties(file: file))
+    } open: { new in
+      guard new.differsOnlyInSecrets(from: first) else {
+        throw SecretTrouble("a secret is missing, or more than secrets has changed, which needs a restart")
       }
+      let opened = try Self.open(new, tokens)
+      guard opened.context?.validity?.contains(WallClock.milliseconds / 1000) != false else {
+        throw SecretTrouble("the certificate or its authority has expired, or is not valid yet")
+      }
+      if let source = new.tokenSource { tokens?.replace(source) }
+      return opened
+    } changed: { [weak self] in
+      if let self { LibraryLogins.renewPassword(of: self) }
     }
   }
 
-  private static func login(_ properties: ClientProperties) throws(ClientError) -> Login {
-    let name = try properties.plainValue("sasl.mechanism") ?? "GSSAPI"
-    guard let mechanism = SaslMechanism(name: name) else {
-      throw properties.problem(
-        "sasl.mechanism=\(name) is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER",
-        with: "sasl.mechanism")
-    }
-    let module = LoginModule(try properties.value("sasl.jaas.config") ?? "")
-    if mechanism == .oauthBearer {
-      let tokens = RenewedToken(try tokenSource(properties, module), changed: LibraryLogins.renewTokens)
-      return Login(mechanism: mechanism, user: "", password: "", tokens: tokens)
-    }
-    guard let (user, password) = module?.login else {
-      throw properties.problem(
-        "sasl.jaas.config \(module == nil ? "is missing or malformed" : "has no user and password"); write "
-          + #"org.apache.kafka.common.security.scram.ScramLoginModule required username="…" password="…";"#,
-        with: "sasl.jaas.config")
-    }
-    return Login(mechanism: mechanism, user: user, password: password)
-  }
-
-  private static func tokenSource(_ properties: ClientProperties, _ module: LoginModule?) throws(ClientError)
-    -> TokenSource
-  {
-    var values: [String: String] = [:]
-    for name in TokenSource.names { values[name] = try properties.value(name) }
-    do throws(LoginTrouble) { return try TokenSource(properties: values, options: module?.options ?? [:]) } catch {
-      throw properties.problem(error.description, with: TokenSource.urlName)
-    }
-  }
-
-  private static func encryption(_ properties: ClientProperties) throws(ClientError) -> TLSSettings {
-    var values: [String: String] = [:]
-    for name in TLSSettings.names { values[name] = try properties.value(name) }
-    do throws(TLSSettings.Problem) { return try TLSSettings(values, contents: ClientProperties.contents) } catch {
-      throw properties.problem(error.description, with: error.setting)
-    }
+  /// A broker has refused the password or the token. Without a reason, it has only delayed its answer.
+  func noteRefusal(_ reason: String?) {
+    login?.tokens?.noteRefusal()
+    if let reason { record.noteRejection(reason) } else { record.noteDelay() }
   }
 }

@@ -65,7 +65,7 @@ final class ConsumerQueue: Sendable {
       configuration, answersRebalances ? RD_KAFKA_EVENT_REBALANCE | RD_KAFKA_EVENT_ERROR : RD_KAFKA_EVENT_ERROR)
     let watch = BrokerWatch(configuration)
     defer { withExtendedLifetime(watch) {} }
-    let client = try ClientConfiguration.client(RD_KAFKA_CONSUMER, configuration, security)
+    let client = try ClientConfiguration.client(RD_KAFKA_CONSUMER, configuration, security, own: settings)
     rd_kafka_poll_set_consumer(client)
     guard let queue = rd_kafka_queue_get_consumer(client) else {
       LibraryLogins.destroy(client)
@@ -266,6 +266,8 @@ final class ConsumerQueue: Sendable {
 
   private func error(_ event: OpaquePointer, _ client: OpaquePointer) -> Event? {
     let code = rd_kafka_event_error(event)
+    let reason = rd_kafka_event_error_string(event).map { String(cString: $0) } ?? "unknown error"
+    LibraryLogins.note(ClientError(code: code.rawValue, reason), of: client)
     if code.concernsOneBroker { return nil }
     // librdkafka needs a group's name and asks for its coordinator, even if it never joins. Reading works without it.
     if code == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED, !hasJoined { return nil }
@@ -283,7 +285,6 @@ final class ConsumerQueue: Sendable {
       var text = [CChar](repeating: 0, count: 512)
       kind = rd_kafka_fatal_error(client, &text, text.count) == RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID ? .fenced : .final
     }
-    let reason = rd_kafka_event_error_string(event).map { String(cString: $0) } ?? "unknown error"
     // If the coordinator has just moved, librdkafka does not ask again for the group's offsets, and never reads these
     // partitions. A new subscription makes it ask.
     if case .passing = kind, hasJoined, reason.hasPrefix("Failed to fetch committed offset") {

@@ -150,8 +150,9 @@ final class DeliveryReceiver: Sendable {
 func noteTrouble(
   _ client: OpaquePointer?, _ code: Int32, _ reason: UnsafePointer<CChar>?, _ opaque: UnsafeMutableRawPointer?
 ) {
-  guard let book = BrokerWatch.behind(opaque)?.book, !rd_kafka_resp_err_t(code).concernsOneBroker else { return }
-  book.onTrouble?(ClientError(code: code, reason.map { String(cString: $0) } ?? ClientError.name(of: code)))
+  let error = ClientError(code: code, reason.map { String(cString: $0) } ?? ClientError.name(of: code))
+  LibraryLogins.note(error, of: client)
+  if !rd_kafka_resp_err_t(code).concernsOneBroker { BrokerWatch.behind(opaque)?.book?.onTrouble?(error) }
 }
 
 /// librdkafka's callback for each record. It runs on the polling thread.

@@ -4,6 +4,7 @@ import TLS
 final class EncryptedStream {
   private let session: TLSSession
   private let address: String
+  private let record: LoginRecord
   /// Bytes from the socket. Those from `start` on are not decrypted yet.
   private var incoming: [UInt8] = []
   private var start = 0
@@ -15,8 +16,11 @@ final class EncryptedStream {
     let receive: (UnsafeMutableRawBufferPointer) throws(BrokerError) -> Int
   }
 
-  /// Performs the TLS handshake.
-  init(_ context: TLSContext, _ address: ServerAddress, over carrier: Carrier) throws(BrokerError) {
+  /// Performs the TLS handshake. `record` learns of TLS errors, which may also come after it.
+  init(_ context: TLSContext, _ address: ServerAddress, over carrier: Carrier, _ record: LoginRecord)
+    throws(BrokerError)
+  {
+    self.record = record
     self.address = address.description
     do throws(TLSError) { session = try TLSSession(context, host: address.host) } catch {
       throw .unreachable(address: address.description, reason: "\(error)")
@@ -61,7 +65,9 @@ final class EncryptedStream {
       case .needsOutput: continue
       case .needsInput: try fill(from: carrier)
       case .ended: throw .disconnected(address: address)
-      case .failed(let error): throw .unreachable(address: address, reason: "\(error)")
+      case .failed(let error):
+        record.noteRejection("\(address): \(error)")
+        throw .unreachable(address: address, reason: "\(error)")
       }
     }
   }

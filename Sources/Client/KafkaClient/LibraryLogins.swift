@@ -48,13 +48,32 @@ enum LibraryLogins {
     }
   }
 
-  static func renew(_ security: ClientSecurity) {
-    guard let login = security.login else { return }
+  static func renewPassword(of security: ClientSecurity) {
     clients.withLock { clients in
       for (address, used) in clients where used === security {
-        let error = rd_kafka_sasl_set_credentials(OpaquePointer(bitPattern: address), login.user, login.password)
-        if let error { rd_kafka_error_destroy(error) }
+        givePassword(of: security, to: OpaquePointer(bitPattern: address))
       }
     }
+  }
+
+  private static func givePassword(of security: ClientSecurity, to client: OpaquePointer?) {
+    guard let login = security.credentials,
+      let error = rd_kafka_sasl_set_credentials(client, login.user, login.password)
+    else { return }
+    rd_kafka_error_destroy(error)
+  }
+
+  /// The client gets answers again after a silence, so its login works.
+  static func noteReturn(of client: OpaquePointer) {
+    let address = UInt(bitPattern: client)
+    clients.withLock { $0[address] }?.record.noteSuccess()
+  }
+
+  /// Call it with each error that a client reports.
+  static func note(_ error: ClientError, of client: OpaquePointer?) {
+    let isRefusal = error.code == RD_KAFKA_RESP_ERR__AUTHENTICATION.rawValue
+    guard isRefusal || error.description.contains("timed out in state AUTH") else { return }
+    let address = UInt(bitPattern: client)
+    clients.withLock { $0[address] }?.noteRefusal(isRefusal ? error.description : nil)
   }
 }

@@ -95,8 +95,8 @@ public final class Producer: Sendable {
     let watch = BrokerWatch(configuration, book: book)
     defer { withExtendedLifetime(watch) {} }
     rd_kafka_conf_set_dr_msg_cb(configuration, noteDelivery)
-    if onTrouble != nil { rd_kafka_conf_set_error_cb(configuration, noteTrouble) }
-    let client = try ClientConfiguration.client(RD_KAFKA_PRODUCER, configuration, security)
+    rd_kafka_conf_set_error_cb(configuration, noteTrouble)
+    let client = try ClientConfiguration.client(RD_KAFKA_PRODUCER, configuration, security, own: settings)
     var handles: [OpaquePointer] = []
     for name in topics {
       guard let topic = rd_kafka_topic_new(client, name, nil) else {

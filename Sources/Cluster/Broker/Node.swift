@@ -76,6 +76,15 @@ public final class Node: @unchecked Sendable {
       throw error
     }
     connectParts()
+    if controller == nil, security.hasSecrets { keepRefreshing(security) }
+  }
+
+  /// A node that is no controller has no listener that would renew its secrets for the way to the controllers.
+  private func keepRefreshing(_ security: ListenerSecurity) {
+    delays.after(ListenerSecurity.refreshInterval) { [weak self] in
+      security.refresh()
+      self?.keepRefreshing(security)
+    }
   }
 
   private func connectParts() {

@@ -2,6 +2,7 @@ import Broker
 import IdentityProviders
 import Libc
 import Primitives
+import Secrets
 
 /// Where a broker's command line says that its settings are. Options win over variables, and variables over the file.
 struct SettingArguments {
@@ -11,6 +12,18 @@ struct SettingArguments {
   var overrides = ""
 
   func configuration() throws(ConfigurationError) -> BrokerConfiguration {
+    var surroundings = Surroundings()
+    surroundings.placeholders = .system
+    surroundings.hostName = { ThisMachine.canonicalName }
+    surroundings.isFolder = { access("\($0)/.", F_OK) == 0 }
+    surroundings.founderNotePath = founderNotePath
+    surroundings.providers = RealProviders()
+    if usesEnvironment { surroundings.newClusterID = EnvironmentSettings.defaultClusterID }
+    if file.map(SmallFile.canBeReadAgain) ?? true { surroundings.readAgain = { try properties() } }
+    return try BrokerConfiguration(try properties(), file: file ?? "the KAFKA_* variables", in: surroundings)
+  }
+
+  private func properties() throws(ConfigurationError) -> PropertiesFile {
     var properties = PropertiesFile("")
     if let file {
       guard let text = SmallFile.text(of: file) else {
@@ -18,19 +31,12 @@ struct SettingArguments {
       }
       properties = PropertiesFile(text, name: file)
     }
-    var surroundings = Surroundings()
-    surroundings.placeholders = .system
-    surroundings.hostName = { ThisMachine.canonicalName }
-    surroundings.isFolder = { access("\($0)/.", F_OK) == 0 }
-    surroundings.founderNotePath = founderNotePath
-    surroundings.providers = RealProviders()
     if usesEnvironment {
       properties.entries += try EnvironmentSettings.entries(ThisMachine.variables) { SmallFile.text(of: $0) }
-      surroundings.newClusterID = EnvironmentSettings.defaultClusterID
     }
     properties.entries += PropertiesFile(overrides, name: "--override").entries
     if usesEnvironment { properties.entries += EnvironmentSettings.defaults(for: properties) }
-    return try BrokerConfiguration(properties, file: file ?? "the KAFKA_* variables", in: surroundings)
+    return properties
   }
 
   /// Beside the settings, or in the folder that systemd gives a service. `up` names all controllers in its settings.

@@ -80,7 +80,7 @@ final class SourceLink {
       return PeerSecurity(transport, NodeLogin(mechanism, user: user, password: password, secrets: host.secrets))
     }
     // Whoever defines a mirror must not be able to send this machine's files to a server.
-    let source = try TokenSource(properties: values, options: values.filter { $0.key.hasPrefix("extension_") })
+    let source = try TokenSource(properties: values, options: values.filter { TokenSource.isPortable(option: $0.key) })
     guard source.url.pathOfFileURL == nil else { throw LoginTrouble("a mirror cannot take its token from a file") }
     return PeerSecurity(transport, try host.login(with: source))
   }

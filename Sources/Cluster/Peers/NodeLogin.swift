@@ -8,14 +8,15 @@ package final class NodeLogin {
   private let mechanism: SaslMechanism
   /// Nil with tokens.
   let user: String?
-  private let password: () throws(LoginTrouble) -> String
+  private var password = ""
+  private var tokens: (any TokenSupply)?
   private var extensions: [String: String] = [:]
   private var secrets: any RandomNumberGenerator
 
   package init(_ mechanism: SaslMechanism, user: String, password: String, secrets: any RandomNumberGenerator) {
     self.mechanism = mechanism
     self.user = user
-    self.password = { password }
+    self.password = password
     self.secrets = secrets
   }
 
@@ -23,14 +24,20 @@ package final class NodeLogin {
     _ source: TokenSource, _ providers: any LoginProviders, say: @escaping @Sendable (String) -> Void,
     secrets: any RandomNumberGenerator
   ) {
-    let supply = providers.tokens(from: source, say: say)
     (mechanism, user, extensions, self.secrets) = (.oauthBearer, nil, source.extensions, secrets)
-    password = { () throws(LoginTrouble) in try supply.token().text }
+    tokens = providers.tokens(from: source, say: say)
   }
 
+  /// For the next logins.
+  package func replace(password: String) { self.password = password }
+  package func replace(_ source: TokenSource) { tokens?.replace(source) }
+
+  func noteRefusal() { tokens?.noteRefusal() }
+
   func begin() throws(LoginTrouble) -> Exchange {
-    Exchange(
-      client: SaslClient(mechanism, user: user ?? "", password: try password(), extensions: extensions, using: &secrets))
+    let password = try tokens?.token().text ?? password
+    return Exchange(
+      client: SaslClient(mechanism, user: user ?? "", password: password, extensions: extensions, using: &secrets))
   }
 
   /// One login on one connection: the mechanism's name, then tokens (KIP-152).

@@ -302,6 +302,7 @@ package final class PeerChannel: ConnectionOwner {
       loginEnds = lifetime > .zero ? now + lifetime * 4 / 5 : .distantFuture
       opened(connection)
     case .failed(let reason):
+      security.login?.noteRefusal()
       connection.close()
       handshakeFailed(reason)
     }

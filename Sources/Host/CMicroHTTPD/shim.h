@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/select.h>
@@ -9,24 +10,22 @@
 #include <unistd.h>
 #include <microhttpd.h>
 
-/// Opens a listening socket. Returns 0, the errno of the failed call, or -1 if the address is invalid.
-///
-/// The library could open the socket itself, but would not say whether the port is in use.
-static inline int cmhd_listen(const char *address, const char *port, int *out_socket, unsigned short *out_port) {
+static inline int cmhd_listen_on(const char *address, const char *port, int *out_socket, unsigned short *out_port) {
   struct addrinfo hints, *list = 0;
   memset(&hints, 0, sizeof hints);
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
-  if (getaddrinfo(address[0] ? address : 0, port, &hints, &list) || !list) return -1;
+  if (getaddrinfo(address, port, &hints, &list) || !list) return -1;
   struct addrinfo *chosen = list;
   for (struct addrinfo *a = list; a; a = a->ai_next)
     if (a->ai_family == AF_INET) { chosen = a; break; }
-  int error = 0, on = 1, fd = socket(chosen->ai_family, SOCK_STREAM, 0);
+  int error = 0, on = 1, off = 0, fd = socket(chosen->ai_family, SOCK_STREAM, 0);
   if (fd < 0) error = errno;
   if (!error) {
     fcntl(fd, F_SETFD, FD_CLOEXEC);
     fcntl(fd, F_SETFL, O_NONBLOCK);
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (chosen->ai_family == AF_INET6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
     if (bind(fd, chosen->ai_addr, chosen->ai_addrlen) || listen(fd, 1024)) error = errno;
   }
   freeaddrinfo(list);
@@ -45,6 +44,16 @@ static inline int cmhd_listen(const char *address, const char *port, int *out_so
   *out_port = (unsigned short)value;
   *out_socket = fd;
   return 0;
+}
+
+/// Opens a listening socket. Returns 0, the errno of the failed call, or -1 if the address is invalid. As in Java,
+/// 0.0.0.0 and an empty address also mean all addresses of IPv6, if the machine has that.
+///
+/// The library could open the socket itself, but would not say whether the port is in use.
+static inline int cmhd_listen(const char *address, const char *port, int *out_socket, unsigned short *out_port) {
+  if (address[0] && strcmp(address, "0.0.0.0")) return cmhd_listen_on(address, port, out_socket, out_port);
+  if (!cmhd_listen_on("::", port, out_socket, out_port)) return 0;
+  return cmhd_listen_on("0.0.0.0", port, out_socket, out_port);
 }
 
 /// Closes a listening socket that no daemon uses.

@@ -30,17 +30,9 @@ struct AccessCheck {
       owner = nil
     case .openForReading: owner = nil
     case .tokens(let given): owner = given
-    case .token(let text):
-      // The b64token of RFC 6750, which is also valid in a cookie.
-      let isFit = text.utf8.allSatisfy { byte in
-        switch byte {
-        case 0x30...0x39, 0x41...0x5a, 0x61...0x7a: true
-        default: "-._~+/=".utf8.contains(byte)
-        }
-      }
-      guard isFit, (16...512).contains(text.utf8.count) else { throw .tokenUnfit }
-      let token = Array(text.utf8)
-      owner = { Self.isEqual(Array($0.utf8), token) ? "" : nil }
+    case .renewedToken(let present):
+      guard AccessPolicy.Authentication.isFit(token: present()) else { throw .tokenUnfit }
+      owner = { Self.isEqual(Array($0.utf8), Array(present().utf8)) ? "" : nil }
     }
     tokens = owner.map { TokenCheck(owner: $0, cookieName: "streamsocial-\(port)") }
     rule = policy.tokenRule ?? (owner == nil ? .optional : .always)

@@ -12,12 +12,26 @@ public struct AccessPolicy: Sendable {
   public enum Authentication: Sendable {
     /// There are no tokens. Allowed only on a loopback address, unless `tokenRule` is `public` or `optional`.
     case none
-    /// There is one token (16 to 512 letters, digits and `-._~+/=`).
-    case token(String)
+    /// There is one token at a time (16 to 512 letters, digits and `-._~+/=`).
+    case renewedToken(@Sendable () -> String)
     /// The closure returns the owner of a valid token (`HTTPRequest.user`).
     case tokens(@Sendable (String) -> String?)
     /// Everyone may read (GET and HEAD), but nothing else. For pages with metrics in a private network.
     case openForReading
+
+    /// One token that does not change.
+    public static func token(_ text: String) -> Authentication { .renewedToken { text } }
+
+    /// Whether it is a b64token of RFC 6750, which is also valid in a cookie, and has a good length.
+    public static func isFit(token: String) -> Bool {
+      (16...512).contains(token.utf8.count)
+        && token.utf8.allSatisfy { byte in
+          switch byte {
+          case 0x30...0x39, 0x41...0x5a, 0x61...0x7a: true
+          default: "-._~+/=".utf8.contains(byte)
+          }
+        }
+    }
   }
 
   /// What may be read without a token although `tokenRule` demands one.

@@ -1,4 +1,6 @@
 import Libc
+import Primitives
+import TLS
 import WebClient
 import WebTokens
 
@@ -7,13 +9,11 @@ package struct RealProviders: LoginProviders {
   package init() {}
 
   package func keys(
-    at url: String, authorities: String?, renewingEvery seconds: Double, say: @escaping @Sendable (String) -> Void
+    at url: String, _ access: ProviderAccess, renewingEvery seconds: Double, say: @escaping @Sendable (String) -> Void
   ) throws(LoginTrouble) -> any KeySupply {
-    let source = url.pathOfFileURL.map(KeySource.file) ?? .address(url, authorities: authorities, allowsHTTP: true)
+    let source = url.pathOfFileURL.map(KeySource.file) ?? .address(url, ofBroker: access)
     // The start of a node must not wait for a provider.
-    let first = source.isFile ? source.read() : nil
-    if let reason = first?.mistake { throw LoginTrouble(reason) }
-    return RenewedKeys(source, first: first, renewingEvery: seconds, say: say)
+    return try RenewedKeys(source, waits: false, renewingEvery: seconds, say: say)
   }
 
   package func tokens(from source: TokenSource, say: @escaping @Sendable (String) -> Void) -> any TokenSupply {
@@ -24,11 +24,21 @@ package struct RealProviders: LoginProviders {
 }
 
 extension WebRequest {
-  init(toProvider url: String, authorities: String?) {
-    self.init(url: url, patience: .seconds(5))
+  /// `access` is nil for the gateway, whose start waits for the answer.
+  init(toProvider url: String, _ access: ProviderAccess?) throws(LoginTrouble) {
+    self.init(url: url, patience: .milliseconds(access?.patienceMilliseconds ?? 5000))
     headers = ["User-Agent: streamsocial"]
     usesProxies = !url.isLoopbackURL
-    self.authorities = authorities ?? environmentVariable("SSL_CERT_FILE")
+    authorities = environmentVariable("SSL_CERT_FILE")
     answerBytesMax = 1 << 20
+    guard let path = access?.truststore, url.lowercased().hasPrefix("https:") else { return }
+    guard let bytes = SmallFile.bytes(of: path) else {
+      throw LoginTrouble("ssl.truststore.location=\(path) cannot be read: \(errorText())")
+    }
+    var tls = TLSSettings()
+    tls.trustStore = TLSSettings.Store(path: path, bytes: bytes, password: access?.truststorePassword)
+    do throws(TLSError) { authoritiesText = try tls.opened().trustedCertificates } catch {
+      throw LoginTrouble(error.description)
+    }
   }
 }

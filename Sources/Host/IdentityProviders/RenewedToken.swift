@@ -6,10 +6,11 @@ import WebTokens
 
 /// A client's token. From its first use on, a thread of its own gets the next one before this one ends.
 package final class RenewedToken: TokenSupply {
-  package let source: TokenSource
+  private let presentSource: Mutex<TokenSource>
   private let say: @Sendable (String) -> Void
   private let changed: @Sendable () -> Void
   private let cache: Mutex<TokenCache>
+  private let lastFailure = Mutex<String?>(nil)
   private let isStarted = Atomic(false)
 
   /// `say` gets messages for the operator. `changed` is called after each attempt to get a token.
@@ -17,11 +18,16 @@ package final class RenewedToken: TokenSupply {
     _ source: TokenSource, say: @escaping @Sendable (String) -> Void = { _ in },
     changed: @escaping @Sendable () -> Void = {}
   ) {
-    self.source = source
+    presentSource = Mutex(source)
     self.say = say
     self.changed = changed
     cache = Mutex(TokenCache(longestUse: source.url.pathOfFileURL == nil ? .infinity : 1))
   }
+
+  package var source: TokenSource { presentSource.withLock { $0 } }
+
+  /// Why the last attempt to get a token has failed. Nil if it has not.
+  package var failure: String? { lastFailure.withLock { $0 } }
 
   /// Whether the first attempt has not ended yet.
   package var isNew: Bool { cache.withLock { $0.isNew } }
@@ -41,6 +47,14 @@ package final class RenewedToken: TokenSupply {
     return try token()
   }
 
+  package func noteRefusal() { cache.withLock { $0.noteRefusal() } }
+
+  package func replace(_ new: TokenSource) {
+    guard new != source else { return }
+    presentSource.withLock { $0 = new }
+    cache.withLock { $0.noteNewSecret() }
+  }
+
   func start() {
     guard !isStarted.exchange(true, ordering: .relaxed),
       let reason = repeatOnThread(whileAlive: self, { $0.renewIfDue() })
@@ -55,16 +69,20 @@ package final class RenewedToken: TokenSupply {
   }
 
   private func apply(_ outcome: Result<ClientToken, LoginTrouble>) {
+    lastFailure.withLock { last in
+      if case .failure(let trouble) = outcome { last = trouble.description } else { last = nil }
+    }
     if let news = cache.withLock({ $0.apply(outcome, at: Self.now) }) { say("\(source.url): \(news)") }
     changed()
   }
 
   private func fetch() throws(LoginTrouble) -> ClientToken {
+    let source = source
     if let path = source.url.pathOfFileURL {
       guard let text = SmallFile.text(of: path) else { throw LoginTrouble(errorText()) }
       return try ClientToken(text, now: Self.now)
     }
-    var request = WebRequest(toProvider: source.url, authorities: source.authorities)
+    var request = try WebRequest(toProvider: source.url, source.access)
     request.headers += source.request.headers
     request.body = source.request.body
     let answer: WebRequest.Answer

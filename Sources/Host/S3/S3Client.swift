@@ -8,7 +8,7 @@ import WebClient
 final class S3Client: Sendable {
   let keys: KeyRing
   private let settings: BucketSettings
-  private let connections = WebConnections(sharingAuthorities: true)
+  private let connections: WebConnections
   private let hasSeenVersion = Atomic(false)
 
   private static let largestAnswer = 1 << 30
@@ -16,9 +16,10 @@ final class S3Client: Sendable {
   /// It stays true, because old versions outlast the bucket's setting.
   var keepsVersions: Bool { hasSeenVersion.load(ordering: .relaxed) }
 
-  init(_ settings: BucketSettings) {
+  init(_ settings: BucketSettings, say: @escaping @Sendable (String) -> Void) {
     self.settings = settings
-    keys = KeyRing(settings)
+    keys = KeyRing(settings, say: say)
+    connections = WebConnections(sharingAuthorities: say)
   }
 
   static func isLoopback(_ url: String) -> Bool {

@@ -14,9 +14,10 @@ package final class S3Store: ObjectStore {
 
   private static let mostThreads = 32
 
-  package init(_ settings: BucketSettings) {
+  /// `say` gets news about the files with keys and authorities, on any thread.
+  package init(_ settings: BucketSettings, say: @escaping @Sendable (String) -> Void) {
     self.settings = settings
-    client = S3Client(settings)
+    client = S3Client(settings, say: say)
   }
 
   package var keepsVersions: Bool { client.keepsVersions }

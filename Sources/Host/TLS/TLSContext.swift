@@ -6,6 +6,8 @@ public final class TLSContext: @unchecked Sendable {
   let raw: OpaquePointer
   let isServer: Bool
   let checksHostName: Bool
+  /// Otherwise it trusts the system's authorities.
+  let hasTruststore: Bool
   /// Lets OpenSSL read and write the caller's memory instead of a socket.
   let memory: OpaquePointer
 
@@ -22,6 +24,7 @@ public final class TLSContext: @unchecked Sendable {
     self.memory = memory
     self.isServer = isServer
     checksHostName = settings.checksHostName && settings.checksCertificate
+    hasTruststore = settings.trustedCertificates != nil
     ctls_context_standards(raw)
     let versions = suites?.versions ?? settings.versions
     _ = ctls_versions(raw, Self.number(versions.lowerBound), Self.number(versions.upperBound))

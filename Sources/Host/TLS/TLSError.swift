@@ -28,7 +28,7 @@ extension TLSError {
     let verdict = SSL_get_verify_result(ssl)
     switch ctls_reason(code) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
-      let reason = PartialChain.reason(for: Int32(clamping: verdict))
+      let reason = X509_verify_cert_error_string(verdict).map { String(cString: $0) } ?? "unknown reason"
       let name = refused.flatMap { X509_get_subject_name($0) }.map { DistinguishedName($0).inJavaForm }
       return TLSError("the \(peer)'s certificate was not accepted: \(reason) (\(name ?? ""))")
     case SSL_R_HTTP_REQUEST, SSL_R_HTTPS_PROXY_REQUEST: return TLSError("the \(peer) speaks HTTP on a port for Kafka")

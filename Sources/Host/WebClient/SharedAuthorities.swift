@@ -1,5 +1,5 @@
 import CCurl
-import Primitives
+import Secrets
 import Synchronization
 
 /// Trusted certificates that are parsed once for many connections. libcurl would parse the system's whole list for
@@ -13,7 +13,7 @@ final class SharedAuthorities: Sendable {
     private let curl: UnsafePointer<ccurl>
     private let pointer: UnsafeMutableRawPointer
 
-    fileprivate init?(_ curl: UnsafePointer<ccurl>, file: String, folder: UnsafePointer<CChar>?) {
+    fileprivate init?(_ curl: UnsafePointer<ccurl>, file: String, folder: String?) {
       guard let pointer = curl.pointee.X509_STORE_new() else { return nil }
       self.curl = curl
       self.pointer = pointer
@@ -43,30 +43,30 @@ final class SharedAuthorities: Sendable {
     }
   }
 
-  private struct Loaded {
-    var content: [UInt8]?
-    var store: Store?
-    var nextLook = ContinuousClock.now
-  }
+  private let loaded = Mutex<RenewedSecret<Store>?>(nil)
+  private let say: @Sendable (String) -> Void
 
-  private let loaded = Mutex(Loaded())
+  init(say: @escaping @Sendable (String) -> Void) { self.say = say }
 
-  /// The certificates in this file, or else the system's. A changed file counts after a second.
+  /// The certificates in this file, or else the system's.
   ///
   /// Nil leaves the work to libcurl: it has another TLS library, or it will say what is wrong with the file.
   func store(of file: String?, for handle: WebConnections.Handle) -> Store? {
-    let usual = ccurl_authorities(handle.curl, handle.pointer, false).map { String(cString: $0) }
-    guard handle.curl.pointee.has_openssl != 0, let path = file ?? usual else { return nil }
+    func usual(folder: Bool) -> String? {
+      ccurl_authorities(handle.curl, handle.pointer, folder).map { String(cString: $0) }
+    }
+    guard handle.curl.pointee.has_openssl != 0, let path = file ?? usual(folder: false) else { return nil }
+    let curl = Curl(functions: handle.curl)
+    let folder = file == nil ? usual(folder: true) : nil
     return loaded.withLock { loaded in
-      guard .now >= loaded.nextLook else { return loaded.store }
-      let content = SmallFile.bytes(of: path)
-      if content != loaded.content || loaded.store == nil {
-        let folder = file == nil ? ccurl_authorities(handle.curl, handle.pointer, true) : nil
-        loaded.store = Store(handle.curl, file: path, folder: folder)
-        loaded.content = content
+      if let loaded { return loaded.value }
+      loaded = try? RenewedSecret(file: path, named: "the authorities in \(path)", say: say) { _ in
+        guard let store = Store(curl.functions, file: path, folder: folder) else {
+          throw SecretTrouble("the file has no certificate in PEM, or a damaged one")
+        }
+        return store
       }
-      loaded.nextLook = .now + .seconds(1)
-      return loaded.store
+      return loaded?.value
     }
   }
 }

@@ -21,9 +21,12 @@ package final class WebConnections: Sendable {
   let authorities: SharedAuthorities?
 
   /// This does not load libcurl yet.
-  ///
-  /// - Parameter sharingAuthorities: makes new connections cheap. All requests must then have the same `authorities`.
-  package init(sharingAuthorities: Bool = false) { authorities = sharingAuthorities ? SharedAuthorities() : nil }
+  package init() { authorities = nil }
+
+  /// Makes new connections cheap. All requests must have the same `authorities`. `say` gets news about their file.
+  package init(sharingAuthorities say: @escaping @Sendable (String) -> Void) {
+    authorities = SharedAuthorities(say: say)
+  }
 
   func take() throws(WebRequest.Failure) -> Handle {
     if let handle = idle.withLock({ $0.popLast() }) { return handle }

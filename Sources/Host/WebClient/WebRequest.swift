@@ -37,6 +37,8 @@ package struct WebRequest: Sendable {
   package var bodyParts: [ArraySlice<UInt8>] = []
   /// A file with trusted certificates (PEM), instead of the system's.
   package var authorities: String?
+  /// The same as a text, which takes the place of that file.
+  package var authoritiesText: String?
   /// Whether to use proxies from the environment, like curl (`https_proxy`, `no_proxy`).
   package var usesProxies = true
   /// The rest of a longer response body is ignored.
@@ -118,7 +120,14 @@ package struct WebRequest: Sendable {
     ]
     if !usesProxies { codes.append(ccurl_set_text(curl, handle, CURLOPT_PROXY, "")) }
     if let sharing { return codes + sharing }
-    if let authorities {
+    if var text = authoritiesText {
+      codes += text.withUTF8 { bytes in
+        var blob = curl_blob(data: .init(mutating: bytes.baseAddress), len: bytes.count, flags: UInt32(CURL_BLOB_COPY))
+        return [
+          ccurl_set_pointer(curl, handle, CURLOPT_CAINFO_BLOB, &blob), ccurl_set_pointer(curl, handle, CURLOPT_CAPATH, nil),
+        ]
+      }
+    } else if let authorities {
       codes.append(ccurl_set_text(curl, handle, CURLOPT_CAINFO, authorities))
       codes.append(ccurl_set_pointer(curl, handle, CURLOPT_CAPATH, nil))
     }

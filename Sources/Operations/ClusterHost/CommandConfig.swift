@@ -1,7 +1,6 @@
 import CommandLineTool
 import KafkaClient
 import Libc
-import PosixFiles
 import Synchronization
 
 /// `--command-config FILE`: the client properties for this process and for the processes that it starts.
@@ -63,12 +62,17 @@ public enum CommandConfig {
     try use(file)
   }
 
+  /// From now on, the service's log says when its secrets change, and why it cannot log in.
+  public static func logLogins(of service: String) {
+    ClientSecurity.log.withLock { $0 = { ServiceLog.say(service, $0) } }
+  }
+
   /// Uses this file for all clients of this process.
   static func use(_ file: String) throws(ClusterError) {
     do throws(ClientError) { ClientSecurity.ofThisProcess = try ClientSecurity(file: file) } catch {
       throw ClusterError(.environment, "\(error)")
     }
-    if PosixFileSystem().isFile(file) { ClientSecurity.ofThisProcess.followPassword(in: file) }
+    ClientSecurity.ofThisProcess.follow(file)
     setenv(variable, try LocalFiles.absolute(file), 1)
   }
 }

@@ -1,5 +1,6 @@
 import CommandLineTool
 import Primitives
+import Secrets
 
 /// The options that make the gateway send notifications to the app.
 public enum NotifyOptions {
@@ -13,10 +14,18 @@ public enum NotifyOptions {
 
   static let options = [url.spec, secret.spec]
   private static let prefix = "whsec_"
+  private static let rule = "each line must be \(prefix) and at least 24 bytes in base64"
+
+  package static func followSecrets(_ arguments: Arguments) throws(UsageError) -> RenewedSecret<[[UInt8]]> {
+    try SecretFile.follow(secret, arguments, service: "gateway") { bytes in
+      guard let secrets = secrets(in: bytes) else { throw SecretTrouble(rule) }
+      return secrets
+    }
+  }
 
   /// The secrets in a file, in the form of Standard Webhooks. Nil if it has none, or anything else.
-  public static func secrets(in path: String) -> [[UInt8]]? {
-    let lines = SmallFile.text(of: path)?.split(whereSeparator: \.isWhitespace) ?? []
+  private static func secrets(in bytes: [UInt8]) -> [[UInt8]]? {
+    let lines = String(savedText: bytes).split(whereSeparator: \.isWhitespace)
     let secrets = lines.compactMap { Base64.bytes(String($0.dropFirst($0.hasPrefix(prefix) ? prefix.count : 0))) }
     let isValid = !lines.isEmpty && secrets.count == lines.count && secrets.allSatisfy { $0.count >= 24 }
     return isValid ? secrets : nil
@@ -29,10 +38,10 @@ public enum NotifyOptions {
         "to send notifications, give --notify-url with an address that begins with http:// or https://",
         path: arguments.path)
     }
-    guard secrets(in: arguments[secret]) == nil else { return }
+    guard secrets(in: SmallFile.bytes(of: arguments[secret]) ?? []) == nil else { return }
     let problem =
       arguments.has(secret)
-      ? "--notify-secret: \(arguments[secret]) must be readable, and each line must be \(prefix) and at least 24 bytes in base64"
+      ? "--notify-secret: \(arguments[secret]) must be readable, and \(rule)"
       : "--notify-url needs --notify-secret FILE"
     throw UsageError(
       "\(problem). This makes such a file:\n  echo \"\(prefix)$(openssl rand -base64 32)\" > notify.secret",

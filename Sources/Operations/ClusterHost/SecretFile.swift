@@ -1,7 +1,22 @@
-/// A file with a secret in its first line: a token or a key.
-public enum SecretFile {
-  /// The first line without its line feed. Nil if the file does not exist.
-  public static func read(_ path: String) -> [UInt8]? {
-    LocalFiles.read(path).map { Array($0.utf8.prefix { $0 != 10 && $0 != 13 }) }
+import CommandLineTool
+import Primitives
+import Secrets
+
+/// A file with a token or a key, which an option names.
+package enum SecretFile {
+  /// The first line without its line feed.
+  package static func firstLine(of bytes: [UInt8]) -> [UInt8] {
+    Array(String(savedText: bytes).utf8.prefix { $0 != 10 && $0 != 13 })
+  }
+
+  /// Reads the file, and follows it. `open` makes the secret of the bytes, or says what is wrong.
+  package static func follow<Value: Sendable>(
+    _ option: Option<String>, _ arguments: Arguments, service: String,
+    open: @escaping @Sendable ([UInt8]) throws -> Value
+  ) throws(UsageError) -> RenewedSecret<Value> {
+    let name = "--\(option.spec.name)"
+    do {
+      return try RenewedSecret(file: arguments[option], named: name, say: { ServiceLog.say(service, $0) }, open: open)
+    } catch { throw UsageError("\(name): \(error)", path: arguments.path) }
   }
 }

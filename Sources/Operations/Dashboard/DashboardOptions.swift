@@ -9,7 +9,8 @@ public struct DashboardOptions: Sendable {
   public var address = "127.0.0.1"
   /// 0 for any free port.
   public var port = defaultPort
-  public var token: String?
+  /// Gives the present token.
+  public var token: (@Sendable () -> String)?
   /// Which requests need the token. Nil: all if there is one, otherwise the usual rule of the address.
   public var tokenRule: TokenRule?
   /// Additional host names that browsers may use.

@@ -42,7 +42,7 @@ public final class DashboardServer: Sendable {
     var limits = HTTPLimits()
     limits.bodyBytes = 256 << 10
     let access = AccessPolicy(
-      options.token.map { .token($0) } ?? .none,
+      options.token.map { .renewedToken($0) } ?? .none,
       tokenRule: options.tokenRule ?? (options.token == nil ? .usual(on: options.address) : .always),
       hosts: options.hosts, publicPaths: ["/health/live"], ownPagesOnly: ["api"])
     let server = try HTTPServer(

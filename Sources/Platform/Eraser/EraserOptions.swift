@@ -48,6 +48,7 @@ package struct EraserOptions: Sendable {
     ignoredGroups = arguments[Self.ignoredGroup]
     mirrorSecurity =
       arguments.has(Self.mirrorConfig) ? try ClientSecurity(file: arguments[Self.mirrorConfig]) : .ofThisProcess
+    if arguments.has(Self.mirrorConfig) { mirrorSecurity.follow(arguments[Self.mirrorConfig]) }
     periods = try Self.periods(arguments)
   }
 

@@ -14,8 +14,8 @@ public struct GatewayOptions: Sendable {
   public var hosts: [String] = []
   /// Other sites whose pages may use the API, as origins: `https://app.example`.
   public var origins: [String] = []
-  /// The key that signs tokens. Without one, no token is valid.
-  public var tokenKey: [UInt8]?
+  /// Gives the present key that signs tokens. Without one, no token is valid.
+  public var tokenKey: (@Sendable () -> [UInt8])?
   /// Checks the tokens of the app's own login. Nil if there is none.
   public var login: AppLogin?
   /// What makes the user of such a token a moderator.

@@ -61,7 +61,7 @@ public final class GatewayServer: Sendable {
     return AccessPolicy(
       .tokens { token in
         let now = WallClock.milliseconds
-        if let own = key.flatMap({ AccessToken.caller(of: token, key: $0, now: now / 1000) }) { return own.owner }
+        if let own = key.flatMap({ AccessToken.caller(of: token, key: $0(), now: now / 1000) }) { return own.owner }
         guard let user = login?.user(of: token, now: Double(now) / 1000) else { return nil }
         return (RoleClaim.isAny(of: roles, in: token) ? Caller.moderator(user) : .user(user)).owner
       },

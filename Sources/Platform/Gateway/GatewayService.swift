@@ -262,7 +262,10 @@ final class GatewayService: @unchecked Sendable {
   }
 
   /// Why writes cannot succeed. Nil if they can.
-  private var writeTrouble: String? { intake == nil ? trouble : probe.core.writeTrouble }
+  /// A login that fails is no trouble as long as the open connections work.
+  private var writeTrouble: String? {
+    (intake == nil ? trouble : probe.core.writeTrouble).map { ClientSecurity.ofThisProcess.trouble ?? $0 }
+  }
 
   private func tellReadiness(_ responder: HTTPResponder) {
     var json = JSONWriter()

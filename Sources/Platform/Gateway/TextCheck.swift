@@ -13,10 +13,10 @@ public struct TextWebhook: Sendable {
   public var timeoutMilliseconds: Int
   /// What happens to texts while it gives no valid answer in time.
   public var publishesWhenAway: Bool
-  /// Signs the requests. Nil if they are not signed.
-  public var secret: [UInt8]?
+  /// Gives the present secret that signs the requests. Nil if they are not signed.
+  public var secret: (@Sendable () -> [UInt8])?
 
-  public init(url: String, timeoutMilliseconds: Int, publishesWhenAway: Bool, secret: [UInt8]?) {
+  public init(url: String, timeoutMilliseconds: Int, publishesWhenAway: Bool, secret: (@Sendable () -> [UInt8])?) {
     self.url = url
     self.timeoutMilliseconds = timeoutMilliseconds
     self.publishesWhenAway = publishesWhenAway
@@ -34,7 +34,7 @@ public struct TextWebhook: Sendable {
     var request = WebRequest(url: url, patience: .milliseconds(timeoutMilliseconds))
     request.body = body
     request.headers = ["Content-Type: application/json", "User-Agent: streamsocial-gateway"]
-    if let secret { request.headers.append("X-StreamSocial-Signature: sha256=" + Signature.of(body, key: secret)) }
+    if let secret { request.headers.append("X-StreamSocial-Signature: sha256=" + Signature.of(body, key: secret())) }
     request.usesProxies = !url.isLoopbackURL
     request.authorities = environmentVariable("SSL_CERT_FILE")
     request.answerBytesMax = 4 << 20
@@ -72,7 +72,7 @@ final class TextCheck: @unchecked Sendable {
 
   private let loop: EventLoop
   private let webhook: TextWebhook
-  private let connections = WebConnections(sharingAuthorities: true)
+  private let connections: WebConnections
   private let say: @Sendable (String) -> Void
   private var calls: [Int: (Result<[Refusal?], TextWebhook.Trouble>) -> Void] = [:]
   /// Nil if texts are refused after every failure.
@@ -87,6 +87,7 @@ final class TextCheck: @unchecked Sendable {
     self.loop = loop
     self.webhook = webhook
     self.say = say
+    connections = WebConnections(sharingAuthorities: say)
     absence = webhook.publishesWhenAway ? WebhookAbsence(timeout: Int64(webhook.timeoutMilliseconds)) : nil
   }
 

@@ -49,6 +49,7 @@ enum ConsumerCommand {
     (process.database, process.acceptsPartialLog) = (results.database, arguments[ResultOptions.partialLog])
     // Each partition needs three open files.
     ProcessLimits.raiseOpenFiles()
+    CommandConfig.logLogins(of: name)
     let stop = Signals.terminationFlag()
     try await process.run(say: { ServiceLog.say(name, $0) }) { stop.isRaised }
     return .success

@@ -23,6 +23,7 @@ enum EraserCommand {
     let results = try ResultOptions.place(arguments, dataDirectory: directory)
     let options = try EraserOptions(
       arguments, servers: ConsumerCommand.servers(arguments), results: results, dataDirectory: directory)
+    CommandConfig.logLogins(of: LocalPlatform.eraser)
     let stop = Signals.terminationFlag()
     await WorkerThread.run {
       let eraser = Eraser(options) { stop.isRaised }

@@ -4,8 +4,8 @@ import Consumers
 import Gateway
 import Libc
 import PostgresResults
-import Primitives
 import ProcessResources
+import Secrets
 import Sinks
 import WebTokens
 
@@ -36,6 +36,7 @@ enum GatewayCommand {
         "streamsocial-platform gateway --host social.example --tokens always", "behind a proxy on this machine"),
     ]
   ) { arguments in
+    CommandConfig.logLogins(of: "gateway")
     let servers = try ConsumerCommand.servers(arguments)
     let directory = arguments[ConsumerCommand.dataDirectory]
     var options = GatewayOptions(bootstrapServers: servers, results: try ResultOptions.place(arguments, dataDirectory: directory))
@@ -45,7 +46,7 @@ enum GatewayCommand {
     setenv("UV_THREADPOOL_SIZE", "8", 0)
     try applyAccess(arguments, to: &options)
     try applyTextOptions(arguments, to: &options)
-    options.notificationWebhook = notificationWebhook(arguments, directory: directory)
+    options.notificationWebhook = try notificationWebhook(arguments, directory: directory)
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
@@ -63,23 +64,25 @@ enum GatewayCommand {
     return .success
   }
 
-  private static func notificationWebhook(_ arguments: Arguments, directory: String) -> NotificationWebhook? {
+  private static func notificationWebhook(_ arguments: Arguments, directory: String) throws -> NotificationWebhook? {
     guard arguments.has(NotifyOptions.url) else { return nil }
-    let file = arguments[NotifyOptions.secret]
+    let secrets = try NotifyOptions.followSecrets(arguments)
     let sender = PlatformIdentity(directory: directory + "/platform").name
-    return NotificationWebhook(url: arguments[NotifyOptions.url], sender: sender) { NotifyOptions.secrets(in: file) }
+    return NotificationWebhook(url: arguments[NotifyOptions.url], sender: sender) { (secrets.value, secrets.isOld) }
   }
 
   private static func applyTextOptions(_ arguments: Arguments, to options: inout GatewayOptions) throws {
     let limits = [TextOptions.length, TextOptions.mentions].map { arguments.has($0) ? arguments[$0] : nil }
     options.textLimits = TextLimits(length: limits[0], mentions: limits[1])
     guard arguments.has(TextOptions.url) else { return }
-    var secret: [UInt8]?
+    var secret: (@Sendable () -> [UInt8])?
     if arguments.has(TextOptions.secret) {
-      secret = SmallFile.bytes(of: arguments[TextOptions.secret]).map { Array($0.reversed().drop { $0 <= 0x20 }.reversed()) }
-      guard secret?.isEmpty == false else {
-        throw UsageError("--check-secret: \(arguments[TextOptions.secret]) is empty or cannot be read", path: arguments.path)
+      let file = arguments[TextOptions.secret]
+      let renewed = try SecretFile.follow(TextOptions.secret, arguments, service: "gateway") { bytes in
+        guard let last = bytes.lastIndex(where: { $0 > 0x20 }) else { throw SecretTrouble("\(file) is empty") }
+        return Array(bytes[...last])
       }
+      secret = { renewed.value }
     }
     options.webhook = TextWebhook(
       url: arguments[TextOptions.url], timeoutMilliseconds: arguments[TextOptions.timeout],
@@ -103,7 +106,7 @@ enum GatewayCommand {
     options.admitsVisitors = arguments[GatewayAccess.visitors]
     let hasKeys = arguments.has(GatewayAccess.keyFile) || options.login != nil || options.admitsVisitors
     options.tokenRule = .init(rawValue: arguments[GatewayAccess.tokens]) ?? (hasKeys ? .always : nil)
-    do { options.tokenKey = try TokenCommand.key(arguments) } catch {
+    do { options.tokenKey = try TokenCommand.followKey(arguments) } catch {
       // A full disk or a damaged key must not lock out those who need no token.
       guard options.effectiveTokenRule != .always else { throw error }
       ServiceLog.say("gateway", "no token is valid until the next start: \(error)")

@@ -2,6 +2,8 @@ import ClusterHost
 import CommandLineTool
 import Gateway
 import KafkaClient
+import Primitives
+import Secrets
 import Social
 
 /// `streamsocial-platform token`: creates a token for a gateway that other machines can reach.
@@ -15,8 +17,8 @@ enum TokenCommand {
     "token", summary: "Create a token for a user of the gateway",
     discussion: """
       Prints a token. Send it with each request as “Authorization: Bearer TOKEN”, or open the page once with ?token=TOKEN
-      in its address; the browser then remembers it. It is valid only for this user. To make all tokens invalid, delete
-      the key file and restart the gateways.
+      in its address; the browser then remembers it. It is valid only for this user. To make all tokens invalid, put
+      a new key into the key file of each gateway.
       """,
     options: [user.spec, moderator.spec, days.spec, ConsumerCommand.dataDirectory.spec, keyFile.spec],
     examples: [
@@ -28,12 +30,23 @@ enum TokenCommand {
     guard let owner = UserID(arguments[user]) else { throw UsageError("--user \(UserID.rule)", path: arguments.path) }
     let expires = WallClock.milliseconds / 1000 + Int64(arguments[days]) * 86_400
     let holder = owner.name == "any" ? nil : owner
-    Terminal.print(AccessToken.make(for: holder, isModerator: arguments[moderator], expires: expires, key: try key(arguments)))
+    Terminal.print(AccessToken.make(for: holder, isModerator: arguments[moderator], expires: expires, key: try TokenKey.load(keyPath(arguments))))
     return .success
   }
 
-  static func key(_ arguments: Arguments) throws -> [UInt8] {
-    try TokenKey.load(
-      arguments.has(keyFile) ? arguments[keyFile] : arguments[ConsumerCommand.dataDirectory] + "/platform/token-key")
+  /// Returns a function that gives the file's newest valid key.
+  static func followKey(_ arguments: Arguments) throws -> @Sendable () -> [UInt8] {
+    let path = keyPath(arguments)
+    let first = try TokenKey.load(path)
+    let key = RenewedSecret(first)
+    if SmallFile.canBeReadAgain(path) {
+      let say: @Sendable (String) -> Void = { ServiceLog.say("gateway", $0) }
+      key.follow(named: "--token-key", inUse: first, say: say, read: { try TokenKey.read(path) }, open: { $0 })
+    }
+    return { key.value }
+  }
+
+  private static func keyPath(_ arguments: Arguments) -> String {
+    arguments.has(keyFile) ? arguments[keyFile] : arguments[ConsumerCommand.dataDirectory] + "/platform/token-key"
   }
 }

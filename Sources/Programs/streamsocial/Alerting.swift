@@ -1,6 +1,8 @@
 import ClusterHost
 import CommandLineTool
+import Libc
 import Monitor
+import Secrets
 
 /// Options for alerts, shared by all commands that keep watching: when alerts fire, and where they are sent.
 enum Alerting {
@@ -34,9 +36,9 @@ enum Alerting {
       }
       return target
     }
-    options.webhookKey = try secret(arguments[webhookKey], of: "--webhook-key-file", arguments) ?? []
+    if let key = try secret(webhookKey, arguments) { options.webhookKey = key }
     if !arguments[webhookAuthorities].isEmpty {
-      _ = try secret(arguments[webhookAuthorities], of: "--webhook-ca-file", arguments)
+      _ = try secret(webhookAuthorities, arguments)
       options.webhookAuthorities = arguments[webhookAuthorities]
     }
     options.webhookTrouble = { Terminal.printError("streamsocial: \($0)") }
@@ -57,15 +59,23 @@ enum Alerting {
     return words
   }
 
-  /// The first line of a file. Nil if `path` is empty.
-  static func secret(_ path: String, of option: String, _ arguments: Arguments) throws -> [UInt8]? {
+  /// Gives the newest first line of the option's file that `check` accepts. Nil if the option is not given.
+  static func secret(
+    _ option: Option<String>, _ arguments: Arguments, check: @escaping @Sendable ([UInt8]) throws -> Void = { _ in }
+  ) throws -> (@Sendable () -> [UInt8])? {
+    let path = arguments[option]
     guard !path.isEmpty else { return nil }
-    guard let bytes = SecretFile.read(path) else {
+    guard access(path, F_OK) == 0 else {
       let create = "(umask 077; head -c 24 /dev/urandom | base64 > \(Shell.word(path)))"
-      let hint = option == "--webhook-ca-file" ? "" : ". To create one with a random secret: \(create)"
-      throw UsageError("\(option): there is no file \(path)\(hint)", path: arguments.path)
+      let hint = option.spec.name == webhookAuthorities.spec.name ? "" : ". To create one with a random secret: \(create)"
+      throw UsageError("--\(option.spec.name): there is no file \(path)\(hint)", path: arguments.path)
     }
-    guard !bytes.isEmpty else { throw UsageError("\(option): \(path) is empty", path: arguments.path) }
-    return bytes
+    let secret = try SecretFile.follow(option, arguments, service: "dashboard") { bytes in
+      let line = SecretFile.firstLine(of: bytes)
+      guard !line.isEmpty else { throw SecretTrouble("\(path) is empty") }
+      try check(line)
+      return line
+    }
+    return { secret.value }
   }
 }

@@ -35,6 +35,7 @@ enum DashboardCommand {
         "a dashboard for the whole network"),
     ]
   ) { arguments in
+    CommandConfig.logLogins(of: "dashboard")
     let monitoring = try await monitoring(arguments)
     let host = try DashboardHost.start(monitoring, try serving(arguments, monitoring.bootstrapServers))
     if let url = host.url { Terminal.print("Dashboard: \(url)") }
@@ -51,9 +52,12 @@ enum DashboardCommand {
     options.address = arguments[address]
     options.hosts = arguments[hosts]
     options.allowsActions = arguments[DashboardHost.allowActions]
-    options.token = try Alerting.secret(arguments[tokenFile], of: "--token-file", arguments).map {
-      String(decoding: $0, as: UTF8.self)
+    let token = try Alerting.secret(tokenFile, arguments) { line in
+      guard AccessPolicy.Authentication.isFit(token: String(decoding: line, as: UTF8.self)) else {
+        throw HTTPServerError.tokenUnfit
+      }
     }
+    if let token { options.token = { String(decoding: token(), as: UTF8.self) } }
     options.tokenRule = TokenRule(rawValue: arguments[tokens])
     guard options.token != nil || options.tokenRule != .always else {
       throw UsageError("--tokens always needs --token-file FILE", path: arguments.path)

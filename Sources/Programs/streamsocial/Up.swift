@@ -71,6 +71,7 @@ enum Up {
       beside: cluster, arguments, say: say,
       control: { [weak cluster] in await cluster?.carryOut($0) ?? "error: the cluster is shutting down" })
     defer { dashboard?.stop(beside: cluster) }
+    CommandConfig.logLogins(of: "dashboard")
     var steps = [
       Supervisor.Step(cluster) { _ in
         let behind = await announce(options, after: started.duration(to: .now))

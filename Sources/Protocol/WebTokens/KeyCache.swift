@@ -4,7 +4,7 @@ public struct KeyCache: Sendable {
     case keys([LoginKey])
     /// The source is well-formed, but none of its keys can be used.
     case unusable(String)
-    /// The file is missing or empty. It may be in the middle of being replaced.
+    /// The file is missing or empty, which withdraws its keys.
     case gone(String)
     /// The source has something else than keys.
     case wrong(String)
@@ -29,7 +29,6 @@ public struct KeyCache: Sendable {
   private let period: Double
   private var readAt = -Double.infinity
   private var isUrgent = false
-  private var wasGone = false
   private var hasTrouble = false
 
   public init(renewingEvery period: Double) { self.period = period }
@@ -44,14 +43,11 @@ public struct KeyCache: Sendable {
   /// Returns a message for the operator when trouble begins or ends, and when the last key goes.
   public mutating func apply(_ reading: Reading, at now: Double) -> String? {
     let before = self
-    (readAt, isUrgent, wasGone) = (now, false, false)
+    (readAt, isUrgent) = (now, false)
     var trouble: String?
     switch reading {
     case .keys(let new): (keys, trouble) = (new, new.isEmpty ? "it has no keys" : nil)
-    case .unusable(let reason): (keys, trouble) = ([], reason)
-    case .gone(let reason):
-      if before.wasGone { keys = [] }
-      (wasGone, trouble) = (true, reason)
+    case .unusable(let reason), .gone(let reason): (keys, trouble) = ([], reason)
     case .wrong(let reason), .away(let reason): (isUrgent, trouble) = (keys.isEmpty, reason)
     }
     hasTrouble = trouble != nil

@@ -2,10 +2,9 @@
 ///
 /// `say` gets messages for the operator, on any thread.
 public protocol LoginProviders: Sendable {
-  /// `url` begins with `file:`, `http://` or `https://`. `authorities` is a file that replaces the system's. Throws if a
-  /// file has no keys.
+  /// `url` begins with `file:`, `http://` or `https://`. Throws if a file has no keys.
   func keys(
-    at url: String, authorities: String?, renewingEvery seconds: Double, say: @escaping @Sendable (String) -> Void
+    at url: String, _ access: ProviderAccess, renewingEvery seconds: Double, say: @escaping @Sendable (String) -> Void
   )
     throws(LoginTrouble) -> any KeySupply
   func tokens(from source: TokenSource, say: @escaping @Sendable (String) -> Void) -> any TokenSupply
@@ -24,6 +23,10 @@ public protocol KeySupply: AnyObject, Sendable {
 public protocol TokenSupply: AnyObject, Sendable {
   /// Returns at once.
   func token() throws(LoginTrouble) -> ClientToken
+  /// A broker has refused the token. Its key may have been withdrawn, so another one is fetched.
+  func noteRefusal()
+  /// Gets the next token at once, with a new secret. The source must have the same `identity`.
+  func replace(_ source: TokenSource)
 }
 
 /// Why there is no token or key. It has no secret.

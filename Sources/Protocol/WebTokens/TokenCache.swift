@@ -5,9 +5,14 @@ public struct TokenCache: Sendable {
   private var due = -Double.infinity
   private var pause = TokenCache.shortestPause
   private let longestUse: Double
+  private var arrived = -Double.infinity
+  private var isRefused = false
+  /// The least time from the arrival of a refused token to the next request. Some providers charge for each token.
+  private var pauseAfterRefusal = 1.0
 
   private static let shortestPause = 0.25
   private static let longestPause = 5.0
+  private static let longestPauseAfterRefusal = 60.0
 
   /// `longestUse`: a token is renewed after this many seconds, even if it is valid for much longer.
   public init(longestUse: Double) { self.longestUse = longestUse }
@@ -23,12 +28,25 @@ public struct TokenCache: Sendable {
     throw trouble ?? LoginTrouble("its token has not arrived yet", mayPass: true)
   }
 
+  /// A broker has refused the token. It stays in use until the next one arrives, because other brokers may accept it.
+  public mutating func noteRefusal() {
+    guard token != nil, !isRefused else { return }
+    isRefused = true
+    due = min(due, arrived + pauseAfterRefusal)
+  }
+
+  public mutating func noteNewSecret() { due = -.infinity }
+
   /// Returns a message for the operator when trouble begins, changes its kind or ends.
   public mutating func apply(_ outcome: Result<ClientToken, LoginTrouble>, at now: Double) -> String? {
     let before = trouble
     switch outcome {
     case .success(let new):
       (token, trouble, pause) = (new, nil, Self.shortestPause)
+      let isRepeated = isRefused && now - arrived < 2 * Self.longestPauseAfterRefusal
+      pauseAfterRefusal = isRepeated ? min(pauseAfterRefusal * 2, Self.longestPauseAfterRefusal) : 1
+      arrived = now
+      isRefused = false
       // Clients log in again after four fifths of a session, and must have the next token by then.
       due = now + min(longestUse, max(Self.shortestPause, (new.expires - now) * 0.6))
       return before == nil ? nil : "it gives tokens again"

@@ -4,11 +4,12 @@ import Primitives
 /// Where a client gets its tokens: from a file, or from a provider with its id and secret (RFC 6749, section 4.4).
 public struct TokenSource: Equatable, Sendable {
   public let url: String
-  /// A file with the authorities of the provider's certificate, instead of the system's.
-  public let authorities: String?
+  public private(set) var access: ProviderAccess
   /// What the client sends to the broker beside the token (KIP-342).
   public let extensions: [String: String]
   private let (id, secret, scope): (String, String, String)
+  /// Whom the token is for. Auth0 demands it.
+  private let audience: String
   private let encodesHeader: Bool
 
   public static let urlName = "sasl.oauthbearer.token.endpoint.url"
@@ -16,9 +17,12 @@ public struct TokenSource: Equatable, Sendable {
   private static let secretName = "sasl.oauthbearer.client.credentials.client.secret"
   private static let scopeName = "sasl.oauthbearer.scope"
   private static let encodingName = "sasl.oauthbearer.header.urlencode"
+  private static let readTimeoutName = "sasl.login.read.timeout.ms"
+  private static let connectTimeoutName = "sasl.login.connect.timeout.ms"
   private static let extensionPrefix = "extension_"
+  private static let audienceOption = "audience"
   /// The properties that it is made of.
-  public static let names = [urlName, idName, secretName, scopeName, encodingName]
+  public static let names = [urlName, idName, secretName, scopeName, encodingName, readTimeoutName, connectTimeoutName]
 
   /// `options` are those of `sasl.jaas.config`, where clients before Kafka 4.1 have their id, secret and scope.
   public init(properties: [String: String], options: [String: String]) throws(LoginTrouble) {
@@ -29,7 +33,8 @@ public struct TokenSource: Equatable, Sendable {
     (id, secret) = (value(Self.idName, or: "clientId"), value(Self.secretName, or: "clientSecret"))
     scope = value(Self.scopeName, or: "scope")
     encodesHeader = value(Self.encodingName).lowercased() == "true"
-    authorities = options["ssl.truststore.location"]
+    audience = options[Self.audienceOption] ?? ""
+    access = ProviderAccess(options: options)
     let named = options.filter { $0.key.hasPrefix(Self.extensionPrefix) }
     extensions = Dictionary(named.map { (String($0.key.dropFirst(Self.extensionPrefix.count)), $0.value) }) { $1 }
     guard url.isProviderURL else {
@@ -38,19 +43,39 @@ public struct TokenSource: Equatable, Sendable {
     guard url.pathOfFileURL != nil || (!id.isEmpty && !secret.isEmpty) else {
       throw LoginTrouble("OAUTHBEARER needs \(Self.idName) and \(Self.secretName). Assertions are not supported")
     }
+    func milliseconds(_ name: String) throws(LoginTrouble) -> Int? {
+      guard let text = properties[name]?.trimmedAsInJava, !text.isEmpty else { return nil }
+      guard let number = Int32(text), number >= 0 else {
+        throw LoginTrouble("\(name) must be a number of milliseconds")
+      }
+      // Zero means no limit in Java. Here a request always has one, or no other could follow a request that hangs.
+      return number > 0 ? Int(number) : nil
+    }
+    let reading = try milliseconds(Self.readTimeoutName) ?? access.patienceMilliseconds
+    access.patienceMilliseconds = try min(Int(Int32.max), reading + (milliseconds(Self.connectTimeoutName) ?? 0))
+  }
+
+  /// What stays the same when a client gets a new secret.
+  public var identity: [String] { [url, id] + extensions.map { "\($0.key)=\($0.value)" }.sorted() }
+
+  /// Whether an option of `sasl.jaas.config` names no file of this machine.
+  public static func isPortable(option: String) -> Bool {
+    option.hasPrefix(extensionPrefix) || option == audienceOption
   }
 
   /// Names and values from which `init` makes the same source, if they are both its properties and its options. They
-  /// lack `authorities`, which another machine may not have.
+  /// lack the truststore, which another machine may not have.
   public var portable: [(String, String)] {
-    Array(zip(Self.names, [url, id, secret, scope, "\(encodesHeader)"]))
+    Array(zip(Self.names, [url, id, secret, scope, "\(encodesHeader)", "\(access.patienceMilliseconds)"]))
+      + [(Self.audienceOption, audience)]
       + extensions.sorted { $0.key < $1.key }.map { (Self.extensionPrefix + $0.key, $0.value) }
   }
 
   /// The POST that asks for a token.
   public var request: (headers: [String], body: [UInt8]) {
     let login = encodesHeader ? "\(Self.formEncoded(id)):\(Self.formEncoded(secret))" : "\(id):\(secret)"
-    let form = "grant_type=client_credentials" + (scope.isEmpty ? "" : "&scope=\(Self.formEncoded(scope))")
+    let wishes = [("scope", scope), ("audience", audience)].filter { !$1.isEmpty }
+    let form = "grant_type=client_credentials" + wishes.map { "&\($0)=\(Self.formEncoded($1))" }.joined()
     return (["Authorization: Basic \(Base64.text(login.utf8))", "Accept: application/json"], Array(form.utf8))
   }
 

@@ -330,7 +330,7 @@ import Testing
       #expect(answer.status == status, "\(line)")
       #expect(try code(answer) == expected, "\(line)")
     }
-    let locked = try Served { $0.token = "abcdefghijklmnop" }
+    let locked = try Served { $0.token = { "abcdefghijklmnop" } }
     #expect(try code(try await locked.ask("GET /api/v1/model")) == "token_required")
   }
 
@@ -341,7 +341,7 @@ import Testing
     let token = "abcdefghijklmnop"
     let served = try Served {
       $0.address = "0.0.0.0"
-      $0.token = token
+      $0.token = { token }
       $0.hosts = ["board.example"]
     }
     served.source.publish(StandInSource.report(1))

@@ -56,7 +56,7 @@ func aTokenMustBeForOneOfTheAppsClients(_ claim: String) throws {
 
 @Test func keysOutlastAnOutageButNoWithdrawal() throws {
   let histories: [(readings: [KeyCache.Reading], keys: Int, messages: Int)] = [
-    ([.away("a"), .away("b"), .wrong("c")], 1, 1), ([.gone("a")], 1, 1), ([.gone("a"), .gone("a")], 0, 2),
+    ([.away("a"), .away("b"), .wrong("c")], 1, 1), ([.gone("a")], 0, 1),
     ([.keys([])], 0, 1), ([.unusable("a")], 0, 1),
   ]
   for history in histories {

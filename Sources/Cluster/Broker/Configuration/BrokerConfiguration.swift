@@ -23,13 +23,16 @@ package struct Surroundings: Sendable {
   package var founderNotePath: String?
   /// Nil if the node cannot reach identity providers.
   package var providers: (any LoginProviders)?
+  /// Reads the settings again, for their secrets. Nil if they cannot change.
+  package var readAgain: (@Sendable () throws -> PropertiesFile)?
 
   package init() {}
 }
 
 /// A node's settings under Kafka's names, checked.
 public struct BrokerConfiguration: Sendable {
-  private let stated: StatedSettings
+  private var stated: StatedSettings
+  private let surroundings: Surroundings
   /// The stated values and the defaults.
   package let sources: SettingSources
   private let listeners: Listeners
@@ -81,6 +84,29 @@ public struct BrokerConfiguration: Sendable {
     newClusterID = surroundings.newClusterID
     founderNotePath = voters.map(\.id) == [id] ? surroundings.founderNotePath : nil
     loginProviders = surroundings.providers
+    self.surroundings = surroundings
+  }
+
+  /// The same settings, with the secrets and stores that their file and its placeholders name now.
+  func withPresentSecrets() throws -> BrokerConfiguration {
+    guard let properties = try surroundings.readAgain?() else { return self }
+    let stores = [Setting.sslKeystoreLocation.name, Setting.sslTruststoreLocation.name]
+    func isSecret(_ name: String) -> Bool {
+      ListenerSettings.setting(name).map { $0.rule.kind == .password || stores.contains($0.name) } ?? false
+    }
+    let entries = try properties.settings(from: surroundings.placeholders, isUsed: isSecret).filter { isSecret($0.key) }
+    let lines = Set(entries.map(\.key))
+    if let lost = values.keys.filter({ isSecret($0) && !lines.contains($0) }).min() {
+      throw ConfigurationError("the settings no longer have \(lost), which needs a restart")
+    }
+    var present = self
+    for entry in entries {
+      if entry.value.isEmpty, values[entry.key]?.isEmpty == false {
+        throw ConfigurationError("\(entry.place): \(entry.key) is empty")
+      }
+      present.stated.values[entry.key] = entry.value
+    }
+    return present
   }
 
   /// The values in the file, by name. All are valid. Settings that are not here have their defaults.

@@ -1,4 +1,5 @@
 import Primitives
+import Security
 import Settings
 
 /// Judges each line by itself.
@@ -38,9 +39,16 @@ extension StatedSettings {
     for text in value.split(separator: "=", omittingEmptySubsequences: false).dropLast() {
       // A login module's `user_listeners="…"` is a user.
       guard let word = text.split(whereSeparator: \.isWhitespace).last, !word.hasPrefix("user_") else { continue }
+      if isOptionForProvider(word, in: value) { continue }
       if let setting = Setting(ending: word), !setting.toleratesGuesses { return setting.name }
     }
     return nil
+  }
+
+  /// The TLS of an identity provider has its settings inside the login module, before its semicolon (KIP-768).
+  private static func isOptionForProvider(_ word: Substring, in value: String) -> Bool {
+    word.hasPrefix("ssl.") && value.prefix { !$0.isWhitespace }.hasSuffix("OAuthBearerLoginModule")
+      && value.hasSuffix(";") && LoginModule(value)?.options[String(word)] != nil
   }
 
   /// Syntax of shells and other formats, which in a properties file becomes a part of the value.

@@ -244,7 +244,7 @@ final class ClientConnections {
     dropUnknown(at: now)
     closeTurnedAway(by: now)
     if now >= nextCertificateCheck {
-      nextCertificateCheck = now + Self.certificateCheckInterval
+      nextCertificateCheck = now + ListenerSecurity.refreshInterval
       for security in securities {
         security.refresh()
         security.warnOfExpiry(wallClock: loop.wallClock)
@@ -275,7 +275,6 @@ final class ClientConnections {
   }
 
   private static let introductionLimit = TimeSpan.seconds(10)
-  private static let certificateCheckInterval = TimeSpan.seconds(5)
   private var nextCertificateCheck = Instant.zero
 
   /// Called after each turn. If connections use too much memory, closes those whose frame has been incomplete, or whose

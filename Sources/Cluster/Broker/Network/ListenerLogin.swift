@@ -11,11 +11,13 @@ final class ListenerLogin {
   /// Nil without OAUTHBEARER.
   let tokens: ListenerTokens?
   let maxTokenBytes: Int
-  /// In bytes. No mechanism needs more. Anybody may send tokens, and larger ones would keep the loop busy.
-  private static let longestToken = 32 << 10
+  /// In bytes. Anybody may send tokens, and large ones keep the loop busy. Only a JWT with many claims needs more.
+  private static let longestWithPassword = 32 << 10
   /// The passwords of the users for PLAIN, by name.
-  let passwords: [String: String]
-  fileprivate let scram: [ScramMechanism: [String: ScramCredential]]
+  private(set) var passwords: [String: String] = [:]
+  fileprivate var scram: [ScramMechanism: [String: ScramCredential]] = [:]
+  /// The passwords of which `scram` was made.
+  private var scramPasswords: [ScramMechanism: [String: String]] = [:]
   fileprivate let decoyKey: [UInt8]
   fileprivate let nodeLogins: [String]
   /// For each user of PLAIN, a hash of the password that has matched a credential. Matching takes milliseconds.
@@ -26,7 +28,6 @@ final class ListenerLogin {
   init(_ listener: Endpoint, _ configuration: BrokerConfiguration, secrets: any RandomNumberGenerator, log: Logger)
     throws
   {
-    var secrets = secrets
     mechanisms = configuration.mechanisms(of: listener)
     guard !mechanisms.isEmpty else {
       throw ConfigurationError("\(listener.name): sasl.enabled.mechanisms is empty; use SCRAM-SHA-512, for example")
@@ -37,27 +38,28 @@ final class ListenerLogin {
     maxLifetimes = Dictionary(limits.filter { $1 > 0 }.map { ($0, .milliseconds($1)) }) { $1 }
     tokens = mechanisms.contains(.oauthBearer) ? try ListenerTokens(listener, configuration, log: log) : nil
     let largest = configuration.value(.saslServerMaxReceiveSize, of: listener)?.number ?? 524_288
-    maxTokenBytes = min(Int(largest), Self.longestToken)
-    var passwords: [String: String] = [:]
-    var scram: [ScramMechanism: [String: ScramCredential]] = [:]
-    for mechanism in mechanisms {
-      guard let module = configuration.loginModule(mechanism, of: listener) else { continue }
-      switch mechanism {
-      case .oauthBearer: break
-      case .plain: passwords = module.users
-      case .scram(let kind):
-        scram[kind] = module.users.mapValues { password in
-          ScramCredential(
-            kind, password: password, salt: ScramMechanism.salt(using: &secrets),
-            iterations: ScramMechanism.usualIterations)
-        }
-      }
-    }
-    self.passwords = passwords
-    self.scram = scram
+    maxTokenBytes = tokens == nil ? min(Int(largest), Self.longestWithPassword) : Int(largest)
     nodeLogins = configuration.nodeLogins(on: listener)
+    var secrets = secrets
     decoyKey = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &secrets) }
     self.secrets = secrets
+    use(configuration.passwords(of: listener))
+  }
+
+  /// Takes the users' passwords for the next logins.
+  func use(_ all: [SaslMechanism: [String: String]]) {
+    for mechanism in mechanisms {
+      guard let users = all[mechanism] else { continue }
+      if mechanism == .plain { passwords = users }
+      guard case .scram(let kind) = mechanism else { continue }
+      // A credential takes milliseconds.
+      for (user, password) in users where scramPasswords[kind]?[user] != password {
+        scram[kind, default: [:]][user] = ScramCredential(
+          kind, password: password, salt: ScramMechanism.salt(using: &secrets),
+          iterations: ScramMechanism.usualIterations)
+      }
+      scramPasswords[kind] = users
+    }
   }
 
   func exchange(_ mechanism: SaslMechanism) -> SaslServer { SaslServer(mechanism, using: &secrets) }

@@ -1,9 +1,9 @@
 import Machine
 import Peers
 import Primitives
+import Secrets
 import Security
 import Settings
-import WebTokens
 
 /// The TLS and logins of one listener's connections, and of this node's connections to the same listener of other
 /// nodes.
@@ -27,8 +27,12 @@ package final class ListenerSecurity {
   private let configuration: BrokerConfiguration
   private let files: any FileSystem
   private let log: Logger
-  private var settings: TLSSettings?
-  private var lastProblem = ""
+  /// `configuration` with the newest secrets that could be read from the node's file.
+  private var present: BrokerConfiguration
+  /// Nil without TLS.
+  private var certificates: Renewal<TLSSettings>?
+  private let firstPasswords: ListenerPasswords
+  private var passwords: Renewal<ListenerPasswords>
   /// Milliseconds since 1970.
   private var nextExpiryWarning = Int64.min
 
@@ -38,13 +42,16 @@ package final class ListenerSecurity {
   ) throws {
     self.listener = listener
     self.configuration = configuration
+    present = configuration
     self.files = files
     self.log = log
     nodeNames = configuration.nodeNames
     isForControllers = listener.name == configuration.controllerListener.name
     login =
       listener.securityProtocol.usesSASL ? try ListenerLogin(listener, configuration, secrets: secrets, log: log) : nil
-    nodeLogin = login == nil ? nil : try NodeLogin.of(listener, configuration, secrets: secrets, log: log)
+    firstPasswords = try ListenerPasswords(listener, configuration)
+    passwords = Renewal(inUse: firstPasswords)
+    nodeLogin = try firstPasswords.nodeLogin(configuration.loginProviders, secrets: secrets, log: log)
     guard listener.securityProtocol.isEncrypted else {
       names = nil
       server = nil
@@ -54,13 +61,17 @@ package final class ListenerSecurity {
     let rules = configuration.value(.sslPrincipalMappingRules, of: listener)?.description ?? "DEFAULT"
     names = try PrincipalMapping(rules)
     let settings = try configuration.tlsSettings(of: listener, files)
-    self.settings = settings
+    certificates = Renewal(inUse: settings)
     do {
       server = try loop.security(settings, isServer: true)
       client = try loop.security(settings, isServer: false)
     } catch { throw ConfigurationError("\(listener.name): \(error)") }
   }
 
+  /// A new secret counts at the second `refresh` that finds it.
+  static let refreshInterval = TimeSpan.seconds(2)
+
+  var hasSecrets: Bool { server != nil || login != nil }
   var toPeers: PeerSecurity { PeerSecurity(client, nodeLogin) }
 
   /// Logs once a day that the certificate expires, in its last 30 days and afterwards.
@@ -73,56 +84,40 @@ package final class ListenerSecurity {
       "listener=\(listener.name) end=\(Timestamp.wholeSeconds(milliseconds: end))")
   }
 
-  /// Uses certificates that were replaced in the meantime. Existing connections keep the old ones. If the new ones are
-  /// invalid, the log says why, and nothing changes.
+  /// Uses certificates and passwords that were replaced in the meantime. Existing connections keep the old ones. If the
+  /// new ones are invalid, the log says why, and nothing changes.
   func refresh() {
-    guard let server, let client else { return }
-    do {
-      let new = try configuration.tlsSettings(of: listener, files)
-      guard new != settings else { return }
-      try server.replace(with: new)
-      try client.replace(with: new)
-      // Invalid ones are tried again, because a certificate's time may begin later.
-      settings = new
-      nextExpiryWarning = .min
-      lastProblem = ""
-      log.info("certificates replaced", "listener=\(listener.name)")
-    } catch {
-      let problem = "\(error)"
-      guard problem != lastProblem else { return }
-      lastProblem = problem
-      log.error("new certificates cannot be used; the old ones stay", "listener=\(listener.name) reason=\"\(problem)\"")
+    guard hasSecrets else { return }
+    let reading = Result { try configuration.withPresentSecrets() }
+    // A damaged file of settings must not hold up a certificate that is in a file of its own.
+    if case .success(let new) = reading { present = new }
+    switch passwords.look(read: { try ListenerPasswords(listener, reading.get()) }, use: use(passwords:)) {
+    case .renewed: log.info("passwords replaced", "listener=\(listener.name)")
+    case .kept(let reason): log.error("new passwords cannot be used; the old ones stay", details(reason))
+    case nil: break
+    }
+    switch certificates?.look(read: { try present.tlsSettings(of: listener, files) }, use: use(tls:)) {
+    case .renewed: log.info("certificates replaced", "listener=\(listener.name)")
+    case .kept(let reason): log.error("new certificates cannot be used; the old ones stay", details(reason))
+    case nil: break
     }
   }
-}
 
-extension NodeLogin {
-  /// Nil if nodes do not use this listener.
-  fileprivate static func of(
-    _ listener: Endpoint, _ configuration: BrokerConfiguration, secrets: any RandomNumberGenerator, log: Logger
-  ) throws(ConfigurationError) -> NodeLogin? {
-    guard let setting = configuration.nodeMechanism(on: listener) else { return nil }
-    let name = configuration.string(setting) ?? ""
-    guard let mechanism = configuration.mechanisms(of: listener).first(where: { $0.name == name }) else {
-      throw ConfigurationError("\(listener.name): \(setting)=\(name) must be one of sasl.enabled.mechanisms")
+  private func use(passwords new: ListenerPasswords) throws {
+    try new.checkCanReplace(firstPasswords)
+    login?.use(new.users)
+    switch new.own {
+    case .password(_, _, let password): nodeLogin?.replace(password: password)
+    case .tokens(let source): nodeLogin?.replace(source)
+    case nil: break
     }
-    let module = configuration.loginModule(mechanism, of: listener)
-    if mechanism == .oauthBearer {
-      var properties: [String: String] = [:]
-      for setting in TokenSource.names.compactMap({ BrokerSettings.table[$0] }) {
-        properties[setting.name] = configuration.value(setting, of: listener, for: mechanism)?.description
-      }
-      let providers = try configuration.loginProviders.required()
-      do throws(LoginTrouble) {
-        let source = try TokenSource(properties: properties, options: module?.options ?? [:])
-        return NodeLogin(source, providers, say: log.providerNews, secrets: secrets)
-      } catch { throw ConfigurationError("\(listener.name): other nodes use this listener, so \(error)") }
-    }
-    guard let login = module?.login else {
-      throw ConfigurationError(
-        "\(listener.name): other nodes use this listener, so sasl.jaas.config for \(name) needs username=\"…\" "
-          + "password=\"…\", with which this node logs in to them")
-    }
-    return NodeLogin(mechanism, user: login.0, password: login.1, secrets: secrets)
   }
+
+  private func use(tls settings: TLSSettings) throws {
+    try server?.replace(with: settings)
+    try client?.replace(with: settings)
+    nextExpiryWarning = .min
+  }
+
+  private func details(_ reason: String) -> String { "listener=\(listener.name) reason=\"\(reason)\"" }
 }

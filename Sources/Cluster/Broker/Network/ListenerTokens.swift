@@ -24,7 +24,7 @@ struct ListenerTokens {
     let (url, providers) = (text(.saslOAuthBearerJWKSEndpointURL) ?? "", try configuration.loginProviders.required())
     do throws(LoginTrouble) {
       supply = try providers.keys(
-        at: url, authorities: configuration.loginModule(.oauthBearer, of: listener)?.options["ssl.truststore.location"],
+        at: url, ProviderAccess(options: configuration.loginModule(.oauthBearer, of: listener)?.options ?? [:]),
         renewingEvery: Double(value(.saslOAuthBearerJWKSEndpointRefreshMs)?.number ?? 0) / 1000, say: log.providerNews)
     } catch {
       throw ConfigurationError("\(listener.name): \(Setting.saslOAuthBearerJWKSEndpointURL) is \(url): \(error)")

@@ -203,7 +203,7 @@ package struct BucketCommand {
 extension BrokerProcess {
   /// This does not reach the bucket yet, so a node starts even if that is away.
   static func open(_ settings: BucketSettings) throws -> any ObjectStore {
-    let store = S3Store(settings)
+    let store = S3Store(settings) { StandardError.write("WARN secrets of the bucket reason=\"\($0)\"") }
     try store.checkKeys()
     return store
   }

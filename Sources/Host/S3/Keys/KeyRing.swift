@@ -1,22 +1,39 @@
 import Libc
 import Machine
+import Secrets
 import Settings
 import Synchronization
 
-/// Gives each request valid keys, on any thread. It reads their file each time, so that can be replaced.
+/// Gives each request valid keys, on any thread. The files that name their source can be replaced.
 final class KeyRing: Sendable {
   private let settings: BucketSettings
   private let variables = KeyProfile(variable: environmentVariable)
+  private let say: @Sendable (String) -> Void
+  /// Nil until the files have named a source.
+  private let followed = Mutex<RenewedSecret<KeySource>?>(nil)
   private let leases = Mutex<[KeySource: KeyLease]>([:])
   /// Held by the one thread that asks the source.
   private let renewal = Mutex(())
 
   private var now: Int64 { Int64(time(nil)) }
 
-  init(_ settings: BucketSettings) { self.settings = settings }
+  init(_ settings: BucketSettings, say: @escaping @Sendable (String) -> Void) {
+    self.settings = settings
+    self.say = say
+  }
 
   func source() throws(ObjectFailure) -> KeySource {
-    try KeySource.configured(file: settings.keysFile, variables: variables)
+    try followed.withLock { followed throws(ObjectFailure) in
+      if let followed { return followed.value }
+      let first = try KeySource.configured(file: settings.keysFile, variables: variables)
+      let secret = RenewedSecret(first)
+      let read: @Sendable () throws -> KeySource = { [file = settings.keysFile, variables] in
+        try KeySource.configured(file: file, variables: variables)
+      }
+      secret.follow(named: "the keys", inUse: first, say: say, read: read, open: { $0 })
+      followed = secret
+      return first
+    }
   }
 
   func keys() throws(ObjectFailure) -> AccessKeys {

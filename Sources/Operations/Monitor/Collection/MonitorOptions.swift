@@ -22,8 +22,8 @@ public struct MonitorOptions: Sendable {
   /// How to write recommended commands.
   public var commands = LocalCommands()
   public var webhooks: [WebhookTarget] = []
-  /// The key that signs webhooks. Empty for no signature.
-  public var webhookKey: [UInt8] = []
+  /// Gives the present key that signs webhooks. Empty for no signature.
+  public var webhookKey: @Sendable () -> [UInt8] = { [] }
   /// A file with trusted certificates (PEM) for `https://` webhooks, instead of the system's.
   public var webhookAuthorities: String?
   /// Called with the reason when a webhook does not accept alerts.

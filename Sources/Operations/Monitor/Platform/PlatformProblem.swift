@@ -55,12 +55,16 @@ struct PlatformProblem: Equatable {
         kind: .gatewayStarting, subject: subject, severity: .warning, word: .degraded, text: "\(name) is starting",
         headline: "The gateway is starting.")
     case .failing:
+      let partitions = NextCommand(
+        command: commands.asking(servers, "topics describe user-actions"),
+        reason: "shows whether the partitions of users' posts have leaders and enough replicas")
+      let login = NextCommand(
+        command: "streamsocial topics list -b \(Phrase.word(servers)) --command-config FILE_OF_THE_GATEWAY",
+        reason: "tries the gateway's login; correct that file, and the gateway reads it again")
       return PlatformProblem(
         kind: .writesFailing, subject: subject, severity: .critical, word: word,
         text: "\(users) cannot post through \(name): \(trouble)", headline: Judgement.sentence("\(users) cannot post"),
-        next: NextCommand(
-          command: commands.asking(servers, "topics describe user-actions"),
-          reason: "shows whether the partitions of users' posts have leaders and enough replicas"))
+        next: trouble.hasPrefix("cannot log in") ? login : partitions)
     case .down:
       return PlatformProblem(
         kind: .gatewayDown, subject: subject, severity: .critical, word: word,

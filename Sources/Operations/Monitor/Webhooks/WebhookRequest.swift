@@ -18,7 +18,7 @@ struct WebhookRequest: Sendable {
 
   var target: WebhookTarget
   var delivery: WebhookDelivery
-  var key: [UInt8]
+  var key: @Sendable () -> [UInt8]
   /// A file with trusted certificates (PEM), instead of the system's.
   var authorities: String?
 
@@ -41,7 +41,7 @@ struct WebhookRequest: Sendable {
       "Content-Type: application/json", "Connection: close", "X-StreamSocial-Delivery: \(delivery.id)",
       "X-StreamSocial-Timestamp: \(timestamp)",
     ]
-    if !key.isEmpty {
+    if case let key = key(), !key.isEmpty {
       headers.append("X-StreamSocial-Signature: sha256=\(Self.signature(timestamp, delivery.body, key: key))")
     }
     return headers

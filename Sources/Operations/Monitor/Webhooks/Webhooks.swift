@@ -28,18 +28,18 @@ public final class Webhooks: Sendable {
 
   /// - Parameters:
   ///   - targets: where to POST.
-  ///   - key: the key that signs the bodies (HMAC-SHA256). Empty for no signature.
+  ///   - key: gives the present key that signs the bodies (HMAC-SHA256). Empty for no signature.
   ///   - authorities: a file with trusted certificates (PEM) for `https://` receivers, instead of the system's.
   ///   - say: called once for each receiver and reason when deliveries fail, and when they work again.
   public convenience init(
-    _ targets: [WebhookTarget], key: [UInt8] = [], authorities: String? = nil,
+    _ targets: [WebhookTarget], key: @escaping @Sendable () -> [UInt8] = { [] }, authorities: String? = nil,
     say: @escaping @Sendable (String) -> Void = { _ in }
   ) {
     self.init(targets, key: key, authorities: authorities, say: say, pause: Self.pause(after:))
   }
 
   init(
-    _ targets: [WebhookTarget], key: [UInt8], authorities: String? = nil,
+    _ targets: [WebhookTarget], key: @escaping @Sendable () -> [UInt8], authorities: String? = nil,
     say: @escaping @Sendable (String) -> Void = { _ in }, pause: @escaping @Sendable (Int) -> Duration
   ) {
     var queues: [AsyncStream<WebhookDelivery>.Continuation] = []

@@ -26,13 +26,15 @@ public final class AppLogin: Sendable {
     self.rules = rules
     self.say = say
     supplies = try sources.map { source throws(Trouble) in
-      let reading = source.read()
+      let supply: RenewedKeys
       // Servers and visitors need no provider, so the gateway starts while that is away.
-      if let reason = reading.mistake { throw Trouble(description: "\(source.name): \(reason)") }
-      if case .keys(let keys) = reading, keys.contains(where: \.isWeak) {
+      do throws(LoginTrouble) { supply = try RenewedKeys(source, waits: true, renewingEvery: 30, say: say) } catch {
+        throw Trouble(description: "\(source.name): \(error)")
+      }
+      if supply.keys.contains(where: \.isWeak) {
         say("\(source.name): a secret for HS256 should have at least 32 bytes. Give your login a longer one")
       }
-      return RenewedKeys(source, first: reading, renewingEvery: 30, say: say)
+      return supply
     }
   }
 

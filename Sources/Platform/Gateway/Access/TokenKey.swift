@@ -20,11 +20,15 @@ public enum TokenKey {
   /// Reads the key, or creates it. If two processes create it at the same time, both get the same key.
   public static func load(_ path: String) throws(Trouble) -> [UInt8] {
     if access(path, F_OK) != 0 { try make(path) }
+    return try read(path)
+  }
+
+  public static func read(_ path: String) throws(Trouble) -> [UInt8] {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw trouble(path) }
     defer { close(descriptor) }
     var bytes = [UInt8](repeating: 0, count: 4096)
-    let count = read(descriptor, &bytes, bytes.count)
+    let count = Libc.read(descriptor, &bytes, bytes.count)
     guard count >= 0 else { throw trouble(path) }
     // A key may be any bytes. It is decoded only if an editor has saved it with a byte order mark.
     let saved = Array(bytes[..<count])

@@ -19,7 +19,6 @@ final class NotificationSender {
   private let calls: WebhookCalls
   private var outbox = Outbox()
   private var report: NotifierReport
-  private var secrets: [[UInt8]]
   /// Where a group without offsets begins, in Unix milliseconds.
   private var since: Int64
   private var isPaused = false
@@ -35,9 +34,8 @@ final class NotificationSender {
     self.group = group
     self.since = since
     source = NoticeSource(reader, group.counts)
-    calls = WebhookCalls(url: notifier.webhook.url)
+    calls = WebhookCalls(url: notifier.webhook.url, say: group.say)
     report = NotifierReport(waitingSince: since)
-    secrets = notifier.webhook.secrets() ?? []
   }
 
   /// Returns when the gateway stops.
@@ -152,7 +150,7 @@ final class NotificationSender {
   // MARK: - The webhook
 
   private func sendDueEvents() {
-    guard outbox.hasWork(now: now), !secrets.isEmpty else { return }
+    guard outbox.hasWork(now: now) else { return }
     var due: [(ticket: Outbox.Ticket, event: Event)] = []
     do throws(DatabaseError) {
       guard let horizon = try source.horizon() else {
@@ -169,6 +167,7 @@ final class NotificationSender {
 
   private func makeCalls(for notices: [OutgoingNotice], ticket: Outbox.Ticket) -> [WebhookCalls.Call] {
     let open = outbox.address(ticket, to: notices.map(\.recipient), now: now)
+    let secrets = notifier.webhook.secrets().keys
     return notices.filter { open.contains($0.recipient) }.map {
       WebhookCalls.Call(ticket: ticket, recipient: $0.recipient, message: WebhookMessage($0), secrets: secrets)
     }
@@ -196,10 +195,8 @@ final class NotificationSender {
       report.waitingSince = outbox.oldestArrival
       if report.waitingSince ?? .max > WallClock.milliseconds - 1000 { report.trouble = nil }
     }
-    if let present = notifier.webhook.secrets() {
-      secrets = present
-    } else {
-      complain(of: NotifierTrouble("--notify-secret has no valid secret, so the former ones still sign"))
+    if notifier.webhook.secrets().areOld {
+      report.trouble = "--notify-secret has no valid secret, so the former ones still sign"
     }
     publishReport()
   }

@@ -11,10 +11,10 @@ public struct NotificationWebhook: Sendable {
   public var url: String
   /// Tells this platform's machine and folder from others, and stays the same after a restart.
   public var sender: String
-  /// Reads the present secrets. Nil if they cannot be read.
-  public var secrets: @Sendable () -> [[UInt8]]?
+  /// Gives the secrets that sign. They are old while their file has no valid ones.
+  public var secrets: @Sendable () -> (keys: [[UInt8]], areOld: Bool)
 
-  public init(url: String, sender: String, secrets: @escaping @Sendable () -> [[UInt8]]?) {
+  public init(url: String, sender: String, secrets: @escaping @Sendable () -> (keys: [[UInt8]], areOld: Bool)) {
     self.url = url
     self.sender = sender
     self.secrets = secrets

@@ -34,10 +34,11 @@ final class WebhookCalls: Sendable {
   }
 
   private let state = Mutex(State())
-  private let connections = WebConnections(sharingAuthorities: true)
+  private let connections: WebConnections
   private let blankRequest: WebRequest
 
-  init(url: String) {
+  init(url: String, say: @escaping @Sendable (String) -> Void) {
+    connections = WebConnections(sharingAuthorities: say)
     var request = WebRequest(url: url, patience: .seconds(Self.timeoutSeconds))
     request.usesProxies = !url.isLoopbackURL
     request.authorities = environmentVariable("SSL_CERT_FILE")

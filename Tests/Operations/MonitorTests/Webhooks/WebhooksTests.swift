@@ -26,7 +26,7 @@ struct WebhooksTests {
   @Test(.timeLimit(.minutes(1))) func alertsArriveInOrderAndSigned() async throws {
     let receiver = try #require(WebhookReceiver())
     let target = try #require(WebhookTarget("http://127.0.0.1:\(receiver.port)/hook?x=1"))
-    let webhooks = Webhooks([target], key: Array("secret".utf8))
+    let webhooks = Webhooks([target], key: { Array("secret".utf8) })
     defer { webhooks.stop() }
     webhooks.send([Self.alert("a1"), Self.alert("a2", silencedUntil: 99), Self.alert("a3")], model: Models.healthy())
     webhooks.send([Self.alert("a1", .cleared)], model: Models.healthy())
@@ -57,7 +57,7 @@ struct WebhooksTests {
   @Test(.timeLimit(.minutes(1))) func aFailedDeliveryIsRetriedBeforeTheNext() async throws {
     let receiver = try #require(WebhookReceiver(answering: [500, -1, 429, 200]))
     let target = try #require(WebhookTarget("http://127.0.0.1:\(receiver.port)/"))
-    let webhooks = Webhooks([target], key: [], pause: { _ in .milliseconds(1) })
+    let webhooks = Webhooks([target], key: { [] }, pause: { _ in .milliseconds(1) })
     defer { webhooks.stop() }
     webhooks.send([Self.alert("a1"), Self.alert("a2")], model: Models.healthy())
     let requests = await Self.take(5, of: receiver)
@@ -69,7 +69,7 @@ struct WebhooksTests {
   @Test(.timeLimit(.minutes(1))) func rejectedDeliveriesAreDroppedAndRedirectsNotFollowed() async throws {
     let receiver = try #require(WebhookReceiver(answering: [404, 302]))
     let target = try #require(WebhookTarget("http://127.0.0.1:\(receiver.port)"))
-    let webhooks = Webhooks([target], key: [], pause: { _ in .milliseconds(1) })
+    let webhooks = Webhooks([target], key: { [] }, pause: { _ in .milliseconds(1) })
     defer { webhooks.stop() }
     webhooks.send([Self.alert("a1"), Self.alert("a2"), Self.alert("a3")], model: Models.healthy())
     let requests = await Self.take(3, of: receiver)
@@ -81,7 +81,7 @@ struct WebhooksTests {
     let receiver = try #require(WebhookReceiver())
     let dead = try #require(WebhookTarget("http://127.0.0.1:1/"))
     let alive = try #require(WebhookTarget("http://127.0.0.1:\(receiver.port)/"))
-    let webhooks = Webhooks([dead, alive], key: [], pause: { _ in .seconds(3_600) })
+    let webhooks = Webhooks([dead, alive], key: { [] }, pause: { _ in .seconds(3_600) })
     defer { webhooks.stop() }
     for number in 1...5 { webhooks.send([Self.alert("a\(number)")], model: Models.healthy()) }
     #expect(await Self.take(5, of: receiver).count == 5)

@@ -1,0 +1,48 @@
+import Synchronization
+
+/// Remembers why the clients with one login are rejected, for the log and for health checks.
+final class LoginRecord: Sendable {
+  private struct State {
+    var trouble: (reason: String, seen: ContinuousClock.Instant)?
+    var isReported = false
+    var nextReport = ContinuousClock.now
+  }
+
+  private let state = Mutex(State())
+
+  /// librdkafka repeats an error every 30 seconds.
+  private static let troubleLasts = Duration.seconds(45)
+  /// One broker may reject what the others accept, many times a second.
+  private static let reportPause = Duration.seconds(10)
+
+  var trouble: String? {
+    state.withLock { $0.trouble }.flatMap { .now - $0.seen < Self.troubleLasts ? $0.reason : nil }
+  }
+
+  func noteRejection(_ reason: String) { note("cannot log in: \(reason)") }
+
+  private func note(_ text: String) {
+    let isNews = state.withLock { state in
+      state.trouble = (text, .now)
+      guard !state.isReported, .now >= state.nextReport else { return false }
+      state.isReported = true
+      state.nextReport = .now + Self.reportPause
+      return true
+    }
+    if isNews { ClientSecurity.say(text) }
+  }
+
+  /// A login got no answer in time. After a few failures from one address, brokers delay their refusal for that long.
+  func noteDelay() {
+    note(trouble ?? "cannot log in: no answer came in time; brokers delay their refusal of a wrong password or token")
+  }
+
+  func noteSuccess() {
+    let wasReported = state.withLock { state in
+      state.trouble = nil
+      defer { state.isReported = false }
+      return state.isReported
+    }
+    if wasReported { ClientSecurity.say("logs in again") }
+  }
+}
