@@ -139,7 +139,10 @@ public struct Event: Sendable, Equatable {
     case .delete(let post): .post(post)
     case .deleteAccount: .user(user)
     case .rule(let ruling): ruling.erases ? ruling.target : nil
-    default: nil
+    case .post, .comment, .edit, .share, .unshare, .like, .unlike, .follow, .unfollow, .mute, .unmute, .block, .unblock,
+      .lock, .unlock, .acceptFollower, .removeFollower, .dismissSuggestion, .limitReplies, .muteThread, .unmuteThread,
+      .profile, .report, .hide, .unhide, .markRead, .view, .click, .save, .bookmark, .unsave, .react, .system:
+      nil
     }
   }
 
