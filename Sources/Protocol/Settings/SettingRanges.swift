@@ -25,7 +25,7 @@ enum NoEffect {
   static let threads = "one event loop serves all partitions"
   static let otherGroups = "share groups and streams groups are not supported"
   static let assignmentInterval = "partitions are assigned as soon as a group changes"
-  static let file = "only the value in the broker's file counts, and a change needs a restart"
+  static let file = "only the value in the broker's file counts"
   static let listeners = "listeners take their settings from the broker's file when it starts"
   static let java = "Java's classes and security providers are not used"
   static let logins = "Kerberos is not supported, and a token is renewed after 60 % of its life"
