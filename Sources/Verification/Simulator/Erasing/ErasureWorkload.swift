@@ -159,6 +159,8 @@ final class ErasureWorkload: Workload {
     }
     var periods = ErasurePass.Periods(within: 0)
     periods.forDisks = 60_000
+    // A mirror may wait 30 s for the answer of a source that has just lost power.
+    periods.forReaders = 40_000
     let site = try ClusterSite(
       ErasedCluster(.source, servers: region.name, link: link, on: host), on: host, counts: Self.counts,
       ClusterSite.Options(bucketPatienceMilliseconds: periods.forDisks))

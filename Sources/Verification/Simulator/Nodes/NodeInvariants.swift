@@ -307,7 +307,10 @@ final class NodeInvariants {
   private func advanced(_ replica: Node.Replica, _ state: inout Seen, _ index: Int) {
     let mark = replica.highWatermark
     let known = committed[replica.id]?.end ?? .zero
-    if mark > known {
+    // A new copy begins where its source's log does. That commits no record.
+    let isEmptyCopy =
+      known == .zero && mark == replica.log.logStartOffset && image.mark(ofTopic: replica.name.topic) != nil
+    if mark > known, !isEmptyCopy {
       let isFromBackup = isRestored && known == .zero
       guard replica.isLeader || state.isLeader || givenAway[replica.id] != nil || isFromBackup else {
         return broken("P5: follower \(index + 1) of \(replica.name) has high watermark \(mark), not \(known)")

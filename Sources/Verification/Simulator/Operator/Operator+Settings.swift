@@ -24,11 +24,19 @@ extension Operator {
 
   func leaveBucketAndReturn() throws {
     guard let bucket = cluster.bucket else { return }
-    stop(storm.present)
-    for index in storm.clients.brokers {
-      try storm.runCommand(on: cluster.hosts[index], of: cluster) { bench in
-        _ = try Node.download(cluster.configuration(index), from: bucket, bench)
+    func stopAndDownload() throws {
+      stop(storm.present)
+      for index in storm.clients.brokers {
+        try storm.runCommand(on: cluster.hosts[index], of: cluster) { bench in
+          _ = try Node.download(cluster.configuration(index), from: bucket, bench)
+        }
       }
+    }
+    do { try stopAndDownload() } catch let refusal as ConfigurationError where "\(refusal)".contains("another history") {
+      // A new disk learns of an earlier claim only after a while. The refusal asks for this.
+      try start(storm.present)
+      storm.run(for: storm.world.timeToOwnBucket + .seconds(1))
+      try stopAndDownload()
     }
     try start(storm.present)
     storm.run(for: storm.world.timeToOwnBucket + .seconds(1))
