@@ -27,11 +27,12 @@ struct LogReplay {
   }
 
   /// How the log's epochs or producers differ from its batches. Nil if they agree.
-  func difference(from log: PartitionLog) -> String? {
+  func difference(from log: PartitionLog, comparesProducers: Bool) -> String? {
     var known = log.epochs.entries
     // The newest epoch may have no records yet.
     if known.count > epochs.count, known.last?.startOffset == log.logEndOffset { known.removeLast() }
     if known != epochs { return "P11: the epochs are \(epochs), but the log knows \(log.epochs.entries)" }
+    guard comparesProducers else { return nil }
     let table = log.producers.producers
     for id in Set(table.keys).union(producers.keys).sorted() {
       let (found, wanted) = (table[id], producers[id])

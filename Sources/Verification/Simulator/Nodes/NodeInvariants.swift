@@ -60,6 +60,8 @@ final class NodeInvariants {
   var topicCodec: CompressionCodec?
   /// Whether the logs begin with records that were committed in another cluster.
   var isRestored = false
+  /// Whether so much time has passed that logs may forget their producers.
+  var producersMayExpire = false
   private(set) var violation: String?
   var counters = NodeCounters()
   /// Called with the committed metadata before and after each change.
@@ -299,7 +301,7 @@ final class NodeInvariants {
       "P11: leader \(index + 1) of \(replica.name) has not recorded its epoch \(replica.leaderEpoch)")
     var replay = LogReplay()
     read(replica, from: .zero, upTo: replica.log.logEndOffset) { header, _ in replay.add(header) }
-    if let difference = replay.difference(from: replica.log) {
+    if let difference = replay.difference(from: replica.log, comparesProducers: !producersMayExpire) {
       broken("\(difference); node \(index + 1), \(replica.name) to \(replica.log.logEndOffset)")
     }
   }

@@ -24,6 +24,8 @@ final class RestoreTrial {
   private var backup: SimulatedBucket?
   private var cluster: NodeCluster?
   private var restarts = 0
+  /// Checks the restored nodes.
+  private let watcher = NodeInvariants()
   /// The node that is restored first: the oldest one that was not leaving.
   private var firstNode = 0
   private var invariants: NodeInvariants { storm.invariants }
@@ -104,7 +106,6 @@ final class RestoreTrial {
 
   /// Holds the restored nodes to the same rules as the old ones.
   private func watch(_ cluster: NodeCluster) {
-    let watcher = NodeInvariants()
     watcher.isRestored = true
     watcher.offloaded = { [unowned cluster] in cluster.batchesInBucket(of: $0.id, in: $1).flatMap(\.bytes) }
     watcher.wasBroken = { [invariants] in invariants.broken("\($0) (in the restored cluster)") }
@@ -137,6 +138,7 @@ final class RestoreTrial {
   /// The old brokers kept the operator's records for ever, and the default is a week.
   private func checkRetention(in cluster: NodeCluster) throws {
     restarts += 1
+    watcher.producersMayExpire = true
     for (index, host) in cluster.hosts.enumerated() where cluster.nodes[index] != nil {
       host.wallClockSkew = 30 * 86_400_000
       cluster.ownSettings[index] = ["log.retention.check.interval.ms=100"]
