@@ -108,6 +108,7 @@ def test_a_broker_starts_as_testcontainers_for_node_starts_it(tmp_path: pathlib.
         "KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS": "0",
         "KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE": "false",
         "KAFKA_STREAMSOCIAL_METRICS_LISTENER": f"127.0.0.1:{metrics}",
+        "KAFKA_LOG_DIRS": str(tmp_path / "data"),
         "PATH": f"{ROOT / 'deploy'}:{PROGRAM.parent}:{os.defpath}",
     }
     with subprocess.Popen(["bash", ROOT / "deploy" / script], env=variables, cwd=tmp_path) as broker:
