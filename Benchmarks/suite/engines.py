@@ -7,7 +7,7 @@ import os
 import pathlib
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from support.cluster import Cluster
@@ -24,6 +24,16 @@ KAFKA_PROPERTIES = (
     "controller.quorum.fetch.timeout.ms=2000",
 )
 KAFKA_VARIABLES = {"KAFKA_HEAP_OPTS": "-Xmx1G -Xms1G", "KAFKA_JVM_PERFORMANCE_OPTS": ""}
+SYNC_SETTING = "log.flush.interval.messages"
+# Its value for brokers that sync before they acknowledge, and for those that do not.
+SYNC_VALUES = {True: "1", False: str(2**63 - 1)}
+
+
+def stating_syncs(properties: Iterable[str] = ()) -> list[str]:
+    """Turns syncs off unless the properties choose. So no figure depends on the default of `up` or `demo`."""
+    lines = list(properties)
+    is_stated = any(line.partition("=")[0].strip() == SYNC_SETTING for line in lines)
+    return lines if is_stated else [f"{SYNC_SETTING}={SYNC_VALUES[False]}", *lines]
 
 
 @contextlib.contextmanager
@@ -35,6 +45,7 @@ def temporary_folder() -> Iterator[pathlib.Path]:
 @contextlib.contextmanager
 def running(port: int | None, **keywords: Any) -> Iterator[Cluster]:
     """Takes the keywords of `Cluster`. The parent of the cluster's directory is deleted with it."""
+    keywords["properties"] = stating_syncs(keywords.get("properties", ()))
     with temporary_folder() as folder, Cluster(folder / "cluster", port=port, **keywords) as cluster:
         yield cluster
 
@@ -48,14 +59,17 @@ def ask(cluster: Cluster, *words: object) -> Any:
     return json.loads(operate(cluster, *words, "--output", "json"))
 
 
+def has_kafka() -> bool:
+    return any(pathlib.Path(os.environ.get("KAFKA_HOME", "")).glob("libs/kafka-clients-*.jar"))
+
+
 def kafka_home() -> pathlib.Path:
-    home = pathlib.Path(os.environ.get("KAFKA_HOME", "")).absolute()
-    if not any(home.glob("libs/kafka-clients-*.jar")):
+    if not has_kafka():
         raise Failure(
             "KAFKA_HOME does not name a folder with Apache Kafka 4. Unpack it from https://kafka.apache.org/downloads "
             "and set KAFKA_HOME. To measure without it, see --help."
         )
-    return home
+    return pathlib.Path(os.environ.get("KAFKA_HOME", "")).absolute()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -77,6 +91,9 @@ class Engine:
             return Engine("StreamSocial", folder)
         jar = next(kafka_home().glob("libs/kafka-clients-*.jar"))
         return Engine("Apache Kafka " + jar.stem.removeprefix("kafka-clients-"), folder, has_jit=True)
+
+    def column(self, syncs: bool) -> str:
+        return f"{self.name}, synced" if syncs else self.name
 
     def running(self, port: int | None, *properties: str) -> contextlib.AbstractContextManager[Cluster]:
         """Three brokers, which create topics when a producer names them."""

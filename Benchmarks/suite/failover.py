@@ -3,7 +3,8 @@ ratios.
 
 Roles and engines take turns, so that other load on the machine affects all of them. Ctrl-C ends the benchmark after the
 last complete round. Apache Kafka comes from KAFKA_HOME. Every run must pass the independent check: no acknowledged
-event is lost, duplicated or reordered. Otherwise the exit code is 1.
+event is lost, duplicated or reordered. Otherwise the exit code is 1. The brokers do not sync, unless you add
+--broker-property log.flush.interval.messages=1.
 """
 import json
 
@@ -11,7 +12,7 @@ from support.load import Demo
 from support.ports import Ports
 from support.report import LIMIT_MISSED
 
-from .engines import temporary_folder
+from .engines import stating_syncs, temporary_folder
 from .options import announce, between
 
 TINY = {"engines": "embedded", "roles": "leader", "runs": 1, "rate": 200, "duration": 3}
@@ -36,7 +37,7 @@ def demo(engine, role, arguments, seed):
     with temporary_folder() as data, Ports(arguments.port) as ports:
         command = ["--engine", engine, "--kill", role, "--no-consumers", "--seed", seed, "--port", ports.first,
                    "--dashboard-port", ports.dashboard, "--data-dir", f"{data}/cluster"]
-        for setting in arguments.broker_property:
+        for setting in stating_syncs(arguments.broker_property):
             command += ["--broker-property", setting]
         return Demo(arguments.rate, arguments.duration, *command).result()
 

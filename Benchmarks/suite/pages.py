@@ -20,10 +20,15 @@ HEADLINES = {
     "start, until a new topic is in sync, s": ("compare", "start: until a new topic is in sync, s"),
     "memory when idle, with Kafka's default heap, MB": ("compare", "idle: memory, MB"),
     "cores for 10,000 events a second, with `linger.ms=5`": ("compare", "gentle: cores"),
+    "time in which half of them are acknowledged, ms": ("compare", "gentle: latency p50, ms"),
     "time in which 99 % of them are acknowledged, ms": ("compare", "gentle: latency p99, ms"),
     "cores for the same events, with `linger.ms=0`": ("compare", "eager: cores"),
     "time in which 99 % of those are acknowledged, ms": ("compare", "eager: latency p99, ms"),
+    "3,500 events a second to 1,000 partitions: median time, ms": ("compare", "spread: latency p50, ms"),
+    "time in which 99 % of these are acknowledged, ms": ("compare", "spread: latency p99, ms"),
     "writing at full speed, MB/s": ("compare", "bulk: MB/s"),
+    "1,000 partitions at full speed with librdkafka, events a second": ("compare", "wide: events a second"),
+    "the same with Java's producer": ("compare", "wide-java: events a second"),
     "median pause of writes after `kill -9` of a leader, with few partitions, ms": (
         "failover",
         "leader: kill until all partitions acknowledge, ms",
@@ -31,8 +36,14 @@ HEADLINES = {
     "pause with 10,000 partitions, s": ("partitions", "10,000 partitions, leader killed: longest wait of a client, s"),
     "pause if a broker freezes instead, s": ("silent-broker", "longest write, librdkafka, s"),
 }
-OUR_COLUMN = re.compile(r"StreamSocial|embedded|measured")
-KAFKA_COLUMN = re.compile(r"Apache Kafka|kafka")
+# For each of its columns: the head, and the heads in the reports.
+OURS, OURS_SYNCED, KAFKA, KAFKA_SYNCED = "StreamSocial", "StreamSocial, synced", "Apache Kafka", "Apache Kafka, synced"
+COLUMNS = {
+    OURS: "StreamSocial|embedded|measured",
+    OURS_SYNCED: "StreamSocial, synced",
+    KAFKA: "Apache Kafka[^,]*|kafka",
+    KAFKA_SYNCED: "Apache Kafka.*, synced",
+}
 
 
 def shown(report: StoredReport) -> str:
@@ -46,20 +57,23 @@ def shown(report: StoredReport) -> str:
     return "\n\n".join(parts + [f"```\n{note}\n```" if "\n" in note else note for note in report.notes])
 
 
-def cell(report: StoredReport, row: str, column: re.Pattern[str]) -> str:
-    return next((text for head, text in zip(report.columns, report.rows[row], strict=True) if column.match(head)), "")
+def cells(report: StoredReport, row: str) -> dict[str, str]:
+    """By the README's heads, without the empty ones."""
+    pairs = list(zip(report.columns, report.rows[row], strict=True)) if row in report.rows else []
+    return {ours: text for ours, form in COLUMNS.items() for head, text in pairs if text and re.fullmatch(form, head)}
 
 
 def headlines(stored: list[StoredReport]) -> str:
-    """Both figures of a row are from one run: the newest with both engines, or else the newest with ours."""
-    lines = [("three brokers", "StreamSocial", "Apache Kafka", "release")]
+    """All figures of a row are from one run: the newest with both engines, or else the newest with ours. Among those,
+    a run with syncs comes first."""
+    rows = []
     for label, (benchmark, row) in HEADLINES.items():
-        ours = [one for one in stored if one.benchmark == benchmark and row in one.rows and cell(one, row, OUR_COLUMN)]
-        both = [one for one in ours if cell(one, row, KAFKA_COLUMN)]
-        for report in (both or ours)[:1]:
-            theirs = cell(report, row, KAFKA_COLUMN) or "not measured"
-            lines.append((label, cell(report, row, OUR_COLUMN), theirs, report.release))
-    return table(lines)
+        runs = [(cells(one, row), one.release) for one in stored if one.benchmark == benchmark]
+        if ours := [run for run in runs if OURS in run[0]]:
+            rows.append((label, *max(ours, key=lambda run: (KAFKA in run[0], OURS_SYNCED in run[0]))))
+    heads = [head for head in COLUMNS if head in (OURS, KAFKA) or any(head in found for _, found, _ in rows)]
+    lines = [(label, *(found.get(head, "not measured") for head in heads), release) for label, found, release in rows]
+    return table([("three brokers", *heads, "release"), *lines])
 
 
 def projected(stored: list[StoredReport]) -> str:

@@ -17,7 +17,7 @@ from support.meter import parent, seconds_with_children
 from support.report import LIMIT_MISSED, Failure
 from support.waiting import until
 
-from .engines import operate, temporary_folder
+from .engines import operate, stating_syncs, temporary_folder
 from .options import announce, counts, paced, rest, some_of
 
 TINY = {"partitions": "20", "roles": "leader", "rate": 200}
@@ -97,7 +97,9 @@ def show(result, report):
 def measure(arguments, report):
     results = []
     for partitions in arguments.partitions:
-        with temporary_folder() as temporary, Cluster(arguments.keep or temporary / "cluster", port=arguments.port) as cluster:
+        with temporary_folder() as temporary, Cluster(
+            arguments.keep or temporary / "cluster", port=arguments.port, properties=stating_syncs()
+        ) as cluster:
             supervisor, began = parent(cluster.process_id(1)), time.monotonic()
             for number in range(0, partitions, TOPIC):
                 operate(cluster, "topics", "create", f"many-{number // TOPIC}", "--partitions",

@@ -2,16 +2,19 @@
 
 import contextlib
 import dataclasses
+import functools
 import itertools
 import time
 
 from support.cluster import Cluster, CommandFailed
+from support.frames import array, string
 from support.load import Generator
 from support.meter import Meter
 from support.report import TIMED_OUT, Failure, TimedOut
 from support.waiting import until
 
-from .engines import PARTITIONS, operate
+from .clients.flood import JavaProducer
+from .engines import PARTITIONS, SYNC_SETTING, SYNC_VALUES, operate
 from .jit import Figures
 from .options import Pace, rest
 
@@ -52,6 +55,8 @@ ROWS = {
         "followed_p50_ms": "followed: latency p50, ms",
         "followed_p99_ms": "followed: latency p99, ms",
     },
+    "wide": {"wide_events_per_second": "wide: events a second"},
+    "wide-java": {"wide-java_events_per_second": "wide-java: events a second"},
 }
 
 
@@ -65,6 +70,8 @@ class Load:
     most_partitions: int = PARTITIONS
     # How many consumer groups read the events while they are written.
     groups: int = 0
+    # Whether the producer stops when the time is over. Otherwise slow brokers would need minutes for all events.
+    has_time_limit: bool = False
 
     @property
     def partitions(self) -> int:
@@ -74,6 +81,7 @@ class Load:
         return max(1, round(self.events_per_second * seconds))
 
 
+WIDE = Load(300, 160_000, ("linger.ms=50",), has_schedule=False, most_partitions=1_000, has_time_limit=True)
 LOADS = {
     "gentle": Load(300, 10_000, ("linger.ms=5",)),
     "eager": Load(300, 10_000, ("linger.ms=0",)),
@@ -82,11 +90,16 @@ LOADS = {
     "full": Load(300, 160_000, ("linger.ms=50",), has_schedule=False),
     "spread": Load(300, 3_500, ("linger.ms=5",), most_partitions=1_000),
     "followed": Load(300, 3_500, ("linger.ms=5",), most_partitions=1_000, groups=5),
+    "wide": WIDE,
+    "wide-java": WIDE,
 }
+# The rows in which Java's producer takes librdkafka's place.
+JAVA_ROWS = ("wide-java",)
 TRANSACTORS = 32
 # If a load ends this long after its schedule, the brokers have not kept up: they have served a lower rate.
 OVERLOADED_SECONDS = 1
 REQUEST_TIMED_OUT = 7
+INCREMENTAL_ALTER_CONFIGS = 44
 
 
 class Trial:
@@ -100,7 +113,7 @@ class Trial:
         self.create_topic()
         self.start_seconds = self.meter.age_seconds()
 
-    def measure(self, row: str, seconds: float) -> Figures:
+    def measure(self, row: str, seconds: float, java: JavaProducer | None = None) -> Figures:
         """After `TimedOut`, the brokers may still be busy with this row."""
         if row == "start":
             return {"seconds": self.start_seconds}
@@ -109,7 +122,19 @@ class Trial:
             rest(seconds / 2)
             cores = self.meter.cores(seconds / 2)
             return {"seconds": seconds, "cores": cores, "megabytes": self.meter.resident_bytes() / 1e6}
-        return self.transact(seconds) if row == "transaction" else self.drive(LOADS[row], seconds)
+        return self.transact(seconds) if row == "transaction" else self.drive(LOADS[row], seconds, java)
+
+    def set_syncs(self, syncs: bool) -> None:
+        """For all brokers. Each learns of this before it learns of the next topic."""
+        all_brokers, assign = b"\x04" + string(""), b"\x00"
+        change = string(SYNC_SETTING) + assign + string(SYNC_VALUES[syncs])
+        with self.cluster.connect_to_any() as connection:
+            connection.socket.settimeout(300)
+            reply = connection.ask(INCREMENTAL_ALTER_CONFIGS, 0, array([all_brokers + array([change])]) + b"\x00")
+        # The throttle time and the number of results come first.
+        reply.take(8)
+        if error := reply.int16():
+            raise Failure(f"cannot change {SYNC_SETTING}: error {error}, {reply.string()}")
 
     def create_topic(self, partitions: int = PARTITIONS) -> str:
         topic = next(self.topics)
@@ -146,30 +171,35 @@ class Trial:
         self.delete_topic(topic)
         return done | {"cpu_microseconds": spent / done["commits"] * 1e6}
 
-    def drive(self, load: Load, seconds: float) -> Figures:
+    def drive(self, load: Load, seconds: float, java: JavaProducer | None = None) -> Figures:
         """Writes to a new topic, and checks all of it."""
         # The generator does not measure the first event of each partition.
-        measured = load.events(seconds)
         topic = self.create_topic(load.partitions)
-        events = (self.cluster.bootstrap, topic, load.partitions + measured, load.event_bytes)
+        events = (self.cluster.bootstrap, topic, load.partitions + load.events(seconds), load.event_bytes)
         rate = load.events_per_second if load.has_schedule else 0
+        properties = [*load.properties, *[f"stop.after.ms={round(seconds * 1000)}"] * load.has_time_limit]
 
         with contextlib.ExitStack() as stack:
             groups = (self.generator.started("follow", *events, f"{topic}-{one}") for one in range(load.groups))
             members = [stack.enter_context(group) for group in groups]
             for member in members:
                 self.generator.await_readiness(member)
-            writer = stack.enter_context(self.generator.started("write-on-cue", *events, rate, *load.properties))
-            self.generator.await_readiness(writer)
+            if java:
+                write = java.prepare(*events, *properties)
+            else:
+                writer = stack.enter_context(self.generator.started("write-on-cue", *events, rate, *properties))
+                self.generator.await_readiness(writer)
+                write = functools.partial(self.generator.result, writer)
             if load.partitions > PARTITIONS:
                 # The brokers finish creating the logs, and the groups find their offsets.
                 rest(2)
             began, before = time.monotonic(), self.meter.processor_seconds()
-            written = self.generator.result(writer)
+            written = write()
             for member in members:
                 self.generator.result(member)
             between, span = self.meter.processor_seconds(), time.monotonic() - began
-        self.generator.run("read", *events)
+        measured = round(written["events"])
+        self.generator.run("read", self.cluster.bootstrap, topic, load.partitions + measured, load.event_bytes)
         write_cpu, read_cpu = between - before, self.meter.processor_seconds() - between
         megabytes = self.meter.resident_bytes() / 1e6
         self.delete_topic(topic)
@@ -180,6 +210,7 @@ class Trial:
             "overloaded": int(load.has_schedule and span > seconds + OVERLOADED_SECONDS and not Pace.is_tiny),
             "megabytes": megabytes,
             "megabytes_per_second": gigabytes * 1000 / written["seconds"],
+            "events_per_second": measured / written["seconds"],
             "cpu_microseconds": write_cpu / measured * 1e6,
             "write_cpu_seconds": write_cpu / gigabytes,
             "read_cpu_seconds": read_cpu / gigabytes,

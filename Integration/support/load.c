@@ -4,6 +4,7 @@
 //       Waits until the brokers have created the topic, and all its replicas are in sync.
 //   load write SERVERS TOPIC EVENTS BYTES RATE [PROPERTY=VALUE]...
 //       Writes the events to a new topic, RATE of them a second. With 0, as fast as the brokers take them.
+//       With the property stop.after.ms it leaves out the events that it has not sent by then.
 //   load write-on-cue SERVERS TOPIC EVENTS BYTES RATE [PROPERTY=VALUE]...
 //       The same, but after the first event of each partition it prints a line, and waits for the end of its input.
 //   load read SERVERS TOPIC EVENTS BYTES
@@ -33,7 +34,8 @@ enum { REPLICAS = 3, PATIENCE_MS = 60000, MILLISECOND = 1000000, SECOND = 100000
 
 static const char *topic_name;
 static int partitions;
-static long event_count, event_bytes;
+static _Atomic long event_count;
+static long event_bytes;
 /// Nanoseconds for each event: first when it is due, and after its acknowledgement how long that took.
 static int64_t *times;
 
@@ -157,7 +159,7 @@ static void print_latencies(int64_t *latencies, long count) {
 
 /// Events are due at whole milliseconds of a fixed schedule, and latency counts from then. So a stall of the brokers or
 /// of this program counts for every event that it delays, and not only for those that were under way.
-static void write_events(rd_kafka_conf_t *settings, long rate, bool has_cue) {
+static void write_events(rd_kafka_conf_t *settings, long rate, long most_ms, bool has_cue) {
   rd_kafka_conf_set_dr_msg_cb(settings, note_acknowledgement);
   rd_kafka_t *client = new_client(RD_KAFKA_PRODUCER, settings);
   rd_kafka_topic_t *topic = await_topic(client);
@@ -176,11 +178,12 @@ static void write_events(rd_kafka_conf_t *settings, long rate, bool has_cue) {
   for (long number = first; number < event_count; number++) {
     int64_t due = rate == 0 ? began : began + (number - first) * 1000 / rate * MILLISECOND;
     sleep_until(due);
+    if (most_ms > 0 && now() - began > most_ms * MILLISECOND) event_count = number + 1;
     send_event(topic, event, number, due);
   }
   pthread_join(listener, NULL);
 
-  printf("{\"seconds\": %.6f", (double)(now() - began) / SECOND);
+  printf("{\"seconds\": %.6f, \"events\": %ld", (double)(now() - began) / SECOND, event_count - first);
   if (rate > 0 && event_count > first) print_latencies(times + first, event_count - first);
   puts("}");
 }
@@ -379,13 +382,18 @@ int main(int count, char **words) {
     set(settings, "acks", "all");
     set(settings, "enable.idempotence", "true");
     set(settings, "message.timeout.ms", "60000");
+    long most_ms = 0;
     for (int index = 7; index < count; index++) {
       char *equals = strchr(words[index], '=');
       if (!equals) fail(WRONG_USAGE, "%s is not PROPERTY=VALUE", words[index]);
       *equals = 0;
-      set(settings, words[index], equals + 1);
+      if (!strcmp(words[index], "stop.after.ms")) {
+        most_ms = number_from(equals + 1, 1);
+      } else {
+        set(settings, words[index], equals + 1);
+      }
     }
-    write_events(settings, number_from(words[6], 0), has_cue);
+    write_events(settings, number_from(words[6], 0), most_ms, has_cue);
   } else if (follows) {
     follow_events(settings, words[6]);
   } else if (transacts) {

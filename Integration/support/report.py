@@ -58,6 +58,8 @@ class Report:
         self.notes: list[str] = []
         # Whether to divide the first column by the second.
         self.has_ratio = False
+        # Further ratios. For each head: the names of the two columns.
+        self.ratios: dict[str, tuple[str, str]] = {}
         # For a benchmark whose JSON has a form of its own.
         self.document: dict[str, Any] | None = None
         # For a wrong result that leaves the figures worth printing.
@@ -105,9 +107,10 @@ class Report:
             if any(len(values) > 1 for values in rounds):
                 for head, place in (("least", 0), ("most", -1)):
                     columns.append([head, *(rounded(sorted(one)[place]) if one[1:] else "" for one in rounds)])
-        if self.has_ratio and len(names) >= 2:
-            pairs = ((row.medians.get(names[0]), row.medians.get(names[1])) for row in rows)
-            columns.append(["ratio", *(rounded(one / other) if one and other else "" for one, other in pairs)])
+        first = {"ratio": (names[0], names[1])} if self.has_ratio and len(names) >= 2 else {}
+        for head, (dividend, divisor) in (first | self.ratios).items():
+            pairs = ((row.medians.get(dividend), row.medians.get(divisor)) for row in rows)
+            columns.append([head, *(rounded(one / other) if one and other else "" for one, other in pairs)])
         if with_limits and any(row.limit for row in rows):
             columns.append(["limit", *(row.limit for row in rows)])
         return list(zip(*columns, strict=True))

@@ -17,7 +17,7 @@ from support.waiting import until
 
 sys.path.append(str(ROOT / "Benchmarks"))
 
-from suite import pages  # noqa: E402
+from suite import pages, trial  # noqa: E402
 
 pytestmark = pytest.mark.embedded_only
 
@@ -56,7 +56,9 @@ def labels(table):
 def test_the_table_has_the_rows_of_the_manual(compare):
     page = (ROOT / "docs" / "reference" / "benchmarks.md").read_text()
     table = output(compare("--tiny"))
-    assert {f"| {row}" for benchmark, row in pages.HEADLINES.values() if benchmark == "compare"} <= set(labels(table))
+    with_java = {f"| {label}" for row in trial.JAVA_ROWS for label in trial.ROWS[row].values()}
+    headlines = {f"| {row}" for benchmark, row in pages.HEADLINES.values() if benchmark == "compare"}
+    assert headlines - set(labels(table)) == with_java
     described = labels(table)[3:]  # After the start and the idle brokers, each row has a load.
     assert all(f"- **{label.split(':')[0][2:].title()}** " in page for label in described)
     floors = [line.split("|") for line in table.splitlines()[2:] if line.startswith("|") and line.split("|")[3].strip()]
@@ -71,6 +73,14 @@ def test_two_builds_take_turns(compare):
     for engine in engines:
         least, most = sorted(figures["small_cpu_microseconds"] for figures in engine["rounds"])
         assert 0 < least <= engine["medians"]["small_cpu_microseconds"] <= most
+
+
+def test_a_run_with_and_without_syncs_has_their_ratio(compare):
+    lines = output(compare("--rows", "small", "--tiny", "--sync", "off,on")).splitlines()
+    heads, _, figures = ([cell.strip() for cell in line.split("|")[2:-1]] for line in lines[:3])
+    assert heads == ["StreamSocial", "StreamSocial, synced", "synced / unsynced"]
+    unsynced, synced, ratio = (float(figure.replace(",", "")) for figure in figures)
+    assert ratio == pytest.approx(synced / unsynced, rel=0.02, abs=0.001)
 
 
 def test_a_signal_ends_the_brokers_too(compare):

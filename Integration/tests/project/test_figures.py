@@ -70,6 +70,14 @@ def test_a_headline_never_joins_figures_of_two_runs() -> None:
     assert "MB | 90 | not measured | 0.5 |" in words(pages.headlines([newer]))
 
 
+def test_synced_figures_have_columns_of_their_own() -> None:
+    figures = {"StreamSocial, synced": 81, "StreamSocial": 80, "Apache Kafka 4.3, synced": 801, "Apache Kafka 4.3": 800}
+    newer = run("compare", {"StreamSocial": 90, "Apache Kafka 4.3": 900})
+    text = words(pages.headlines([newer, run("compare --sync off,on", figures)]))
+    assert "| StreamSocial | StreamSocial, synced | Apache Kafka | Apache Kafka, synced |" in text
+    assert "MB | 80 | 81 | 800 | 801 | 0.5 |" in text
+
+
 @pytest.mark.parametrize(
     ("version", "reason"),
     [
