@@ -64,6 +64,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "applications": ': "${KAFKA_HOME:?must name a folder with Apache Kafka 4}" && scripts/test-applications',
         "benchmarks": "scripts/test-benchmarks",
         "platform-faults": "scripts/test-platform-faults",
+        "power": "scripts/test-power",
         "soak": f"scripts/soak --minutes {options.soak_minutes:g}",
     }
 
