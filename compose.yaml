@@ -48,6 +48,9 @@ x-common-settings: &common-settings
   KAFKA_DEFAULT_REPLICATION_FACTOR: '3'
   KAFKA_MIN_INSYNC_REPLICAS: '2'
   KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3'
+  # All copies share this machine, so a record is synced to disk before it is acknowledged.
+  # FLUSH_MESSAGES=9223372036854775807 turns that off, as in Apache Kafka. Then a power cut can lose the newest records.
+  KAFKA_LOG_FLUSH_INTERVAL_MESSAGES: ${FLUSH_MESSAGES:-1}
   KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE: ${BUCKET:-false}
   KAFKA_STREAMSOCIAL_REMOTE_URL: http://bucket:8333/streamsocial
   KAFKA_STREAMSOCIAL_REMOTE_KEYS_LOCATION: /keys/keys

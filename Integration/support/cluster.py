@@ -1,5 +1,6 @@
 """A cluster of either engine, started, watched and broken with ./streamsocial, like an operator would."""
 
+import functools
 import json
 import os
 import pathlib
@@ -35,6 +36,8 @@ class Cluster:
     `options` are further words for `up`, and `environment` has further variables for all commands. `platform=None` is
     for a release that has no platform, and so no option to leave it out.
 
+    The brokers sync only with `sync=True`, or as `properties` say.
+
     With `kafka_metrics=False`, Apache Kafka runs without the agent for its metrics. Otherwise each `status` makes the
     JVMs build their pages, which takes seconds of processor time, and on a busy machine keeps them from being healthy.
     """
@@ -54,6 +57,7 @@ class Cluster:
         environment: Mapping[str, str] | None = None,
         port: int | None = None,
         kafka_metrics: bool = True,
+        sync: bool = False,
     ) -> None:
         self.program = pathlib.Path(program)
         self.engine = engine
@@ -71,6 +75,7 @@ class Cluster:
         self.family = Family()
         self.environment = {**(environment or {}), **self.family.mark}
         self.kafka_metrics = kafka_metrics
+        self.sync = sync
 
     def __enter__(self) -> Self:
         try:
@@ -108,6 +113,8 @@ class Cluster:
             self.environment["KAFKA_HOME"] = str(kafka_without_agent(self.directory.with_name("kafka-home")))
         words = ["up", "--engine", self.engine, "--detach", "--restart", self.restart]
         words += ["--port", self.port, "--data-dir", self.directory, *self.options]
+        if not self.sync:
+            words += without_sync(self.program)
         for line in self.properties:
             words += ["--broker-property", line]
         try:
@@ -270,6 +277,13 @@ class Cluster:
             ) and all(map(is_known_to, running.intersection(self.founders)))
 
         until(whole, 90, f"topic {name} is whole")
+
+
+@functools.cache
+def without_sync(program: pathlib.Path) -> tuple[str, ...]:
+    """The words for an `up` that does not sync. Earlier releases need none, and know none."""
+    usage = subprocess.run([program, "up", "--help"], capture_output=True, text=True, stdin=subprocess.DEVNULL).stdout
+    return ("--no-sync",) if "--no-sync" in usage else ()
 
 
 def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:

@@ -98,12 +98,9 @@ public final class BrokerProcess {
   }
 
   static func makeDirectories(_ path: String) throws(ConfigurationError) {
-    var made = path.hasPrefix("/") ? "" : "."
-    for part in path.split(separator: "/") {
-      made += "/\(part)"
-      if mkdir(made, 0o755) != 0, errno != EEXIST {
-        throw ConfigurationError("cannot create \(made): \(errorText()); set log.dirs to a writable folder")
-      }
+    do throws(FileError) { try PosixFileSystem().makeDirectories(path) } catch {
+      let folder = error.path.hasSuffix("/") ? String(error.path.dropLast()) : error.path
+      throw ConfigurationError("cannot create \(folder): \(errorText(error.code)); set log.dirs to a writable folder")
     }
     // The dot is there only if this is a folder.
     if access("\(path)/.", W_OK) != 0 {

@@ -82,12 +82,46 @@ public final class PosixFileSystem: FileSystem, Sendable {
     guard failure.kind == .exists, isDirectory(path) else { throw failure }
   }
 
-  /// Creates a directory and its parents. The error names the first one that could not be created.
+  /// Creates a directory and its parents, durably. The error names the first one that could not be created.
   public func makeDirectories(_ path: String) throws(FileError) {
     var made = path.hasPrefix("/") ? "/" : ""
     for part in path.split(separator: "/") {
       made += part + "/"
-      if mkdir(made, 0o755) != 0, errno != EEXIST { throw PosixCall.error("mkdir", made) }
+      if mkdir(made, 0o755) == 0 {
+        try syncName(of: String(made.dropLast()))
+      } else if errno != EEXIST {
+        throw PosixCall.error("mkdir", made)
+      }
+    }
+  }
+
+  /// Replaces a whole file. Readers see either the old bytes or the new ones. Several processes may do so at once.
+  ///
+  /// - Parameter durable: whether the new file must outlive a power cut. Otherwise it may be empty after one.
+  public func publish(_ bytes: [UInt8], as path: String, durable: Bool = true) throws(FileError) {
+    // Most files are the same at each start, which need not wait for the disk then.
+    if durable, isFile(path), (try? contents(of: path, upTo: bytes.count)) == bytes { return }
+    let temporary = "\(path).\(getpid()).new"
+    do throws(FileError) {
+      let file = try open(temporary, create: true)
+      try file.truncate(to: 0)
+      try file.write(bytes: bytes, at: 0)
+      if durable { try file.sync() }
+      do throws(FileError) { try rename(temporary, to: path) } catch {
+        guard clearPlace(of: path) else { throw error }
+        try rename(temporary, to: path)
+      }
+    } catch {
+      try? unlink(temporary)
+      throw error
+    }
+    if durable { try syncName(of: path) }
+  }
+
+  /// Makes the creation or the removal of a name durable, unless its folder cannot be read or synced at all.
+  public func syncName(of path: String) throws(FileError) {
+    do throws(FileError) { try syncDirectory(parent(of: path)) } catch {
+      guard error.code == EACCES || error.code == EINVAL else { throw error }
     }
   }
 

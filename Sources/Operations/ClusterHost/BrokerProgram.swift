@@ -21,7 +21,7 @@ struct BrokerProgram: ManagedProgram {
     let directory = options.directory(of: id)
     try LocalFiles.makeDirectory("\(directory)/data")
     let properties =
-      CommonProperties.of(id, options)
+      CommonProperties.of(id, options) + SyncChoice.properties(options)
       + launcher.properties(of: id, clusterID: clusterID, options)
       + (try security?.properties(of: id, options) ?? []) + options.brokerProperties
     try LocalFiles.write(CommonProperties.text(properties), to: "\(directory)/server.properties")

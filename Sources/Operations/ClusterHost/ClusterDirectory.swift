@@ -107,7 +107,7 @@ public struct ClusterDirectory: Sendable {
     nonmutating set {
       let file = "\(path)/dashboard.url"
       // Errors are ignored, because only `status` and `up` show this URL.
-      if let newValue { try? LocalFiles.write(newValue + "\n", to: file) } else { unlink(file) }
+      if let newValue { try? LocalFiles.write(newValue + "\n", to: file, durable: false) } else { unlink(file) }
     }
   }
 

@@ -26,6 +26,8 @@ public struct ClusterOptions: Sendable, Equatable {
   public var dataDirectory: String = ClusterPlace.usualDirectory
   /// Encrypt all connections, and serve only clients that log in. A secure cluster stays secure when it starts again.
   public var isSecure = false
+  /// Whether brokers sync a record to disk before they acknowledge it.
+  public var syncs = true
   /// Additional lines for every broker's `server.properties`. They win over our own lines, and later ones over earlier
   /// ones.
   public var brokerProperties: [BrokerProperty] = []

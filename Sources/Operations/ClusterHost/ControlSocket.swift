@@ -50,10 +50,15 @@ public struct SupervisorDirectory: Sendable {
 
   /// Writes our process id, so that `processID` returns it.
   func announce() throws(ClusterError) {
-    try LocalFiles.write("\(getpid())\n", to: file)
+    try LocalFiles.write("\(getpid())\n", to: file, durable: false)
   }
 
   func withdraw() { unlink(file) }
+
+  /// Keeps the note of a crash, but not its process id. After a power cut, the next supervisor may get the same one.
+  func forgetProcessID() throws(ClusterError) {
+    if processID != nil { try LocalFiles.write("0\n", to: file, durable: false) }
+  }
 
   /// The process id of the last supervisor that was ready. It may have ended since. Nil if there was none.
   public var processID: Int32? { LocalFiles.read(file).flatMap { Int32($0.prefix { $0 != "\n" }) } }

@@ -8,9 +8,10 @@ public enum DetachedSupervisor {
     let directory = SupervisorDirectory(dataDirectory)
     // Check that no other supervisor runs here, so that we do not delete its log.
     do { _ = try directory.lock() }
+    try directory.forgetProcessID()
     let log = "\(dataDirectory)/supervisor.log"
     // Clear the log, so that it has only errors of this start.
-    try LocalFiles.write("", to: log)
+    try LocalFiles.write("", to: log, durable: false)
     let process = try ChildProcess(
       ChildProcess.Command(try LocalFiles.ownExecutable(), words, outputFile: log, isDetached: true))
     let outcome = try await Waiting.until(.seconds(300), every: .milliseconds(5)) { () throws(ClusterError) -> Bool? in

@@ -46,21 +46,21 @@ package enum LocalFiles {
   }
 
   /// Replaces a file. Readers see either the old or the new text, never a part of it.
-  package static func write(_ text: String, to path: String) throws(ClusterError) {
-    // Several commands may write the same file at once.
-    let temporary = "\(path).\(getpid()).new"
-    do throws(FileError) {
-      let file = try disk.open(temporary, create: true)
-      try file.truncate(to: 0)
-      try file.write(bytes: Array(text.utf8), at: 0)
-      do throws(FileError) { try disk.rename(temporary, to: path) } catch {
-        guard disk.clearPlace(of: path) else { throw error }
-        try disk.rename(temporary, to: path)
-      }
-    } catch {
-      try? disk.unlink(temporary)
+  ///
+  /// - Parameter durable: false for a file that means nothing after a power cut.
+  package static func write(_ text: String, to path: String, durable: Bool = true) throws(ClusterError) {
+    do throws(FileError) { try disk.publish(Array(text.utf8), as: path, durable: durable) } catch {
       throw .system("cannot write \(path)", error.code)
     }
+  }
+
+  /// Removes a file, so that a power cut does not bring it back. Does nothing if there is none.
+  static func remove(_ path: String) throws(ClusterError) {
+    guard disk.exists(path) else { return }
+    do throws(FileError) {
+      try disk.unlink(path)
+      try disk.syncName(of: path)
+    } catch { throw .system("cannot remove \(path)", error.code) }
   }
 
   /// The path of the running program. It is read only once. If the program is rebuilt while it runs, the system no

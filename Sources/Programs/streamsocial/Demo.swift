@@ -49,6 +49,7 @@ enum Demo {
       at the end are started again before the check.
       """,
     options: SharedOptions.cluster + [
+      SharedOptions.noSync.spec, SharedOptions.sync.spec,
       SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, kill.spec, fault.spec,
       hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec, grow.spec,
       RegionsDemo.regions.spec, BucketDemo.bucket.spec, BucketDemo.keys.spec, SharedOptions.output.spec,

@@ -35,6 +35,10 @@ enum SharedOptions {
   static let secure = Option.flag(
     "secure", help: "Encrypt all connections and require a login. The cluster stays secure when it starts again")
 
+  static let noSync = Option.flag(
+    "no-sync", help: "Acknowledge records before they are on disk, so that a power cut can lose the newest")
+  static let sync = Option.flag("sync", help: "Sync records before they are acknowledged, also after an `up --no-sync`")
+
   /// Options of commands that start brokers.
   static let cluster: [OptionSpec] = [
     engine.spec, brokers.spec, racks.spec, port.spec, dataDirectory.spec, brokerProperty.spec, secure.spec,
@@ -57,7 +61,17 @@ enum SharedOptions {
       if !arguments.has(port) { options.portBase = present.portBase }
     }
     options.brokerProperties = arguments[brokerProperty].compactMap { BrokerProperty(parsing: $0) }
+    options.syncs = try chosenSync(arguments) ?? SyncChoice(in: options.dataDirectory).syncs
     return options
+  }
+
+  /// Nil if the user has given neither `--sync` nor `--no-sync`.
+  static func chosenSync(_ arguments: Arguments) throws -> Bool? {
+    guard arguments.has(sync) || arguments.has(noSync) else { return nil }
+    if arguments.has(sync), arguments.has(noSync) {
+      throw UsageError("give either --sync or --no-sync, not both", path: arguments.path)
+    }
+    return arguments.has(sync)
   }
 
   /// Options of commands that connect to brokers.

@@ -20,9 +20,11 @@ enum Up {
     discussion: """
       Stays in the foreground and restarts processes that die. Ctrl-C shuts everything down cleanly. With --detach it
       returns when the cluster and the platform are ready; `streamsocial down` stops them.
+      A record is on disk before it is acknowledged. --no-sync turns that off, also for later starts, until --sync.
       """,
-    options: SharedOptions.cluster + [detach.spec, restart.spec, PlatformCommand.port.spec] + GatewayAccess.options
-      + DashboardHost.local + EraseCommand.platformOptions,
+    options: SharedOptions.cluster + [
+      SharedOptions.noSync.spec, SharedOptions.sync.spec, detach.spec, restart.spec, PlatformCommand.port.spec,
+    ] + GatewayAccess.options + DashboardHost.local + EraseCommand.platformOptions,
     examples: [
       Example("streamsocial up", "three brokers on 9092, 9093, 9094 and the platform on http://127.0.0.1:8081"),
       Example("streamsocial up --brokers 6", "six brokers; a cluster that is running grows to six"),
@@ -53,6 +55,7 @@ enum Up {
     guard let cluster = try options.makeCluster() else { return .failure }
     // First, so that a taken port causes one error, and not one for each part of the cluster.
     try cluster.checkPorts()
+    if let syncs = try SharedOptions.chosenSync(arguments) { try SyncChoice(in: directory).remember(syncs: syncs) }
     if let warning = ForgottenBucket.warning(for: options) { Terminal.printError(warning) }
     return arguments[detach]
       ? try await inBackground(options, arguments)

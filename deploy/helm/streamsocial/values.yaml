@@ -24,6 +24,9 @@ brokers:
   replicas: 3
   # So many of the first brokers are also the voters. It cannot be changed later.
   controllers: 3
+  # Syncs a record to disk before it is acknowledged. If false, a power cut of all its copies can lose it.
+  # A log.flush.interval.* in `settings` takes the place of this.
+  sync: true
   # Further lines for server.properties, such as `log.retention.hours: 24`.
   settings: {}
   # A new broker waits so long before it joins, until name servers and load balancers know it.

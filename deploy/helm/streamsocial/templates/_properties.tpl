@@ -32,6 +32,14 @@ controller.quorum.voters=
 listener.security.protocol.map=CLIENTS:{{ $protocol }},EXTERNAL:{{ $protocol }},NODES:{{ $protocol }},CONTROLLER:{{ $protocol }}
 inter.broker.listener.name=NODES
 streamsocial.metrics.listener=0.0.0.0:9404
+{{- /* After `helm upgrade --reuse-values`, the value may be missing. */}}
+{{- $syncs := ne (toString .Values.brokers.sync) "false" }}
+{{- range $name, $_ := .Values.brokers.settings }}
+{{- if hasPrefix "log.flush.interval." $name }}{{ $syncs = false }}{{ end }}
+{{- end }}
+{{- if $syncs }}
+log.flush.interval.messages=1
+{{- end }}
 {{- if .Values.tls.secretName }}
 ssl.keystore.location=/etc/streamsocial/tls
 {{- if and .Values.external.enabled .Values.external.tlsSecretName }}

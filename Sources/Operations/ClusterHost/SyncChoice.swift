@@ -1,0 +1,22 @@
+/// Whether the brokers of a local cluster sync a record to disk before they acknowledge it.
+///
+/// They do, unless the cluster's directory has the file `no-sync`.
+public struct SyncChoice: Sendable {
+  private let file: String
+
+  public init(in directory: String) { file = "\(directory)/no-sync" }
+
+  public var syncs: Bool { !LocalFiles.exists(file) }
+
+  /// Keeps the choice for later starts.
+  public func remember(syncs: Bool) throws(ClusterError) {
+    if syncs { return try LocalFiles.remove(file) }
+    try LocalFiles.write("The brokers acknowledge records before they are on disk. `up --sync` ends that.\n", to: file)
+  }
+
+  /// The line for `server.properties`. There is none if the owner has given a rule of their own.
+  static func properties(_ options: ClusterOptions) -> [BrokerProperty] {
+    let hasOwnRule = options.brokerProperties.contains { $0.name.hasPrefix("log.flush.interval.") }
+    return options.syncs && !hasOwnRule ? [BrokerProperty("log.flush.interval.messages", "1")] : []
+  }
+}
