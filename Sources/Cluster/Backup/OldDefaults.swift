@@ -85,6 +85,8 @@ struct OldDefaults {
   }
 
   private func needsOwnValue(_ setting: Setting, _ old: SettingValue) -> Bool {
+    // An old default must not keep a topic from syncing on nodes that sync.
+    if setting.name == TopicSettings.flushMessages.name, newSources.topicDefault(setting)?.number == 1 { return false }
     if old != newSources.topicDefault(setting) { return true }
     // This node's file has the line, but another node, or the next `up`, may lack it.
     let withoutFile = SettingSources(allBrokers: image.configs[.clusterDefault] ?? [:])

@@ -50,7 +50,7 @@ struct RestoredDirectory {
     var config = LogConfig(configuration.sources)
     config.set { plan.stored.image.setting($0, ofTopic: name.topic) }
     if bench.files.exists(directory.folder(of: name)) { try directory.removeFolder(named: name.description) }
-    try directory.createFolder(of: name, topicID: partition.id.topic, durable: false)
+    try directory.createFolder(of: name, topicID: partition.id.topic)
     let log = try PartitionLog.create(
       directory: directory.folder(of: name), config: config, fileSystem: bench.files, now: plan.findings.restoredAt)
     try fill(log, of: partition, from: manifest)

@@ -58,15 +58,25 @@ public final class Connection {
     try mode.eachRow { hasLog = mode.text(0) == "wal" }
   }
 
-  /// Rewrites the file and empties its log, so that neither has bytes of deleted rows. Writers wait meanwhile.
+  /// Rewrites the file and empties its log, so that neither has bytes of deleted rows, even after a power cut. Writers
+  /// wait meanwhile.
   public func removeDeletedBytes() throws(DatabaseError) {
     try execute("PRAGMA secure_delete = ON; VACUUM")
     // It does not wait for another connection's checkpoint.
     for _ in 0..<200 {
-      if try integer("PRAGMA wal_checkpoint(TRUNCATE)") == 0 { return }
+      if try integer("PRAGMA wal_checkpoint(TRUNCATE)") == 0 { return try syncLog() }
       sqlite3_sleep(50)
     }
     throw DatabaseError(code: SQLITE_BUSY, message: "a reader keeps the log from being emptied", context: path)
+  }
+
+  /// SQLite does not sync the truncation of its log, so a power cut would bring the old pages back.
+  private func syncLog() throws(DatabaseError) {
+    var log: UnsafeMutablePointer<sqlite3_file>?
+    sqlite3_file_control(handle, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log)
+    guard let log, let sync = log.pointee.pMethods?.pointee.xSync else { return }
+    let code = sync(log, SQLITE_SYNC_FULL)
+    guard code == SQLITE_OK else { throw DatabaseError(code: code, message: "the log cannot be synced", context: path) }
   }
 
   public func prepare(_ sql: String) throws(DatabaseError) -> Statement { try Statement(self, sql) }

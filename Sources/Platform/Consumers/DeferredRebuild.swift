@@ -17,7 +17,7 @@ package struct DeferredRebuild {
   /// False if the sink has no folder that can be written.
   package func order() -> Bool {
     let descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0o644)
-    return descriptor >= 0 && close(descriptor) == 0
+    return descriptor >= 0 && close(descriptor) == 0 && SinkDirectory.syncName(of: path)
   }
 
   package func cancel() { unlink(path) }

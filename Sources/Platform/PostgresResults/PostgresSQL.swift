@@ -20,6 +20,9 @@ enum PostgresSQL {
     SET tcp_keepalives_count = 3; SET tcp_user_timeout = 5000
     """
 
+  /// For erasure. Nothing repeats its commits once it is reported as done, so they wait for the disk.
+  static let erasureSettings = "SET statement_timeout = 0; SET lock_timeout = '60s'; SET synchronous_commit = local"
+
   /// Makes our SQL fit: PostgreSQL needs quotes around `user` and `offset`, and has no `INDEXED BY`. `?1` becomes the
   /// column `p1`. With a schema, each table after `FROM` is in it.
   static func dialect(_ sql: String, schema: String? = nil) -> String {

@@ -23,7 +23,7 @@ extension PostgresStore {
     guard !cleaning.horizons.isEmpty else { return }
     let server = try pool.connect(primary: true)
     server.patienceMilliseconds = .max
-    try server.execute("SET statement_timeout = 0; SET lock_timeout = '60s'; RESET enable_seqscan")
+    try server.execute(PostgresSQL.erasureSettings + "; RESET enable_seqscan")
     try eachGeneration(of: nil, server) { generation, server throws(DatabaseError) in
       try Self.changeRows(of: generation, cleaning, server)
       for (table, _) in try Self.tables(server) { try Self.renewSamples(of: table, server) }

@@ -44,7 +44,7 @@ extension PostgresStore {
     let server = try pool.connect(primary: true)
     guard try hasRanking(server) else { return }
     server.patienceMilliseconds = .max
-    try server.execute("SET statement_timeout = 0; SET lock_timeout = '60s'")
+    try server.execute(PostgresSQL.erasureSettings)
     try server.execute("TRUNCATE \(catalog).ranking")
   }
 

@@ -35,6 +35,15 @@ package struct FileCleaning {
         }
         try connection.removeDeletedBytes()
       }
+      try syncFolder(of: sink)
+    }
+  }
+
+  /// Otherwise a power cut could bring back files that were deleted, such as an older generation.
+  private func syncFolder(of sink: Sink) throws(DatabaseError) {
+    let path = SinkDirectory(directory, sink).path
+    do { try PosixFileSystem().syncDirectory(path) } catch {
+      if error.code != ENOENT { throw DatabaseError.unreadable(path, reason: errorText(error.code)) }
     }
   }
 
@@ -49,6 +58,7 @@ package struct FileCleaning {
       guard error.isMissing || error.isCorrupt else { throw error }
       if error.isCorrupt { SinkDirectory.removeDatabase(path) }
     }
+    try syncFolder(of: .recommendations)
   }
 
   private var notePath: String { directory + "/erased.json" }

@@ -48,11 +48,12 @@ public enum TokenKey {
     let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw trouble(draft) }
     defer { unlink(draft) }
-    let written = write(descriptor, key, key.count)
+    let isWritten = write(descriptor, key, key.count) == key.count && fsync(descriptor) == 0
     let error = errno
     close(descriptor)
-    guard written == key.count else { throw .file(draft, reason: errorText(error)) }
+    guard isWritten else { throw .file(draft, reason: errorText(error)) }
     if link(draft, path) != 0, errno != EEXIST { throw trouble(path) }
+    guard SinkDirectory.syncName(of: path) else { throw trouble(path) }
   }
 
   private static func trouble(_ path: String) -> Trouble { .file(path, reason: errorText()) }

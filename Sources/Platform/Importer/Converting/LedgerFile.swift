@@ -31,9 +31,10 @@ final class LedgerFile {
   init(path: String, isCopy: Bool) throws {
     connection = try Connection(path: isCopy ? "" : path, .write, patienceMilliseconds: 60_000)
     if !isCopy { try connection.useLog() }
+    // Events go to the log after their commit here. A power cut must not leave them without it.
     try connection.execute(
       """
-      PRAGMA synchronous = NORMAL; PRAGMA cache_size = -16384; PRAGMA temp_store = FILE;
+      PRAGMA synchronous = FULL; PRAGMA cache_size = -16384; PRAGMA temp_store = FILE;
       CREATE TEMP TABLE hidden_post(app_id TEXT, kind INTEGER, PRIMARY KEY (app_id, kind)) WITHOUT ROWID;
       CREATE TEMP TABLE gone(id TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TEMP TABLE gone_post(id TEXT PRIMARY KEY) WITHOUT ROWID;

@@ -58,6 +58,9 @@ public struct SinkDirectory: Sendable {
   /// Creates a folder and its parents if they are missing. Errors show later, when a file in it is opened.
   public static func create(_ path: String) { try? PosixFileSystem().makeDirectories(path) }
 
+  /// Makes a new file's name outlive a power cut. False if that fails, and then `errno` says why.
+  package static func syncName(of file: String) -> Bool { (try? PosixFileSystem().syncName(of: file)) != nil }
+
   /// The names of all files. Throws if the folder cannot be read. If that counted as empty, everything would be
   /// rebuilt.
   func names() throws(DatabaseError) -> [String] {
