@@ -156,7 +156,7 @@ let cluster: [Target] = part(
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions", "Histories",
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
-        "Secrets",
+        "Secrets", "Redundancy",
       ], settings: testable),
     library(
       "Backup",
@@ -520,7 +520,7 @@ let testParts: [[Target]] = [
         "MonitorTests",
         [
           "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives",
-          "Wire", "JSON",
+          "Wire", "JSON", "Redundancy",
         ]),
       tests("TakeoverTests", ["Takeover", "ClusterQueries", "Primitives", "Records"]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),

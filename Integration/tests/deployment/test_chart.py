@@ -102,6 +102,16 @@ def test_the_brokers_account_may_read_their_racks(given, used):
     assert (("ServiceAccount", "kafka") in objects) == (not given)
 
 
+def test_brokers_sync_unless_the_owner_has_chosen_otherwise():
+    def flush_lines(*values: str) -> list[str]:
+        lines = render(EVERYTHING, *values)["ConfigMap", "kafka"]["data"]["server.properties"].splitlines()
+        return [line for line in lines if line.startswith("log.flush.")]
+
+    assert flush_lines() == flush_lines("brokers.sync=null") == ["log.flush.interval.messages=1"]
+    assert flush_lines("brokers.sync=false") == []
+    assert flush_lines(r"brokers.settings.log\.flush\.interval\.ms=500") == ["log.flush.interval.ms=500"]
+
+
 def test_settings_keep_their_values():
     settings = {"log.retention.bytes": 10_000_000_000, "super.users": "User:ada", "a.rule": "\\1\n$x", "a.flag": False}
     files = render(EVERYTHING, in_json={"brokers.settings": settings})["ConfigMap", "kafka"]["data"]

@@ -18,6 +18,7 @@ struct SettingArguments {
     surroundings.isFolder = { access("\($0)/.", F_OK) == 0 }
     surroundings.founderNotePath = founderNotePath
     surroundings.providers = RealProviders()
+    surroundings.watchesPower = true
     if usesEnvironment { surroundings.newClusterID = EnvironmentSettings.defaultClusterID }
     if file.map(SmallFile.canBeReadAgain) ?? true { surroundings.readAgain = { try properties() } }
     return try BrokerConfiguration(try properties(), file: file ?? "the KAFKA_* variables", in: surroundings)

@@ -25,6 +25,8 @@ package struct Surroundings: Sendable {
   package var providers: (any LoginProviders)?
   /// Reads the settings again, for their secrets. Nil if they cannot change.
   package var readAgain: (@Sendable () throws -> PropertiesFile)?
+  /// Whether the node runs a `PowerWatch`, which needs the page cache of a real system.
+  package var watchesPower = false
 
   package init() {}
 }
@@ -86,6 +88,8 @@ public struct BrokerConfiguration: Sendable {
     loginProviders = surroundings.providers
     self.surroundings = surroundings
   }
+
+  var watchesPower: Bool { surroundings.watchesPower }
 
   /// The same settings, with the secrets and stores that their file and its placeholders name now.
   func withPresentSecrets() throws -> BrokerConfiguration {

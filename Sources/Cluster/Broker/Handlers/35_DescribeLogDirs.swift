@@ -2,6 +2,7 @@ import Machine
 import MirrorLinks
 import Partitions
 import Primitives
+import Redundancy
 import Wire
 
 /// DescribeLogDirs, versions 1–5: the sizes and lags of the partitions in this broker's only log directory.
@@ -11,6 +12,7 @@ final class LogsHandler {
   private let mirrors: Mirrors
   /// Nil without a bucket.
   weak var backup: BackupRounds?
+  var power: PowerWatch?
   var store: (objects: any ObjectStore, address: String)?
 
   init(_ partitions: HostedPartitions, _ logDirectory: String, _ mirrors: Mirrors) {
@@ -32,9 +34,11 @@ final class LogsHandler {
     if request.wantsMirrors {
       let topics = Set(request.topics?.map(\.topic) ?? [])
       let search = SetAsideSearch(topics: topics, partitions, bucketAddress: store?.address)
+      let powerReport = power?.report(partitions.data.cluster)
       return context.reply(of: (mirrors.reports, bucketReport)) { mirrors, bucket in
         var response = DescribeLogDirsResponse(mirrors: mirrors)
         response.bucket = bucket
+        response.power = powerReport
         if let search { response.results = search.results() }
         return response
       }

@@ -17,6 +17,7 @@ final class BrokerRole: @unchecked Sendable {
   let server: RequestServer
   /// Nil without a bucket.
   let backup: BackupRounds?
+  private let power: PowerWatch?
   /// One for each clients' listener, in the same order.
   private let securities: [ListenerSecurity]
   private var state = BrokerState.starting
@@ -28,6 +29,7 @@ final class BrokerRole: @unchecked Sendable {
     incarnation: UUID128, random: RandomSource
   ) throws {
     let (configuration, loop, log) = (directory.configuration, machine.data, directory.log)
+    power = configuration.watchesPower ? PowerWatch(directory, on: machine) : nil
     let storage = try directory.openLogs(on: machine, random: random.stream("storage"))
     securities = try configuration.clientListeners.map {
       try ListenerSecurity($0, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
@@ -54,6 +56,7 @@ final class BrokerRole: @unchecked Sendable {
       directory, partitions, calls, leaders, network, random: random, secrets: machine.secrets)
     self.handlers = handlers
     handlers.logs.backup = backup
+    handlers.logs.power = power
     handlers.logs.store = machine.bucket.map { ($0, configuration.bucket?.url ?? "") }
     server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
     // A long poll would otherwise stay until its time is up.
@@ -62,6 +65,7 @@ final class BrokerRole: @unchecked Sendable {
       largeBatches.forget(session.number)
     }
     partitions.metadata.handled = { [weak self] in
+      self?.power?.metadataChanged(cluster)
       self?.handlers.metadataChanged()
       self?.openToClients()
     }
@@ -97,6 +101,7 @@ final class BrokerRole: @unchecked Sendable {
     server.close()
     partitions.close()
     handlers.close()
+    power?.close()
     data.storage.close(brokerEpoch: epoch, done: done)
   }
 

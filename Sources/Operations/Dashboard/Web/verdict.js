@@ -20,6 +20,9 @@ export function showVerdict(model, connection, age, now, trouble) {
   setText(byId("verdict-since"), state.since === undefined ? "" : `for ${span(now - state.since)}, since ${clockOrDate(state.since, now)}`);
   setText(byId("verdict-headline"), state.headline ?? "");
   setText(byId("verdict-sentence"), state.sentence);
+  const power = connection === "live" ? cut(model.power?.sentence ?? "", 1000) : "";
+  setText(byId("verdict-power"), power);
+  setHidden(byId("verdict-power"), power === "");
   setText(byId("freshness-text"), freshness(connection, age));
 
   // The list shows only reasons that the sentence does not mention.

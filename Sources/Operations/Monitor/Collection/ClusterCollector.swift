@@ -32,6 +32,7 @@ actor ClusterCollector {
   /// The broker that returned this round's metadata. Nil if its id is unknown, because it was a bootstrap server.
   private var source: Int32?
   private var minISR: [String: Int] = [:]
+  private var syncRules: [String: PowerView.SyncRule] = [:]
   private var minISRAskedAt: Int64 = 0
   private var round = 0
   private var largePages: Set<Int32> = []
@@ -105,7 +106,9 @@ actor ClusterCollector {
       await replaceMetadata(&observation, by: teller, within: share)
       wantsAnother = wantsAnother || observation.metadata != told
     }
-    (observation.mirrors, observation.bucket) = await MirrorWatch.look(observation, probes: probes, by: deadline)
+    (observation.mirrors, observation.bucket, observation.power) = await MirrorWatch.look(
+      observation, probes: probes, by: deadline)
+    observation.syncRules = syncRules
     observation = await transactions.complete(observation, probes: probes, isOnlyLook: confirms, by: deadline)
     observation.wasStarved = starvation.end()
     (observation.metrics, observation.metricsFailures) = await pages.value
@@ -213,13 +216,13 @@ actor ClusterCollector {
   private func metadata(
     _ state: ClusterState, by probe: BrokerProbe, deadline: ContinuousClock.Instant, at: Int64
   ) async -> ClusterState {
-    await learnMinISR(state.topics.map(\.name), from: probe, deadline: deadline, at: at)
+    await learnSettings(state.topics.map(\.name), from: probe, deadline: deadline, at: at)
     var state = state
     for index in state.topics.indices { state.topics[index].minISR = minISR[state.topics[index].name] }
     return state
   }
 
-  private func learnMinISR(
+  private func learnSettings(
     _ names: [String], from probe: BrokerProbe, deadline: ContinuousClock.Instant, at: Int64
   ) async {
     let isOld = at - minISRAskedAt > Self.settingsAge
@@ -230,7 +233,7 @@ actor ClusterCollector {
       var resource = DescribeConfigsRequest.DescribeConfigsResource()
       resource.resourceType = 2
       resource.resourceName = name
-      resource.configurationKeys = ["min.insync.replicas"]
+      resource.configurationKeys = ["min.insync.replicas", "flush.messages"]
       return resource
     }
     let answer = await probe.bounded(by: deadline) { [request] probe in
@@ -241,8 +244,12 @@ actor ClusterCollector {
       minISRAskedAt = at
       let present = Set(names)
       minISR = minISR.filter { present.contains($0.key) }
+      syncRules = syncRules.filter { present.contains($0.key) }
     }
     for result in response.results where result.errorCode == 0 {
+      if let flush = result.configs.first(where: { $0.name == "flush.messages" }) {
+        syncRules[result.resourceName] = .init(syncs: flush.value == "1", isOwn: flush.configSource == 1)
+      }
       guard let value = result.configs.first(where: { $0.name == "min.insync.replicas" })?.value else { continue }
       minISR[result.resourceName] = Int(value)
     }

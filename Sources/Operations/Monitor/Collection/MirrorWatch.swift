@@ -1,12 +1,13 @@
 import KafkaClient
+import Redundancy
 import Wire
 
-/// Asks the brokers about their mirrors and their bucket.
+/// Asks the brokers about their mirrors, their bucket and power cuts.
 enum MirrorWatch {
   /// Each is nil if there is none, or if no broker answers.
   static func look(
     _ observation: ClusterObservation, probes: [Int32: BrokerProbe], by deadline: ContinuousClock.Instant
-  ) async -> (mirrors: [MirrorView]?, bucket: BucketView?) {
+  ) async -> (mirrors: [MirrorView]?, bucket: BucketView?, power: [Int32: PowerReport]) {
     let asked = Set(observation.answers.filter(\.answered).map(\.broker))
     let askedAt = WallClock.milliseconds
     let responses = await responses(of: probes.filter { asked.contains($0.key) }, by: deadline)
@@ -16,7 +17,8 @@ enum MirrorWatch {
     let areLeadersAsked = observation.metadata?.topics.allSatisfy {
       $0.partitions.allSatisfy { asked.contains($0.leader) }
     }
-    return (mirrors, BucketView(buckets, areAll: areLeadersAsked == true && buckets.count == asked.count))
+    let bucket = BucketView(buckets, areAll: areLeadersAsked == true && buckets.count == asked.count)
+    return (mirrors, bucket, responses.compactMapValues(\.power))
   }
 
   private static func responses(of probes: [Int32: BrokerProbe], by deadline: ContinuousClock.Instant) async

@@ -105,6 +105,7 @@ public struct ClusterHealth: Sendable {
     model.consumers = observation.platform.consumers?.map { one in one.adding(model.groups.first { $0.name == one.group ?? one.name }) }
     model.traffic.eventsOutPerSecond = groupProgress.consumedPerSecond
     model.brokers = brokerViews(observation)
+    model.power = PowerView(observation, brokers: model.brokers.map(\.id))
     fillBytes(&model)
     fillGrowth(&model, observation)
     model.tolerance =

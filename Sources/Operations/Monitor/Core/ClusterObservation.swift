@@ -1,4 +1,5 @@
 import KafkaClient
+import Redundancy
 import Wire
 
 /// The answers of one round: facts without judgement, the input of the pure `ClusterHealth`.
@@ -150,6 +151,10 @@ public struct ClusterObservation: Sendable, Equatable {
   public var transactions: [OpenTransaction]?
   public var mirrors: [MirrorView]?
   public var bucket: BucketView?
+  /// By broker. Apache Kafka reports none.
+  var power: [Int32: PowerReport] = [:]
+  /// By topic.
+  var syncRules: [String: PowerView.SyncRule] = [:]
   public var metrics: [BrokerMetrics] = []
   public var logDirectories: [LogDirectories] = []
   public var processes: [Process]?

@@ -1,7 +1,13 @@
 /// Findings about the copies of records: in this cluster, and of other clusters.
 extension Judgement {
   static func copies(_ facts: Facts) -> [Finding] {
-    losses(facts) + fewReplicas(facts) + mirrors(facts) + bucket(facts)
+    losses(facts) + fewReplicas(facts) + mirrors(facts) + bucket(facts) + powerCut(facts)
+  }
+
+  /// Only a warning, because everything works again.
+  private static func powerCut(_ facts: Facts) -> [Finding] {
+    guard let cut = PowerView.Cut(facts.observation) else { return [] }
+    return [Finding(code: "power-cut", subject: "", severity: .warning, text: cut.text, word: .healthy)]
   }
 
   private static func bucket(_ facts: Facts) -> [Finding] {

@@ -311,7 +311,7 @@ struct Judgement {
     }
     if word != .unknown, let left = facts.moves?.left, left > 0 { parts.append("\(count(left, "move")) to go") }
     if word != .unknown { parts.append(writes(facts)) }
-    parts += findings.filter { $0.code == "replication-factor" }.map(\.text)
+    parts += findings.filter { ["replication-factor", "power-cut"].contains($0.code) }.map(\.text)
     parts += findings.filter { $0.code == "long-transaction" }.prefix(1).map(\.text)
     switch facts.tolerance.failures {
     case nil: break

@@ -38,6 +38,8 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var mirrors: [MirrorView]?
   /// Absent if the cluster has none.
   public var bucket: BucketView?
+  /// Absent until the cluster has been checked.
+  public var power: PowerView?
   /// By broker. Absent if no broker is known to use TLS.
   public var certificates: [CertificateView]?
   /// Absent if no gateway is watched.

@@ -121,6 +121,9 @@ extension StatusReport {
       ("mirrors", mirrors.json), ("lost_replicas", losses.json),
       ("topics_without_spare", (model.tolerance.topicsWithoutSpare ?? []).json),
       ("machine_failures_tolerated", model.tolerance.machines.json),
+      ("one_machine", (model.power?.isOneMachine).json),
+      ("unsynced_topics", model.power?.unsyncedTopics?.json ?? .null),
+      ("power_cut", model.power?.cut.map { ["at": $0.at.json, "topics": $0.topics.json] } ?? .null),
     ]
   }
 }

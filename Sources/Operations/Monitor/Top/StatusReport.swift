@@ -76,6 +76,7 @@ public struct StatusReport: Sendable {
     ]
     var lines = [word + verdict.sentence.drop { $0 != ":" }] + tables.compactMap { $0 }.flatMap { ["", $0] }
     lines += ["", "\(topics.count) topics, \(partitions.count) partitions"]
+    if !topics.isEmpty, let power = model.power?.sentence, !power.isEmpty { lines.append(power) }
     if let moves = model.moves, moves.isUnderWay {
       lines += ["", moves.sentence] + (GrowthTable.moves(moves).map { [$0.text] } ?? [])
     }

@@ -1,0 +1,125 @@
+"""The machine of `up` loses power, on a real file system."""
+
+import json
+import pathlib
+from collections.abc import Iterator
+
+import pytest
+
+from support.cluster import Cluster
+from support.commands import ok, run
+from support.disk_search import places
+from support.gateway import GatewayClient, post
+from support.paths import PROGRAM
+from support.power import CuttableDisk
+from support.processes import Family
+from support.waiting import until
+
+pytestmark = pytest.mark.embedded_only
+SYNCS = "log.flush.interval.messages=1"
+
+
+@pytest.fixture
+def disk(scratch: pathlib.Path, request: pytest.FixtureRequest) -> Iterator[CuttableDisk]:
+    with CuttableDisk(scratch / request.node.name[5:25]) as disk:
+        yield disk
+
+
+def read(cluster: Cluster, topic: str) -> str:
+    return cluster.command("consume", topic, "-e", "--data-dir", cluster.directory).stdout
+
+
+def status_text(cluster: Cluster) -> str:
+    return cluster.command("status", "--data-dir", cluster.directory).stdout
+
+
+def test_records_and_secrets_outlive_a_cut_soon_after_the_first_start(disk: CuttableDisk) -> None:
+    with Cluster(disk.place / "new" / "cluster", sync=True, options=["--secure"]) as cluster:
+        names = ["cluster.json", "client.properties", "authority.key", "authority.pem", "broker-2/certificate.pem"]
+        files = {name: (cluster.directory / name).read_bytes() for name in names}
+        cluster.command("topics", "create", "posts", "--data-dir", cluster.directory)
+        ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="hello\n" * 20)
+        disk.cut_power(cluster.family)
+
+        assert {name: (cluster.directory / name).read_bytes() for name in names} == files
+        cluster.up()
+        assert read(cluster, "posts").count("hello") == 20
+        status = cluster.status()
+        assert (status["one_machine"], status["unsynced_topics"], status["power_cut"]) == (True, [], None)
+        assert "A power cut loses no record" in status_text(cluster)
+
+
+@pytest.mark.long
+def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk) -> None:
+    with Cluster(disk.place / "cluster") as cluster:
+        cluster.create_topic("risky")
+        cluster.create_topic("careful", configs=[("flush.messages", "1")])
+        assert "one machine. A power cut can lose acknowledged records, because risky does not" in status_text(cluster)
+
+        # A kill leaves the page cache.
+        cluster.family.end()
+        cluster.up()
+        assert cluster.status()["power_cut"] is None
+
+        # The settings before the cut count.
+        disk.cut_power(cluster.family)
+        cluster.properties.append(SYNCS)
+        cluster.up()
+        assert cluster.status()["power_cut"]["topics"] == ["risky"]
+        assert "records of risky may have been lost in a power cut" in status_text(cluster).splitlines()[0]
+
+        cluster.down()
+        cluster.up()
+        assert cluster.status()["power_cut"] is None
+
+
+def test_a_cut_of_one_machine_is_not_reported_if_the_others_have_the_records(
+    disk: CuttableDisk, scratch: pathlib.Path
+) -> None:
+    cluster = Cluster(scratch / "apart")
+    (disk.place / "data").mkdir()
+    (cluster.directory / "broker-2").mkdir(parents=True)
+    cluster.log_directory(2).symlink_to(disk.place / "data")
+    with cluster:
+        cluster.create_topic("risky")
+        cluster.kill(2)
+        disk.cut_power(Family())
+        cluster.make_whole()
+        assert 2 in {partition["leader"] for partition in cluster.partitions("risky").values()}
+        assert cluster.status()["power_cut"] is None
+
+
+@pytest.mark.long
+def test_erased_words_do_not_come_back(disk: CuttableDisk) -> None:
+    with Cluster(disk.place / "cluster", brokers=1, sync=True, platform=True) as cluster:
+        gateway, where = GatewayClient(cluster.ports.gateway), ("--data-dir", cluster.directory)
+        gateway.post(post(7, "livingword"))
+        gateway.post({"type": "delete", "user_id": 7, "post_id": gateway.post(post(7, "erasedword"))["post_id"]})
+        until(lambda: places(["erasedword"], cluster.directory / "platform"), 60, "the results have had the word")
+        ok("sync", "-f", disk.place)
+        assert json.loads(cluster.command("erase", "--now", "-o", "json", *where).stdout)["blanked_records"] > 0
+        disk.cut_power(cluster.family)
+
+        assert places(["erasedword"], cluster.directory) == {}
+        cluster.up()
+        until(lambda: run(PROGRAM, "verify", *where).code == 0, 60, "the results equal the log")
+        assert set(places(["erasedword", "livingword"], cluster.directory / "platform")) == {"livingword"}
+
+
+def test_up_remembers_whether_to_sync_and_a_joining_node_follows(scratch: pathlib.Path, port: int) -> None:
+    def flush_lines(node: pathlib.Path) -> list[str]:
+        return [line for line in (node / "server.properties").read_text().splitlines() if line.startswith("log.flush")]
+
+    def start_with(*words: str) -> list[str]:
+        cluster.down()
+        cluster.command("up", "--detach", "--data-dir", cluster.directory, *cluster.options, *words)
+        return flush_lines(cluster.directory / "broker-1")
+
+    with Cluster(scratch / "choice", brokers=1, sync=True) as cluster:
+        assert flush_lines(cluster.directory / "broker-1") == [SYNCS]
+        ok(PROGRAM, "join", cluster.bootstrap, "--no-start", "--port", port, "--data-dir", scratch / "joined")
+        assert flush_lines(scratch / "joined") == [SYNCS]
+        assert start_with("--broker-property", "log.flush.interval.ms=500") == ["log.flush.interval.ms=500"]
+        assert start_with("--no-sync") == start_with() == []
+        assert start_with("--sync") == start_with() == [SYNCS]
+        assert "not both" in run(PROGRAM, "up", "--sync", "--no-sync", "--data-dir", cluster.directory).error

@@ -1,0 +1,87 @@
+import Primitives
+import Redundancy
+
+/// What a power cut would do to the cluster's records, and what the last one may have done.
+public struct PowerView: Codable, Sendable, Equatable {
+  /// A power cut that no replica of some partitions has survived with its page cache.
+  public struct Cut: Codable, Sendable, Equatable {
+    /// When the brokers started again.
+    public var at: Int64
+    /// The topics that did not sync, and so may have lost acknowledged records.
+    public var topics: [String]
+  }
+
+  /// Whether all brokers run on one machine. Absent if unknown.
+  public var isOneMachine: Bool?
+  /// The topics that acknowledge records before they are on disk. Absent if unknown.
+  public var unsyncedTopics: [String]?
+  /// Absent if no broker reports one. Apache Kafka never does.
+  public var cut: Cut?
+  /// The machine, the syncs, and what to do about a cut, in words. Empty if there is nothing to say.
+  public var sentence = ""
+}
+
+extension PowerView {
+  /// The `flush.messages` of a topic, as one broker has described it.
+  struct SyncRule: Sendable, Equatable {
+    var syncs: Bool
+    /// Otherwise it is that broker's default, and other brokers may have another one.
+    var isOwn: Bool
+  }
+
+  /// `brokers`: all that are expected, also those that are down.
+  init(_ observation: ClusterObservation, brokers: [Int32]) {
+    let boots = observation.power.compactMapValues { $0.boot.isEmpty ? nil : $0.boot }
+    let local = Set(observation.processes?.map(\.broker) ?? [])
+    if Set(boots.values).count > 1 {
+      isOneMachine = false
+    } else if !brokers.isEmpty, brokers.allSatisfy(local.contains) || brokers.allSatisfy({ boots[$0] != nil }) {
+      isOneMachine = true
+    }
+    unsyncedTopics = Self.unsyncedTopics(observation)
+    cut = Cut(observation)
+    let machine = isOneMachine == true ? "All copies are on one machine." : nil
+    let hasTopics = observation.metadata?.topics.isEmpty == false
+    sentence = [machine, hasTopics ? risk : nil, cut == nil ? nil : Cut.advice].compactMap(\.self).joined(
+      separator: " ")
+  }
+
+  private static func unsyncedTopics(_ observation: ClusterObservation) -> [String]? {
+    guard let topics = observation.metadata?.topics else { return nil }
+    let allSyncByDefault = observation.power.values.allSatisfy(\.syncsByDefault)
+    var syncs: [String: Bool] = [:]
+    for topic in topics {
+      guard let rule = observation.syncRules[topic.name] else { return nil }
+      syncs[topic.name] = rule.syncs && (rule.isOwn || allSyncByDefault)
+    }
+    let areOurs = observation.answers.allSatisfy { !$0.answered || observation.power[$0.broker] != nil }
+    return areOurs ? PowerReport.unsyncedTopics(syncs) : syncs.filter { !$0.value }.keys.sorted()
+  }
+
+  private var risk: String? {
+    guard let topics = unsyncedTopics else { return nil }
+    guard !topics.isEmpty else {
+      return "A power cut loses no record acknowledged with acks=all, because all topics sync."
+    }
+    return "A power cut\(isOneMachine == true ? "" : " of all copies") can lose acknowledged records, because "
+      + "\(Phrase.topics(topics)) \(topics.count == 1 ? "does" : "do") not sync (flush.messages)."
+  }
+}
+
+extension PowerView.Cut {
+  init?(_ observation: ClusterObservation) {
+    let harmed = observation.power.values.filter { !$0.harmedTopics.isEmpty }
+    guard let at = harmed.map(\.cutAt).max() else { return nil }
+    self.init(at: at, topics: Set(harmed.flatMap(\.harmedTopics)).sorted())
+  }
+
+  var text: String {
+    "acknowledged records of \(Phrase.topics(topics)) may have been lost in a power cut before "
+      + Timestamp.wholeSeconds(milliseconds: at)
+  }
+
+  /// What the operator can do, and how the notice ends.
+  static let advice =
+    "After the last cut, compare the newest records with what the producers sent. Its notice "
+    + "ends after \(PowerReport.noticeDays) days, or when each broker has been shut down cleanly and started again."
+}
