@@ -17,8 +17,8 @@ from .waiting import until
 
 BROKERS = (1, 2, 3)
 HEALTHY, UNHEALTHY = 0, 10
-# The options of most tests, which do not need the platform.
-CLUSTER_ALONE = ("--gateway-port", 0)
+# The options of most tests, which need neither the platform nor syncs.
+CLUSTER_ALONE = ("--gateway-port", 0, "--no-sync")
 
 
 class CommandFailed(AssertionError):
