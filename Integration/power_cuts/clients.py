@@ -14,6 +14,14 @@ from support.waiting import until
 from .load import PATIENCE_SECONDS
 
 SMALL_SEGMENTS = ("segment.bytes", "1048576")
+# What a client may hear while a coordinator or the controller moves.
+MOVES = (
+    KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
+    KafkaError.COORDINATOR_NOT_AVAILABLE,
+    KafkaError.NOT_COORDINATOR,
+    KafkaError.NOT_CONTROLLER,
+    KafkaError._WAIT_COORD,
+)
 
 
 def settings(cluster: Cluster, more: Mapping[str, object] | None = None) -> dict[str, Any]:
@@ -33,6 +41,16 @@ def consumer(cluster: Cluster, group: str, more: Mapping[str, object] | None = N
 def require(error: KafkaError | None) -> None:
     if error:
         raise KafkaException(error)
+
+
+@contextlib.contextmanager
+def unless_leaders_move() -> Iterator[None]:
+    """Leaders return to their preferred brokers after a start. A request that meets this stays without an answer."""
+    try:
+        yield
+    except KafkaException as error:
+        if error.args[0].code() not in MOVES:
+            raise
 
 
 def bounds(cluster: Cluster, topic: str, partitions: int) -> list[range]:
@@ -76,8 +94,14 @@ def read(cluster: Cluster, topic: str, spans: list[range]) -> Iterator[Any]:
 
 def committed(cluster: Cluster, group: str, topic: str, partitions: int) -> list[int]:
     """A group's offset for each partition, or 0."""
+
+    def ask(member: Consumer) -> list[int] | None:
+        with unless_leaders_move():
+            places = member.committed([TopicPartition(topic, number) for number in range(partitions)], PATIENCE_SECONDS)
+            for place in places:
+                require(place.error)
+            return [max(0, place.offset) for place in places]
+        return None
+
     with contextlib.closing(consumer(cluster, group)) as member:
-        places = member.committed([TopicPartition(topic, number) for number in range(partitions)], PATIENCE_SECONDS)
-    for place in places:
-        require(place.error)
-    return [max(0, place.offset) for place in places]
+        return list(until(lambda: ask(member), PATIENCE_SECONDS, f"the coordinator of {group} answers"))

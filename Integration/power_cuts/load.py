@@ -1,6 +1,7 @@
 """The clients' process, which dies with the cluster, and the history that it leaves."""
 
 import abc
+import gc
 import json
 import multiprocessing
 import os
@@ -12,6 +13,8 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 
 from support.cluster import Cluster
+from support.report import Failure
+from support.waiting import until
 
 PATIENCE_SECONDS = 60
 # The numbers that clients give to their writes grow from load to load.
@@ -66,13 +69,23 @@ class History:
         os.write(self.descriptor, json.dumps([time.monotonic(), self.name, kind, text, values]).encode() + b"\n")
 
 
+def await_single_thread() -> None:
+    try:
+        until(lambda: len(os.listdir("/proc/self/task")) == 1, PATIENCE_SECONDS, "the checks' clients have ended")
+    except AssertionError as error:
+        raise Failure(str(error)) from None
+
+
 class Load:
-    """Runs each activity on a thread, in a copy of this process. No other thread may run here meanwhile."""
+    """Runs each activity on a thread, in a copy of this process."""
 
     def __init__(self, activities: Sequence[Activity], file: pathlib.Path, number: int, seed: int) -> None:
         self.activities = {activity.name: activity for activity in activities}
         self.file = file
         self.file.write_bytes(b"")
+        # The copy would wait forever for the threads of a client that the checks have left as garbage.
+        gc.collect()
+        await_single_thread()
         context = multiprocessing.get_context("fork")
         self.all_have_answers = context.Semaphore(0)
         self.process = context.Process(target=self.work, args=(number * NUMBERS_OF_A_LOAD, seed), daemon=True)

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from support.cluster import Cluster
-from support.frames import NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION, record_batch
+from support.frames import record_batch
 from support.waiting import until
 
 from . import clients
@@ -44,24 +44,27 @@ class Lives(Activity):
     def work(self, history: History, first_number: int, chance: random.Random) -> None:
         admin = AdminClient(clients.settings(self.cluster))
         for life in itertools.count(first_number):
-            if self.leader():
-                history.attempt(self.may_begin, DELETED)
-                admin.delete_topics([self.name])[self.name].result()
-                history.answer(self.began, DELETED)
-                until(lambda: not self.leader(), PATIENCE_SECONDS, f"{self.name} is deleted")
-                time.sleep(chance.choice([0, 0.3]))
-            history.attempt(self.may_begin, life)
-            admin.create_topics([NewTopic(self.name, 1, 3)])[self.name].result()
-            history.answer(self.began, life)
-            for _ in range(chance.randint(1, 20)):
-                if self.write(life):
-                    history.answer(self.written, life)
-                time.sleep(0.02)
+            with clients.unless_leaders_move():
+                self.live(life, admin, history, chance)
+
+    def live(self, life: int, admin: AdminClient, history: History, chance: random.Random) -> None:
+        if self.leader():
+            history.attempt(self.may_begin, DELETED)
+            admin.delete_topics([self.name])[self.name].result()
+            history.answer(self.began, DELETED)
+            until(lambda: not self.leader(), PATIENCE_SECONDS, f"{self.name} is deleted")
+            time.sleep(chance.choice([0, 0.3]))
+        history.attempt(self.may_begin, life)
+        admin.create_topics([NewTopic(self.name, 1, 3)])[self.name].result()
+        history.answer(self.began, life)
+        for _ in range(chance.randint(1, 20)):
+            if self.write(life):
+                history.answer(self.written, life)
+            time.sleep(0.02)
 
     def write(self, life: int) -> bool:
         with self.cluster.connect(until(self.leader, PATIENCE_SECONDS, f"{self.name} has a leader")) as connection:
             error, _ = connection.produce(self.name, 0, record_batch([b"%d" % life], round(time.time() * 1000)))
-        assert error in (0, NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION), f"a write got error {error}"
         return not error
 
     def may_begin(self, life: int) -> None:

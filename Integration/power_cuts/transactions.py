@@ -30,14 +30,13 @@ class Offsets(Activity):
 
     def work(self, history: History, first_number: int, chance: random.Random) -> None:
         member = clients.consumer(self.cluster, self.name)
-        # This waits until the coordinator has loaded the group.
-        member.committed([TopicPartition(self.name, 0)], PATIENCE_SECONDS)
         for offset in itertools.count(first_number):
             partition = offset % self.PARTITIONS
             history.attempt(self.may_be_committed, partition, offset)
-            for place in member.commit(offsets=[TopicPartition(self.name, partition, offset)], asynchronous=False):
-                clients.require(place.error)
-            history.answer(self.committed, partition, offset)
+            with clients.unless_leaders_move():
+                for place in member.commit(offsets=[TopicPartition(self.name, partition, offset)], asynchronous=False):
+                    clients.require(place.error)
+                history.answer(self.committed, partition, offset)
             time.sleep(chance.uniform(0, 0.02))
 
     def may_be_committed(self, partition: int, offset: int) -> None:
