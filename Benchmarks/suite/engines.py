@@ -46,6 +46,7 @@ def temporary_folder() -> Iterator[pathlib.Path]:
 def running(port: int | None, **keywords: Any) -> Iterator[Cluster]:
     """Takes the keywords of `Cluster`. The parent of the cluster's directory is deleted with it."""
     keywords["properties"] = stating_syncs(keywords.get("properties", ()))
+    keywords["sync"] = f"{SYNC_SETTING}={SYNC_VALUES[True]}" in keywords["properties"]
     with temporary_folder() as folder, Cluster(folder / "cluster", port=port, **keywords) as cluster:
         yield cluster
 
