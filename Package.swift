@@ -105,6 +105,7 @@ let formats: [Target] = part(
   [
     library("WireFormat", ["Primitives"]),
     library("Wire", ["Primitives", "WireFormat"]),
+    library("WireQuestions", ["Primitives", "Wire"]),
     library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
     library("Settings", ["Primitives"]),
     library("Patterns", ["CRE2"]),
@@ -124,7 +125,7 @@ let cluster: [Target] = part(
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security", "Histories"]),
-    library("Redundancy", ["Primitives", "Wire", "Settings"]),
+    library("Redundancy", ["Primitives", "Wire", "WireQuestions", "Settings"]),
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library("Tiering", ["Primitives", "Machine", "Records", "CommitLog", "Histories"], settings: testable),
     library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
@@ -147,12 +148,18 @@ let cluster: [Target] = part(
       "MirrorLinks",
       [
         "Primitives", "Machine", "Wire", "Records", "Settings", "Security", "WebTokens", "Metadata", "CommitLog",
-        "Controller", "Groups", "Peers", "Partitions", "Mirroring",
+        "Controller", "Groups", "Peers", "Partitions", "Mirroring", "WireQuestions",
+      ]),
+    library(
+      "BackupRounds",
+      [
+        "Primitives", "Machine", "Wire", "WireQuestions", "Records", "Settings", "Metadata", "CommitLog", "Quorum",
+        "Partitions", "Histories", "Tiering",
       ]),
     library(
       "Broker",
       [
-        "MirrorLinks",
+        "MirrorLinks", "BackupRounds",
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions", "Histories",
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
@@ -162,12 +169,12 @@ let cluster: [Target] = part(
       "Backup",
       [
         "Primitives", "Machine", "JSON", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Consensus", "Quorum",
-        "Histories", "Tiering", "Broker",
+        "Histories", "Tiering", "BackupRounds", "Broker",
       ], settings: testable),
     library(
       "BrokerProcess",
       [
-        "IdentityProviders", "Backup", "CommandLineTool",
+        "IdentityProviders", "Backup", "BackupRounds", "CommandLineTool",
         "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
         "ProcessResources", "Libc", "CRelease", "S3", "Settings", "JSON", "Secrets",
       ], settings: testable),
@@ -181,10 +188,12 @@ let client: [Target] = part(
       "KafkaClient",
       [
         "Primitives", "Wire", "Records", "TLS", "Security", "Settings", "WebTokens", "IdentityProviders", "CRDKafka",
-        "Secrets",
+        "Secrets", "WireQuestions",
       ]),
-    library("ClusterQueries", ["Primitives", "Wire", "Records", "Settings", "Security"]),
-    library("ClusterConnection", ["ClusterQueries", "KafkaClient", "Wire", "Settings", "Libc"]),
+    library("ClusterQueries", ["Primitives", "Wire", "WireQuestions", "Records", "Settings", "Security"]),
+    library(
+      "ClusterConnection",
+      ["ClusterQueries", "KafkaClient", "Primitives", "Wire", "WireQuestions", "Settings", "Libc"]),
     library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
   ])
 
@@ -208,7 +217,9 @@ let platform: [Target] = part(
       ]),
     library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
     library("Erasure", ["Sinks", "SQLiteResults", "Database", "Social", "Language", "JSON", "Primitives"]),
-    library("BrokerLogs", ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "Records", "JSON", "Primitives"]),
+    library(
+      "BrokerLogs",
+      ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "ClusterConnection", "Records", "JSON", "Primitives"]),
     library("ClusterErasure", ["Erasure", "ClusterQueries", "Sinks", "Social", "Settings", "Wire", "Primitives"]),
     library(
       "Eraser",
@@ -244,7 +255,7 @@ let operations: [Target] = part(
       "Monitor",
       [
         "Primitives", "JSON", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures",
-        "WebClient", "Redundancy",
+        "WebClient", "Redundancy", "WireQuestions", "ClusterConnection",
       ],
       settings: testable),
     library(
@@ -259,7 +270,7 @@ let operations: [Target] = part(
       "ClusterHost",
       [
         "Primitives", "JSON", "Machine", "PosixFiles", "ProcessResources", "KafkaClient", "TLS", "CommandLineTool",
-        "Wire", "Security", "Secrets",
+        "Wire", "Security", "Secrets", "ClusterConnection",
       ],
       settings: testable),
     library(
@@ -369,7 +380,7 @@ let alwaysOptimized: Set = ["Primitives", "JSON", "WireFormat", "Records", "Simu
 /// modules that work for each record or request get it. A module joins this list when a profile shows it.
 let optimized = alwaysOptimized.union([
   "Machine", "BrokerMetrics", "Settings",
-  "Broker", "MirrorLinks", "Partitions", "CommitLog", "Replication", "Consensus",
+  "Broker", "MirrorLinks", "BackupRounds", "Partitions", "CommitLog", "Replication", "Consensus",
   "KafkaClient", "CommandLineTool",
   "Social", "Language", "Visibility", "Sinks", "SQLiteResults", "PostgresResults", "Feeds", "Gateway", "Importer",
   "CheckerInput", "Lab",
@@ -457,7 +468,7 @@ let testParts: [[Target]] = [
         "BackupTests",
         [
           "Backup", "Broker", "CommitLog", "Machine", "Metadata", "Primitives", "Quorum", "Records", "SimulatedMachine",
-          "Tiering", "Wire",
+          "Tiering", "Wire", "BackupRounds",
         ]),
       tests("PeersTests", ["Peers", "Primitives"]),
       tests(
@@ -524,7 +535,9 @@ let testParts: [[Target]] = [
         ]),
       tests("TakeoverTests", ["Takeover", "ClusterQueries", "Primitives", "Records"]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
-      tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS", "Wire"]),
+      tests(
+        "ClusterHostTests",
+        ["ClusterHost", "ClusterConnection", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS", "Wire"]),
     ]),
   part(
     "Tests/Verification",

@@ -2,6 +2,7 @@ import Primitives
 import Security
 import Settings
 import Wire
+import WireQuestions
 
 /// Whose settings are meant.
 package enum SettingsOwner: Sendable {
@@ -28,7 +29,12 @@ package struct CatalogQueries {
 
   /// All settings by their names. The value of a secret is empty.
   package func settings(of owner: SettingsOwner) throws -> [String: String] {
-    try Self.settings(in: cluster.ask(Self.request(for: [owner], keys: nil)))[owner.resourceName] ?? [:]
+    let request =
+      switch owner {
+      case .cluster: DescribeConfigsRequest(broker: nil)
+      case .topic(let name): DescribeConfigsRequest(topics: [name])
+      }
+    return try Self.settings(in: cluster.ask(request))[owner.resourceName] ?? [:]
   }
 
   /// The cluster's mirrors, without their logins, which brokers never tell.
@@ -44,7 +50,7 @@ package struct CatalogQueries {
     let policy = TopicSettings.cleanupPolicy.name
     var all: [String: [String: String]] = [:]
     for names in topics.portions() {
-      let request = Self.request(for: names.map(SettingsOwner.topic), keys: [mark, policy])
+      let request = DescribeConfigsRequest(topics: names, keys: [mark, policy])
       let answers = try (isAgreed ? cluster.askAll(request) : [cluster.ask(request)]).map(Self.settings(in:))
       guard Set(answers.map { $0.compactMapValues { $0[mark] } }).count == 1 else {
         throw QueryError(.passing, "a broker does not know yet which topics are read-only")
@@ -53,18 +59,6 @@ package struct CatalogQueries {
     }
     let compacted = all.filter { SettingValue.items($0.value[policy] ?? "").contains("compact") }
     return (all.compactMapValues { MirrorMark($0[mark]) }, Set(compacted.keys))
-  }
-
-  private static func request(for owners: [SettingsOwner], keys: [String]?) -> DescribeConfigsRequest {
-    var request = DescribeConfigsRequest()
-    request.resources = owners.map { owner in
-      var resource = DescribeConfigsRequest.DescribeConfigsResource()
-      resource.resourceType = owner.resourceType
-      resource.resourceName = owner.resourceName
-      resource.configurationKeys = keys
-      return resource
-    }
-    return request
   }
 
   private static func settings(in response: DescribeConfigsResponse) throws -> [String: [String: String]] {

@@ -1,5 +1,6 @@
 import Primitives
 import Wire
+import WireQuestions
 
 /// The way to ask one cluster: `access.logs.ends(of: partitions)`. It finds the right brokers for each request.
 ///
@@ -76,14 +77,11 @@ package final class ClusterAccess {
     try sendToAll(request).map { try $0.get() }
   }
 
-  /// The partitions of one topic that one broker leads.
-  typealias Led = (topic: String, partitions: [(place: TopicPartition, epoch: Int32)])
-
   /// Sends each leader one request, with its partitions in their order. Throws if a partition has no leader.
   func sendToLeaders<Request: RequestMessage>(
-    of places: [TopicPartition], versions: ClosedRange<Int16>, _ request: ([Led]) -> Request
+    of places: [TopicPartition], versions: ClosedRange<Int16>, _ request: ([AskedTopic]) -> Request
   ) throws -> [Result<Request.Response, QueryError>] {
-    var shares: [String: [Led]] = [:]
+    var shares: [String: [AskedTopic]] = [:]
     for place in places {
       guard let (address, epoch) = metadata.leader(of: place) else {
         throw QueryError(.passing, "\(place) has no leader")
@@ -99,7 +97,7 @@ package final class ClusterAccess {
 
   /// Like `sendToLeaders`, but every leader must answer.
   func askLeaders<Request: RequestMessage>(
-    of places: [TopicPartition], versions: ClosedRange<Int16> = 0...Int16.max, _ request: ([Led]) -> Request
+    of places: [TopicPartition], versions: ClosedRange<Int16> = 0...Int16.max, _ request: ([AskedTopic]) -> Request
   ) throws -> [Request.Response] {
     try sendToLeaders(of: places, versions: versions, request).map { try $0.get() }
   }
@@ -107,17 +105,8 @@ package final class ClusterAccess {
   // MARK: metadata
 
   func askForMetadata(_ scope: Scope) throws -> MetadataResponse {
-    var request = MetadataRequest()
-    request.allowAutoTopicCreation = false
-    request.topics = nil
-    if case .topics(let names) = scope {
-      request.topics = names.map { name in
-        var topic = MetadataRequest.MetadataRequestTopic()
-        topic.name = name
-        return topic
-      }
-    }
-    return try ask(request, versions: 4...Int16.max)
+    let names: [String]? = if case .topics(let names) = scope { names } else { nil }
+    return try ask(MetadataRequest(describing: names), versions: 4...Int16.max)
   }
 
   private func renewMetadata(_ scope: Scope) throws {

@@ -1,5 +1,6 @@
 import Primitives
 import Wire
+import WireQuestions
 
 /// A group as its coordinator knows it.
 package struct GroupFacts {
@@ -61,14 +62,7 @@ package struct CoordinatorQueries {
   private typealias Row = (topic: String, partition: Int32, offset: Int64, error: Int16)
 
   private func withOffsets(_ groups: [GroupFacts], at address: String, requiresStable: Bool) throws -> [GroupFacts] {
-    var request = OffsetFetchRequest()
-    request.requireStable = requiresStable
-    request.groups = groups.map { group in
-      var row = OffsetFetchRequest.OffsetFetchRequestGroup()
-      row.groupId = group.id
-      row.topics = nil
-      return row
-    }
+    let request = OffsetFetchRequest(allOffsetsOf: groups.map(\.id), requiresStable: requiresStable)
     let answers = try cluster.ask(request, at: address, versions: 8...8).groups
     return try groups.map { group in
       guard let answer = answers.first(where: { $0.groupId == group.id }) else { return group }
@@ -81,10 +75,7 @@ package struct CoordinatorQueries {
 
   /// Asks for one group, as brokers before Kafka 3.0 demand.
   private func withOffsetsAlone(_ group: GroupFacts) throws -> GroupFacts {
-    var request = OffsetFetchRequest()
-    request.groupId = group.id
-    request.topics = nil
-    let answer = try cluster.ask(request, at: group.coordinator, versions: 2...7)
+    let answer = try cluster.ask(OffsetFetchRequest(allOffsetsOf: [group.id]), at: group.coordinator, versions: 2...7)
     let rows = answer.topics.flatMap { topic in
       topic.partitions.map { Row(topic.name, $0.partitionIndex, $0.committedOffset, $0.errorCode) }
     }

@@ -1,5 +1,6 @@
 import Primitives
 import Wire
+import WireQuestions
 
 extension LogQueries {
   /// The replicas of the topics in the metadata whose oldest records are only in a bucket. Every replica must answer.
@@ -21,16 +22,7 @@ extension LogQueries {
   }
 
   private func start(of place: TopicPartition, isLocal: Bool, at address: String) throws -> Int64 {
-    var row = ListOffsetsRequest.ListOffsetsPartition()
-    row.partitionIndex = place.partition.rawValue
-    row.timestamp = isLocal ? -4 : -2
-    var topic = ListOffsetsRequest.ListOffsetsTopic()
-    topic.name = place.topic
-    topic.partitions = [row]
-    var request = ListOffsetsRequest()
-    // With this id, followers answer, too.
-    request.replicaId = -2
-    request.topics = [topic]
+    let request = ListOffsetsRequest([(place.topic, [(place, -1)])], at: isLocal ? -4 : -2, replica: -2)
     let problem = "\(address) does not tell where \(place) begins"
     guard let answer = try cluster.ask(request, at: address, versions: 8...8).topics.first?.partitions.first else {
       throw QueryError(.refused, problem)

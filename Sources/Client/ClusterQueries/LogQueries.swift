@@ -1,6 +1,7 @@
 import Primitives
 import Records
 import Wire
+import WireQuestions
 
 /// Asks the leaders of a cluster about their logs.
 package struct LogQueries {
@@ -34,26 +35,9 @@ package struct LogQueries {
   private func listOffsets(
     of places: [TopicPartition], at edge: Edge
   ) throws -> [Result<ListOffsetsResponse, QueryError>] {
-    // The time −2 means the start, and −1 the end. The replica id −2 also sees the records above the high watermark.
     let time: Int64 = edge == .start ? -2 : -1
     let replica: Int32 = edge == .logEnd ? -2 : -1
-    return try cluster.sendToLeaders(of: places, versions: 1...7) { share in
-      var request = ListOffsetsRequest()
-      request.replicaId = replica
-      request.topics = share.map { name, partitions in
-        var topic = ListOffsetsRequest.ListOffsetsTopic()
-        topic.name = name
-        topic.partitions = partitions.map { place, epoch in
-          var row = ListOffsetsRequest.ListOffsetsPartition()
-          row.partitionIndex = place.partition.rawValue
-          row.currentLeaderEpoch = epoch
-          row.timestamp = time
-          return row
-        }
-        return topic
-      }
-      return request
-    }
+    return try cluster.sendToLeaders(of: places, versions: 1...7) { ListOffsetsRequest($0, at: time, replica: replica) }
   }
 
   private func offsets(of places: [TopicPartition], at edge: Edge) throws -> [TopicPartition: Int64] {
@@ -74,23 +58,7 @@ package struct LogQueries {
   package func epochEnds(
     of places: [TopicPartition], epoch wanted: (TopicPartition) -> Int32
   ) throws -> [TopicPartition: Int64] {
-    let responses = try cluster.askLeaders(of: places) { share in
-      var request = OffsetForLeaderEpochRequest()
-      request.replicaId = -1
-      request.topics = share.map { name, partitions in
-        var topic = OffsetForLeaderEpochRequest.OffsetForLeaderTopic()
-        topic.topic = name
-        topic.partitions = partitions.map { place, epoch in
-          var row = OffsetForLeaderEpochRequest.OffsetForLeaderPartition()
-          row.partition = place.partition.rawValue
-          row.currentLeaderEpoch = epoch
-          row.leaderEpoch = wanted(place)
-          return row
-        }
-        return topic
-      }
-      return request
-    }
+    let responses = try cluster.askLeaders(of: places) { OffsetForLeaderEpochRequest($0, endOf: wanted) }
     var offsets: [TopicPartition: Int64] = [:]
     for topic in responses.flatMap(\.topics) {
       for row in topic.partitions {
@@ -107,14 +75,7 @@ package struct LogQueries {
     of places: [TopicPartition]
   ) throws -> [TopicPartition: [DescribeProducersResponse.ProducerState]] {
     let responses = try cluster.askLeaders(of: places) { share in
-      var request = DescribeProducersRequest()
-      request.topics = share.map { name, partitions in
-        var topic = DescribeProducersRequest.TopicRequest()
-        topic.name = name
-        topic.partitionIndexes = partitions.map(\.place.partition.rawValue)
-        return topic
-      }
-      return request
+      DescribeProducersRequest(of: share.map { ($0.topic, $0.partitions.map(\.place.partition.rawValue)) })
     }
     var all: [TopicPartition: [DescribeProducersResponse.ProducerState]] = [:]
     for topic in responses.flatMap(\.topics) {

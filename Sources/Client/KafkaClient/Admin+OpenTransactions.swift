@@ -1,5 +1,6 @@
 import Primitives
 import Wire
+import WireQuestions
 
 /// A transaction as one of its partitions knows it. Readers of committed records wait at its first offset.
 public struct OpenTransaction: Sendable, Equatable {
@@ -134,13 +135,7 @@ extension Admin {
     // A partition may have many thousand producers, so only ask those that are held.
     let held = try await heldPartitions(of: partitions, timeout: timeout)
     let answers = try await askLeaders(of: held.rows, timeout: timeout) { leader, led async throws(BrokerError) in
-      var request = DescribeProducersRequest()
-      request.topics = led.map { name, partitions in
-        var topic = DescribeProducersRequest.TopicRequest()
-        (topic.name, topic.partitionIndexes) = (name, partitions)
-        return topic
-      }
-      return try await leader.send(request, timeout: timeout).topics
+      try await leader.send(DescribeProducersRequest(of: led), timeout: timeout).topics
     }
     (held.failures + answers.failures).forEach(skipping)
     var open: [OpenTransaction] = []

@@ -1,5 +1,6 @@
 import Primitives
 import Wire
+import WireQuestions
 
 /// One setting of a topic, with the source of its value.
 public struct TopicSetting: Sendable, Equatable {
@@ -185,13 +186,7 @@ extension Admin {
   public func settings(ofTopic name: String, timeout: Duration = .seconds(30)) async throws(BrokerError)
     -> [TopicSetting]
   {
-    var resource = DescribeConfigsRequest.DescribeConfigsResource()
-    resource.resourceType = 2
-    resource.resourceName = name
-    resource.configurationKeys = nil
-    var request = DescribeConfigsRequest()
-    request.resources = [resource]
-    let response = try await broker.send(request, timeout: timeout)
+    let response = try await broker.send(DescribeConfigsRequest(topics: [name]), timeout: timeout)
     var result: [TopicSetting] = []
     for described in response.results {
       try BrokerError.check(described.errorCode, described.errorMessage)

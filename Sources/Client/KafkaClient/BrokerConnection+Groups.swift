@@ -1,5 +1,6 @@
 import Primitives
 import Wire
+import WireQuestions
 
 /// The committed offsets of a group.
 package struct GroupOffsets: Sendable {
@@ -14,15 +15,7 @@ extension BrokerConnection {
   package func committedOffsets(
     of groups: [String], timeout: Duration = .seconds(30)
   ) async throws(BrokerError) -> [GroupOffsets] {
-    var request = OffsetFetchRequest()
-    request.groupId = groups.first ?? ""
-    request.topics = nil
-    request.groups = groups.map { name in
-      var group = OffsetFetchRequest.OffsetFetchRequestGroup()
-      group.groupId = name
-      group.topics = nil
-      return group
-    }
+    let request = OffsetFetchRequest(allOffsetsOf: groups)
     // Version 8 can ask for many groups at once (KIP-709). Version 10 has topic ids instead of names.
     let response = try await send(request, upTo: 9, timeout: timeout)
     var found: [GroupOffsets] = response.groups.map { group in

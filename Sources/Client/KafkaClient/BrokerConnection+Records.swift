@@ -1,6 +1,7 @@
 import Primitives
 import Records
 import Wire
+import WireQuestions
 
 /// A place in a partition's log, for ListOffsets.
 public enum OffsetSpec: Sendable, Equatable {
@@ -69,20 +70,11 @@ extension BrokerConnection {
     of topics: [(topic: String, partitions: [Int32])], at spec: OffsetSpec,
     isolation: IsolationLevel = .readUncommitted, timeout: Duration = .seconds(30)
   ) async throws(BrokerError) -> [ListedOffset] {
-    var request = ListOffsetsRequest()
-    request.replicaId = -1
-    request.isolationLevel = isolation.rawValue
-    request.topics = topics.map { name, partitions in
-      var topic = ListOffsetsRequest.ListOffsetsTopic()
-      topic.name = name
-      topic.partitions = partitions.map { id in
-        var partition = ListOffsetsRequest.ListOffsetsPartition()
-        partition.partitionIndex = id
-        partition.timestamp = spec.timestamp
-        return partition
-      }
-      return topic
+    let asked = topics.map { name, partitions -> AskedTopic in
+      (name, partitions.map { (TopicPartition(name, PartitionID($0)), -1) })
     }
+    var request = ListOffsetsRequest(asked, at: spec.timestamp)
+    request.isolationLevel = isolation.rawValue
     return try await send(request, timeout: timeout).topics.flatMap { topic in
       topic.partitions.map {
         ListedOffset(

@@ -1,5 +1,6 @@
 import Primitives
 import Wire
+import WireQuestions
 
 /// One broker's view of its cluster. It is outdated if the broker is cut off from the controller.
 public struct ClusterState: Sendable, Equatable {
@@ -98,16 +99,7 @@ extension BrokerConnection {
   public func clusterState(
     ofTopics names: [String]? = nil, timeout: Duration = .seconds(30)
   ) async throws(BrokerError) -> ClusterState {
-    var request = MetadataRequest()
-    request.allowAutoTopicCreation = false
-    request.topics = names.map { names in
-      names.map { name in
-        var topic = MetadataRequest.MetadataRequestTopic()
-        topic.name = name
-        return topic
-      }
-    }
-    return ClusterState(try await send(request, timeout: timeout))
+    ClusterState(try await send(MetadataRequest(describing: names), timeout: timeout))
   }
 
   /// Asks several brokers of the same cluster at the same time. The answers are in the order of `members`.
@@ -148,14 +140,7 @@ extension BrokerConnection {
   /// The state of the quorum. The broker forwards this request to the active controller. Without one, the answer is
   /// delayed.
   package func quorum(timeout: Duration) async throws(BrokerError) -> QuorumState {
-    var partition = DescribeQuorumRequest.PartitionData()
-    partition.partitionIndex = 0
-    var topic = DescribeQuorumRequest.TopicData()
-    topic.topicName = "__cluster_metadata"
-    topic.partitions = [partition]
-    var request = DescribeQuorumRequest()
-    request.topics = [topic]
-    let response = try await send(request, timeout: timeout)
+    let response = try await send(DescribeQuorumRequest.ofMetadata, timeout: timeout)
     try BrokerError.check(response.errorCode, response.errorMessage)
     guard let answer = response.topics.first?.partitions.first else {
       throw .malformed(address: address.description, reason: "the answer lacks the quorum")

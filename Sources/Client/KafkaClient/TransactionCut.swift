@@ -1,5 +1,6 @@
 import Primitives
 import Wire
+import WireQuestions
 
 /// Offsets up to which a topic can be read without getting only a part of a transaction.
 ///
@@ -93,9 +94,7 @@ extension BrokerConnection {
   {
     var producers: TransactionCut.Producers = [:]
     for (connection, partitions) in leaders {
-      var (request, wanted) = (DescribeProducersRequest(), DescribeProducersRequest.TopicRequest())
-      (wanted.name, wanted.partitionIndexes) = (topic, partitions)
-      request.topics = [wanted]
+      let request = DescribeProducersRequest(of: [(topic, partitions)])
       for row in try await connection.send(request).topics.flatMap(\.partitions) {
         try BrokerError.check(row.errorCode, "\(topic)-\(row.partitionIndex)")
         // Only a transaction's marker gives a producer the epoch of a coordinator.

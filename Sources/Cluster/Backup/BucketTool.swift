@@ -1,4 +1,4 @@
-import Broker
+import BackupRounds
 import Machine
 import Metadata
 import Primitives

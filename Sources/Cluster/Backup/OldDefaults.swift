@@ -1,4 +1,4 @@
-import Broker
+import BackupRounds
 import CommitLog
 import Metadata
 import Primitives

@@ -1,4 +1,4 @@
-import Broker
+import BackupRounds
 import Consensus
 import JSON
 import Primitives

@@ -1,4 +1,4 @@
-import Broker
+import BackupRounds
 import Primitives
 
 /// What a restore has found in the bucket. Moments are milliseconds since 1970.

@@ -1,4 +1,4 @@
-import Broker
+import BackupRounds
 import Metadata
 import Primitives
 import Settings

@@ -1,4 +1,4 @@
-import Broker
+import BackupRounds
 import Primitives
 import Settings
 import Tiering

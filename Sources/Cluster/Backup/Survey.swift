@@ -1,4 +1,4 @@
-import Broker
+import BackupRounds
 import CommitLog
 import Machine
 import Metadata

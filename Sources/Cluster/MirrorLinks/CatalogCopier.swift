@@ -5,6 +5,7 @@ import Partitions
 import Primitives
 import Settings
 import Wire
+import WireQuestions
 
 /// Copies the source's topics, numbers of partitions and settings. One broker does this for a mirror.
 final class CatalogCopier {
@@ -78,14 +79,7 @@ final class CatalogCopier {
     let countdown = Countdown()
     // Decoding the settings of all topics at once would take too long for one turn of the loop.
     for first in stride(from: 0, to: topics.count, by: 100) {
-      var request = DescribeConfigsRequest()
-      request.resources = topics[first...].prefix(100).map { name in
-        var resource = DescribeConfigsRequest.DescribeConfigsResource()
-        resource.resourceType = 2
-        resource.resourceName = name
-        resource.configurationKeys = nil
-        return resource
-      }
+      let request = DescribeConfigsRequest(topics: Array(topics[first...].prefix(100)))
       countdown.expect()
       broker.send(request) { [weak self] response in
         if response == nil { described = nil }

@@ -1,6 +1,7 @@
 import Mirroring
 import Primitives
 import Wire
+import WireQuestions
 
 /// Asks one leader of the source where its logs begin, and where two epochs end in each.
 final class LogComparison {
@@ -42,28 +43,18 @@ final class LogComparison {
     if error == 0 { fill(&answers[place].comparison) } else { answers[place].error = error }
   }
 
-  private var topics: [(name: String, questions: [Question])] {
-    Dictionary(grouping: questions, by: \.copy.partition.name.topic).sorted { $0.key < $1.key }.map { ($0, $1) }
+  private var topics: [AskedTopic] {
+    Dictionary(grouping: questions, by: \.copy.partition.name.topic).sorted { $0.key < $1.key }.map { name, questions in
+      (name, questions.map { ($0.copy.partition.name, $0.leaderEpoch.rawValue) })
+    }
   }
 
   private func askEpochs(
     _ broker: RemoteBroker, _ epoch: (Question) -> LeaderEpoch,
     _ fill: @escaping (inout PartitionMirror.Comparison, OffsetForLeaderEpochResponse.EpochEndOffset) -> Void
   ) {
-    var request = OffsetForLeaderEpochRequest()
-    request.replicaId = -1
-    request.topics = topics.map { name, questions in
-      var topic = OffsetForLeaderEpochRequest.OffsetForLeaderTopic()
-      topic.topic = name
-      topic.partitions = questions.map { question in
-        var row = OffsetForLeaderEpochRequest.OffsetForLeaderPartition()
-        row.partition = question.copy.partition.id.partition.rawValue
-        row.currentLeaderEpoch = question.leaderEpoch.rawValue
-        row.leaderEpoch = epoch(question).rawValue
-        return row
-      }
-      return topic
-    }
+    let wanted = Dictionary(questions.map { ($0.copy.partition.name, epoch($0)) }) { $1 }
+    let request = OffsetForLeaderEpochRequest(topics) { wanted[$0]?.rawValue ?? -1 }
     countdown.expect()
     broker.send(request) { response in
       for topic in response?.topics ?? [] {
@@ -74,22 +65,8 @@ final class LogComparison {
   }
 
   private func askStarts(_ broker: RemoteBroker) {
-    var request = ListOffsetsRequest()
-    request.replicaId = -1
-    request.topics = topics.map { name, questions in
-      var topic = ListOffsetsRequest.ListOffsetsTopic()
-      topic.name = name
-      topic.partitions = questions.map { question in
-        var row = ListOffsetsRequest.ListOffsetsPartition()
-        row.partitionIndex = question.copy.partition.id.partition.rawValue
-        row.currentLeaderEpoch = question.leaderEpoch.rawValue
-        row.timestamp = -2
-        return row
-      }
-      return topic
-    }
     countdown.expect()
-    broker.send(request, upTo: 7) { response in
+    broker.send(ListOffsetsRequest(topics, at: -2), upTo: 7) { response in
       for topic in response?.topics ?? [] {
         for row in topic.partitions {
           self.note(topic.name, row.partitionIndex, error: row.errorCode) { $0.start = Offset(row.offset) }

@@ -5,6 +5,7 @@ import Partitions
 import Primitives
 import Settings
 import Wire
+import WireQuestions
 
 /// Copies the committed offsets of the groups that this broker coordinates. Because the coordinator does it itself, no
 /// old offset can arrive after a promotion.
@@ -123,10 +124,7 @@ final class OffsetCopier {
 
   private func fetch(_ group: String, from broker: RemoteBroker, _ round: Round) {
     guard let shard = host.shard(ofGroup: group), round.shards.contains(shard) else { return }
-    var request = OffsetFetchRequest()
-    request.groupId = group
-    request.topics = nil
-    request.requireStable = round.state == .switching
+    let request = OffsetFetchRequest(allOffsetsOf: [group], requiresStable: round.state == .switching)
     round.countdown.expect()
     broker.send(request, upTo: 7) { [weak self] response in
       defer { round.countdown.arrived() }

@@ -2,6 +2,7 @@ import Metadata
 import Mirroring
 import Primitives
 import Wire
+import WireQuestions
 
 /// Lists the groups of a source, and finds out whether those are all.
 final class SourceGroups {
@@ -70,13 +71,8 @@ final class SourceGroups {
     switch method {
     case .blind: known([])
     case .topic:
-      var request = MetadataRequest()
-      var topic = MetadataRequest.MetadataRequestTopic()
-      topic.name = InternalTopics.offsets
-      request.topics = [topic]
-      request.allowAutoTopicCreation = false
       countdown.expect()
-      broker.send(request, upTo: 12) { [weak self] response in
+      broker.send(MetadataRequest(describing: [InternalTopics.offsets]), upTo: 12) { [weak self] response in
         defer { countdown.arrived() }
         guard let topic = response?.topics.first else { return }
         if topic.errorCode == ErrorCode.topicAuthorizationFailed.rawValue { self?.method = .probes }

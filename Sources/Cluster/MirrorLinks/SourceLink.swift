@@ -6,6 +6,7 @@ import Security
 import Settings
 import WebTokens
 import Wire
+import WireQuestions
 
 /// This broker's connections to the source of one mirror, with the mirror's login.
 final class SourceLink {
@@ -160,15 +161,8 @@ final class SourceLink {
     guard let key = free.isEmpty ? nil : free[turns[purpose.rawValue] % free.count], let broker = connection(key) else {
       return done(nil)
     }
-    var request = MetadataRequest()
-    request.allowAutoTopicCreation = false
-    request.topics = topics?.map { name in
-      var topic = MetadataRequest.MetadataRequestTopic()
-      topic.name = name
-      return topic
-    }
     asked.insert(key)
-    broker.send(request, upTo: 12) { [weak self] response in
+    broker.send(MetadataRequest(describing: topics), upTo: 12) { [weak self] response in
       self?.asked.remove(key)
       guard let self, !self.isClosed, let response, self.learnBrokers(response, from: key.address) else {
         return done(nil)

@@ -1,31 +1,17 @@
 import Primitives
 import Settings
 import Wire
+import WireQuestions
 
 /// The three requests that show a layout. Send them to one broker, in this order.
 extension ClusterLayout {
-  package static var metadataRequest: MetadataRequest {
-    var request = MetadataRequest()
-    (request.topics, request.allowAutoTopicCreation) = (nil, false)
-    return request
-  }
+  package static var metadataRequest: MetadataRequest { MetadataRequest(describing: nil) }
 
   package static func settingsRequest(after metadata: MetadataResponse) -> DescribeConfigsRequest {
-    var request = DescribeConfigsRequest()
-    request.resources = metadata.topics.compactMap(\.name).map { name in
-      var resource = DescribeConfigsRequest.DescribeConfigsResource()
-      (resource.resourceType, resource.resourceName) = (2, name)
-      resource.configurationKeys = [Setting.minInsyncReplicas.name]
-      return resource
-    }
-    return request
+    DescribeConfigsRequest(topics: metadata.topics.compactMap(\.name), keys: [Setting.minInsyncReplicas.name])
   }
 
-  package static var movesRequest: ListPartitionReassignmentsRequest {
-    var request = ListPartitionReassignmentsRequest()
-    (request.timeoutMs, request.topics, request.wantsReport) = (5000, nil, true)
-    return request
-  }
+  package static var movesRequest: ListPartitionReassignmentsRequest { .forReport(listsMoves: true) }
 
   /// The nodes and the defaults, without topics. Nil if the controller is too old to report its defaults.
   package init?(_ report: ClusterReport) {

@@ -1,3 +1,4 @@
+import ClusterConnection
 import Erasure
 import KafkaClient
 import Primitives

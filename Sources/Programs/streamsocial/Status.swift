@@ -1,3 +1,4 @@
+import ClusterConnection
 import ClusterHost
 import CommandLineTool
 import JSON

@@ -1,3 +1,4 @@
+import BackupRounds
 import CommitLog
 import Machine
 import Metadata

@@ -1,3 +1,4 @@
+import BackupRounds
 import Metadata
 import Primitives
 import Testing

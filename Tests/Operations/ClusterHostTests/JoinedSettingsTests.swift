@@ -1,3 +1,4 @@
+import ClusterConnection
 import KafkaClient
 import Testing
 import Wire

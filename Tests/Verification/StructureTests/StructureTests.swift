@@ -11,7 +11,7 @@ private let cores: Set<String> = [
 private let formats: Set<String> = [
   "Primitives", "WireFormat", "Wire", "Settings", "Patterns", "Signatures", "Security", "Records", "CommitLog",
   "Machine",
-  "Metadata", "JSON", "WebTokens", "Histories",
+  "Metadata", "JSON", "WebTokens", "Histories", "WireQuestions",
 ]
 /// The other modules of a broker.
 private let broker: Set<String> = [
@@ -19,7 +19,7 @@ private let broker: Set<String> = [
 ]
 /// Modules that connect the cores to a node, on any machine. They must be as pure as the cores.
 private let composition: Set<String> = [
-  "Backup",
+  "Backup", "BackupRounds",
   "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator", "Takeover",
   "MirrorLinks", "ClusterQueries", "ClusterErasure",
 ]
@@ -84,6 +84,28 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
   }
 }
 
+/// Mirrors and the running backup reach their broker only through `MirrorHost` and `QuorumLink`.
+@Test func mirrorsAndTheBackupDoNotKnowTheirBroker() throws {
+  for name in ["MirrorLinks", "BackupRounds"] {
+    let module = try #require(try table().module(name))
+    #expect(!module.dependencies.contains("Broker"), "\(name)")
+  }
+}
+
+/// Shipped code builds these requests only in `WireQuestions`.
+@Test func sharedQuestionsAreBuiltOnce() throws {
+  let requests = ["DescribeConfigs", "Metadata", "DescribeQuorum", "ListPartitionReassignments", "DescribeProducers"]
+  for module in try table().modules where module.kind == .library || module.kind == .executable {
+    guard !["WireQuestions", "Simulator"].contains(module.name) else { continue }
+    for file in try SourceText.files(of: module.name) where file.path.hasPrefix("Sources/") {
+      let code = file.code
+      for name in requests where code.contains("\(name)Request()") {
+        Issue.record("\(file.path) builds its own \(name) request")
+      }
+    }
+  }
+}
+
 /// The checker does not share code with the code that it checks.
 @Test func theCheckerStandsAlone() throws {
   #expect(try table().module("Checker")?.dependencies == ["Primitives"])
@@ -141,7 +163,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 
 /// The modules of a broker that handle numbers from outside.
 private let reached = [
-  "Backup",
+  "Backup", "BackupRounds",
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
   "LogStore", "Peers", "MirrorLinks", "Histories",
   "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring", "Tiering",

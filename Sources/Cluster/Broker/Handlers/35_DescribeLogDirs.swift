@@ -1,3 +1,4 @@
+import BackupRounds
 import Machine
 import MirrorLinks
 import Partitions

@@ -1,3 +1,4 @@
+import BackupRounds
 import Controller
 import Groups
 import Metadata

@@ -1,3 +1,4 @@
+import BackupRounds
 import Machine
 import Partitions
 import Peers

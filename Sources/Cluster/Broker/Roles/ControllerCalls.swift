@@ -1,3 +1,4 @@
+import BackupRounds
 import Controller
 import Machine
 import Metadata
@@ -9,7 +10,7 @@ import Wire
 /// The data loop's calls to the active controller. They go through the control loop, and the answers come back.
 ///
 /// Unchecked: `client` and `lifecycle` are used only on the control loop.
-final class ControllerCalls: ControllerLink, @unchecked Sendable {
+final class ControllerCalls: ControllerLink, QuorumLink, @unchecked Sendable {
   private let loop: any Loop
   private let client: ControllerClient
   private let lifecycle: BrokerLifecycle

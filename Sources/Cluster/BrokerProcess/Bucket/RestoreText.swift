@@ -1,4 +1,5 @@
 import Backup
+import BackupRounds
 import Broker
 import CommandLineTool
 import Primitives

@@ -1,3 +1,4 @@
+import ClusterConnection
 import KafkaClient
 
 /// The `server.properties` of a node that joins a cluster: those of a running broker, with this node's own identity,

@@ -1,3 +1,4 @@
+import ClusterConnection
 import CommandLineTool
 import KafkaClient
 import Libc

@@ -1,5 +1,6 @@
 import KafkaClient
 import Wire
+import WireQuestions
 
 extension BrokerProbe {
   /// What the monitor asks one broker in a round.
@@ -129,15 +130,11 @@ extension BrokerProbe {
 
   /// The settings for the replicas of topics that the broker creates by itself, by name.
   private func replicationFactors(by deadline: ContinuousClock.Instant) async throws(BrokerError) -> [String: Int] {
-    var resource = DescribeConfigsRequest.DescribeConfigsResource()
-    resource.resourceType = 4
-    resource.resourceName = "\(id)"
-    resource.configurationKeys = [
+    let keys = [
       "default.replication.factor", "offsets.topic.replication.factor", "auto.create.topics.enable",
       "transaction.state.log.replication.factor",
     ]
-    var request = DescribeConfigsRequest()
-    request.resources = [resource]
+    let request = DescribeConfigsRequest(broker: id, keys: keys)
     let settings = try await send(request, timeout: Self.left(until: deadline)).results.flatMap(\.configs)
     var factors: [String: Int] = [:]
     for setting in settings { factors[setting.name] = setting.value.flatMap { Int($0) } }

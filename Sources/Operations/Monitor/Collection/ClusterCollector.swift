@@ -1,5 +1,6 @@
 import KafkaClient
 import Wire
+import WireQuestions
 
 /// Collects everything that the model needs, once in each round. It asks one broker for metadata. Then it asks all
 /// brokers in parallel for information that only they have: end offsets of partitions that they lead, and groups that
@@ -228,15 +229,8 @@ actor ClusterCollector {
     let isOld = at - minISRAskedAt > Self.settingsAge
     let wanted = isOld ? names : names.filter { minISR[$0] == nil }
     guard !wanted.isEmpty else { return }
-    var request = DescribeConfigsRequest()
-    request.resources = wanted.map { name in
-      var resource = DescribeConfigsRequest.DescribeConfigsResource()
-      resource.resourceType = 2
-      resource.resourceName = name
-      resource.configurationKeys = ["min.insync.replicas", "flush.messages"]
-      return resource
-    }
-    let answer = await probe.bounded(by: deadline) { [request] probe in
+    let request = DescribeConfigsRequest(topics: wanted, keys: ["min.insync.replicas", "flush.messages"])
+    let answer = await probe.bounded(by: deadline) { probe in
       try? await probe.send(request, timeout: BrokerProbe.left(until: deadline))
     }
     guard let response = answer ?? nil else { return }

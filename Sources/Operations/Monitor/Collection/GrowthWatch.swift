@@ -1,5 +1,6 @@
 import KafkaClient
 import Wire
+import WireQuestions
 
 /// Follows the nodes and the moves. It asks the controller for its reassignments and its `ClusterReport`, which costs the
 /// controller a pass over all partitions. So it asks at once only when the nodes change.
@@ -36,8 +37,7 @@ actor GrowthWatch {
       }
     }
     let answer = await probe.bounded(by: deadline) { probe in
-      var request = ListPartitionReassignmentsRequest()
-      (request.timeoutMs, request.wantsReport) = (1_000, true)
+      let request = ListPartitionReassignmentsRequest.forReport(listsMoves: true, timeoutMs: 1_000)
       return try? await probe.send(request, timeout: BrokerProbe.left(until: deadline))
     }
     guard let response = answer ?? nil else { return false }

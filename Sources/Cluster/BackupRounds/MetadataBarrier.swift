@@ -2,17 +2,18 @@ import Metadata
 import Partitions
 import Primitives
 import Wire
+import WireQuestions
 
 /// Waits until this broker has all metadata that was committed before the call.
 ///
 /// It first waits until a deposed leader of the quorum would have resigned, and then for all that the leader has.
 final class MetadataBarrier {
   private let partitions: HostedPartitions
-  private let controller: ControllerCalls
+  private let controller: any QuorumLink
 
   private var data: DataLoop { partitions.data }
 
-  init(_ partitions: HostedPartitions, _ controller: ControllerCalls) {
+  init(_ partitions: HostedPartitions, _ controller: any QuorumLink) {
     self.partitions = partitions
     self.controller = controller
   }
@@ -24,12 +25,7 @@ final class MetadataBarrier {
   }
 
   private func catchUp(_ done: @escaping (Bool) -> Void) {
-    var topic = DescribeQuorumRequest.TopicData()
-    topic.topicName = TopicName.clusterMetadata
-    topic.partitions = [DescribeQuorumRequest.PartitionData()]
-    var request = DescribeQuorumRequest()
-    request.topics = [topic]
-    controller.describeQuorum(request, version: 1) { [weak self] response in
+    controller.describeQuorum(.ofMetadata, version: 1) { [weak self] response in
       guard let self, !data.isClosed else { return }
       guard let row = response.topics.first?.partitions.first, row.errorCode == 0,
         let leader = row.currentVoters.first(where: { $0.replicaId == row.leaderId })

@@ -7,14 +7,14 @@ import Wire
 /// them, so an erasure must know.
 ///
 /// Unchecked: the directory has only a path and the file system.
-struct SetAsideSearch: @unchecked Sendable {
+package struct SetAsideSearch: @unchecked Sendable {
   private let topics: Set<String>
   private let directory: LogDirectory
   private let usedFolders: Set<String>
   private let inBucket: [(partition: TopicPartition, path: String)]
 
   /// Nil without topics.
-  init?(topics: Set<String>, _ partitions: HostedPartitions, bucketAddress: String?) {
+  package init?(topics: Set<String>, _ partitions: HostedPartitions, bucketAddress: String?) {
     guard !topics.isEmpty else { return nil }
     let hosted = partitions.all.filter { topics.contains($0.name.topic) }
     self.topics = topics
@@ -27,7 +27,7 @@ struct SetAsideSearch: @unchecked Sendable {
   }
 
   /// One result for each place. It reads the disk, because an operator may have removed a folder, so it is not for a loop.
-  func results() -> [DescribeLogDirsResponse.DescribeLogDirsResult] {
+  package func results() -> [DescribeLogDirsResponse.DescribeLogDirsResult] {
     var result = DescribeLogDirsResponse.DescribeLogDirsResult()
     guard let folders = try? directory.partitions() else {
       result.errorCode = ErrorCode.kafkaStorageError.rawValue

@@ -5,7 +5,7 @@ import Wire
 /// A broker's setting whose value the backup leaves out, because everybody who can read the bucket could use it.
 package struct MissingSecret: Equatable, Sendable {
   /// Stands for the value in the catalog. A restored mirror keeps it, so that it does not connect without its login.
-  static let placeholder = "# not in the backup"
+  package static let placeholder = "# not in the backup"
 
   package var setting: String
   /// Empty if the setting is for all brokers.
@@ -25,7 +25,7 @@ package struct MissingSecret: Equatable, Sendable {
   }
 
   /// The record as the bucket may have it.
-  static func hidden(in record: MetadataRecord) -> MetadataRecord {
+  package static func hidden(in record: MetadataRecord) -> MetadataRecord {
     guard case .config(var setting) = record, isSecret(setting) else { return record }
     setting.value = placeholder
     return .config(setting)

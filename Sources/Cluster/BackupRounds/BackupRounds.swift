@@ -11,7 +11,7 @@ import Wire
 ///
 /// That is true only if no other broker has led meanwhile. So a round first passes a `MetadataBarrier`. It then makes
 /// sure that the bucket still belongs to this history.
-final class BackupRounds {
+package final class BackupRounds {
   private let tiers: Tiers
   private let partitions: HostedPartitions
   private let barrier: MetadataBarrier
@@ -31,7 +31,7 @@ final class BackupRounds {
   private var data: DataLoop { partitions.data }
   private var key: String { "\(tiers.bucket.layout.reports)\(data.cluster.nodeID)" }
 
-  init(_ tiers: Tiers, _ partitions: HostedPartitions, _ controller: ControllerCalls) {
+  package init(_ tiers: Tiers, _ partitions: HostedPartitions, _ controller: any QuorumLink) {
     self.tiers = tiers
     self.partitions = partitions
     barrier = MetadataBarrier(partitions, controller)
@@ -40,7 +40,7 @@ final class BackupRounds {
     completeAt = partitions.data.loop.wallClock
   }
 
-  func start() {
+  package func start() {
     owner.start()
     beginRound()
   }
@@ -140,7 +140,7 @@ final class BackupRounds {
     }
   }
 
-  var figures: Tiers.Figures {
+  package var figures: Tiers.Figures {
     var figures = tiers.figures
     figures.backupLag = figures.backupLag.map { max($0, data.loop.wallClock.subtracting(clamping: completeAt)) }
     if case .refused(let reason) = tiers.ownership {
@@ -154,18 +154,16 @@ final class BackupRounds {
     return figures
   }
 
-  var status: BucketReport {
+  package var status: BucketReport {
     let figures = figures
     var status = BucketReport()
     // −1 means that the size is unknown. Until then, the broker may still find another history.
     status.storedBytes = tiers.ownership == .unknown ? -1 : Int64(figures.storedBytes ?? -1)
     status.pendingRecords = figures.pendingRecords
-    (status.backupLag, status.backupInterval) = (
-      figures.backupLag ?? -1, tiers.backsUp ? tiers.interval.milliseconds : -1
-    )
-    (status.problems, status.problemCount) = (
-      Array(figures.problems.prefix(10)), Int32(clamping: figures.problems.count)
-    )
+    status.backupLag = figures.backupLag ?? -1
+    status.backupInterval = tiers.backsUp ? tiers.interval.milliseconds : -1
+    status.problems = Array(figures.problems.prefix(10))
+    status.problemCount = Int32(clamping: figures.problems.count)
     status.pendingDeletions = Int32(clamping: figures.pendingDeletions)
     status.fork = figures.hasFork ? owner.fork : nil
     return status

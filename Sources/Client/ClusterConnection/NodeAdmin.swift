@@ -1,6 +1,8 @@
+import KafkaClient
 import Primitives
 import Settings
 import Wire
+import WireQuestions
 
 /// Administration of a cluster's nodes, voters and balancer. Apart from the voters, only our own controllers offer it.
 ///
@@ -14,13 +16,22 @@ package final class NodeAdmin {
 
   /// `patience`: how long each call tries again while no broker or no controller answers.
   package init(servers: String, patience: Duration, security: ClientSecurity = .ofThisProcess) {
-    (self.servers, self.patience, self.security) = ([servers], patience, security)
+    self.servers = [servers]
+    self.patience = patience
+    self.security = security
   }
 
   /// Throws `unsupported` for Apache Kafka, and for a controller of an older version.
   package func report() async throws(BrokerError) -> ClusterReport {
-    guard let report = try await call({ broker throws(BrokerError) in try await broker.report(timeout: patience) })
-    else { throw .unsupported(api: "StreamSocial's commands for nodes; its controller is older, or Apache Kafka's") }
+    let request = ListPartitionReassignmentsRequest.forReport(listsMoves: false)
+    let report = try await call { broker throws(BrokerError) in
+      let response = try await broker.send(request, timeout: patience)
+      try BrokerError.check(response.errorCode, response.errorMessage)
+      return response.report
+    }
+    guard let report else {
+      throw .unsupported(api: "StreamSocial's commands for nodes; its controller is older, or Apache Kafka's")
+    }
     return report
   }
 
@@ -69,9 +80,15 @@ package final class NodeAdmin {
 
   /// Does nothing if the node is a voter already.
   package func addVoter(_ node: ClusterReport.Node, listener name: String) async throws(BrokerError) {
-    var (request, listener) = (AddRaftVoterRequest(), AddRaftVoterRequest.Listener())
-    (listener.name, listener.host, listener.port) = (name, node.controllerHost, node.controllerPort)
-    (request.clusterId, request.timeoutMs, request.voterId, request.listeners) = (nil, 10_000, node.id, [listener])
+    var listener = AddRaftVoterRequest.Listener()
+    listener.name = name
+    listener.host = node.controllerHost
+    listener.port = node.controllerPort
+    var request = AddRaftVoterRequest()
+    request.clusterId = nil
+    request.timeoutMs = 10_000
+    request.voterId = node.id
+    request.listeners = [listener]
     try await call { broker throws(BrokerError) in
       let response = try await broker.send(request)
       guard response.errorCode != ErrorCode.duplicateVoter.rawValue else { return }
@@ -82,7 +99,8 @@ package final class NodeAdmin {
   /// Does nothing if the node is no voter.
   package func removeVoter(_ id: Int32) async throws(BrokerError) {
     var request = RemoveRaftVoterRequest()
-    (request.clusterId, request.voterId) = (nil, id)
+    request.clusterId = nil
+    request.voterId = id
     try await call { broker throws(BrokerError) in
       let response = try await broker.send(request)
       guard response.errorCode != ErrorCode.voterNotFound.rawValue else { return }
@@ -100,9 +118,8 @@ package final class NodeAdmin {
       let members = all.filter { $0.address == broker.address } + all.filter { $0.address != broker.address }
       var files: [BrokerFile] = []
       for member in members.prefix(most) {
-        var (request, resource) = (DescribeConfigsRequest(), DescribeConfigsRequest.DescribeConfigsResource())
-        (resource.resourceType, resource.resourceName, resource.configurationKeys) = (4, "\(member.id)", nil)
-        (request.resources, request.includeSynonyms) = ([resource], true)
+        var request = DescribeConfigsRequest(broker: member.id)
+        request.includeSynonyms = true
         request.wantsFileLogins = true
         var file = BrokerFile(address: member.address)
         for result in try await broker.connect(to: member.address).send(request).results {
@@ -140,7 +157,8 @@ package final class NodeAdmin {
       toAnyOf: servers.joined(separator: ","), clientID: "streamsocial-admin", security: security)
     hasConnected = true
     let others = try await new.clusterState(ofTopics: [], timeout: .seconds(5)).brokers.map { "\($0.address)" }
-    (connection, servers) = (new, servers + others.filter { !servers.contains($0) })
+    connection = new
+    servers += others.filter { !servers.contains($0) }
     return new
   }
 }
@@ -155,26 +173,4 @@ package struct BrokerFile: Sendable {
   package var logins: [String: FileLogin] = [:]
 
   package init(address: ServerAddress) { self.address = address }
-}
-
-extension ClusterReport {
-  package var controllerAddresses: [ServerAddress] {
-    nodes.filter { $0.controllerPort > 0 }.map { ServerAddress(host: $0.controllerHost, port: $0.controllerPort) }
-  }
-}
-
-extension ClusterReport.Node {
-  package var isOnlyReserved: Bool { standing == NodeStanding.joining.rawValue && !isBroker && !isController }
-  package var isRemoved: Bool { standing == NodeStanding.removed.rawValue }
-}
-
-extension BrokerConnection {
-  /// Nil if the controller makes no reports.
-  package func report(timeout: Duration) async throws(BrokerError) -> ClusterReport? {
-    var request = ListPartitionReassignmentsRequest()
-    (request.timeoutMs, request.topics, request.wantsReport) = (5000, [], true)
-    let response = try await send(request, timeout: timeout)
-    try BrokerError.check(response.errorCode, response.errorMessage)
-    return response.report
-  }
 }

@@ -1,0 +1,19 @@
+import Wire
+
+extension OffsetFetchRequest {
+  /// Asks a coordinator for all committed offsets of these groups. Versions before 8 carry only the first group.
+  ///
+  /// - Parameter requiresStable: whether an offset that an open transaction changes is an error.
+  package init(allOffsetsOf names: [String], requiresStable: Bool = false) {
+    self.init()
+    requireStable = requiresStable
+    groupId = names.first ?? ""
+    topics = nil
+    groups = names.map { name in
+      var group = OffsetFetchRequestGroup()
+      group.groupId = name
+      group.topics = nil
+      return group
+    }
+  }
+}
