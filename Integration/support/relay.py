@@ -1,4 +1,4 @@
-"""A TCP relay on loopback, which makes its clients connect again."""
+"""A TCP relay on loopback, which can end its connections and change its target."""
 
 import contextlib
 import socket
@@ -6,11 +6,12 @@ import threading
 
 
 class Relay:
-    """Passes each connection on to `target`, unless it is closed."""
+    """Passes each new connection on to the port in `target`, unless it is closed."""
 
     def __init__(self, port: int, target: int) -> None:
         self.is_closed = False
-        self._target = target
+        self.port = port
+        self.target = target
         self._listener = socket.create_server(("127.0.0.1", port), backlog=256)
         self._sockets: set[socket.socket] = set()
         threading.Thread(target=self._accept, daemon=True).start()
@@ -32,7 +33,7 @@ class Relay:
                 threading.Thread(target=self._serve, args=(self._listener.accept()[0],), daemon=True).start()
 
     def _serve(self, client: socket.socket) -> None:
-        with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self._target)) as server:
+        with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.target)) as server:
             self._sockets.add(client)
             if not self.is_closed:
                 threading.Thread(target=self._copy, args=(server, client), daemon=True).start()

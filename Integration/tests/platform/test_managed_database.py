@@ -1,8 +1,6 @@
 """The platform on a database that others run: its address moves, and its server speaks another language."""
 
 import contextlib
-import socket
-import threading
 
 import pytest
 
@@ -10,41 +8,10 @@ from support import commands
 from support.paths import PROGRAM
 from support.ports import free_port
 from support.postgres import Machine, Postgres, address
+from support.relay import Relay
 from support.waiting import until
 
 pytestmark = pytest.mark.long
-
-
-class MovingAddress:
-    """Passes each new connection to the port in `target`. Old connections stay, as with a name in DNS."""
-
-    def __init__(self, target):
-        self.target, self.port = target, free_port()
-        self.listener = socket.create_server(("127.0.0.1", self.port))
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def accept(self):
-        with contextlib.suppress(OSError):
-            while client := self.listener.accept()[0]:
-                threading.Thread(target=self.serve, args=[client], daemon=True).start()
-
-    def serve(self, client):
-        with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.target)) as server:
-            threading.Thread(target=self.copy, args=[server, client], daemon=True).start()
-            self.copy(client, server)
-
-    @staticmethod
-    def copy(source, sink):
-        with contextlib.suppress(OSError):
-            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            while data := source.recv(65536):
-                sink.sendall(data)
-        with contextlib.suppress(OSError):
-            sink.shutdown(socket.SHUT_RDWR)
-
-    def close(self):
-        self.listener.shutdown(socket.SHUT_RDWR)
-        self.listener.close()
 
 
 @pytest.fixture
@@ -63,7 +30,9 @@ def test_the_platform_follows_an_address_that_moves_late(start_cluster, stack, t
     old = stack(Postgres(free_port()))
     old.sql("REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_walfile_name, pg_last_wal_replay_lsn FROM PUBLIC")
     old.sql("CREATE PUBLICATION everything FOR ALL TABLES")
-    new, name = stack(Postgres(free_port(), old)), stack(MovingAddress(old.port))
+    new = stack(Postgres(free_port(), old))
+    # As with a name in DNS, old connections stay when the target changes.
+    name = stack(Relay(free_port(), old.port))
     machine = Machine(tmp_path, free_port(), cluster.bootstrap, address(name.port))
     try:
         machine.up()
