@@ -41,7 +41,8 @@ public struct VoterHistory: Sendable {
   public mutating func append(_ set: VoterSet) { sets.append(set) }
 
   public mutating func truncate(to end: Offset) {
-    if !flaw("truncated voters stay") { sets.removeAll { $0.offset >= end } }
+    if flaw("truncated voters stay") { return }
+    sets.removeAll { $0.offset >= end }
   }
 }
 

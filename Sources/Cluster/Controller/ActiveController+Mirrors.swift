@@ -113,7 +113,8 @@ extension ActiveController {
   private mutating func leaveCommonProducerIDs(at now: Instant, into effects: inout [ControllerEffect]) {
     // New controllers skip ids, so an old cluster may have left the first range without a mirror.
     let commonRanges: Int64 = 1 << 8
-    guard image.nextProducerID.rawValue >> 40 < commonRanges, !flaw("a mirror keeps its producer ids") else { return }
+    guard image.nextProducerID.rawValue >> 40 < commonRanges else { return }
+    if flaw("a mirror keeps its producer ids") { return }
     var record = ProducerIdsRecord()
     (record.brokerId, record.brokerEpoch) = (-1, -1)
     record.nextProducerId = Int64.random(in: commonRanges..<(1 << 22), using: &random) << 40

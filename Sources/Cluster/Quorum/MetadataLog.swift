@@ -323,9 +323,10 @@ package final class MetadataLog: RaftLog {
 
   /// A snapshot that another thread can write. Pass it to `adopt` afterwards.
   package func draftSnapshot(_ id: SnapshotID) -> SnapshotDraft {
-    SnapshotDraft(
-      id: id, voters: flaw("snapshots lack the voters") ? nil : voterHistory.latest(below: id.offset)?.voters,
-      path: path(of: id) + ".part", files: files, logBytes: bytesSinceSnapshot)
+    var voters = voterHistory.latest(below: id.offset)?.voters
+    if flaw("snapshots lack the voters") { voters = nil }
+    return SnapshotDraft(
+      id: id, voters: voters, path: path(of: id) + ".part", files: files, logBytes: bytesSinceSnapshot)
   }
 
   /// Adds a finished snapshot of committed state. Returns false if a newer one was fetched meanwhile.

@@ -411,9 +411,9 @@ package final class QuorumNode {
       metadataLog.hasSpaceForSnapshot
     else { return }
     isSnapshotUnderWay = true
-    let id = SnapshotID(
-      offset: appliedOffset, epoch: flaw("snapshots have the log's newest epoch") ? metadataLog.lastEpoch : appliedEpoch
-    )
+    var epoch = appliedEpoch
+    if flaw("snapshots have the log's newest epoch") { epoch = metadataLog.lastEpoch }
+    let id = SnapshotID(offset: appliedOffset, epoch: epoch)
     let draft = metadataLog.draftSnapshot(id)
     let time = loop.wallClock
     loop.offload { [image] in

@@ -65,8 +65,9 @@ package struct ReplicationPlan: Sendable {
     if names.isEmpty, layout.defaults.raisedFactor != factor {
       return .change([Change(topic: nil, setting: NodeSettings.replicationFactor.name, value: factor)])
     }
-    let strict = topics.filter { $0.factor < factor && $0.minInSync ?? 1 > $0.factor }
-    if !strict.isEmpty, !flaw("new replicas are required before they are copied") {
+    var strict = topics.filter { $0.factor < factor && $0.minInSync ?? 1 > $0.factor }
+    if flaw("new replicas are required before they are copied") { strict = [] }
+    if !strict.isEmpty {
       return .change(strict.prefix(Self.most).map { minimum($0.factor, of: $0.name) })
     }
     let partitions = topics.flatMap(\.partitions)

@@ -37,7 +37,8 @@ extension TransactionRecord {
   }
 
   func isOngoing(in copies: Set<String>) -> Bool {
-    guard state == .ongoing, !copies.isEmpty, !flaw("a transaction commits into a copy") else { return false }
+    guard state == .ongoing, !copies.isEmpty else { return false }
+    if flaw("a transaction commits into a copy") { return false }
     return partitions.contains { copies.contains($0.topic) }
   }
 

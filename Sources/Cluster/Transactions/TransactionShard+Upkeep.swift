@@ -39,9 +39,9 @@ extension TransactionShard {
     nextExpiry = time.now + configuration.expirationCheckInterval
     for id in active.sorted() {
       var entry = take(id)
-      if let record = entry.stored, !flaw("a new coordinator writes no markers") {
-        announceEnd(of: record, id, into: &effects)
-      }
+      var stored = entry.stored
+      if flaw("a new coordinator writes no markers") { stored = nil }
+      if let stored { announceEnd(of: stored, id, into: &effects) }
       serve(&entry, id, at: time, into: &effects)
       keep(entry, as: id, at: time)
     }
@@ -66,9 +66,9 @@ extension TransactionShard {
     nextCheck = .distantFuture
     for id in active.sorted() {
       var entry = take(id)
-      if servingEpoch != nil, var record = entry.latest, record.state == .ongoing, record.deadline <= time.now,
-        !flaw("transactions never time out")
-      {
+      var mayAbort = servingEpoch != nil
+      if flaw("transactions never time out") { mayAbort = false }
+      if mayAbort, var record = entry.latest, record.state == .ongoing, record.deadline <= time.now {
         record.abort()
         append(record, to: &entry, id, at: time, into: &effects)
       }

@@ -60,7 +60,8 @@ public final class PartitionFile {
     do throws(DatabaseError) {
       while true {
         guard var generation = try Generation.claimSound(sink, partition, counts, log, folder) else { continue }
-        let isFitting = try generation.fits(sink, log, isCompacted: isCompacted) || flaw("results are not compared with their log")
+        var isFitting = try generation.fits(sink, log, isCompacted: isCompacted)
+        if flaw("results are not compared with their log") { isFitting = true }
         if rebuild || !isFitting {
           let isOnlyCopy = OnlyCopy.applies(to: partition, log: log, isCompacted: isCompacted)
           if isOnlyCopy, !rebuild, try generation.isUsable(by: sink) { throw generation.refusal(of: sink) }
@@ -101,8 +102,8 @@ public final class PartitionFile {
   }
 
   private static func admission(_ connection: Connection) throws(DatabaseError) -> Statement {
-    let condition =
-      flaw("a former owner may write") ? "?4 = ?4 AND ?5 = ?5" : "epoch = ?4 AND next = ?5 AND NOT superseded"
+    var condition = "epoch = ?4 AND next = ?5 AND NOT superseded"
+    if flaw("a former owner may write") { condition = "?4 = ?4 AND ?5 = ?5" }
     return try connection.prepare("UPDATE cursor SET next = ?1, tail = ?2, time = ?3 WHERE \(condition)")
   }
 

@@ -76,7 +76,8 @@ final class PartitionTables: CommonTables {
 
   private func expire() throws(DatabaseError) {
     lastMinute = clock.milliseconds / 60_000
-    let memory = flaw("applied events are forgotten after a minute") ? 60_000 : CommonLimits.memory
+    var memory = CommonLimits.memory
+    if flaw("applied events are forgotten after a minute") { memory = 60_000 }
     let prune = try connection.prepare("DELETE FROM seen WHERE id < ?")
     prune.bind(1, EventID(atLeast: clock.milliseconds - memory))
     try flush()

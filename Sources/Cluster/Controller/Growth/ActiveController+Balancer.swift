@@ -222,8 +222,9 @@ extension ActiveController {
       if isOurs, isFailing { failing[id] = balancer.failingSince[id] ?? now }
       let isHopeless =
         before.addingReplicas.contains(where: image.isRetiring) || now >= (failing[id] ?? now) + Self.patienceForTarget
-      guard isHopeless, !flaw("hopeless moves stay"), builder.cancelReassignment(),
-        builder.keepsEnough(of: builder.replicas), let record = builder.build(mayLead: image.isActive)
+      if flaw("hopeless moves stay") { continue }
+      guard isHopeless, builder.cancelReassignment(), builder.keepsEnough(of: builder.replicas),
+        let record = builder.build(mayLead: image.isActive)
       else { continue }
       records.append(record)
     }

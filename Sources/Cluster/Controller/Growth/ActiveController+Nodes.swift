@@ -10,7 +10,8 @@ extension ActiveController {
 
   /// Whether a node may register. Without an operator's word, it must at least follow the quorum, as a real one does.
   func admits(_ id: BrokerID) -> Bool {
-    if image.standings[id] == .removed { return flaw("removed nodes register") }
+    if image.standings[id] == .removed, flaw("removed nodes register") { return true }
+    if image.standings[id] == .removed { return false }
     return quorum.voters.isEmpty || isKnown(id) || (quorum.observers.contains(id) && hasRoomForNode)
   }
 
@@ -46,7 +47,9 @@ extension ActiveController {
       switch value.flatMap(NodeStanding.init) {
       case nil where value == NodeSettings.readmitted: if before != .removed { throw refused("is not removed") }
       case .joining:
-        if isKnown(id), !flaw("an id is admitted twice") {
+        var isTaken = isKnown(id)
+        if flaw("an id is admitted twice") { isTaken = false }
+        if isTaken {
           throw Refusal(code: .duplicateResource, message: "The id \(id) is taken, or was used before.")
         }
         guard hasRoomForNode else { throw refused("would be one of more than \(Self.mostNodes)") }
@@ -187,7 +190,8 @@ extension ActiveController {
         }
         needed -= 1
       }
-      if partition.isr.count <= needed, obstacle == nil, !flaw("a node restarts although it is needed") {
+      if flaw("a node restarts although it is needed") { continue }
+      if partition.isr.count <= needed, obstacle == nil {
         obstacle = refused("\(topic)-\(place.partition) has too few replicas in sync", isForGood: false)
       }
     }

@@ -143,7 +143,8 @@ extension ConsumerMember.Progress {
     var value = StoredProgress()
     (value.memberEpoch, value.previousMemberEpoch, value.state) = (epoch, previousEpoch, state.rawValue)
     value.assignedPartitions = rows(assigned)
-    if !flaw("partitions that are being revoked are not stored") { value.partitionsPendingRevocation = rows(revoking) }
+    if flaw("partitions that are being revoked are not stored") { return value }
+    value.partitionsPendingRevocation = rows(revoking)
     return value
   }
 }

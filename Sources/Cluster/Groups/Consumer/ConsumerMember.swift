@@ -63,7 +63,9 @@ extension ConsumerMember.Progress {
     (next.state, next.revoking) = (.stable, [:])
     if epoch != targetEpoch { (next.previousEpoch, next.epoch) = (epoch, targetEpoch) }
     for partition in target where assigned[partition] == nil {
-      if revoking[partition] == nil, isOwned(partition), !flaw("a partition is assigned before its owner releases it") {
+      var isUnreleased = revoking[partition] == nil && isOwned(partition)
+      if flaw("a partition is assigned before its owner releases it") { isUnreleased = false }
+      if isUnreleased {
         next.state = .unreleased
       } else {
         next.assigned[partition] = targetEpoch

@@ -130,7 +130,8 @@ extension GroupShard {
   /// Removes the members whose time is up. Heartbeats may be waiting for a revision, so that must end first.
   mutating func expireMembers(_ group: inout Group, at time: Moment, into effects: inout [GroupEffect]) {
     let late = group.sessions.expired(at: time.now)
-    guard !late.isEmpty, group.revision == nil, !flaw("silent members of consumer groups stay") else { return }
+    guard !late.isEmpty, group.revision == nil else { return }
+    if flaw("silent members of consumer groups stay") { return }
     var revision = Revision(of: group, in: self, at: time)
     for id in late where !revision.isFull { revision.remove(id) }
     revision.retarget(checksTopics: true)

@@ -51,7 +51,9 @@ package struct Precedence {
   func admit(_ change: inout Change) throws(DatabaseError) -> Bool {
     if let (bond, begins) = Self.bond(of: change.event, in: sink) {
       let end = try tables.end(of: bond) ?? .min
-      if begins, end > change.stamp, !flaw("a late event undoes a newer one") { return false }
+      var isOverruled = begins && end > change.stamp
+      if flaw("a late event undoes a newer one") { isOverruled = false }
+      if isOverruled { return false }
       if !begins, end < change.stamp { try tables.setEnd(of: bond, change.stamp) }
     }
     // The search index has no bonds. It only notes who has ever locked the account.
@@ -63,9 +65,8 @@ package struct Precedence {
     case .delete: try tables.setAmendment(of: post, .deletion)
     case .edit(_, let text): return try admitEdit(&change, of: post, text: text)
     default:
-      guard let amendment = try tables.amendment(of: post), !flaw("a deletion that comes first is forgotten") else {
-        break
-      }
+      guard let amendment = try tables.amendment(of: post) else { break }
+      if flaw("a deletion that comes first is forgotten") { break }
       guard let text = amendment.text else { return false }
       guard change.event.type != .share else { break }
       change.event.action = change.event.about.map { .comment($0, text: text) } ?? .post(text: text)
@@ -94,7 +95,8 @@ package struct Precedence {
       try tables.setAmendment(of: post, Amendment(stamp: change.stamp, text: text, attachments: amendment.attachments))
       return true
     }
-    guard hasNewAttachments, !flaw("a late edit loses its attachments") else { return false }
+    guard hasNewAttachments else { return false }
+    if flaw("a late edit loses its attachments") { return false }
     try tables.setAmendment(of: post, amendment)
     change.event.action = .edit(post, text: oldText)
     change.edited = amendment.stamp
