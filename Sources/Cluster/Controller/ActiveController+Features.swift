@@ -44,14 +44,16 @@ extension ActiveController {
     response.errorMessage = nil
     response.results = request.featureUpdates.map { update in
       var result = UpdateFeaturesResponse.UpdatableFeatureResult()
-      (result.feature, result.errorMessage) = (update.feature, nil)
+      result.feature = update.feature
+      result.errorMessage = nil
       return result
     }
     return response
   }
 
   private func problem(with update: UpdateFeaturesRequest.FeatureUpdateKey) -> String? {
-    let (name, level) = (update.feature, update.maxVersionLevel)
+    let name = update.feature
+    let level = update.maxVersionLevel
     guard (1...3).contains(update.upgradeType) else { return "The controller does not support the given upgrade type." }
     guard level >= 0 else { return "A feature version cannot be less than 0." }
     guard let levels = Feature.all.first(where: { $0.name == name })?.levels else {
@@ -79,7 +81,8 @@ extension ActiveController {
 extension MetadataRecord {
   static func featureLevel(_ name: String, _ level: Int16) -> MetadataRecord {
     var record = FeatureLevelRecord()
-    (record.name, record.featureLevel) = (name, level)
+    record.name = name
+    record.featureLevel = level
     return .featureLevel(record)
   }
 }
@@ -95,7 +98,8 @@ extension UpdateFeaturesRequest: ControllerRequest {
 
   public func failed(_ code: Int16, _ message: String) -> UpdateFeaturesResponse {
     var response = UpdateFeaturesResponse()
-    (response.errorCode, response.errorMessage) = (code, message)
+    response.errorCode = code
+    response.errorMessage = message
     return response
   }
 }

@@ -53,7 +53,8 @@ extension ActiveController {
 
   /// Why a topic may not get this value of `streamsocial.mirror`. Nil if it may.
   func refusal(ofMark text: String?, on topic: String) -> Refusal? {
-    let (before, after) = (image.mark(ofTopic: topic), MirrorMark(text))
+    let before = image.mark(ofTopic: topic)
+    let after = MirrorMark(text)
     if text != nil, after == nil || InternalTopics.contains(topic) {
       return Refusal(code: .invalidConfig, message: "Only `streamsocial mirror` sets \(MirrorMark.setting.name).")
     }
@@ -116,7 +117,8 @@ extension ActiveController {
     guard image.nextProducerID.rawValue >> 40 < commonRanges else { return }
     if flaw("a mirror keeps its producer ids") { return }
     var record = ProducerIdsRecord()
-    (record.brokerId, record.brokerEpoch) = (-1, -1)
+    record.brokerId = -1
+    record.brokerEpoch = -1
     record.nextProducerId = Int64.random(in: commonRanges..<(1 << 22), using: &random) << 40
     append([.producerIds(record)], at: now, into: &effects)
   }

@@ -13,7 +13,8 @@ package struct StewardRound: WireStruct, Equatable {
   package init() {}
 
   package init(seen: Offset, copiesAccessSince began: Instant? = nil) {
-    (self.seen, accessRound) = (seen.rawValue, began?.nanoseconds ?? -1)
+    self.seen = seen.rawValue
+    accessRound = began?.nanoseconds ?? -1
   }
 
   package mutating func code(_ c: inout Coder) throws(DecodeError) {
@@ -62,7 +63,9 @@ package struct MirrorFence: Sendable {
   private var lastAccess: (offset: Offset, round: StewardRound?)
 
   init(epoch: LeaderEpoch, firstOffset: Offset) {
-    (self.epoch, lastOrder, lastAccess) = (epoch, firstOffset, (firstOffset, nil))
+    self.epoch = epoch
+    lastOrder = firstOffset
+    lastAccess = (firstOffset, nil)
   }
 
   var ticket: [UInt8] { Array("\(epoch) \(orders)".utf8) }

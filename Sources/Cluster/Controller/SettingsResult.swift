@@ -11,7 +11,10 @@ package protocol SettingsResult: WireStruct {
 extension SettingsResult {
   package init(_ type: Int8, _ name: String, code: Int16 = 0, message: String? = nil) {
     self.init()
-    (resourceType, resourceName, errorCode, errorMessage) = (type, name, code, message)
+    resourceType = type
+    resourceName = name
+    errorCode = code
+    errorMessage = message
   }
 }
 

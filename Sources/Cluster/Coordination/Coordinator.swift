@@ -81,7 +81,9 @@ package final class Coordinator<State: Shard>: PartitionObserver {
   /// Forgets the shards and the requests that wait. Nothing may run on the loop any more.
   package func release() {
     timer?.close()
-    (shards, replies, announced) = ([:], [:], nil)
+    shards = [:]
+    replies = [:]
+    announced = nil
     loads.release()
     answers.release()
   }
@@ -90,7 +92,8 @@ package final class Coordinator<State: Shard>: PartitionObserver {
 
   package func partitionChanged(_ partition: HostedPartition) {
     guard partition.isLeader else { return partitionGone(partition) }
-    let (id, epoch) = (partition.id.partition, partition.leaderEpoch)
+    let id = partition.id.partition
+    let epoch = partition.leaderEpoch
     let shard = shards[id] ?? Hosted(partition, makeShard(id))
     guard shard.state.servingEpoch != epoch, shard.loader?.epoch != epoch else { return }
     shards[id] = shard

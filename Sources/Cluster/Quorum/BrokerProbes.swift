@@ -16,7 +16,8 @@ final class BrokerProbes {
   private static let pauses: [Int64] = [1, 2, 5] + repeatElement(10, count: 20) + repeatElement(25, count: 40)
 
   init(_ loop: any Loop, listener: String) {
-    (self.loop, self.listener) = (loop, listener)
+    self.loop = loop
+    self.listener = listener
     delays = Delays(loop)
   }
 

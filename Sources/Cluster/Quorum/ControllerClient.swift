@@ -27,7 +27,8 @@ package final class ControllerClient {
     self.quorum = quorum
     self.local = local
     loop = quorum.loop
-    let (members, name) = (quorum.members, "broker-\(quorum.members.nodeID)")
+    let members = quorum.members
+    let name = "broker-\(quorum.members.nodeID)"
     channels = VoterChannels(name, members, on: loop, quorum.log)
     urgentChannels = VoterChannels("\(name)-heartbeat", members, on: loop, quorum.log)
     clientsChannels = VoterChannels("\(name)-clients", members, on: loop, quorum.log)

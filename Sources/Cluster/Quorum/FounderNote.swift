@@ -45,7 +45,9 @@ package final class FounderNoteFile {
   private let files: any FileSystem
 
   package init(path: String, _ files: any FileSystem, listener: String) throws(FileError) {
-    (self.path, self.files, note) = (path, files, try FounderNote(at: path, files, listener: listener))
+    self.path = path
+    self.files = files
+    note = try FounderNote(at: path, files, listener: listener)
   }
 
   func store(_ new: FounderNote, _ log: Logger) {

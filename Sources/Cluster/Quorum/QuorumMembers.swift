@@ -21,9 +21,13 @@ package struct QuorumMembers {
     clusterID: String, nodeID: BrokerID, voters: [QuorumVoter], bootstrapServers: [QuorumVoter], isController: Bool,
     listener: String, security: PeerSecurity
   ) {
-    (self.clusterID, self.nodeID, self.isController) = (clusterID, nodeID, isController)
-    (self.voters, self.bootstrapServers) = (voters, bootstrapServers)
-    (self.listener, self.security) = (listener, security)
+    self.clusterID = clusterID
+    self.nodeID = nodeID
+    self.isController = isController
+    self.voters = voters
+    self.bootstrapServers = bootstrapServers
+    self.listener = listener
+    self.security = security
   }
 }
 

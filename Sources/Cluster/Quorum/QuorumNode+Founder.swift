@@ -84,7 +84,8 @@ extension QuorumNode {
   /// A call alone proves nothing. One of the named nodes must answer that it is a voter of a cluster with this id.
   private func endIfConfirmed(by others: [QuorumVoter]) {
     inquirers.close(except: others.map(\.id))
-    let (request, timeout) = (inquiry(at: .zero, .zero), raft.configuration.requestTimeout)
+    let request = inquiry(at: .zero, .zero)
+    let timeout = raft.configuration.requestTimeout
     for voter in others {
       inquirers.channel(to: voter)?.send(request, version: QuorumWire.fetchVersion, timeout: timeout) { [weak self] in
         guard let self, case .success(let wire) = $0, self.raft.isOnlyVoter, !self.hasStoredVoters else { return }

@@ -71,7 +71,9 @@ extension QuorumWire {
     // Kafka names only the leader here.
     response.nodeEndpoints = r.voters.map { voter in
       var node = Wire.FetchResponse.NodeEndpoint()
-      (node.nodeId, node.host, node.port) = (voter.id.rawValue, voter.host, Int32(voter.port))
+      node.nodeId = voter.id.rawValue
+      node.host = voter.host
+      node.port = Int32(voter.port)
       return node
     }
     return response

@@ -53,7 +53,8 @@ extension Principal {
       let data = try DefaultPrincipalData.decode(Array(bytes.dropFirst(2)), version: 0)
       self.init(type: data.type, name: data.name)
       if let field = data.unknownTags.fields.first(where: { $0.tag == Self.nameTag }) {
-        (name, alias) = (String(decoding: field.bytes, as: UTF8.self), data.name)
+        name = String(decoding: field.bytes, as: UTF8.self)
+        alias = data.name
       }
     } catch { return nil }
   }

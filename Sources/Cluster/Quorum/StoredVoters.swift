@@ -17,9 +17,13 @@ enum StoredVoters {
     }
     var record = VotersRecord()
     record.voters = voters.map { voter in
-      var (entry, endpoint) = (VotersRecord.Voter(), VotersRecord.Endpoint())
-      (endpoint.name, endpoint.host, endpoint.port) = (voter.listener, voter.host, voter.port)
-      (entry.voterId, entry.endpoints) = (voter.id.rawValue, [endpoint])
+      var entry = VotersRecord.Voter()
+      var endpoint = VotersRecord.Endpoint()
+      endpoint.name = voter.listener
+      endpoint.host = voter.host
+      endpoint.port = voter.port
+      entry.voterId = voter.id.rawValue
+      entry.endpoints = [endpoint]
       entry.kRaftVersionFeature.maxSupportedVersion = Feature.quorum.levels.upperBound
       return entry
     }

@@ -71,9 +71,11 @@ final class VoterChanges {
 
   /// Finds out whether most of the voters that would remain respond now. One that has just died still counts as in sync.
   private func callVoters(besides id: BrokerID, timeout: TimeSpan, _ done: @escaping (Bool) -> Void) {
-    let (voters, own) = (quorum.raft.voterAddresses, quorum.members.nodeID)
+    let voters = quorum.raft.voterAddresses
+    let own = quorum.members.nodeID
     let others = voters.filter { $0.id != id && $0.id != own }.compactMap(checks.channel)
-    var (missing, open) = (id == own ? others.count / 2 + 1 : (others.count + 1) / 2, others.count)
+    var missing = id == own ? others.count / 2 + 1 : (others.count + 1) / 2
+    var open = others.count
     guard open > 0, voters.contains(where: { $0.id == id }) else { return done(true) }
     for channel in others {
       channel.send(ApiVersionsRequest(), version: 0, timeout: timeout) { result in
@@ -137,7 +139,8 @@ final class VoterChanges {
       guard let own = quorum.image.controllers[voter.id]?.listeners.first,
         own.host != voter.host || own.port != voter.port
       else { continue }
-      (voter.host, voter.port) = (own.host, own.port)
+      voter.host = own.host
+      voter.port = own.port
       if case .success = propose(.move(voter)) { return }
     }
   }

@@ -63,7 +63,8 @@ extension ReplicationPlan.Addition {
       topic.name = name
       topic.partitions = additions.map { addition in
         var partition = AlterPartitionReassignmentsRequest.ReassignablePartition()
-        (partition.partitionIndex, partition.replicas) = (addition.partition, addition.kept + addition.added)
+        partition.partitionIndex = addition.partition
+        partition.replicas = addition.kept + addition.added
         return partition
       }
       return topic

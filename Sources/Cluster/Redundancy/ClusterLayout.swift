@@ -18,7 +18,9 @@ package struct ClusterLayout: Sendable {
     package var target: [Int32]?
 
     package init(index: Int32, replicas: [Int32], inSync: [Int32]) {
-      (self.index, self.replicas, self.inSync) = (index, replicas, inSync)
+      self.index = index
+      self.replicas = replicas
+      self.inSync = inSync
     }
   }
 
@@ -29,7 +31,9 @@ package struct ClusterLayout: Sendable {
     package var partitions: [Partition]
 
     package init(name: String, minInSync: Int?, partitions: [Partition]) {
-      (self.name, self.minInSync, self.partitions) = (name, minInSync, partitions)
+      self.name = name
+      self.minInSync = minInSync
+      self.partitions = partitions
     }
 
     /// The replicas of the partition that has the fewest.

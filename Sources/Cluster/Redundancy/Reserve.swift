@@ -19,7 +19,8 @@ package struct Reserve: Sendable {
 
   /// `needsQuorum` is false for a cluster that has none.
   package init(_ layout: ClusterLayout, needsQuorum: Bool = true) {
-    (self.layout, self.needsQuorum) = (layout, needsQuorum)
+    self.layout = layout
+    self.needsQuorum = needsQuorum
     ofQuorum = layout.voters.map { $0.living.count - ($0.total / 2 + 1) }
     for topic in layout.topics {
       for partition in topic.partitions { count(partition, of: topic) }

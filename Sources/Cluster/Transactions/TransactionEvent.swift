@@ -27,7 +27,9 @@ package struct TransactionRequest: Sendable {
   package var copiedTopics: Set<String> = []
 
   package init(_ id: String, _ action: Action, isShared: Bool = false) {
-    (self.id, self.action, self.isShared) = (id, action, isShared)
+    self.id = id
+    self.action = action
+    self.isShared = isShared
   }
 }
 
@@ -85,6 +87,8 @@ package struct TransactionTime: Sendable {
   let retentionClockMs: Int64
 
   package init(now: Instant, wallClockMs: Int64, retentionClockMs: Int64) {
-    (self.now, self.wallClockMs, self.retentionClockMs) = (now, wallClockMs, retentionClockMs)
+    self.now = now
+    self.wallClockMs = wallClockMs
+    self.retentionClockMs = retentionClockMs
   }
 }

@@ -64,11 +64,14 @@ extension TransactionRecord {
         producer.epoch += 1
       } else {
         guard let unusedID else { return .needsProducerID }
-        (previousID, producer) = (producer.id, ProducerIdentity(unusedID, epoch: 0))
+        previousID = producer.id
+        producer = ProducerIdentity(unusedID, epoch: 0)
       }
       former = current
     }
-    (state, startedMs, self.timeoutMs) = (.empty, -1, timeoutMs)
+    state = .empty
+    startedMs = -1
+    self.timeoutMs = timeoutMs
     return .done(producer)
   }
 
@@ -76,7 +79,10 @@ extension TransactionRecord {
     _ added: [TopicPartition], raisesEpoch: Bool, at time: TransactionTime
   ) -> TransactionResponse {
     if state != .ongoing {
-      (state, startedMs, former, self.raisesEpoch) = (.ongoing, time.wallClockMs, nil, raisesEpoch)
+      state = .ongoing
+      startedMs = time.wallClockMs
+      former = nil
+      self.raisesEpoch = raisesEpoch
       deadline = time.now + .milliseconds(Int64(timeoutMs))
     }
     partitions.formUnion(added)
@@ -90,7 +96,8 @@ extension TransactionRecord {
 
   private mutating func endInSameEpoch(isCommit: Bool) -> TransactionResponse {
     if state == .ongoing {
-      (state, raisesEpoch) = (isCommit ? .prepareCommit : .prepareAbort, false)
+      state = isCommit ? .prepareCommit : .prepareAbort
+      raisesEpoch = false
     } else if state != (isCommit ? .completeCommit : .completeAbort) {
       return .failed(.invalidTxnState)
     }
@@ -129,14 +136,19 @@ extension TransactionRecord {
   mutating func abort() { end(in: .prepareAbort) }
 
   private mutating func end(in ending: TransactionState) {
-    (state, raisesEpoch, former) = (ending, true, producer)
+    state = ending
+    raisesEpoch = true
+    former = producer
     producer.epoch = producer.epoch.adding(clamping: 1)
   }
 
   /// Call it when the markers are written.
   mutating func complete() {
     if nextID != .none { previousID = producer.id }
-    (producer, nextID) = (identityAfterEnd, .none)
-    (state, partitions, areMarkersWritten) = (state == .prepareCommit ? .completeCommit : .completeAbort, [], false)
+    producer = identityAfterEnd
+    nextID = .none
+    state = state == .prepareCommit ? .completeCommit : .completeAbort
+    partitions = []
+    areMarkersWritten = false
   }
 }

@@ -76,17 +76,22 @@ extension TransactionRecord {
 
   package var stored: [UInt8] {
     var value = TransactionLogValue()
-    (value.producerId, value.producerEpoch) = (producer.id.rawValue, producer.epoch)
-    (value.nextProducerId, value.previousProducerId) = (nextID.rawValue, previousID.rawValue)
-    (value.transactionStatus, value.transactionTimeoutMs) = (state.rawValue, timeoutMs)
-    (value.transactionStartTimestampMs, value.transactionLastUpdateTimestampMs) = (startedMs, updatedMs)
+    value.producerId = producer.id.rawValue
+    value.producerEpoch = producer.epoch
+    value.nextProducerId = nextID.rawValue
+    value.previousProducerId = previousID.rawValue
+    value.transactionStatus = state.rawValue
+    value.transactionTimeoutMs = timeoutMs
+    value.transactionStartTimestampMs = startedMs
+    value.transactionLastUpdateTimestampMs = updatedMs
     value.clientTransactionVersion = raisesEpoch ? 2 : 0
     value.transactionPartitions =
       state == .empty
       ? nil
       : partitions.byTopic { name, indexes in
         var topic = TransactionLogValue.PartitionsSchema()
-        (topic.topic, topic.partitionIds) = (name, indexes)
+        topic.topic = name
+        topic.partitionIds = indexes
         return topic
       }
     return value.encodedWithPrefix(1, version: 1)

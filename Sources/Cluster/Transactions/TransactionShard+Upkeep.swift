@@ -9,9 +9,18 @@ extension TransactionShard {
   /// Discards all state. Waiting requests are told to find the new coordinator.
   mutating func unload(into effects: inout [TransactionEffect]) {
     for id in active.sorted() { ids[id]?.failRequests(dueAt: .distantFuture, .notCoordinator, into: &effects) }
-    (ids, replayed, unrestored, appends, active, expired) = ([:], [:], [], [:], [], [])
-    (servingEpoch, isRestoring, isUnloaded, heldBytes) = (nil, false, true, 0)
-    (nextCheck, nextExpiry) = (.distantFuture, .distantFuture)
+    ids = [:]
+    replayed = [:]
+    unrestored = []
+    appends = [:]
+    active = []
+    expired = []
+    servingEpoch = nil
+    isRestoring = false
+    isUnloaded = true
+    heldBytes = 0
+    nextCheck = .distantFuture
+    nextExpiry = .distantFuture
   }
 
   /// Decodes some of the replayed records. After the last one, ends what the previous coordinator has left unfinished.
@@ -28,14 +37,16 @@ extension TransactionShard {
         let age = max(0, time.wallClockMs.subtracting(clamping: record.startedMs))
         record.deadline = time.now + .milliseconds(max(0, Int64(record.timeoutMs).subtracting(clamping: age)))
         var entry = take(id)
-        (entry.stored, entry.endingSince) = (record, time.now)
+        entry.stored = record
+        entry.endingSince = time.now
         keep(entry, as: id, at: time)
       } catch { effects.append(.unreadableRecord(reason: "\(error)")) }
     }
     unrestored.removeLast(min(unrestored.count, Self.idsAtOnce))
     isRestoring = !unrestored.isEmpty
     guard !isRestoring else { return }
-    (servingEpoch, unrestored) = (epoch, [])
+    servingEpoch = epoch
+    unrestored = []
     nextExpiry = time.now + configuration.expirationCheckInterval
     for id in active.sorted() {
       var entry = take(id)

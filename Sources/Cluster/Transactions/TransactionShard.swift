@@ -83,7 +83,8 @@ package struct TransactionShard: Sendable {
   }
 
   mutating func keep(_ entry: consuming TransactionalID, as id: String, at time: TransactionTime) {
-    let (state, deadline) = (entry.latest?.state, entry.deadline)
+    let state = entry.latest?.state
+    let deadline = entry.deadline
     if state == .ongoing || state?.isEnding == true || !entry.appends.isEmpty || !entry.queue.isEmpty {
       active.insert(id)
       nextCheck = min(nextCheck, deadline, time.now + configuration.timeoutCheckInterval)

@@ -13,7 +13,9 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
   private var readers: [String: TopicReader] = [:]
 
   package init(servers: String, clientID: String = "streamsocial-history", patience: TopicLeaders.Patience = .init()) {
-    (self.servers, self.clientID, self.patience) = (servers, clientID, patience)
+    self.servers = servers
+    self.clientID = clientID
+    self.patience = patience
     nodes = NodeAdmin(servers: servers, patience: max(patience.silence, patience.recovery))
   }
 
@@ -39,7 +41,8 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
       })
     piece.records = records
     try fetched.batches.withUnsafeBytes { bytes in
-      var (batches, expected) = (RecordBatchSequence(bytes), offset)
+      var batches = RecordBatchSequence(bytes)
+      var expected = offset
       while let (header, batch) = try batches.next(), header.baseOffset.rawValue < end {
         // Markers and aborted records are batches, too. So only compaction leaves an offset without a record.
         if header.baseOffset.rawValue > expected || header.recordCount <= header.lastOffsetDelta {

@@ -79,7 +79,10 @@ private struct Search {
     servers: String, counts: PartitionCounts, results: SocialReader,
     lastCleaning: @escaping @Sendable () throws -> [UInt8]
   ) {
-    (self.servers, self.counts, self.results, self.lastCleaning) = (servers, counts, results, lastCleaning)
+    self.servers = servers
+    self.counts = counts
+    self.results = results
+    self.lastCleaning = lastCleaning
     histories = Histories(servers: servers)
     journals = BrokerLogs(servers: servers, clientID: "streamsocial-deletions")
   }
@@ -111,9 +114,12 @@ private struct Search {
         if first > 0, let start = try await topic.offset(of: number, at: .earliest) { first = min(first, start) }
         open[number] = first
       }
-      (oldest, leftover, hasBegun) = (nil, nil, true)
+      oldest = nil
+      leftover = nil
+      hasBegun = true
     }
-    var (answers, hasMore) = ([FetchedPartition](), false)
+    var answers = [FetchedPartition]()
+    var hasMore = false
     let positions = open.map { FetchPosition(partition: $0.key, offset: $0.value, maxBytes: 256 << 10) }
     try await topic.read(positions, wait: .zero, within: .seconds(10)) { answers += $0 }
     for answer in answers {
@@ -164,7 +170,8 @@ private struct Search {
     }
     open[partition] = found == nil ? next : nil
     guard let found, found.timestamp < oldest ?? .max else { return }
-    (oldest, place) = (LogClock.possible(found.timestamp), partition)
+    oldest = LogClock.possible(found.timestamp)
+    place = partition
     leftover = found.offset < erasedBelow(in: name) ? (partition, found.offset) : nil
   }
 
@@ -185,7 +192,8 @@ private struct Search {
     do { present = try await WorkerThread.run { [journals] in try Journal(in: journals) } } catch BrokerError.refused(
       code: .topicAuthorizationFailed, _)
     {
-      (journalIsDue, place) = (.now + .seconds(600), nil)
+      journalIsDue = .now + .seconds(600)
+      place = nil
       return
     }
     if present.erasedBelow != journal.erasedBelow { hasBegun = false }

@@ -12,7 +12,10 @@ struct Complaints {
   private var open: [String: Set<PartitionName?>] = [:]
 
   init(_ sink: Sink, instance: Int, directory: String, say: @escaping (String) -> Void) {
-    (self.sink, self.instance, self.directory, self.say) = (sink, instance, directory, say)
+    self.sink = sink
+    self.instance = instance
+    self.directory = directory
+    self.say = say
     errors = SinkErrors(of: sink, instance: instance, in: directory)
     // Clear old errors of earlier processes. If they still exist, they will be reported again.
     note()
@@ -35,7 +38,8 @@ struct Complaints {
   /// The partition works again, and so do the brokers.
   mutating func end(_ partition: PartitionName?) {
     guard !open.isEmpty else { return }
-    let (brokers, own) = (forget(nil), forget(partition))
+    let brokers = forget(nil)
+    let own = forget(partition)
     if brokers { say("reading works again") }
     if own { say(Self.words(partition, "works again")) }
     if brokers || own { note() }

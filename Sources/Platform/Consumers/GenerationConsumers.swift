@@ -43,8 +43,13 @@ final class GenerationConsumers {
     _ process: ConsumerProcess, _ store: PostgresStore, _ counts: PartitionCounts, name: String, _ mark: InstanceMark,
     _ training: ModelTraining?, say: @escaping @Sendable (String) -> Void
   ) {
-    (self.process, self.store, self.counts, self.name) = (process, store, counts, name)
-    (self.mark, self.training, self.say) = (mark, training, say)
+    self.process = process
+    self.store = store
+    self.counts = counts
+    self.name = name
+    self.mark = mark
+    self.training = training
+    self.say = say
     silent = SilentMembers(servers: process.bootstrapServers)
   }
 
@@ -89,7 +94,8 @@ final class GenerationConsumers {
       // A failover may have lost the tables.
       isPrepared = !all.isEmpty
       if complaint != nil || .now - reachedAt > .seconds(2) { reachedSince = .now }
-      (complaint, reachedAt) = (nil, .now)
+      complaint = nil
+      reachedAt = .now
       let others = members.filter { $0.part == process.sink.rawValue && $0.name != name }
       silent.remove(among: others, from: all.inUse.map(\.group), listened: .now - reachedSince)
       await follow(all.inUse)

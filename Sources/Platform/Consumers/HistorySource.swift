@@ -19,7 +19,9 @@ package final class HistorySource<Base: RecordSource>: RecordSource {
   private var resting: [GroupMember.Partition: ContinuousClock.Instant] = [:]
 
   package init(_ base: Base, topics: [SocialTopic], logs: any Logs) {
-    (self.base, self.topics, self.logs) = (base, topics, logs)
+    self.base = base
+    self.topics = topics
+    self.logs = logs
   }
 
   package func ranges(of places: [GroupMember.Partition], timeoutMilliseconds: Int32) throws(ClientError)
@@ -52,7 +54,9 @@ package final class HistorySource<Base: RecordSource>: RecordSource {
   }
 
   package func stop() throws(ClientError) {
-    (behind, current, ready) = ([:], [:], nil)
+    behind = [:]
+    current = [:]
+    ready = nil
     try base.stop()
   }
 
@@ -82,10 +86,12 @@ package final class HistorySource<Base: RecordSource>: RecordSource {
   private func readHistory(of place: GroupMember.Partition, from offset: Int64) throws {
     guard offset < histories[place]?.start ?? 0, let piece = try histories[place]?.read(from: offset) else {
       try base.start(at: current.merging([place: offset]) { $1 })
-      (current[place], behind[place]) = (offset, nil)
+      current[place] = offset
+      behind[place] = nil
       return
     }
-    (ready, behind[place]) = ((place, piece.records[...]), piece.next)
+    ready = (place, piece.records[...])
+    behind[place] = piece.next
   }
 
   package var hasLostPartitions: Bool { base.hasLostPartitions }

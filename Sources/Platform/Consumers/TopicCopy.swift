@@ -51,7 +51,9 @@ public struct TopicCopy {
 
   /// Reads the whole new topic. `counts` are those of the new topics.
   public init(_ topic: SocialTopic, to prefix: String, _ counts: PartitionCounts, servers: String) async throws {
-    (self.topic, self.counts, self.servers) = (topic, counts, servers)
+    self.topic = topic
+    self.counts = counts
+    self.servers = servers
     histories = Histories(servers: servers)
     reader = try await TopicReader(topic.nameInCluster, servers: servers, clientID: "streamsocial-repartition")
     writer = try await TopicWriter(
@@ -82,7 +84,8 @@ public struct TopicCopy {
           )
         }
         guard range.upperBound < end else { continue }
-        (range, stalls) = (range.lowerBound..<end, stalls + 1)
+        range = range.lowerBound..<end
+        stalls = stalls + 1
         guard stalls < 25 else {
           throw BrokerError.refused(
             code: .concurrentTransactions,
@@ -109,14 +112,16 @@ public struct TopicCopy {
       sources[number].end = log.upperBound
       if let next = try await next(of: number) { order.insert(next) }
     }
-    var (batch, bytes) = ([TopicWriter.Record](), 0)
+    var batch = [TopicWriter.Record]()
+    var bytes = 0
     while let first = order.popFirst(), let record = sources[first.source].records.popFirst() {
       batch.append(record)
       bytes += record.value?.count ?? 0
       if let next = try await next(of: first.source) { order.insert(next) }
       guard order.isEmpty || batch.count == Self.batchCount || bytes > 32 << 20 else { continue }
       written += try await writer.write(batch).count
-      (batch, bytes) = ([], 0)
+      batch = []
+      bytes = 0
       report(self)
     }
   }
@@ -124,12 +129,14 @@ public struct TopicCopy {
   /// Reads on until the source has a record to copy. Nil at the end of the round.
   private mutating func next(of number: Int) async throws -> Waiting? {
     while sources[number].records.isEmpty, !sources[number].range.isEmpty {
-      var (records, count) = ([TopicWriter.Record](), 0)
+      var records = [TopicWriter.Record]()
+      var count = 0
       let (topic, counts, copied) = (topic, counts, copied[number])
       let name = topic.nameInCluster
       func take(_ record: StoredRecord) {
         count += 1
-        let (value, offset) = (record.value, record.offset)
+        let value = record.value
+        let offset = record.offset
         guard let partition = Self.partition(of: value ?? [], from: number, in: topic, counts),
           offset > copied[partition] ?? -1
         else { return }

@@ -21,7 +21,8 @@ struct Feed {
 
   /// `counting` are comments of which the caller has found out that they count. Their audience is still checked.
   func show(_ posts: [PostFacts?], counting: Set<PostID> = []) throws(DatabaseError) -> [VisiblePost?] {
-    var (shares, comments) = ([Reaction](), [PostFacts]())
+    var shares = [Reaction]()
+    var comments = [PostFacts]()
     for case let post? in posts {
       if let share = post.share { shares.append(share) }
       if post.about != nil { comments.append(post) }

@@ -135,7 +135,8 @@ extension Feed {
   ) {
     var children: [PostID: [VisiblePost]] = [:]
     var cut: Set<PostID> = []
-    var (level, room) = (comments.map(\.post), Self.mostReplies.ofAll)
+    var level = comments.map(\.post)
+    var room = Self.mostReplies.ofAll
     // Programs that write to the log themselves can make a circle of comments.
     var met = Set(level + comments.compactMap(\.about))
     for depth in 0...Self.mostLevels.below where !level.isEmpty {

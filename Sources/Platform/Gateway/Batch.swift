@@ -33,7 +33,8 @@ struct Batch {
     var ownShares: Set<PostID> = []
     body.withUnsafeBufferPointer { body in
       for range in list.ranges {
-        let (bytes, newID) = (UnsafeBufferPointer(rebasing: body[range]), ids.next(at: check.now))
+        let bytes = UnsafeBufferPointer(rebasing: body[range])
+        let newID = ids.next(at: check.now)
         let result = check.check(bytes, newID: newID)
         switch result {
         case .success(let accepted):

@@ -51,7 +51,9 @@ final class GatewayProducer {
   func replace() throws(ClientError) -> ClientError? {
     guard let error = finalError, unreported == 0 else { return nil }
     guard hasWorked else { throw error }
-    (producer, finalError, hasWorked) = (try source(), nil, false)
+    producer = try source()
+    finalError = nil
+    hasWorked = false
     return error
   }
 }

@@ -27,12 +27,16 @@ final class UserCopies: @unchecked Sendable {
     servers: String, _ counts: PartitionCounts, _ reader: SocialReader,
     submit: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void
   ) {
-    (self.servers, self.counts, self.reader, self.submit) = (servers, counts, reader, submit)
+    self.servers = servers
+    self.counts = counts
+    self.reader = reader
+    self.submit = submit
   }
 
   func answer(_ request: HTTPRequest, _ responder: HTTPResponder) {
     do throws(Refusal) {
-      let (user, caller) = (try Parameters(request: request).user(), Caller(request.user))
+      let user = try Parameters(request: request).user()
+      let caller = Caller(request.user)
       guard caller.mayAct(as: user) else { throw Refusal.forbidden("user", to: caller) }
       guard waiting.count < Self.longestQueue, !waiting.contains(where: { $0.user == user }) else {
         throw Refusal.busy("other exports are being made")
@@ -99,7 +103,8 @@ final class UserCopies: @unchecked Sendable {
   private static func pages(_ name: String, from feeds: FeedReader, _ question: (EventID?) -> Question)
     throws(DatabaseError) -> [UInt8]
   {
-    var (lines, before) = ([UInt8](), EventID?.none)
+    var lines = [UInt8]()
+    var before = EventID?.none
     repeat {
       let answer = try question(before).answer(from: feeds, limit: 200, now: WallClock.milliseconds)
       guard answer.refusal == nil else { break }

@@ -32,7 +32,11 @@ struct ViewQueue<Request> {
     let group = waiting
     eventsUnderWay += eventsWaiting
     wasSmall = eventsWaiting <= SendQueue<Request>.few
-    (waiting, eventsWaiting, ticks, hasGrown, isPausing) = ([], 0, 0, false, true)
+    waiting = []
+    eventsWaiting = 0
+    ticks = 0
+    hasGrown = false
+    isPausing = true
     return group
   }
 

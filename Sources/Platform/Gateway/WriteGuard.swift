@@ -106,7 +106,8 @@ struct WriteGuard: Sendable {
       facts.handles.adopt(before.handles, for: event)
       facts.handles.adopt(recent.handles, for: event)
     }
-    let (ids, now) = (Set(suspects.map(\.id)), batch.timestamp)
+    let ids = Set(suspects.map(\.id))
+    let now = batch.timestamp
     batch.refuse { [caller = batch.caller] event in
       if ids.contains(event.id), let objection = facts.objection(to: event) { return Refusal(objection) }
       if let refusal = facts.handles.refusal(of: event, from: caller, now: now) { return refusal }

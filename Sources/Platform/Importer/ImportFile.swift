@@ -23,7 +23,9 @@ final class ImportFile {
   /// Nil if the file is empty.
   init?(_ source: ImportSource, _ options: ImportOptions, _ times: TimeReader) throws {
     guard let layout = try Layout(of: source, options) else { return nil }
-    (self.source, self.layout, self.times) = (source, layout, times)
+    self.source = source
+    self.layout = layout
+    self.times = times
     columns = FileColumns(source.name, options)
     exported = min(source.modified ?? .max, options.now)
   }
@@ -91,7 +93,8 @@ final class ImportFile {
       _ = try? times.milliseconds(time)
     }
     if row.type == .comment, row[.post] != nil {
-      (namesPosts, omitsParents) = (true, omitsParents || row[.parent] == nil)
+      namesPosts = true
+      omitsParents = omitsParents || row[.parent] == nil
     }
     try learnPrivacy(from: row, fields, ledger)
     if let mark = row.mark {

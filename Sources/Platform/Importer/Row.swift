@@ -38,7 +38,8 @@ struct Row {
 
   /// `place` is no mark.
   mutating func set(_ place: (column: Column, rank: Int), to value: String) {
-    let (column, text) = (place.column, place.column == .text ? value : Self.trimmed(value))
+    let column = place.column
+    let text = place.column == .text ? value : Self.trimmed(value)
     present |= 1 << column.rawValue
     guard !text.isEmpty, place.rank < ranks[column.rawValue] else { return }
     if column == .parent || column == .shared, Vocabulary.isNone(text) { return }

@@ -96,7 +96,8 @@ final class PostgresBatch: CommonTables {
     hasLock = findings.joined().contains(where: \.isLock)
     try load(findings.joined().compactMap { if case .event(let change) = $0 { change.event } else { nil } }, connection)
     for place in parts.indices {
-      (number, asides) = (Int64(parts[place].number), parts[place].asides)
+      number = Int64(parts[place].number)
+      asides = parts[place].asides
       hasUsers = parts[place].check.partition.topic == .userActions
       for (finding, record) in zip(findings[place], parts[place].records) {
         parts[place].clock.see(LogClock.possible(record.timestamp))
@@ -114,7 +115,11 @@ final class PostgresBatch: CommonTables {
 
   private func load(_ events: [Event], _ connection: PostgresConnection) throws(DatabaseError) {
     let ids = events.filter { !$0.isImported }.map(\.id)
-    (seen, gone, leaving, ends, amendments) = (SeenIDs(), [], [], [:], [:])
+    seen = SeenIDs()
+    gone = []
+    leaving = []
+    ends = [:]
+    amendments = [:]
     var reads: [(query: PostgresQuery, row: (PostgresRows) -> Void)] = []
     func read<Key: Hashable>(
       _ sql: String, _ keys: [Key], _ parameters: (Key) -> [any QueryValue],

@@ -26,7 +26,9 @@ enum PostgresSQL {
   /// Makes our SQL fit: PostgreSQL needs quotes around `user` and `offset`, and has no `INDEXED BY`. `?1` becomes the
   /// column `p1`. With a schema, each table after `FROM` is in it.
   static func dialect(_ sql: String, schema: String? = nil) -> String {
-    var (out, rest, previous) = ([UInt8](), sql.utf8[...], "")
+    var out = [UInt8]()
+    var rest = sql.utf8[...]
+    var previous = ""
     func isInWord(_ byte: UInt8) -> Bool { (97...122).contains(byte | 0x20) || (48...57).contains(byte) || byte == 95 }
     while let start = rest.firstIndex(where: isInWord) {
       out += rest[..<start]

@@ -43,21 +43,26 @@ public final class PostgresSnapshot: Sendable {
     let file = try Connection(path: "", .write)
     try file.execute("CREATE TABLE row(partition INTEGER, name TEXT, text TEXT); BEGIN")
     let insert = try file.prepare("INSERT INTO row VALUES (?, ?, ?)")
-    var (counts, cursors, clock) = ([String: Set<String>](), [PartitionName: Int64](), Int64(0))
+    var counts = [String: Set<String>]()
+    var cursors = [PartitionName: Int64]()
+    var clock = Int64(0)
     try store.readAtLength { server throws(DatabaseError) in
       clock = try server.run("SELECT expired FROM \(store.catalog).generation WHERE \(generation.condition)").integer(0)
       try server.run("SELECT partition, next FROM \(generation.schema).cursor").eachRow {
         cursors[generation.counts.partition(numbered: $0.integer(0))] = $0.integer(1)
       }
       for layout in sink.allTables where generation.version == sink.version {
-        let (table, columns) = (layout.name, layout.columns.map { $0.name })
-        let (isCounted, isOwn) = (layout.owner == .everybody, layout.owner != .partition)
+        let table = layout.name
+        let columns = layout.columns.map { $0.name }
+        let isCounted = layout.owner == .everybody
+        let isOwn = layout.owner != .partition
         if isCounted { counts[table] = [] }
         let place = isCounted ? "0" : isOwn ? "user" : "partition"
         let sql =
           "SELECT \(columns.joined(separator: ", ")), \(place) FROM \(table) \(table == "doc" ? Self.isIndexed : "")"
         try server.scan(PostgresSQL.dialect(sql, schema: generation.schema)) { row throws(DatabaseError) in
-          let (text, last) = (Self.text(row, layout), Int32(columns.count))
+          let text = Self.text(row, layout)
+          let last = Int32(columns.count)
           guard !isCounted else {
             _ = counts[table]?.insert(text)
             return
@@ -71,7 +76,10 @@ public final class PostgresSnapshot: Sendable {
       }
     }
     try file.execute("CREATE INDEX row_partition ON row(partition); COMMIT")
-    (self.generation, self.counts, self.cursors, self.clock) = (generation, counts, cursors, clock)
+    self.generation = generation
+    self.counts = counts
+    self.cursors = cursors
+    self.clock = clock
     spool = Mutex(Spool(connection: file))
   }
 

@@ -134,7 +134,8 @@ extension PostgresStore {
       }
     }
     // With the turn, it cannot wait in a circle with a consumer. An even number keeps each pair in one transaction.
-    let (asides, rest) = (changes.prefix(cleaning.horizons.count), changes.dropFirst(cleaning.horizons.count))
+    let asides = changes.prefix(cleaning.horizons.count)
+    let rest = changes.dropFirst(cleaning.horizons.count)
     for part in [asides] + stride(from: 0, to: rest.count, by: 500).map({ rest.dropFirst($0).prefix(500) }) {
       try server.commit([PostgresQuery("UPDATE turn SET n = n + 1")] + part)
     }

@@ -155,7 +155,8 @@ extension PostgresStore {
     throws(DatabaseError)
   {
     let number = (all.last?.number ?? 0) + 1
-    let (name, numbers) = (schema("\(sink.rawValue)_\(number)"), PartitionNumbers(counts))
+    let name = schema("\(sink.rawValue)_\(number)")
+    let numbers = PartitionNumbers(counts)
     let partitions = numbers.names.filter { sink.topics.contains($0.topic) }.map { "(\(numbers.number(of: $0)))" }
     try server.define(
       """

@@ -88,7 +88,8 @@ extension PostgresStore: ResultStore {
 
     func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress] {
       guard !users.isEmpty else { return [:] }
-      let (all, count) = (try store.progress(of: generation), generation.counts[.userActions])
+      let all = try store.progress(of: generation)
+      let count = generation.counts[.userActions]
       var progress: [UserID: SocialReader.Progress] = [:]
       for user in users { progress[user] = all[PartitionName(.userActions, user.partition(of: count))] }
       return progress
@@ -145,7 +146,9 @@ extension PostgresStore: ResultStore {
   private func progress(of generation: PostgresGeneration) throws(DatabaseError) -> [PartitionName: SocialReader
     .Progress]
   {
-    let (sink, schema, epoch) = (generation.sink, generation.schema, pool.epoch)
+    let sink = generation.sink
+    let schema = generation.schema
+    let epoch = pool.epoch
     var copy = cursors.withLock { $0[sink] } ?? Cursors()
     if copy.schema != schema || copy.epoch != epoch { copy = Cursors(schema: schema, epoch: epoch) }
     let changed: PostgresRows

@@ -72,7 +72,9 @@ public final class PostgresWriter: ResultWriter {
     try store.addTables(to: generation)
     let connection = try store.pool.connect(primary: true, name: sessionName)
     try connection.execute("SET search_path = \(generation.schema); SET statement_timeout = 0")
-    (open, written, plannedUntil) = (connection, 0, 0)
+    open = connection
+    written = 0
+    plannedUntil = 0
     return connection
   }
 
@@ -120,14 +122,16 @@ public final class PostgresWriter: ResultWriter {
     let skipped = Dictionary(answers[2].all { ($0.integer(0), Set([$0.integer(1)])) }) { $0.union($1) }
     var failures: [PartitionName: DatabaseError] = [:]
     try answers[1].eachRow { row throws(DatabaseError) in
-      let (partition, next) = (numbers.names[Int(row.integer(0))], row.integer(1))
+      let partition = numbers.names[Int(row.integer(0))]
+      let next = row.integer(1)
       var isAhead = row.integer(7) == 1
       if flaw("results are not compared with their log") { isAhead = false }
       let isCompacted = compactedTopics.contains(partition.topic)
       let isOnlyCopy =
         logs[partition].map { OnlyCopy.applies(to: partition, log: $0, isCompacted: isCompacted) } == true
       if isAhead, isOnlyCopy, let refusal = try refusalToRebuild() {
-        (failures[partition], claims[partition]) = (refusal, nil)
+        failures[partition] = refusal
+        claims[partition] = nil
         return
       }
       // The former owner may have written after the log's end was asked. Now it cannot, so the next claim decides.
@@ -210,7 +214,8 @@ public final class PostgresWriter: ResultWriter {
   /// A row that changes again and again in one transaction gets slower each time, because its old versions stay. All
   /// changes of a user's rows are in one partition, so no transaction gets very many records of one.
   private func writeInParts(_ work: [(PartitionName, ArraySlice<LogRecord>)]) throws(DatabaseError) -> [PartitionName] {
-    var (rest, lost) = (work, [PartitionName]())
+    var rest = work
+    var lost = [PartitionName]()
     while !rest.isEmpty, lost.isEmpty {
       lost = try write(rest.map { ($0, $1.prefix(1000)) })
       rest = rest.map { ($0, $1.dropFirst(1000)) }.filter { !$1.isEmpty }
@@ -238,8 +243,12 @@ public final class PostgresWriter: ResultWriter {
     var after: [Claim] = []
     for part in parts {
       guard var claim = claims[part.check.partition], let last = part.records.last else { continue }
-      let (was, tail) = (claim.next, last.fingerprint)
-      (claim.next, claim.tail, claim.clock, claim.asides) = (last.offset &+ 1, tail, part.clock, part.asides)
+      let was = claim.next
+      let tail = last.fingerprint
+      claim.next = last.offset &+ 1
+      claim.tail = tail
+      claim.clock = part.clock
+      claim.asides = part.asides
       let time = LogClock.possible(last.timestamp)
       let row = [Int64(part.number), claim.owner, was, claim.next, tail, time, part.clock.milliseconds, part.asides]
       for (index, value) in row.enumerated() { cursors.bind(Int32(index) + 1, value) }

@@ -87,7 +87,9 @@ final class Rounds {
       }
     }
     for write in writes { write.rounds = [] }
-    (lastRounds, current, count) = ([:], 0, 1)
+    lastRounds = [:]
+    current = 0
+    count = 1
     return queries
   }
 }

@@ -69,7 +69,8 @@ final class SearchFile: SearchTables {
   }
 
   func add(_ document: SearchDocument, about: PostID?, offset: Int64) throws(DatabaseError) {
-    let (place, terms) = (try freePlace(at: document.time), document.terms)
+    let place = try freePlace(at: document.time)
+    let terms = document.terms
     insert.bind(1, place)
     insert.bind(2, offset)
     insert.bind(3, document.post.author)

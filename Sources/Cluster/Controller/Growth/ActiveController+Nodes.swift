@@ -79,7 +79,8 @@ extension ActiveController {
     -> BrokerID?
   {
     func rack(_ broker: BrokerID) -> String { image.brokers[broker]?.rack ?? " \(broker)" }
-    let (held, kept) = (Set(replicas.filter(staying.contains).map(rack)), Set(staying.map(rack)))
+    let held = Set(replicas.filter(staying.contains).map(rack))
+    let kept = Set(staying.map(rack))
     guard replicas.contains(id), !held.contains(rack(id)), kept.contains(rack(id)) || kept.count >= replicas.count
     else {
       return nil
@@ -156,7 +157,8 @@ extension ActiveController {
         if flaw("a node is removed before it is empty") { isFenced = true }
         guard isFenced, !isLeaving(id) else { continue }
         var removal = UnregisterBrokerRecord()
-        (removal.brokerId, removal.brokerEpoch) = (id.rawValue, broker.epoch.rawValue)
+        removal.brokerId = id.rawValue
+        removal.brokerEpoch = broker.epoch.rawValue
         records += [.unregisterBroker(removal)] + featureChanges(id, becoming: nil)
       }
       sessions[id] = nil

@@ -11,13 +11,16 @@ extension ActiveController {
     var report = ClusterReport()
     report.nodes = reportedNodes()
     report.hasFixedVoters = image.level(of: .quorum) == 0
-    (report.losses, report.defaults) = (image.losses, reportedDefaults())
+    report.losses = image.losses
+    report.defaults = reportedDefaults()
     var (missing, unsent): ([BrokerID: Int64], [BrokerID: Int64]) = ([:], [:])
     for id in image.reassigning.sorted() {
       guard let partition = image.partition(id) else { continue }
       var move = ClusterReport.Move()
-      (move.topic, move.partition) = (image.topic(id.topic)?.name ?? "", id.partition.rawValue)
-      (move.from, move.to) = (partition.removingReplicas.map(\.rawValue), partition.addingReplicas.map(\.rawValue))
+      move.topic = image.topic(id.topic)?.name ?? ""
+      move.partition = id.partition.rawValue
+      move.from = partition.removingReplicas.map(\.rawValue)
+      move.to = partition.addingReplicas.map(\.rawValue)
       move.bytes = loads.bytes(of: id)
       var copied: Int64 = 0
       for target in partition.addingReplicas {
@@ -118,17 +121,22 @@ extension ActiveController {
   private func reportedNode(_ id: BrokerID) -> ClusterReport.Node {
     var node = ClusterReport.Node()
     let standing = image.standings[id] ?? .active
-    (node.id, node.standing) = (id.rawValue, standing.rawValue)
+    node.id = id.rawValue
+    node.standing = standing.rawValue
     guard standing != .removed else { return node }
-    let (broker, listener) = (image.broker(id), image.controllers[id]?.listeners.first)
-    (node.isVoter, node.isActiveController) = (quorum.voters.contains(id), quorum.leader == id)
+    let broker = image.broker(id)
+    let listener = image.controllers[id]?.listeners.first
+    node.isVoter = quorum.voters.contains(id)
+    node.isActiveController = quorum.leader == id
     (node.isBroker, node.isController, node.isLive) = (
       broker != nil, node.isVoter || image.isController(id), isLive(id)
     )
-    (node.rack, node.host) = (broker?.rack, broker?.listeners.first?.host ?? listener?.host ?? "")
+    node.rack = broker?.rack
+    node.host = broker?.listeners.first?.host ?? listener?.host ?? ""
     if node.isController, let listener { (node.controllerHost, node.controllerPort) = (listener.host, listener.port) }
     node.incarnation = image.incarnation(of: id) ?? .zero
-    (node.diskBytes, node.freeBytes) = (loads.disks[id]?.total ?? 0, loads.disks[id]?.free ?? 0)
+    node.diskBytes = loads.disks[id]?.total ?? 0
+    node.freeBytes = loads.disks[id]?.free ?? 0
     return node
   }
 }

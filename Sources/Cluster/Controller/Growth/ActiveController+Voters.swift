@@ -18,8 +18,11 @@ public struct QuorumView: Equatable, Sendable {
   init() {}
 
   public init(leader: BrokerID, voters: [BrokerID], observers: [BrokerID], inSync: Set<BrokerID>, isStored: Bool) {
-    (self.leader, self.voters, self.observers) = (leader, voters, observers)
-    (self.inSync, self.isStored) = (inSync, isStored)
+    self.leader = leader
+    self.voters = voters
+    self.observers = observers
+    self.inSync = inSync
+    self.isStored = isStored
   }
 }
 
@@ -75,7 +78,8 @@ extension AddRaftVoterRequest: VoterRequest {
 
   public func failed(_ code: Int16, _ message: String) -> AddRaftVoterResponse {
     var response = AddRaftVoterResponse()
-    (response.errorCode, response.errorMessage) = (code, code == 0 ? nil : message)
+    response.errorCode = code
+    response.errorMessage = code == 0 ? nil : message
     return response
   }
 }
@@ -91,7 +95,8 @@ extension RemoveRaftVoterRequest: VoterRequest {
 
   public func failed(_ code: Int16, _ message: String) -> RemoveRaftVoterResponse {
     var response = RemoveRaftVoterResponse()
-    (response.errorCode, response.errorMessage) = (code, code == 0 ? nil : message)
+    response.errorCode = code
+    response.errorMessage = code == 0 ? nil : message
     return response
   }
 }

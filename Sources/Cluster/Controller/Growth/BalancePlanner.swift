@@ -36,7 +36,8 @@ struct BalancePlanner: Sendable {
   }
 
   init(_ placement: Placement, upTo lastStep: Step) {
-    (self.placement, self.lastStep) = (placement, lastStep)
+    self.placement = placement
+    self.lastStep = lastStep
     hasSeveralMachines = Set(placement.brokers.map(\.machine)).count > 1
     self.placement.weigh()
   }
@@ -48,7 +49,10 @@ struct BalancePlanner: Sendable {
       work += placement.brokers.count + 1
       guard !continueStep() else { continue }
       step = step == lastStep ? .done : Step.allCases.first { $0.rawValue > step.rawValue } ?? .done
-      (cursor, hasBegun, stuck, hasMovedSinceStuck) = (0, false, [], false)
+      cursor = 0
+      hasBegun = false
+      stuck = []
+      hasMovedSinceStuck = false
     }
   }
 
@@ -56,7 +60,8 @@ struct BalancePlanner: Sendable {
   private mutating func continueStep() -> Bool {
     if step == .replicas || step == .leaders { return evenOut() }
     guard cursor < placement.partitions.count else { return false }
-    let (index, partition) = (cursor, placement.partitions[cursor])
+    let index = cursor
+    let partition = placement.partitions[cursor]
     cursor += 1
     guard partition.canMove, step == .drains || !partition.isPinned else { return true }
     for source in partition.replicas.reversed() {
@@ -137,7 +142,8 @@ struct BalancePlanner: Sendable {
       defer { (stuck, hasMovedSinceStuck) = ([], false) }
       return hasMovedSinceStuck
     }
-    let (broker, dimension) = (worst.load.x, worst.load.y)
+    let broker = worst.load.x
+    let dimension = worst.load.y
     let partners = staying.sorted {
       excess(of: $0)[dimension] * worst.excess < excess(of: $1)[dimension] * worst.excess
     }
@@ -149,7 +155,8 @@ struct BalancePlanner: Sendable {
       } else {
         placement.move(index, from: source, to: target)
       }
-      (hasBegun, hasMovedSinceStuck) = (true, !stuck.isEmpty)
+      hasBegun = true
+      hasMovedSinceStuck = !stuck.isEmpty
       if flaw("moves need no gain") { return false }
       return true
     }
@@ -160,7 +167,8 @@ struct BalancePlanner: Sendable {
       guard let (large, small) = bestSwap(from: source, to: target) else { continue }
       placement.move(large, from: source, to: target)
       placement.move(small, from: target, to: source)
-      (hasBegun, hasMovedSinceStuck) = (true, !stuck.isEmpty)
+      hasBegun = true
+      hasMovedSinceStuck = !stuck.isEmpty
       return true
     }
     stuck.insert(worst.load)

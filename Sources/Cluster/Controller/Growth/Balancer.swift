@@ -46,8 +46,10 @@ struct Balancer: Sendable {
 
   /// Forgets the plan, because what it was made for has changed. Running moves go on.
   mutating func planAgain(at now: Instant) {
-    (planning, waiting) = (nil, [])
-    (checkAt, dueAt) = (now, now)
+    planning = nil
+    waiting = []
+    checkAt = now
+    dueAt = now
   }
 
   /// Reads some partitions into the model, or plans a little. Returns true once `waiting` has the result.
@@ -71,7 +73,8 @@ struct Balancer: Sendable {
         planning = .planning(planner)
         return false
       }
-      (waiting, stranded) = (Self.moves(of: planner.placement), planner.stranded)
+      waiting = Self.moves(of: planner.placement)
+      stranded = planner.stranded
       return true
     }
     return false

@@ -23,13 +23,16 @@ struct ClusterLoads: Sendable {
     /// Bytes a second over the last minutes, or since the first report. Plans use it, because a burst is over before
     /// its replicas have moved. It is kept here, because a replica that has just moved knows nothing of the past.
     func usualRate(at now: Instant) -> Double {
-      let (age, new) = (Double((now - first).milliseconds) / 1000, Double((now - last).milliseconds) / 1000)
+      let age = Double((now - first).milliseconds) / 1000
+      let new = Double((now - last).milliseconds) / 1000
       return mean + (Double(bytesPerSecond) - mean) * (new >= age ? 1 : min(1, new / min(age, Self.memory)))
     }
 
     mutating func note(bytes: Int64, bytesPerSecond: Int64, at now: Instant) {
-      (mean, last) = (usualRate(at: now), now)
-      (self.bytes, self.bytesPerSecond) = (bytes, bytesPerSecond)
+      mean = usualRate(at: now)
+      last = now
+      self.bytes = bytes
+      self.bytesPerSecond = bytesPerSecond
     }
   }
 

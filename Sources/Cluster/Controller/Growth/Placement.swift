@@ -61,8 +61,10 @@ struct Placement: Sendable {
     let count = Double(max(1, brokers.count { !$0.isRetiring }))
     let all = partitions.reduce(Weight.zero) { $0 + $1.weight * Double($1.replicas.count) } / count
     let led = partitions.reduce(Weight.zero) { $0 + $1.weight } * Weight(1, 0, 1) / count
-    let (unit, leaderUnit) = (pointwiseMax(all, Self.smallestMean), pointwiseMax(led, Self.smallestMean))
-    (mean, leaderMean) = (all / unit, led / leaderUnit)
+    let unit = pointwiseMax(all, Self.smallestMean)
+    let leaderUnit = pointwiseMax(led, Self.smallestMean)
+    mean = all / unit
+    leaderMean = led / leaderUnit
     for index in partitions.indices {
       partitions[index].leaderWeight = partitions[index].weight * Weight(1, 0, 1) / leaderUnit
       partitions[index].weight /= unit

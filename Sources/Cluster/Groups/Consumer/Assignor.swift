@@ -108,7 +108,8 @@ private struct UniformBalance {
 
   /// Moves partitions from the subscribers with the most to those with the fewest. Returns whether it moved any.
   private mutating func level(_ pool: Int) -> Bool {
-    var (takers, givers) = (candidates(pool) { $0 }, candidates(pool) { -$0 })
+    var takers = candidates(pool) { $0 }
+    var givers = candidates(pool) { -$0 }
     var hasMoved = false
     // Loads only approach each other. So a member is first in at most one of the queues before the difference is gone.
     while let giver = givers.popFirst(), let taker = takers.first, -giver.rank > taker.rank + 1 {

@@ -106,7 +106,8 @@ extension ConsumerGroupTargetAssignmentMemberValue {
     self.init()
     topicPartitions = partitions.byTopicID { id, indexes in
       var row = TopicPartition()
-      (row.topicId, row.partitions) = (id, indexes)
+      row.topicId = id
+      row.partitions = indexes
       return row
     }
   }
@@ -135,13 +136,16 @@ extension ConsumerMember.Progress {
     func rows(_ epochs: [TopicIDPartition: Int32]) -> [StoredProgress.TopicPartitions] {
       epochs.keys.byTopicID { id, indexes in
         var row = StoredProgress.TopicPartitions()
-        (row.topicId, row.partitions) = (id, indexes)
+        row.topicId = id
+        row.partitions = indexes
         row.assignmentEpochs = indexes.map { epochs[TopicIDPartition(id, PartitionID($0))] ?? 0 }
         return row
       }
     }
     var value = StoredProgress()
-    (value.memberEpoch, value.previousMemberEpoch, value.state) = (epoch, previousEpoch, state.rawValue)
+    value.memberEpoch = epoch
+    value.previousMemberEpoch = previousEpoch
+    value.state = state.rawValue
     value.assignedPartitions = rows(assigned)
     if flaw("partitions that are being revoked are not stored") { return value }
     value.partitionsPendingRevocation = rows(revoking)

@@ -43,15 +43,21 @@ extension GroupShard {
       return answer
     }
     var answer = ConsumerGroupDescribeResponse.DescribedGroup()
-    (answer.groupId, answer.groupState) = (id, group.state.rawValue)
-    (answer.groupEpoch, answer.assignmentEpoch) = (group.epoch, group.targetEpoch)
+    answer.groupId = id
+    answer.groupState = group.state.rawValue
+    answer.groupEpoch = group.epoch
+    answer.assignmentEpoch = group.targetEpoch
     answer.assignorName = group.assignor(among: configuration.consumer.assignors).rawValue
     answer.members = group.members.sorted { $0.key < $1.key }.map { id, member in
       let subscription = member.subscription
       var entry = ConsumerGroupDescribeResponse.Member()
-      (entry.memberId, entry.memberEpoch, entry.memberType) = (id, member.progress.epoch, member.classic == nil ? 1 : 0)
-      (entry.instanceId, entry.rackId) = (subscription.instanceId, subscription.rackId)
-      (entry.clientId, entry.clientHost) = (subscription.clientId, subscription.clientHost)
+      entry.memberId = id
+      entry.memberEpoch = member.progress.epoch
+      entry.memberType = member.classic == nil ? 1 : 0
+      entry.instanceId = subscription.instanceId
+      entry.rackId = subscription.rackId
+      entry.clientId = subscription.clientId
+      entry.clientHost = subscription.clientHost
       entry.subscribedTopicNames = subscription.subscribedTopicNames
       entry.subscribedTopicRegex = subscription.subscribedTopicRegex
       entry.assignment.topicPartitions = described(member.progress.assigned.keys)
@@ -67,7 +73,9 @@ extension GroupShard {
   {
     partitions.byTopicID { id, indexes in
       var row = ConsumerGroupDescribeResponse.TopicPartitions()
-      (row.topicId, row.topicName, row.partitions) = (id, facts.name(of: id) ?? "", indexes)
+      row.topicId = id
+      row.topicName = facts.name(of: id) ?? ""
+      row.partitions = indexes
       return row
     }.filter { !$0.topicName.isEmpty }
   }

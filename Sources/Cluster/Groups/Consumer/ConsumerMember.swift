@@ -60,7 +60,8 @@ extension ConsumerMember.Progress {
       next.state = .unrevoked
       return next
     }
-    (next.state, next.revoking) = (.stable, [:])
+    next.state = .stable
+    next.revoking = [:]
     if epoch != targetEpoch { (next.previousEpoch, next.epoch) = (epoch, targetEpoch) }
     for partition in target where assigned[partition] == nil {
       var isUnreleased = revoking[partition] == nil && isOwned(partition)
@@ -79,7 +80,10 @@ extension ConsumerGroupMemberMetadataValue {
   /// That of a member which has said nothing yet. The schema's defaults are empty texts instead.
   static let blank: Self = {
     var value = Self()
-    (value.instanceId, value.rackId, value.serverAssignor, value.classicMemberMetadata) = (nil, nil, nil, nil)
+    value.instanceId = nil
+    value.rackId = nil
+    value.serverAssignor = nil
+    value.classicMemberMetadata = nil
     return value
   }()
 

@@ -75,14 +75,16 @@ extension Revision {
   private func change(for matched: MatchedTopics) -> ConsumerChange? {
     guard group.matches[matched.expression]?.topics != matched.topics else { return nil }
     var value = ConsumerGroupRegularExpressionValue()
-    (value.topics, value.timestamp) = (matched.topics, time.wallClockMs)
+    value.topics = matched.topics
+    value.timestamp = time.wallClockMs
     return .matches(expression: matched.expression, value)
   }
 
   /// Takes the member's next step, and tells it the result. Call it after `retarget`.
   mutating func respond(to admitted: Admitted, pace: HeartbeatPace) -> ConsumerGroupHeartbeatResponse {
     var response = ConsumerGroupHeartbeatResponse()
-    (response.memberId, response.memberEpoch) = (admitted.memberID, admitted.epoch)
+    response.memberId = admitted.memberID
+    response.memberEpoch = admitted.epoch
     guard admitted.epoch >= 0 else { return response }
     // A later request of this revision may have ended its membership.
     guard let before = group.members[admitted.memberID]?.progress, before.epoch >= 0 || admitted.epoch == 0 else {
@@ -96,7 +98,8 @@ extension Revision {
       var assignment = ConsumerGroupHeartbeatResponse.Assignment()
       assignment.topicPartitions = after.assigned.keys.byTopicID { id, indexes in
         var row = ConsumerGroupHeartbeatResponse.TopicPartitions()
-        (row.topicId, row.partitions) = (id, indexes)
+        row.topicId = id
+        row.partitions = indexes
         return row
       }
       response.assignment = assignment
@@ -128,7 +131,9 @@ extension ConsumerGroupMemberMetadataValue {
     subscribedTopicRegex = request.subscribedTopicRegex ?? subscribedTopicRegex
     if request.rebalanceTimeoutMs != -1 { rebalanceTimeoutMs = request.rebalanceTimeoutMs }
     if let names = request.subscribedTopicNames { subscribedTopicNames = Set(names).sorted() }
-    (clientId, clientHost, classicMemberMetadata) = (context.clientID, context.clientHost, nil)
+    clientId = context.clientID
+    clientHost = context.clientHost
+    classicMemberMetadata = nil
   }
 }
 

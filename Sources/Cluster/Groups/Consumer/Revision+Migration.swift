@@ -62,7 +62,8 @@ extension Revision {
     else { return }
     // It has no leader. That tells each coordinator which reads this record to rebalance the group.
     var value = GroupMetadataValue.newGroup(at: time)
-    (value.protocolType, value.protocol) = (ClassicGroup.consumerProtocolType, name)
+    value.protocolType = ClassicGroup.consumerProtocolType
+    value.protocol = name
     // The members do not know the group's newest epoch. With their own, they can commit before they join again.
     value.generation = group.members.values.reduce(0) { max($0, $1.progress.epoch) }
     value.members = group.members.sorted { $0.key < $1.key }.map { id, member in
@@ -98,8 +99,10 @@ extension Revision {
     reconcile(member.id, owned: partitions(wish.ownedPartitions))
     // There is no leader, so no member assigns partitions.
     var response = JoinGroupResponse()
-    (response.memberId, response.generationId) = (member.id, group.members[member.id]?.progress.epoch ?? 0)
-    (response.protocolType, response.protocolName) = (protocolType, preferred.name)
+    response.memberId = member.id
+    response.generationId = group.members[member.id]?.progress.epoch ?? 0
+    response.protocolType = protocolType
+    response.protocolName = preferred.name
     return response
   }
 
@@ -141,7 +144,8 @@ extension ConsumerMember {
     var value = ConsumerProtocolAssignment()
     value.assignedPartitions = progress.assigned.keys.byTopicID { id, indexes in
       var row = ConsumerProtocolAssignment.TopicPartition()
-      (row.topic, row.partitions) = (facts.name(of: id) ?? "", indexes)
+      row.topic = facts.name(of: id) ?? ""
+      row.partitions = indexes
       return row
     }.filter { !$0.topic.isEmpty }
     let wanted = leadingInt16(classic?.supportedProtocols.first?.metadata ?? []) ?? 0
@@ -153,14 +157,18 @@ extension ConsumerMember {
 extension ConsumerGroupMemberMetadataValue {
   fileprivate init(_ member: GroupMember, _ wish: ConsumerProtocolSubscription) {
     self = .blank
-    (instanceId, clientId, clientHost) = (member.instanceID, member.clientID, member.clientHost)
-    (rackId, rebalanceTimeoutMs) = (wish.rackId, member.rebalanceTimeoutMs)
+    instanceId = member.instanceID
+    clientId = member.clientID
+    clientHost = member.clientHost
+    rackId = wish.rackId
+    rebalanceTimeoutMs = member.rebalanceTimeoutMs
     subscribedTopicNames = Set(wish.topics).sorted()
     var classic = ClassicMemberMetadata()
     classic.sessionTimeoutMs = member.sessionTimeoutMs
     classic.supportedProtocols = member.protocols.map { own in
       var entry = ClassicProtocol()
-      (entry.name, entry.metadata) = (own.name, own.metadata)
+      entry.name = own.name
+      entry.metadata = own.metadata
       return entry
     }
     classicMemberMetadata = classic

@@ -22,8 +22,13 @@ struct Revision {
   private let offsetBytes: Int
 
   init(of whole: Group, in shard: borrowing GroupShard, at time: Moment) {
-    (id, group, offsetBytes) = (whole.id, whole.consumer ?? ConsumerGroup(), whole.offsets.heldBytes)
-    (facts, configuration, budget, self.time) = (shard.facts, shard.configuration, shard.budget, time)
+    id = whole.id
+    group = whole.consumer ?? ConsumerGroup()
+    offsetBytes = whole.offsets.heldBytes
+    facts = shard.facts
+    configuration = shard.configuration
+    budget = shard.budget
+    self.time = time
     if !whole.isKnown { budget.room = budget.roomForNewGroups }
   }
 
@@ -79,7 +84,8 @@ struct Revision {
     write(.target(member: memberID, old.target))
     // The new member takes over the partitions, without a rebalance.
     var progress = old.progress
-    (progress.epoch, progress.previousEpoch) = (0, 0)
+    progress.epoch = 0
+    progress.previousEpoch = 0
     write(.progress(member: memberID, progress))
   }
 
@@ -112,7 +118,8 @@ struct Revision {
 
   mutating func writeTargetEpoch() {
     var value = ConsumerGroupTargetAssignmentMetadataValue()
-    (value.assignmentEpoch, value.assignmentTimestamp) = (group.epoch, time.wallClockMs)
+    value.assignmentEpoch = group.epoch
+    value.assignmentTimestamp = time.wallClockMs
     write(.targetEpoch(value))
   }
 

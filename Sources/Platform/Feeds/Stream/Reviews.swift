@@ -11,7 +11,9 @@ package final class Reviews {
     fileprivate var isReplayed: Bool
 
     package init(_ entry: StreamEntry) {
-      (partition, next, isReplayed) = (entry.partition, entry.next, entry.isReplayed)
+      partition = entry.partition
+      next = entry.next
+      isReplayed = entry.isReplayed
     }
   }
 

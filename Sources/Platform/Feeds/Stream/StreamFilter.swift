@@ -32,7 +32,8 @@ package struct StreamFilter: Equatable {
   package mutating func inform(_ stored: Stored, _ ring: inout EventRing, _ partitions: PartitionNumbers) -> Bool {
     let known = StreamPosition(stored.progress, partitions)
     guard ring.continues(known) else { return false }
-    (subscriber.viewer, names) = (stored.viewer, stored.names)
+    subscriber.viewer = stored.viewer
+    names = stored.names
     for number in (ring.number(after: known) ?? ring.first)..<ring.end where ring.isNew(number, to: known) { learn(from: ring[number]) }
     return true
   }

@@ -67,7 +67,9 @@ struct ProbeCore {
   }
 
   mutating func stored(at place: LogPlace) {
-    (sentAt, failure, isStandby) = (nil, nil, false)
+    sentAt = nil
+    failure = nil
+    isStandby = false
     dueAt = seconds + Self.interval
     turn += 1
     for sink in Sink.allCases {
@@ -81,7 +83,9 @@ struct ProbeCore {
 
   /// The next tick tries the same partition again.
   mutating func failed(_ reason: String, isStandby: Bool = false) {
-    (sentAt, failure, self.isStandby) = (nil, reason, isStandby)
+    sentAt = nil
+    failure = reason
+    self.isStandby = isStandby
   }
 
   /// - Parameters:

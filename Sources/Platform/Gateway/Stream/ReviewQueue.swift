@@ -36,7 +36,8 @@ final class ReviewQueue: @unchecked Sendable {
   }
 
   private func ask() {
-    let (now, before) = (EventLoop.wallClockMilliseconds, deadlines)
+    let now = EventLoop.wallClockMilliseconds
+    let before = deadlines
     deadlines = [:]
     let entries = doubts().filter { entry in
       let key = Reviews.Key(entry)

@@ -15,7 +15,8 @@ struct StreamMark: Equatable, Sendable {
   private let check: String
 
   init(offset: Int64, position: StreamPosition) {
-    (self.offset, self.position) = (offset, position)
+    self.offset = offset
+    self.position = position
     var hash = ContentHash()
     for next in position.next { hash.add(UInt64(bitPattern: next)) }
     check = String(UInt32(truncatingIfNeeded: hash.value ^ hash.value >> 32), radix: 16)
@@ -32,7 +33,9 @@ struct StreamMark: Equatable, Sendable {
   /// Nil if the id would be too long. For each partition that differs, it has the distance from the one before and the
   /// difference, in Elias's gamma code, which has few bits for small numbers.
   func id(of other: StreamPosition) -> String? {
-    var (bytes, free, last) = ([UInt8](), 0, -1)
+    var bytes = [UInt8]()
+    var free = 0
+    var last = -1
     func append(_ number: UInt64) {
       for place in (0..<2 * (64 - number.leadingZeroBitCount) - 1).reversed() {
         if free == 0 { bytes.append(0) }
@@ -67,7 +70,8 @@ struct StreamMark: Equatable, Sendable {
       defer { bits = bits[(one + zeros + 1)...] }
       return bits[one...one + zeros].reduce(0) { $0 << 1 | Int64($1) }
     }
-    var (found, partition) = (position, -1)
+    var found = position
+    var partition = -1
     while bits.contains(1) {
       guard let distance = number(), distance < found.next.count - partition, let code = number() else { return nil }
       partition += Int(distance)

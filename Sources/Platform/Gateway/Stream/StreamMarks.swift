@@ -41,7 +41,10 @@ final class StreamMarks: @unchecked Sendable {
   private var reading: [Int64: [(String, (Reading) -> Void)]] = [:]
 
   init(_ loop: EventLoop, _ producer: GatewayProducer, bootstrapServers: String, _ partitions: PartitionNumbers) {
-    (self.loop, self.producer, self.bootstrapServers, self.partitions) = (loop, producer, bootstrapServers, partitions)
+    self.loop = loop
+    self.producer = producer
+    self.bootstrapServers = bootstrapServers
+    self.partitions = partitions
   }
 
   /// After `pending`, ask again when `take` has returned true.

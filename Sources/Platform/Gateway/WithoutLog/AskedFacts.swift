@@ -65,7 +65,11 @@ final class AskedFacts {
     _ loop: EventLoop, _ reader: SocialReader, _ counts: PartitionCounts, patience: Patience = Patience(),
     isComplete: @escaping Completeness
   ) {
-    (self.loop, self.reader, self.counts, self.patience, self.isComplete) = (loop, reader, counts, patience, isComplete)
+    self.loop = loop
+    self.reader = reader
+    self.counts = counts
+    self.patience = patience
+    self.isComplete = isComplete
   }
 
   func close() {

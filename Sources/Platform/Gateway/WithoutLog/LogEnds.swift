@@ -30,13 +30,15 @@ struct LogEnds: Sendable {
   /// Transaction markers and aborted records have offsets that no results reach. So where results have stood before a
   /// partition's end for a second, this looks once at what is there. Runs until its task is cancelled.
   func findBlanks() async {
-    var (before, judged) = (Set<LogPlace>(), [LogPlace: Int64]())
+    var before = Set<LogPlace>()
+    var judged = [LogPlace: Int64]()
     await repeating(every: .seconds(1)) { log in
       let ends = await log.ends()
       let behind = await WorkerThread.run { places(before: ends) }
       judged = judged.filter { behind.contains($0.key) }
       for place in behind.intersection(before) {
-        let (from, end) = (judged[place] ?? place.offset, ends[place.partition.partition] ?? 0)
+        let from = judged[place] ?? place.offset
+        let end = ends[place.partition.partition] ?? 0
         guard from < end, let blank = try? await Self.blank(from..<end, of: place.partition.partition, &log) else {
           continue
         }
@@ -63,7 +65,8 @@ struct LogEnds: Sendable {
   private static func blank(_ offsets: Range<Int64>, of partition: Int32, _ log: inout TopicReader) async throws
     -> (end: Int64, endsAtRecord: Bool)
   {
-    var (next, hasRecord) = (offsets.lowerBound, false)
+    var next = offsets.lowerBound
+    var hasRecord = false
     while next < offsets.upperBound, !hasRecord {
       // A broker always sends one whole batch.
       let end = try await log.read(partition, from: next, maxBytes: 1).records(at: next..<offsets.upperBound) { _, _ in

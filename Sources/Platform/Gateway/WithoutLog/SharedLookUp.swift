@@ -27,7 +27,9 @@ final class SharedLookUp<Key: Sendable, Found: Sendable>: @unchecked Sendable {
   private lazy var deadline = loop.timer { [unowned self] in giveUp() }
 
   init(_ loop: EventLoop, patience: TimeSpan, query: @escaping ([Key]) -> Query) {
-    (self.loop, self.patience, self.query) = (loop, patience, query)
+    self.loop = loop
+    self.patience = patience
+    self.query = query
   }
 
   func close() { deadline.close() }
@@ -42,7 +44,9 @@ final class SharedLookUp<Key: Sendable, Found: Sendable>: @unchecked Sendable {
   private func runNext() {
     guard case .idle = state, !waiting.isEmpty else { return }
     let query = query(keys)
-    (state, keys, waiting) = (.running(for: waiting), [], [])
+    state = .running(for: waiting)
+    keys = []
+    waiting = []
     deadline.start(after: patience)
     loop.offload(query) { [self] found in
       if case .running(let group) = state {
@@ -56,7 +60,9 @@ final class SharedLookUp<Key: Sendable, Found: Sendable>: @unchecked Sendable {
   private func giveUp() {
     guard case .running(let group) = state else { return }
     let all = group + waiting
-    (state, keys, waiting) = (.overdue, [], [])
+    state = .overdue
+    keys = []
+    waiting = []
     for done in all { done(nil) }
   }
 }

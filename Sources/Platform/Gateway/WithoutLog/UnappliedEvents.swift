@@ -25,7 +25,8 @@ struct UnappliedEvents {
   }
 
   private mutating func keep(_ rest: [(event: Event, arrival: Int64, place: LogPlace)]) {
-    (events, gone) = ([], [])
+    events = []
+    gone = []
     writeGuard.forgetRecent()
     for (event, arrival, place) in rest { add(event, arrival: arrival, at: place) }
   }

@@ -181,7 +181,8 @@ final class Conversion {
 
   /// Nil if it has not been imported so far. Throws if it is hidden.
   private func post(_ reference: Draft.Reference, for draft: Draft) throws -> PostID? {
-    let (id, kind) = (reference.id, reference.kind)
+    let id = reference.id
+    let kind = reference.kind
     var hidden: Mistake {
       Mistake("\(Self.nothing(for: reference)) is imported, because it is hidden", isHidden: true)
     }

@@ -34,7 +34,8 @@ struct Draft {
   static func type(named name: String) -> EventType? { types[name] ?? types[name.lowercased()] }
 
   init(_ row: Row, in file: ImportFile) throws(Mistake) {
-    (self.row, isJSON) = (row, file.isJSON)
+    self.row = row
+    isJSON = file.isJSON
     let given = file.columns.givenType
     guard let named = row.type else {
       throw Mistake(
@@ -143,7 +144,8 @@ struct Draft {
   /// The same row always gets the same id, so a second import changes nothing. `milliseconds` is nil without a time.
   func id(at milliseconds: Int64?) -> EventID {
     if let id = row[.id].flatMap({ EventID($0) }), id.milliseconds == milliseconds ?? id.milliseconds { return id }
-    var (first, second) = (ContentHash(), ContentHash())
+    var first = ContentHash()
+    var second = ContentHash()
     second.add(1)
     for part in [type.rawValue, user.description, own?.id, about?.id, target, own == nil ? hashedText : nil] {
       first.add((part ?? "").utf8)

@@ -15,7 +15,8 @@ struct PlatformDeletions {
       case .post(let post): try file.run("INSERT OR IGNORE INTO gone_post VALUES (?)", post.description)
       }
     }
-    (hasAccounts, hasPosts) = (try file.has("SELECT 1 FROM gone"), try file.has("SELECT 1 FROM gone_post"))
+    hasAccounts = try file.has("SELECT 1 FROM gone")
+    hasPosts = try file.has("SELECT 1 FROM gone_post")
   }
 
   func has(_ user: UserID) throws -> Bool {

@@ -16,7 +16,8 @@ struct ProfileParts {
   private let lacksNames: Bool
 
   init(_ ledger: Ledger) throws {
-    (file, isRepeated) = (ledger.file, try ledger.knows("imported"))
+    file = ledger.file
+    isRepeated = try ledger.knows("imported")
     lacksNames = try ledger.file.lacksUnnamedPosts || ledger.knows("inherited")
   }
 

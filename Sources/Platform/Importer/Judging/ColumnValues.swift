@@ -87,7 +87,8 @@ struct ColumnValues {
     let others = values.filter { !guess.contains($0) }
     let isAny = hasMore || others.contains(where: Vocabulary.looksLikeTime)
     let rival = guess == unset(rows: rows) && isAny ? ["*"] : Array(others.prefix(1))
-    let (kept, keptByRival) = (count(of: guess, rows: rows), count(of: rival, rows: rows))
+    let kept = count(of: guess, rows: rows)
+    let keptByRival = count(of: rival, rows: rows)
     if keptByRival > kept { return kept == 0 ? [rival] : [rival, guess] }
     return isFlag && keptByRival > 0 ? [guess, rival] : [guess]
   }

@@ -186,7 +186,8 @@ struct FileSurvey {
     var offers = values.offers(column, type, rows: rows)
     var danger = type == .like ? "some rows are no likes" : "some \(type.rowName)s are hidden"
     if let (id, meant) = columns.reference(describedBy: column, type), let value = values.table(of: meant) {
-      (offers, danger) = ([[value]], "\(Mistake.quoted(id.name)) is not always a \(meant.rowName)")
+      offers = [[value]]
+      danger = "\(Mistake.quoted(id.name)) is not always a \(meant.rowName)"
     }
     guard !offers.isEmpty else { return nil }
     var choices = offers.map {

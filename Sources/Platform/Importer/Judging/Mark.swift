@@ -19,7 +19,8 @@ struct Mark {
 
   /// Nil if the field does not hide its row.
   init?(_ field: Field, of type: EventType) {
-    (column, value) = (field.column, Row.trimmed(field.value))
+    column = field.column
+    value = Row.trimmed(field.value)
     if type == .post, column.schedules, Vocabulary.looksLikeTime(value), column.isInTheFuture(value) {
       weight = .doubtful
     } else if type.publishes, let values = column.publicValues(for: type) {

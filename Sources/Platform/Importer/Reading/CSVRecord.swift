@@ -30,7 +30,8 @@ enum CSVRecord {
   static func read(_ text: UnsafeBufferPointer<UInt8>, separator: UInt8, _ dialect: Dialect, isEnd: Bool) -> CSVRecord {
     var cells: [Cell] = []
     cells.reserveCapacity(8)
-    var (end, cell) = (0, Cell())
+    var end = 0
+    var cell = Cell()
     let hasEscapes = dialect.hasEscapes
 
     /// Adds the bytes up to the next of these two that no backslash protects.
@@ -55,14 +56,16 @@ enum CSVRecord {
 
     while true {
       if dialect.hasQuotes, let first = text[end...].firstIndex(where: { $0 != 0x20 }), text[first] == quote {
-        (end, cell.isQuoted) = (first + 1, true)
+        end = first + 1
+        cell.isQuoted = true
         while true {
           copy(until: quote, or: quote)
           guard end < text.count else { return .incomplete }
           end += 1
           guard end < text.count, text[end] == quote else { break }
           cell.bytes.append(quote)
-          (end, cell.isIrregular) = (end + 1, hasEscapes)
+          end = end + 1
+          cell.isIrregular = hasEscapes
         }
         end = text[end...].firstIndex { $0 != 0x20 && $0 != 0x0d } ?? text.count
         guard end == text.count || text[end] == separator || text[end] == 0x0a else { return .wrongQuotes }
@@ -74,7 +77,8 @@ enum CSVRecord {
       cells.append(cell)
       if end == text.count { return isEnd ? .whole(cells, count: end) : .incomplete }
       if text[end] == 0x0a { return .whole(cells, count: end + 1) }
-      (end, cell) = (end + 1, Cell())
+      end = end + 1
+      cell = Cell()
     }
   }
 }

@@ -98,9 +98,11 @@ struct CSVRows: RowSplitter {
       guard Set(contents.map { [$0.column.rawValue, $0.rank] }).count == contents.count else {
         throw Mistake("the header in line \(line) has a name twice. Rename or remove one of these columns")
       }
-      (self.separator, header) = (separator, cells)
+      self.separator = separator
+      header = cells
       columns = names.enumerated().map { known.named($1.isEmpty ? "column \($0 + 1)" : $1) }
-      (evidence.hasTabs, evidence.hasQuotedHeader) = (separator == 0x09, cells.contains(where: \.isQuoted))
+      evidence.hasTabs = separator == 0x09
+      evidence.hasQuotedHeader = cells.contains(where: \.isQuoted)
       return
     }
   }

@@ -31,7 +31,11 @@ final class FileColumn {
   init(_ name: String, index: Int, place: (column: Column, rank: Int)?, isInner: Bool, _ options: ImportOptions) {
     let key = ColumnNames.plain(name)
     let rules = options.publicValues.filter { $0.column == key }
-    (self.name, self.index, self.key, self.isInner, self.rules) = (name, index, key, isInner, rules)
+    self.name = name
+    self.index = index
+    self.key = key
+    self.isInner = isInner
+    self.rules = rules
     self.place = place?.column == .type && !rules.isEmpty ? nil : place
     self.options = options
     isIgnored = options.names.isIgnored(name)

@@ -17,7 +17,8 @@ struct JSONRows: RowSplitter {
 
   /// Nil if the text does not begin like JSON.
   init?(ifItFits start: [UInt8], _ columns: FileColumns, hasEscapes: Bool) {
-    (self.columns, self.hasEscapes) = (columns, hasEscapes)
+    self.columns = columns
+    self.hasEscapes = hasEscapes
     evidence.isJSON = true
     let lines = start.prefix(4096).split(separator: 0x0a).map { $0.filter { $0 > 0x20 } }.filter { !$0.isEmpty }
     guard let first = lines.first else { return nil }

@@ -16,7 +16,8 @@ struct Layout {
 
   /// Nil if the file is empty.
   init?(of source: ImportSource, _ options: ImportOptions) throws {
-    var (file, signs) = (SavedFile(source, returns: .stay), Signs())
+    var file = SavedFile(source, returns: .stay)
+    var signs = Signs()
     while !file.isAtEnd {
       try file.advance()
       signs.add(file.text)
@@ -48,10 +49,12 @@ struct Layout {
       readers.removeAll { $0.evidence.faults > 2 * fewest + Self.hopelessFaults }
     }
     let fitting = Dialect.fitting(readers.map { ($0.layout.dialect, $0.evidence) })
-    (dialect, rivals) = (fitting.first ?? .csv, Array(fitting.dropFirst()))
+    dialect = fitting.first ?? .csv
+    rivals = Array(fitting.dropFirst())
     // It is valid JSON both as it is and with half of its backslashes.
     if start.evidence.isJSON, readers.count(where: { $0.evidence.faults == 0 }) == 2 {
-      (dialect, rivals) = (.csv, [.text])
+      dialect = .csv
+      rivals = [.text]
     }
   }
 }

@@ -43,7 +43,8 @@ final class RowReader {
   private var brokenRows = 0
 
   init(_ source: ImportSource, _ columns: FileColumns, _ layout: Layout) {
-    (self.columns, self.layout) = (columns, layout)
+    self.columns = columns
+    self.layout = layout
     file = SavedFile(source, returns: layout.returns)
   }
 

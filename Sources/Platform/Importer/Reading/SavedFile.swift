@@ -33,7 +33,8 @@ struct SavedFile {
     repeat {
       let piece = try source.read(offset)
       raw += piece
-      (offset, isAtEnd) = (offset + piece.count, piece.isEmpty)
+      offset = offset + piece.count
+      isAtEnd = piece.isEmpty
     } while offset < Self.sampleBytes && !isAtEnd
     if isFirst { encoding = try Self.encoding(of: raw) }
     append(decoded())

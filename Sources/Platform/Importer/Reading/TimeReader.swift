@@ -43,7 +43,9 @@ struct TimeReader {
   /// `zone` is for times that name none. Nil if there is no such zone.
   init?(zone: String, order: DateOrder?) {
     guard let local = ZoneCalendar(zone: zone), let utc = ZoneCalendar(zone: "UTC") else { return nil }
-    (self.local, self.utc, self.order) = (local, utc, order)
+    self.local = local
+    self.utc = utc
+    self.order = order
   }
 
   /// Call it after the whole file was read. If its dates have shown one order, that now holds for the others.
@@ -121,7 +123,8 @@ struct TimeReader {
     guard numbers.count == (month == nil ? 3 : 2), let last = numbers.last else { throw .unreadable }
     if numbers[0].digits == 4 { return (numbers[0].value, month ?? numbers[1].value, last.value) }
     let year = last.digits > 2 ? last.value : last.value + (last.value < 70 ? 2000 : 1900)
-    let (first, second) = (numbers[0].value, numbers[1].value)
+    let first = numbers[0].value
+    let second = numbers[1].value
     if let month { return (year, month, first) }
     let own: DateOrder? = first > 12 ? .dayFirst : second > 12 ? .monthFirst : nil
     if let own, min(first, second) <= 12 { shown.insert(own) }
@@ -178,7 +181,8 @@ struct TimeReader {
         var (value, digits): (Int64, Int) = (0, 0)
         while let byte = rest.first, (48...57).contains(byte) {
           guard value < .max / 10 - 1 else { throw .unreadable }
-          (value, digits) = (value * 10 + Int64(byte - 48), digits + 1)
+          value = value * 10 + Int64(byte - 48)
+          digits = digits + 1
           rest.removeFirst()
         }
         tokens.append(.number(value, digits: digits))
@@ -238,7 +242,8 @@ struct TimeReader {
     if half("p") { hour = hour % 12 + 12 } else if half("a") { hour %= 12 }
     var offset: Int64?
     if case .word(let name) = rest.first, let hours = zones[name] {
-      (offset, rest) = (hours * 3_600_000, rest.dropFirst())
+      offset = hours * 3_600_000
+      rest = rest.dropFirst()
     }
     let direction: Int64 = rest.first == .sign(UInt8(ascii: "-")) ? -1 : 1
     if let (value, digits) = number(after: "+") ?? number(after: "-") {

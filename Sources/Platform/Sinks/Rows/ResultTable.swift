@@ -52,7 +52,8 @@ package struct ResultTable: Sendable {
     _ name: String, _ columns: KeyValuePairs<String, Content>, optional: Set<String> = [], key: String?,
     postgresKey: String? = nil, owner: Owner = .account, fillFactor: Int = 100, postgresRemoval: String? = nil
   ) {
-    var (sqlite, postgres) = ("", "")
+    var sqlite = ""
+    var postgres = ""
     for (column, content) in columns {
       let constraint = optional.contains(column) ? "" : " NOT NULL"
       sqlite += "\(column) \(content.types.sqlite)\(constraint), "

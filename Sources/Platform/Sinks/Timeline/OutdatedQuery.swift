@@ -14,7 +14,9 @@ private struct Utterance {
     self.record = record
     switch RecordCheck.content(of: record, in: partition, counts) {
     case .event(let event):
-      (self.event, user, posts) = (event, event.user, Precedence.post(of: event).map { [$0] } ?? [])
+      self.event = event
+      user = event.user
+      posts = Precedence.post(of: event).map { [$0] } ?? []
     case .stub: return nil
     case .aside, .unknown:
       guard let subjects = Blank.subjects(of: record.value, key: nil) else { return nil }
@@ -77,7 +79,8 @@ extension TimelineView {
       "SELECT stamp, text, attachments FROM amend_row WHERE user = ?1 AND id = ?2 AND text IS NOT NULL", each: texts,
       { [$0.post.author, $0.post.id] },
       read: { written, row in
-        let (edit, attachments) = (Amendment(row), utterances[written.place].event?.attachments)
+        let edit = Amendment(row)
+        let attachments = utterances[written.place].event?.attachments
         let hasOthers = attachments.flatMap { own in edit.attachments.map { !$0.utf8.elementsEqual(own) } } ?? false
         return edit.text != written.text || hasOthers ? (written.place, edit.stamp) : nil
       })

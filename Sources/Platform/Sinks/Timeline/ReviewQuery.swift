@@ -79,7 +79,8 @@ extension TimelineView {
   }
 
   private func revisions(of subjects: Set<Bond.Target>) throws(DatabaseError) -> [Bond.Target: Revision] {
-    var (posts, users) = ([PostID](), [UserID]())
+    var posts = [PostID]()
+    var users = [UserID]()
     for case .post(let post) in subjects { posts.append(post) }
     for case .user(let user) in subjects { users.append(user) }
     var found: [Bond.Target: Revision] = [:]

@@ -34,7 +34,8 @@ extension TimelineView {
 
   /// The numbers of a user's posts, and of all stored follows of the user, without those that sanctions hide.
   package func counts(of user: UserID) throws(DatabaseError) -> (posts: Int64, followers: Int64) {
-    var (posts, followers) = (Int64(0), Int64(0))
+    var posts = Int64(0)
+    var followers = Int64(0)
     let written = """
       SELECT count(*) FROM post INDEXED BY post_shown WHERE user = ?1 AND kind <> \(post: .comment) AND kind = \(post: .post)
       UNION ALL SELECT -count(*) FROM sanction s WHERE user = ?1 AND kind = \(target: .post) AND holds = 1

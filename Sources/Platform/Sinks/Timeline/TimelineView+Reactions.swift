@@ -125,7 +125,8 @@ extension TimelineView {
       "SELECT n FROM tally WHERE target = ?1 AND kind = \(tally: .shares)", each: posts, { [$0] },
       read: { ($0, $1.integer(0)) })
     // Go through the shorter list: the shares or the people.
-    var (rarely, often) = ([[any QueryValue]](), [[any QueryValue]]())
+    var rarely = [[any QueryValue]]()
+    var often = [[any QueryValue]]()
     for (post, count) in Dictionary(sharers, uniquingKeysWith: +) {
       if count <= people.count {
         rarely.append([post, start])

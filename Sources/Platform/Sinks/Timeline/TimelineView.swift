@@ -44,7 +44,8 @@ package struct TimelineView {
       post.appID = row.optionalText(5)
       post.isShare = row.integer(0) == TimelineTables.PostKind.share.rawValue
       let sanctions = post.post.author == pardoned ? 0 : row.integer(7)
-      (post.isTakenDown, post.isSuspended) = (sanctions & 1 != 0, sanctions & 2 != 0)
+      post.isTakenDown = sanctions & 1 != 0
+      post.isSuspended = sanctions & 2 != 0
       post.isAuthorLocked = !row.isNull(8)
       if let name = row.optionalText(9) { post.repliers = Repliers(rawValue: name) ?? .nobody }
       found[post.post] = post
@@ -99,7 +100,8 @@ package struct TimelineView {
     }
     // Most people have nothing on a page, so only a few entries of each are read at first. These show how far back
     // the page can reach, and who may have more on it.
-    let (few, beginning) = (count / max(1, people.count) + 1, EventID(atLeast: 0))
+    let few = count / max(1, people.count) + 1
+    let beginning = EventID(atLeast: 0)
     let first = try read(people.map { PostID(author: $0, id: before) }, from: beginning, count: few).sorted(by: >)
     let newest = first.prefix(count)
     let floor = newest.count == count ? first[count - 1].id : beginning

@@ -35,7 +35,9 @@ package struct RecordCheck {
   package var skipped: Set<Int64> = []
 
   package init(sink: Sink, partition: PartitionName, counts: PartitionCounts) {
-    (self.sink, self.partition, self.counts) = (sink, partition, counts)
+    self.sink = sink
+    self.partition = partition
+    self.counts = counts
   }
 
   package func check(_ record: LogRecord) -> Finding {
