@@ -6,6 +6,8 @@ import urllib.request
 
 import pytest
 
+from support.cluster import Cluster
+from support.kafka_tools import KafkaTools
 from support.ports import free_port
 from support.waiting import until
 
@@ -21,6 +23,15 @@ WORKER = {
     "heartbeat.interval.ms": 1000,
     "scheduled.rebalance.max.delay.ms": 1000,
 }
+
+
+@pytest.fixture(scope="module", autouse=True)
+def first_transaction_version(cluster: Cluster, kafka_tools: KafkaTools) -> None:
+    """Java's producer looks for unsent batches before it takes the lock under which it chooses EndTxn. Connect
+    commits right after it has written its offsets, so they can miss their transaction. With version 1,
+    AddPartitionsToTxn comes first, and the producer looks again."""
+    words = ("downgrade", "--feature", "transaction.version=1")
+    kafka_tools.run("kafka-features", "--bootstrap-server", cluster.bootstrap, *words)
 
 
 def started(folder, script, settings, **environment):
