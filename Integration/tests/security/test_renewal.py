@@ -128,9 +128,11 @@ class Site:
             lines += ["sasl.mechanism=OAUTHBEARER", f"sasl.oauthbearer.token.endpoint.url={self.provider.url}/token"]
             lines += ["sasl.oauthbearer.client.credentials.client.id=app"]
             lines += [f"sasl.oauthbearer.client.credentials.client.secret={self.client_secret}"]
-        file = self.folder / f"{login}.properties"
-        file.write_text("\n".join(lines))
-        return file
+        # As in Kubernetes, each version is a new file behind a link.
+        file, version, link = (self.folder / name for name in (f"{login}.properties", next(NAMES), next(NAMES)))
+        version.write_text("\n".join(lines))
+        link.symlink_to(version)
+        return link.replace(file)
 
     @contextlib.contextmanager
     def awaiting(self, *events: str) -> Iterator[None]:

@@ -82,7 +82,8 @@ public struct ClusterSecurity: Sendable {
   /// Writes the new password of this process's user into its client file, if that file belongs to a local cluster.
   /// Returns whether it does.
   package static func keep(_ password: String) throws(ClusterError) -> Bool {
-    guard let file = CommandConfig.file, let login = ClientSecurity.ofThisProcess.credentials,
+    guard let named = CommandConfig.file, let file = try? LocalFiles.absolute(named),
+      let login = ClientSecurity.ofThisProcess.credentials,
       let slash = file.lastIndex(of: "/"), case let directory = String(file[..<slash]), file == clientFile(in: directory),
       (try? ClusterDirectory(directory).description()) != nil, let text = LocalFiles.read(file)
     else { return false }

@@ -73,6 +73,7 @@ public enum CommandConfig {
       throw ClusterError(.environment, "\(error)")
     }
     ClientSecurity.ofThisProcess.follow(file)
-    setenv(variable, try LocalFiles.absolute(file), 1)
+    // The links in the path must stay. Kubernetes renews a file by turning one, and deletes its old target.
+    setenv(variable, try file.hasPrefix("/") ? file : LocalFiles.absolute(".") + "/" + file, 1)
   }
 }
