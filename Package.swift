@@ -327,7 +327,7 @@ let host: [Target] = part(
     library("TLS", ["Primitives", "CLibSSL"]),
     library("Signatures", ["COpenSSL"]),
     library("Database", ["CSQLite"]),
-    library("Postgres", ["CPostgres", "Database"]),
+    library("Postgres", ["CPostgres", "Database", "Primitives", "Secrets"]),
     library("ICU", ["CUnicode"]),
     .target(name: "CUnicode", dependencies: ["CICU"]),
     library("ProcessResources", ["BrokerMetrics", "Primitives"]),

@@ -7,6 +7,7 @@ import tempfile
 import time
 
 from support.findings import print_pass
+from support.postgres import Postgres
 from support.tls import Authority
 
 from . import release, steps
@@ -20,7 +21,7 @@ def tell(text: str) -> None:
     print(f"test-kubernetes: {text}", file=sys.stderr, flush=True)
 
 
-def try_chart(folder: pathlib.Path) -> list[tuple[str, str]]:
+def try_chart(folder: pathlib.Path, database: Postgres) -> list[tuple[str, str]]:
     first, second = Authority(folder, "first"), Authority(folder, "second")
     # The clients outside read their authorities only once.
     trusted = folder / "trusted.pem"
@@ -31,7 +32,7 @@ def try_chart(folder: pathlib.Path) -> list[tuple[str, str]]:
     steps.wait_for_verdict()
     load, rows = Load(trusted), []
     load.take_longest_pause()
-    for name, is_planned, step in steps.all_steps(second):
+    for name, is_planned, step in steps.all_steps(second, database):
         tell(name)
         began = time.monotonic()
         step()
@@ -47,9 +48,9 @@ def try_chart(folder: pathlib.Path) -> list[tuple[str, str]]:
 def main() -> int:
     release.create_namespace()
     release.create_volumes(6)
-    with tempfile.TemporaryDirectory() as folder, contextlib.closing(release.create_database()):
+    with tempfile.TemporaryDirectory() as folder, contextlib.closing(release.create_database()) as database:
         try:
-            rows = try_chart(pathlib.Path(folder))
+            rows = try_chart(pathlib.Path(folder), database)
         except AssertionError as failure:
             print(release.describe_trouble(), file=sys.stderr)
             print(f"FAIL: {failure}")

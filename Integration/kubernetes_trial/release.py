@@ -1,5 +1,6 @@
 """A release of the chart, and what a company's Kubernetes would have around it."""
 
+import contextlib
 import json
 import pathlib
 import subprocess
@@ -127,19 +128,30 @@ def issue_certificate(authority: Authority) -> None:
     kubectl("apply", "--filename", "-", given=kubectl("create", *words, "--dry-run=client", "--output=json"))
 
 
+def change_secret(name: str, key: str, text: str) -> None:
+    kubectl("patch", "secret", name, "--patch", json.dumps({"stringData": {key: text}}))
+
+
+def database_address(password: str) -> str:
+    return f"postgresql://social:{password}@{MACHINE}:{DATABASE_PORT}/social"
+
+
 def create_database() -> Postgres:
     """It runs on the machine, like a managed one beside the cluster."""
     database = Postgres(DATABASE_PORT, settings=f"-F -h {MACHINE}")
     with (database.folder / "data/pg_hba.conf").open("a") as rules:
         rules.write("host all all all scram-sha-256\n")
     database.sql("SELECT pg_reload_conf()")
-    uri = f"postgresql://social:{PASSWORD}@{MACHINE}:{DATABASE_PORT}/social"
-    kubectl("create", "secret", "generic", "database", f"--from-literal=uri={uri}")
+    kubectl("create", "secret", "generic", "database", f"--from-literal=uri={database_address(PASSWORD)}")
     return database
 
 
 def describe_trouble() -> str:
-    """The pods, the last events, and the end of each container's log."""
+    """The pods, the last events, and the end of each log."""
     every = ("--selector", "app.kubernetes.io/name=streamsocial", "--all-containers", "--prefix", "--ignore-errors")
     events = kubectl("get", "events", "--sort-by=.lastTimestamp").splitlines()[-20:]
-    return "\n".join([kubectl("get", "pods"), *events, kubectl("logs", *every, "--tail", 25)])
+    parts = [kubectl("get", "pods"), *events, kubectl("logs", *every, "--tail", 25)]
+    with contextlib.suppress(Refused):
+        files = "tail -n 10 .streamsocial/platform/*.log"
+        parts.append(kubectl("exec", f"deployment/{NAME}-platform", "--", "sh", "-c", files))
+    return "\n".join(parts)

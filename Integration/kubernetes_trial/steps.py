@@ -3,6 +3,7 @@
 import functools
 from collections.abc import Callable
 
+from support.postgres import Postgres
 from support.tls import Authority
 from support.waiting import until
 
@@ -29,13 +30,20 @@ def wait_for_shares(count: int) -> None:
 def wait_for_verdict() -> None:
     service, token = release.address(f"{NAME}-dashboard"), release.secret("dashboard-token")
 
-    def is_healthy() -> bool:
-        try:
-            return bool(ask(service, 8080, "/api/v1/model", token).get("verdict", {}).get("word") == "healthy")
-        except OSError:
-            return False
+    verdict: dict[str, object] = {}
 
-    until(is_healthy, 300, "the dashboard says that all is healthy", every=1)
+    def is_healthy() -> bool:
+        nonlocal verdict
+        try:
+            verdict = ask(service, 8080, "/api/v1/model", token).get("verdict", {})
+        except OSError as error:
+            verdict = {"error": repr(error)}
+        return verdict.get("word") == "healthy"
+
+    try:
+        until(is_healthy, 300, "the dashboard says that all is healthy", every=1)
+    except AssertionError as failure:
+        raise AssertionError(f"{failure}; its verdict: {verdict}") from None
 
 
 def update_all_pods() -> None:
@@ -44,20 +52,27 @@ def update_all_pods() -> None:
     assert not set(before.values()) & set(brokers().values()), "not all pods were replaced"
 
 
-def renew_authority(authority: Authority) -> None:
-    """The brokers restart afterwards, because only new connections show whom a program trusts."""
+def await_file(pod: str, file: str, text: str) -> None:
+    until(lambda: kubectl("exec", pod, "--", "cat", file) == text, 300, f"{pod} has the new {file}", every=3)
+
+
+def renew_secrets(authority: Authority, database: Postgres) -> None:
+    """The brokers restart afterwards, because only new connections show which secrets a program has."""
     clients = release.clients()
-    pods = [*brokers(), *clients]
+    password = "renewed"
     release.issue_certificate(authority)
-
-    def all_have_it() -> bool:
-        file = "/etc/streamsocial/secrets/authority.pem"
-        return all(kubectl("exec", pod, "--", "cat", file) == authority.file.read_text() for pod in pods)
-
-    until(all_have_it, 300, "Kubernetes has brought the new authority into every pod", every=3)
+    release.change_secret(NAME, "node-password", password)
+    release.change_secret("database", "uri", release.database_address(password))
+    for pod in [*brokers(), *clients]:
+        await_file(pod, "/etc/streamsocial/secrets/authority.pem", authority.file.read_text())
+    for pod in brokers():
+        await_file(pod, "/etc/streamsocial/secrets/node-password", password)
+    await_file(f"deployment/{NAME}-platform", "/etc/streamsocial-database/address", release.database_address(password))
+    database.change_password(password)
     kubectl("rollout", "restart", f"statefulset/{NAME}")
     release.wait_for_pods()
     wait_for_verdict()
+    kubectl("exec", f"deployment/{NAME}-platform", "--", "health-check", 8081, "/health/readable")
     assert release.clients() == clients, "the dashboard or the platform has restarted"
 
 
@@ -105,11 +120,11 @@ def delete_all_pods() -> None:
     release.wait_for_pods()
 
 
-def all_steps(next_authority: Authority) -> list[tuple[str, bool, Callable[[], None]]]:
+def all_steps(next_authority: Authority, database: Postgres) -> list[tuple[str, bool, Callable[[], None]]]:
     """Each has its name, and whether it is planned work that should not stop writes."""
     return [
         ("update all pods", True, update_all_pods),
-        ("renew the authority", True, functools.partial(renew_authority, next_authority)),
+        ("renew the authority and passwords", True, functools.partial(renew_secrets, next_authority, database)),
         ("delete a pod with its volume", True, delete_a_pod_with_its_volume),
         ("from 3 brokers to 5", True, functools.partial(scale, 5)),
         ("from 5 to 3", True, functools.partial(scale, 3)),

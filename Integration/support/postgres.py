@@ -54,6 +54,11 @@ class Postgres:
             "psql", "-XAt", "-h", str(self.folder), "-p", str(self.port), "-U", "admin", database, "-c", statement
         )
 
+    def change_password(self, password: str) -> None:
+        """It also ends the owner's sessions, because only new ones need the password."""
+        self.sql(f"ALTER ROLE social PASSWORD '{password}'")
+        self.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'social'")
+
     def start(self) -> None:
         options = f"-h 127.0.0.1 -p {self.port} -k {self.folder} {self.settings}"
         self.run("pg_ctl", "start", "-D", "data", "-l", "server.log", "-o", options)

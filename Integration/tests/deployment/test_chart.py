@@ -178,14 +178,14 @@ def test_renewed_secrets_reach_every_container() -> None:
             assert all(set(mount) <= {"name", "mountPath", "readOnly"} for mount in container["volumeMounts"])
 
 
-def test_the_platform_restarts_only_for_a_new_address_of_its_database(tmp_path: pathlib.Path) -> None:
-    [container] = pods(render(EVERYTHING))["Deployment", "kafka-platform"]["spec"]["containers"]
+def test_the_platform_reads_the_address_of_its_database_from_a_file() -> None:
+    """A variable would keep the password of the container's start."""
+    pod = pods(render(EVERYTHING))["Deployment", "kafka-platform"]["spec"]
+    [container] = pod["containers"]
     [folder] = [one["mountPath"] for one in container["volumeMounts"] if one["name"] == "database-address"]
-    probe = [word.replace(folder, str(tmp_path)) for word in container["livenessProbe"]["exec"]["command"]]
-    address = "postgresql://social:a%20$b@database/social\n"
-    (tmp_path / "address").write_text(address)
-    assert run(*probe, STREAMSOCIAL_DATABASE=address).code == 0
-    assert run(*probe, STREAMSOCIAL_DATABASE=address.replace("$b", "c")).code == 1
+    [[source]] = [one["projected"]["sources"] for one in pod["volumes"] if one["name"] == "database-address"]
+    assert source["secret"] == {"name": "database", "items": [{"key": "uri", "path": "address"}]}
+    assert {"name": "STREAMSOCIAL_DATABASE", "value": f"file:{folder}/address"} in container["env"]
 
 
 def test_the_job_knows_the_password_that_the_chart_makes() -> None:

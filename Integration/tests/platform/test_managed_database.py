@@ -1,13 +1,16 @@
-"""The platform on a database that others run: its address moves, and its server speaks another language."""
+"""The platform on a database that others run: its address and password change, and it speaks another language."""
 
 import contextlib
+import pathlib
+from collections.abc import Callable
 
 import pytest
 
 from support import commands
+from support.cluster import Cluster
 from support.paths import PROGRAM
 from support.ports import free_port
-from support.postgres import Machine, Postgres, address
+from support.postgres import PASSWORD, Machine, Postgres, address
 from support.relay import Relay
 from support.waiting import until
 
@@ -46,6 +49,41 @@ def test_the_platform_follows_an_address_that_moves_late(start_cluster, stack, t
         name.target = new.port
         appears(machine, "after")
         machine.verify()
+    finally:
+        machine.down()
+
+
+def test_a_new_password_in_the_file_needs_no_restart(
+    start_cluster: Callable[..., Cluster], stack: Callable[[Postgres], Postgres], tmp_path: pathlib.Path
+) -> None:
+    server = stack(Postgres(free_port()))
+    file = tmp_path / "address"
+    file.write_text(address(server.port) + "\n")
+    machine = Machine(tmp_path, free_port(), start_cluster(brokers=1).bootstrap, f"file:{file}")
+    logs = [tmp_path / "platform" / f"{name}.log" for name in ("gateway", "search-index")]
+
+    def await_logs(words: str) -> None:
+        def have_them() -> bool:
+            # The gateway tells of its database only when somebody reads.
+            machine.gateway.ask("GET", "/v1/search?q=before")
+            return all(words in log.read_text() for log in logs)
+
+        until(have_them, 60, f"the logs say: {words}", every=0.2)
+
+    try:
+        machine.up()
+        appears(machine, "before")
+        server.change_password("another-word")
+        await_logs("password authentication failed")
+        file.write_text(address(server.port).replace(PASSWORD, "another-word"))
+        await_logs("the new secret is in use")
+        appears(machine, "after")
+
+        file.write_text(address(server.port).replace(PASSWORD, "third-word") + "-other")
+        await_logs("needs a restart")
+        server.change_password("another-word")
+        appears(machine, "still")
+        assert not any("-word" in log.read_text() for log in logs)
     finally:
         machine.down()
 

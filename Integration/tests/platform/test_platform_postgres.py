@@ -193,6 +193,7 @@ def test_any_gateway_shows_what_another_has_written(machines):
         (("@", "/x@"), "%2F"),
         (("@", "%zz@"), "%25"),
         (("postgresql", "mysql"), "postgresql://"),
+        (("postgresql", "file:postgresql"), "file:PATH"),
     ],
 )
 def test_a_wrong_address_is_explained_without_the_password(cluster, primary, tmp_path, wrong, says):

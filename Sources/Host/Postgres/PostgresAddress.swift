@@ -1,17 +1,28 @@
 import CPostgres
 import Database
+import Primitives
+import Secrets
 
 /// A database on one or several servers: `postgresql://user:password@db1,db2:5433/name?sslmode=require`.
 ///
 /// Neither its description nor its errors have the password.
 public struct PostgresAddress: Sendable, CustomStringConvertible {
   public struct Server: Sendable, CustomStringConvertible {
-    /// libpq's options for this server alone.
-    var options: [String: String]
+    /// libpq's options for this server alone, without the password.
+    fileprivate let fixed: [String: String]
+    /// All servers of an address share it.
+    fileprivate let password: RenewedSecret<String?>
+
+    /// libpq's options for the next connection.
+    var options: [String: String] {
+      var options = fixed
+      options["password"] = password.value
+      return options
+    }
 
     public var description: String {
-      let host = options["host"] ?? options["hostaddr"] ?? "localhost"
-      return "\(host.contains(":") ? "[\(host)]" : host):\(options["port"] ?? "5432")"
+      let host = fixed["host"] ?? fixed["hostaddr"] ?? "localhost"
+      return "\(host.contains(":") ? "[\(host)]" : host):\(fixed["port"] ?? "5432")"
     }
   }
 
@@ -44,6 +55,7 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
       throw .refused("a port in the address is not a number below 65536. The address has the form \(Self.form)")
     }
     let count = max(1, lists[0].values.count, lists[1].values.count)
+    let password = RenewedSecret(given["password"])
     servers = (0..<count).map { number in
       var options = Self.defaults.merging(given) { $1 }
       for (name, values) in lists {
@@ -53,8 +65,34 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
       // The pool chooses among the servers. A single name may have several addresses, among which libpq chooses.
       if count > 1 { options["target_session_attrs"] = "any" }
       options["client_encoding"] = "UTF8"
-      return Server(options: options)
+      options["password"] = nil
+      return Server(fixed: options, password: password)
     }
+  }
+
+  /// The address in the first line of a file. New connections take the password that the file has then.
+  /// - Parameter say: gets messages for the operator, on any thread.
+  package init(file: String, say: @escaping @Sendable (String) -> Void) throws(DatabaseError) {
+    guard SmallFile.canBeReadAgain(file), let bytes = SmallFile.bytes(of: file) else {
+      // An address in place of the path has a password.
+      throw .refused("\(file.contains("://") ? "the path" : file) is no file that can be read. Write file:PATH")
+    }
+    try self.init(firstLineOf: bytes)
+    let fixed = servers.map(\.fixed)
+    servers[0].password.follow(named: "the database's password", inUse: bytes, say: say) {
+      guard let bytes = SmallFile.bytes(of: file) else { throw SecretTrouble("\(file) cannot be read") }
+      return bytes
+    } open: { bytes in
+      let new = try PostgresAddress(firstLineOf: bytes).servers
+      guard new.map(\.fixed) == fixed else {
+        throw SecretTrouble("more than the password has changed in \(file), which needs a restart")
+      }
+      return new[0].password.value
+    }
+  }
+
+  private init(firstLineOf bytes: [UInt8]) throws(DatabaseError) {
+    try self.init(String(String(savedText: bytes).prefix { !$0.isNewline }))
   }
 
   private static func parse(_ text: String) -> [String: String]? {
@@ -70,6 +108,6 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
   }
 
   public var description: String {
-    servers.map(\.description).joined(separator: ",") + (servers.first?.options["dbname"].map { "/" + $0 } ?? "")
+    servers.map(\.description).joined(separator: ",") + (servers.first?.fixed["dbname"].map { "/" + $0 } ?? "")
   }
 }

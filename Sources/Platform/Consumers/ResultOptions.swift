@@ -1,6 +1,7 @@
 import CommandLineTool
 import Database
 import Libc
+import Postgres
 import PostgresResults
 import Results
 import Sinks
@@ -8,12 +9,14 @@ import Sinks
 /// The options that say which platform a command means, besides its brokers and its directory.
 public enum ResultOptions {
   public static let databaseVariable = "STREAMSOCIAL_DATABASE"
+  private static let filePrefix = "file:"
 
   private static let database = Option.text(
     "database", "URL",
     help:
       "The results are in PostgreSQL: postgresql://USER@HOST,HOST/NAME (default: $\(databaseVariable), or else SQLite "
-      + "files in DIR/platform). Other users of this machine can see a password here, but not in the variable")
+      + "files in DIR/platform). Other users of this machine can see a password here, but not in the variable. "
+      + "With file:PATH, the address is in that file, and its password can change without a restart")
   private static let prefix = Option.text(
     "topic-prefix", "TEXT",
     help: "What stands before the names of the topics, such as v2. (default: $\(TopicPrefix.variable))")
@@ -23,7 +26,10 @@ public enum ResultOptions {
   public static let options = [database.spec, prefix.spec]
 
   /// Call it first. It passes the options on to the processes that this one starts.
-  public static func place(_ arguments: Arguments, dataDirectory: String) throws -> ResultPlace {
+  /// - Parameter say: gets news of the database's password, on any thread.
+  public static func place(
+    _ arguments: Arguments, dataDirectory: String, say: @escaping @Sendable (String) -> Void = { _ in }
+  ) throws -> ResultPlace {
     if arguments.has(prefix) { setenv(TopicPrefix.variable, arguments[prefix], 1) }
     if arguments.has(database) { setenv(databaseVariable, arguments[database], 1) }
     guard TopicPrefix.isValid(TopicPrefix.ofThisProcess) else {
@@ -32,7 +38,10 @@ public enum ResultOptions {
     guard let address = Shell.environment(databaseVariable) else {
       return .files(dataDirectory + "/platform")
     }
-    do { return .database(try PostgresStore(address: address)) } catch {
+    do throws(DatabaseError) {
+      guard address.hasPrefix(filePrefix) else { return .database(try PostgresStore(address: address)) }
+      return .database(PostgresStore(try PostgresAddress(file: String(address.dropFirst(filePrefix.count)), say: say)))
+    } catch {
       throw UsageError("--database: \(error.message)", path: arguments.path)
     }
   }

@@ -26,9 +26,13 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
   private let cursors = Mutex<[Sink: Cursors]>([:])
 
   /// Connects in the background.
-  public init(address: String, prefix: String = TopicPrefix.ofThisProcess) throws(DatabaseError) {
-    pool = PostgresPool(try PostgresAddress(address), name: "streamsocial", settings: PostgresSQL.settings)
+  public init(_ address: PostgresAddress, prefix: String = TopicPrefix.ofThisProcess) {
+    pool = PostgresPool(address, name: "streamsocial", settings: PostgresSQL.settings)
     self.prefix = prefix
+  }
+
+  public convenience init(address: String, prefix: String = TopicPrefix.ofThisProcess) throws(DatabaseError) {
+    self.init(try PostgresAddress(address), prefix: prefix)
   }
 
   public var description: String { "the database \(pool.address)" }

@@ -42,7 +42,7 @@ enum ConsumerCommand {
         "there is no group “\(name)”, only \(groups.joined(separator: ", "))"
           + Suggestion.hint(for: name, among: groups), path: arguments.path)
     }
-    let results = try ResultOptions.place(arguments, dataDirectory: arguments[dataDirectory])
+    let results = try ResultOptions.place(arguments, dataDirectory: arguments[dataDirectory]) { ServiceLog.say(name, $0) }
     var process = ConsumerProcess(
       sink, bootstrapServers: try servers(arguments), directory: arguments[dataDirectory] + "/platform",
       instance: arguments[instance], createsTopics: arguments[createTopics])

@@ -20,7 +20,9 @@ enum EraserCommand {
     examples: [Example("streamsocial-platform eraser", "for the platform in ./.streamsocial")]
   ) { arguments in
     let directory = arguments[ConsumerCommand.dataDirectory]
-    let results = try ResultOptions.place(arguments, dataDirectory: directory)
+    let results = try ResultOptions.place(arguments, dataDirectory: directory) {
+      ServiceLog.say(LocalPlatform.eraser, $0)
+    }
     let options = try EraserOptions(
       arguments, servers: ConsumerCommand.servers(arguments), results: results, dataDirectory: directory)
     CommandConfig.logLogins(of: LocalPlatform.eraser)

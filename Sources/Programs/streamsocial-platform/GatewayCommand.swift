@@ -39,7 +39,8 @@ enum GatewayCommand {
     CommandConfig.logLogins(of: "gateway")
     let servers = try ConsumerCommand.servers(arguments)
     let directory = arguments[ConsumerCommand.dataDirectory]
-    var options = GatewayOptions(bootstrapServers: servers, results: try ResultOptions.place(arguments, dataDirectory: directory))
+    let results = try ResultOptions.place(arguments, dataDirectory: directory) { ServiceLog.say("gateway", $0) }
+    var options = GatewayOptions(bootstrapServers: servers, results: results)
     options.port = UInt16(clamping: arguments[port])
     if options.results.database != nil { options.name = PlatformIdentity(directory: directory + "/platform").name + ":\(options.port)" }
     // A long query, or one that waits for the database, must not hold up those of other sinks.

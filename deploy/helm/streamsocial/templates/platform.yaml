@@ -46,19 +46,13 @@ spec:
           env:
             {{- include "streamsocial.clientEnv" . | nindent 12 }}
             {{- include "streamsocial.entries" $platform.env | indent 12 }}
-            - name: STREAMSOCIAL_DATABASE
-              valueFrom:
-                secretKeyRef: {name: {{ quote $platform.database.secretName }}, key: {{ quote $platform.database.key }}}
+            - {name: STREAMSOCIAL_DATABASE, value: "file:/etc/streamsocial-database/address"}
           ports: [{name: web, containerPort: 8081}]
           # A gateway serves reads without the brokers, and writes without the database. So either one is enough.
           readinessProbe:
             exec: {command: [bash, -c, "health-check 8081 /health/ready || health-check 8081 /health/readable"]}
             periodSeconds: 5
             timeoutSeconds: 5
-          # A variable keeps the value of the container's start. So a new address of the database needs a restart.
-          livenessProbe:
-            exec: {command: [bash, -c, 'printf %s "$STREAMSOCIAL_DATABASE" | cmp - /etc/streamsocial-database/address']}
-            timeoutSeconds: 10
           resources: {{ toJson $platform.resources }}
           volumeMounts:
             {{- include "streamsocial.clientMounts" . | nindent 12 }}
