@@ -4,7 +4,8 @@ import Synchronization
 final class LoginRecord: Sendable {
   private struct State {
     var trouble: (reason: String, seen: ContinuousClock.Instant)?
-    var isReported = false
+    /// What the log has said since the last success.
+    var reported: String?
     var nextReport = ContinuousClock.now
   }
 
@@ -15,6 +16,9 @@ final class LoginRecord: Sendable {
   /// One broker may reject what the others accept, many times a second.
   private static let reportPause = Duration.seconds(10)
 
+  private static let delay =
+    "cannot log in: no answer came in time; brokers delay their refusal of a wrong password or token"
+
   var trouble: String? {
     state.withLock { $0.trouble }.flatMap { .now - $0.seen < Self.troubleLasts ? $0.reason : nil }
   }
@@ -23,9 +27,12 @@ final class LoginRecord: Sendable {
 
   private func note(_ text: String) {
     let isNews = state.withLock { state in
+      // A busy broker looks like one that delays a refusal, and not every client tells of its next success.
+      let explainsDelay = state.reported == Self.delay && text != Self.delay
+      let isOngoing = state.reported != nil && state.trouble.map { .now - $0.seen < Self.troubleLasts } == true
       state.trouble = (text, .now)
-      guard !state.isReported, .now >= state.nextReport else { return false }
-      state.isReported = true
+      guard explainsDelay || !isOngoing && .now >= state.nextReport else { return false }
+      state.reported = text
       state.nextReport = .now + Self.reportPause
       return true
     }
@@ -33,15 +40,12 @@ final class LoginRecord: Sendable {
   }
 
   /// A login got no answer in time. After a few failures from one address, brokers delay their refusal for that long.
-  func noteDelay() {
-    note(trouble ?? "cannot log in: no answer came in time; brokers delay their refusal of a wrong password or token")
-  }
+  func noteDelay() { note(trouble ?? Self.delay) }
 
   func noteSuccess() {
     let wasReported = state.withLock { state in
       state.trouble = nil
-      defer { state.isReported = false }
-      return state.isReported
+      return state.reported.take() != nil
     }
     if wasReported { ClientSecurity.say("logs in again") }
   }
