@@ -128,7 +128,9 @@ let cluster: [Target] = part(
     library("Redundancy", ["Primitives", "Wire", "WireQuestions", "Settings"]),
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library("Tiering", ["Primitives", "Machine", "Records", "CommitLog", "Histories"], settings: testable),
-    library("LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog"], settings: testable),
+    library("Journaling", ["Primitives", "Machine", "Records", "Metadata", "CommitLog"], settings: testable),
+    library(
+      "LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog", "Journaling"], settings: testable),
     library("Peers", ["Primitives", "Machine", "Wire", "Security", "WebTokens"], settings: testable),
     library(
       "Quorum",
@@ -140,7 +142,7 @@ let cluster: [Target] = part(
       "Partitions",
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Metadata", "CommitLog", "LogStore",
-        "Replication", "Peers", "Tiering", "Histories",
+        "Journaling", "Replication", "Peers", "Tiering", "Histories",
       ], settings: testable),
     library(
       "Coordination", ["Primitives", "Machine", "Records", "CommitLog", "Partitions"], settings: testable),
@@ -302,6 +304,7 @@ let verification: [Target] = part(
         "ClusterQueries", "ClusterErasure", "Erasure", "Sinks", "Social", "Backup",
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
         "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy", "Tiering",
+        "LogStore",
       ]),
     library(
       "ConsumerSimulator",
@@ -380,7 +383,7 @@ let alwaysOptimized: Set = ["Primitives", "JSON", "WireFormat", "Records", "Simu
 /// modules that work for each record or request get it. A module joins this list when a profile shows it.
 let optimized = alwaysOptimized.union([
   "Machine", "BrokerMetrics", "Settings",
-  "Broker", "MirrorLinks", "BackupRounds", "Partitions", "CommitLog", "Replication", "Consensus",
+  "Broker", "MirrorLinks", "BackupRounds", "Partitions", "CommitLog", "Journaling", "Replication", "Consensus",
   "KafkaClient", "CommandLineTool",
   "Social", "Language", "Visibility", "Sinks", "SQLiteResults", "PostgresResults", "Feeds", "Gateway", "Importer",
   "CheckerInput", "Lab",
@@ -459,7 +462,7 @@ let testParts: [[Target]] = [
         "LogStoreTests",
         [
           "LogStore", "CommitLog", "Metadata", "Machine", "Primitives", "Records", "Settings", "SimulatedMachine",
-          "Wire",
+          "Wire", "Journaling",
         ]
       ),
       tests("MirroringTests", ["Mirroring", "Primitives", "Records", "Security", "Settings", "Wire"]),

@@ -18,6 +18,9 @@ public protocol Loop: AnyObject, Sendable {
   func submit(_ work: @escaping @Sendable () -> Void)
   /// Runs `work` on another thread, because it may block or take long. Then runs `done` with its result on this loop.
   func offload<Outcome: Sendable>(_ work: @escaping @Sendable () -> Outcome, then done: @escaping (Outcome) -> Void)
+  /// The same on a thread that runs only such work, one after the other. It is for the syncs that clients wait for.
+  func offloadAlone<Outcome: Sendable>(
+    _ work: @escaping @Sendable () -> Outcome, then done: @escaping (Outcome) -> Void)
   /// Runs `work` in the next turn, or in a later one if many calls are waiting. The loop handles network events in
   /// between. `name` is for warnings about long turns.
   func nextTurn(_ name: StaticString, _ work: @escaping () -> Void)
@@ -65,6 +68,12 @@ public protocol Loop: AnyObject, Sendable {
 }
 
 extension Loop {
+  public func offloadAlone<Outcome: Sendable>(
+    _ work: @escaping @Sendable () -> Outcome, then done: @escaping (Outcome) -> Void
+  ) {
+    offload(work, then: done)
+  }
+
   public func turnAgain() { nextTurn("another turn") {} }
 
   /// Runs `work` and records its time with `note`.

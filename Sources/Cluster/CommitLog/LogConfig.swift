@@ -40,6 +40,8 @@ public struct LogConfig: Equatable, Sendable {
   public var stampsAppendTime = false
   /// `flush.messages`: the log is synced when it has this many unsynced records.
   public var flushMessages: Int64 = 0
+  /// Whether each append is durable before anybody hears of it.
+  package var syncsEachAppend: Bool { flushMessages <= 1 }
   /// `flush.ms`: the longest time until a record is synced.
   public var flushMs: Int64 = 0
   /// `remote.storage.enable`.

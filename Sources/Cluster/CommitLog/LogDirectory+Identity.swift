@@ -25,7 +25,8 @@ extension LogDirectory {
     guard let text = try text(name) else { return nil }
     let values = Self.entries(of: text)
     func malformed(_ reason: String) -> LogError { .malformedFile(path: path + "/" + name, reason: reason) }
-    guard values["version"] == "1" else { throw malformed("version is not 1") }
+    let isGuarded = name == Self.metaCopy && values["version"] == Self.versionWithJournal
+    guard values["version"] == "1" || isGuarded else { throw malformed("version is not 1") }
     guard let cluster = values["cluster.id"], !cluster.isEmpty else { throw malformed("cluster.id is missing") }
     guard let node = values["node.id"].flatMap({ Int32($0) }) else { throw malformed("node.id is missing") }
     guard let directory = values["directory.id"].flatMap({ UUID128($0) }) else {
@@ -64,11 +65,14 @@ extension LogDirectory {
       found = try? properties(in: Self.metaCopy)
     }
     let identity = found ?? Properties(clusterID: clusterID, nodeID: nodeID, directoryID: newDirectoryID)
-    let text =
-      "\(Self.checksumLabel)\(identity.checksum)\nnode.id=\(nodeID)\ndirectory.id=\(identity.directoryID)\nversion=1\n"
-      + "cluster.id=\(clusterID)\n"
+    let text = Self.text(of: identity, version: "1")
     for name in [Self.metaFile, Self.metaCopy] where (try? properties(in: name)) != identity { try write(name, text) }
     return identity
+  }
+
+  static func text(of identity: Properties, version: String) -> String {
+    "\(checksumLabel)\(identity.checksum)\nnode.id=\(identity.nodeID)\ndirectory.id=\(identity.directoryID)\n"
+      + "version=\(version)\ncluster.id=\(identity.clusterID)\n"
   }
 
   /// Whether `name` may be our own name with one damaged character. If that became a line feed, the name is cut off
@@ -92,7 +96,7 @@ extension LogDirectory {
     if let copy, copy.clusterID == clusterID, copy.nodeID == nodeID { return }
     let isSound = (try? properties(in: Self.metaFile)) != nil
     for entry in Self.entries(of: text).entries {
-      if entry.key == "cluster.id" {
+      if entry.key == "cluster.id", entry.value != Self.journalOwner {
         let name = entry.value
         if name != clusterID, isSound || !Self.isDamaged(Array(name.utf8), Array(clusterID.utf8)) {
           throw refusal("cluster \(name), not to \(clusterID)")

@@ -24,17 +24,30 @@ public struct LogFlush: @unchecked Sendable {
   let paths: [String]
   /// Nil if no file was created, replaced or removed since the last flush.
   let directory: String?
+  /// The directory that has the log's folder. Nil if it needs no sync.
+  let parent: String?
   let fileSystem: any FileSystem
+
+  private static let wholeFile = 0..<Int(Int32.max)
 
   /// Syncs the files. Returns nil if this succeeds. After a failure, the log must not be used any more.
   public func perform() -> FileError? {
     do throws(FileError) {
       for path in paths { try unlessGone { () throws(FileError) in try fileSystem.open(path, create: false).sync() } }
       if let directory { try unlessGone { () throws(FileError) in try fileSystem.syncDirectory(directory) } }
+      if let parent { try fileSystem.syncDirectory(parent) }
       return nil
     } catch {
+      // The system may keep pages that it could not write. The next start must see what the disk has.
+      if error.kind == .inputOutput { fileSystem.unload(Self.wholeFile, of: error.path) }
       return error
     }
+  }
+
+  /// Performs several flushes. The disk first gets the bytes of all, so that the file system can combine their syncs.
+  package static func performTogether(_ flushes: [LogFlush]) -> [FileError?] {
+    for flush in flushes { for path in flush.paths { flush.fileSystem.startWriting(wholeFile, of: path) } }
+    return flushes.map { $0.perform() }
   }
 
   private func unlessGone(_ sync: () throws(FileError) -> Void) throws(FileError) {

@@ -29,7 +29,10 @@ extension PartitionLog {
     cleanedUpTo = min(cleanedUpTo, logEndOffset)
     let limit = min(upTo, producers.firstUnstableOffset(highWatermark: upTo) ?? upTo, recoveryPoint)
     var closed = 0
-    while closed + 1 < segments.count, segments[closed + 1].baseOffset <= limit { closed += 1 }
+    for next in segments.dropFirst() {
+      guard next.baseOffset <= limit, !isHeldByJournal(below: next.baseOffset) else { break }
+      closed += 1
+    }
     guard
       let first = (0..<closed).first(where: { segments[$0 + 1].baseOffset > cleanedUpTo && segments[$0].size > 0 })
     else { return nil }

@@ -18,13 +18,30 @@ extension PartitionLog {
       if areEpochsDirty || areEpochsUnwritten || isFlushing { try writeEpochs(durable: true) }
       if isDirectoryDirty || isFlushing {
         let path = directory
+        // Otherwise only a background flush syncs the topic's id.
+        if usesJournal { try syncTopicID() }
         try io { () throws(FileError) in try fileSystem.syncDirectory(path) }
         isDirectoryDirty = false
+      }
+      if let parent = parentToSync {
+        try io { () throws(FileError) in try fileSystem.syncDirectory(parent) }
+        isFolderDurable = true
       }
     }
     recoveryPoint = logEndOffset
     unflushedCut = nil
     isDirty = false
+  }
+
+  private func syncTopicID() throws(LogError) {
+    let path = directory + "/partition.metadata"
+    guard fileSystem.exists(path) else { return }
+    try io { () throws(FileError) in try fileSystem.open(path, create: false).sync() }
+  }
+
+  /// The directory with the log's folder, if a topic that asks for syncs could lose the folder in a power failure.
+  private var parentToSync: String? {
+    isFolderDurable || config.flushMessages == .max ? nil : fileSystem.parent(of: directory)
   }
 
   /// The segments that a flush must look at: the one with the recovery point, the one before it, and all later ones.
@@ -39,7 +56,7 @@ extension PartitionLog {
 
   private var isDirectoryAwaited: Bool { awaitsFlushSince != nil && isDirectoryDirty }
 
-  /// The number of records that a power failure could still remove.
+  /// The number of records that are not durable in the log's own files.
   public var unflushedRecords: Int64 { logEndOffset - recoveryPoint }
 
   /// Whether so much was appended that the disk should begin to write it. See ``LogWriteOut``.
@@ -84,7 +101,7 @@ extension PartitionLog {
     isFlushing = true
     return LogFlush(
       upTo: end, scope: scope, generation: truncations, paths: paths, directory: isDirectorySynced ? directory : nil,
-      fileSystem: fileSystem)
+      parent: parentToSync, fileSystem: fileSystem)
   }
 
   /// Ends a background flush. Moves the recovery point, unless the log was truncated meanwhile.
@@ -93,11 +110,14 @@ extension PartitionLog {
   ///   unusable. If only file descriptors were missing, the next flush does all of it again.
   public func finishFlush(_ flush: LogFlush, _ failure: FileError?) throws(LogError) {
     isFlushing = false
+    afterFlush?()
+    afterFlush = nil
     if let failure {
       if failure.kind != .tooManyOpenFiles { hasFailed = true }
       (isDirty, isDirectoryDirty, areEpochsDirty) = (true, true, true)
       throw .file(failure)
     }
+    if flush.parent != nil { isFolderDurable = true }
     guard flush.generation == truncations else {
       isDirty = true
       return

@@ -70,6 +70,7 @@ extension PartitionLog {
       }
       guard isDue else { break }
       if isLast { try roll(at: end, now: now) }
+      guard !isHeldByJournal(below: end) else { break }
       if end > logStartOffset { ends.append(end) }
     }
     return ends
@@ -153,6 +154,7 @@ extension PartitionLog {
     uncommitted.removeAll()
     logStartOffset = max(logStartOffset, mark.start)
     (logEndOffset, recoveryPoint, cleanedUpTo) = (mark.upTo, mark.upTo, .zero)
+    if usesJournal { noteCut(to: .zero) }
     (epochs, producers) = (mark.epochs, table)
     epochs.advanceStart(to: logStartOffset)
     try settleDoubt()

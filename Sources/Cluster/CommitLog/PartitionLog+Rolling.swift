@@ -68,6 +68,7 @@ extension PartitionLog {
     isDirty = true
     awaitsFlushSince = nil
     try afterFailureStop { () throws(LogError) in
+      try syncEndBeforeNextSegment()
       try old.sealIndexes()
       if old.size == 0 {
         segments.removeLast()

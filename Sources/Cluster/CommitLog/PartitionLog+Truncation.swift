@@ -64,6 +64,7 @@ extension PartitionLog {
   func noteCut(to offset: Offset) {
     unflushedCut = min(unflushedCut ?? offset, offset)
     segmentAfterCut = active.baseOffset
+    cutJournal(to: offset)
   }
 
   /// Removes everything from `position` on from the active segment, and begins a new segment at `end`.
@@ -87,6 +88,7 @@ extension PartitionLog {
       segments[segments.count - 1] = try makeSegment(at: end, now: old.created)
       return
     }
+    try syncEndBeforeNextSegment()
     let next = try makeSegment(at: end, now: old.created)
     try cut()
     try old.sealIndexes()
@@ -164,11 +166,13 @@ extension PartitionLog {
         }
         if config.retentionBytes >= 0, !isLast, Int64(size - segment.size) >= config.retentionBytes { isDue = true }
       }
-      guard isDue else { break }
+      guard isDue, !isHeldByJournal(below: end) else { break }
       if offloadedBelow > .zero { try afterFailureStop(removeOffloadMark) }
       let hasSnapshot = isLast ? try beginBehindOnlySegment(now: now) : true
       size -= segment.size
       try afterFailureStop { () throws(LogError) in
+        // If a power failure left no segment at all, a replay would not know where the log continues.
+        if usesJournal, segments.count == 2, !flaw("retention leaves no durable segment") { try syncBeforeNextSegment() }
         segments.removeFirst()
         isDirectoryDirty = true
         isDirty = true

@@ -106,6 +106,14 @@ public final class PartitionLog {
   var replacement: SegmentReplacement?
   /// The number of truncations. A flush or compaction that began before the last one is void.
   var truncations = 0
+  /// The node's journal, and the partition as which the log is known there. Nil while no partition uses the log.
+  @exclusivity(unchecked) package var journal: (any LogJournal)?
+  @exclusivity(unchecked) package var owner: (topic: TopicID, name: TopicPartition)?
+  @exclusivity(unchecked) package var cover = JournalCover()
+  /// Whether the name of the log's folder is known to be durable.
+  @exclusivity(unchecked) package var isFolderDurable = false
+  /// Called once, when the background flush that is in progress has ended. It must not use the log.
+  package var afterFlush: (() -> Void)?
 
   init(
     directory: String, config: LogConfig, fileSystem: any FileSystem, segments: [LogSegment], logStartOffset: Offset,
@@ -274,6 +282,7 @@ public final class PartitionLog {
       try takeBack(segment, size: start, after: error)
     }
     bytesToWriteOut += bytes.count
+    if config.syncsEachAppend { copyToJournal(bytes, end: lastOffset + 1) }
     var result = AppendResult(
       baseOffset: first.baseOffset, lastOffset: lastOffset, appendTime: -1, maxTimestamp: first.maxTimestamp)
     var position = 0

@@ -307,7 +307,7 @@ package final class LogCheckpoints {
     var offsets = highWatermarks.mapValues(\.offset)
     if flaw("high watermarks above a truncation are stored") { return offsets }
     for (name, log) in logs {
-      if let cut = log.unflushedCut, let known = offsets[name], known > cut { offsets[name] = cut }
+      if let cut = log.reversibleCut, let known = offsets[name], known > cut { offsets[name] = cut }
     }
     return offsets
   }

@@ -1,4 +1,5 @@
 import CommitLog
+import Journaling
 import Machine
 import Metadata
 import Primitives
@@ -40,6 +41,8 @@ package final class LogStore {
   private lazy var upkeep = loop.map {
     LogUpkeep(self, loop: $0, configuration: configuration, random: random.stream("upkeep"), log: log)
   }
+  /// Nil without a loop. Then each log syncs its own files.
+  package private(set) lazy var journal = loop.map(makeJournal)
   /// Called when damage was found in a log that is in use. The log has recorded the damage.
   package var damageFound: ((TopicPartition) -> Void)?
   /// Called when retention or compaction failed and the log can no longer be used.
@@ -84,6 +87,17 @@ package final class LogStore {
     retired = RetiredFolders(directory, configuration, log)
   }
 
+  private func makeJournal(on loop: any Loop) -> Journal {
+    let limits = Journal.Limits(
+      segmentBytes: LogConfig(configuration).segmentBytes, age: configuration.span(.logFlushOffsetCheckpointIntervalMs))
+    let journal = Journal(
+      directory, files, limits, loop: loop, random: random.stream("journal"),
+      atEndOfTurn: atEndOfTurn ?? { loop.nextTurn("journal", $0) })
+    // The next start then need not check the records that the checkpoint has synced.
+    journal.checkpointEnded = { [checkpoints] in checkpoints.write(by: .zero) }
+    return journal
+  }
+
   /// The disk's size and free space. Nil if unknown.
   package var space: DiskSpace? { files.space(at: directory.path) }
 
@@ -96,6 +110,8 @@ package final class LogStore {
     let recoveryPoints = checkpoints.offsets(in: .recoveryPoint)
     let cleaned = checkpoints.offsets(in: .cleaner)
     let lostEnds = checkpoints.lostEnds
+    var replay = try JournalReplay(directory, files, wasCleanShutdown: wasCleanShutdown)
+    try replay.restoreFolders()
     let folders = try directory.partitions()
     // If the process dies before it has written which logs lost their end, the next start must suspect all of them.
     checkpoints.writeLostEnds(Set(folders.filter { $0.state == .live }.map(\.partition)))
@@ -126,8 +142,8 @@ package final class LogStore {
         missing.remove(folder.partition)
         if recoveryPoints[folder.partition] == nil { unlisted += 1 }
         let opened = try openLog(
-          folder.partition, isIntact: hasKeptPageCache, isListed: areListed, wallClock: wallClock)
-        if lostEnds.contains(folder.partition) { opened.hasLostItsEnd = true }
+          folder.partition, topic: topic, &replay, isIntact: hasKeptPageCache, isListed: areListed)
+        if lostEnds.contains(folder.partition) || replay.damage != nil { opened.hasLostItsEnd = true }
         noteDoubt(of: opened, folder.partition)
         unclaimed[folder.partition] = (TopicIDPartition(topic, folder.partition.partition), opened)
         opened.cleanedUpTo = min(cleaned[folder.partition] ?? .zero, opened.logEndOffset)
@@ -137,6 +153,7 @@ package final class LogStore {
       }
     }
     checkpoints.writeLostEnds(of: open)
+    try finish(replay)
     log.info("logs opened", "partitions=\(count) clean=\(wasCleanShutdown) scanned_bytes=\(scanned)")
     if let first = retired.strays.folders.first {
       log.warn("folders are set aside", "folders=\(retired.strays.folders.count) names=\"*-stray\" first=\(first.name)")
@@ -152,6 +169,15 @@ package final class LogStore {
     }
     // Otherwise the next start must look for missing records again.
     if let boot, !hasKeptPageCache || !areListed, isWhole { try directory.note(boot: boot) }
+  }
+
+  private func finish(_ replay: JournalReplay) throws(LogError) {
+    if let damage = replay.damage {
+      isWhole = false
+      log.warn("journal is damaged, so logs may have lost their ends, and are copied again", "reason=\"\(damage)\"")
+    }
+    try replay.finish()
+    if replay.isNeeded { log.info("journal replayed", "restored_batches=\(replay.restoredBatches)") }
   }
 
   /// Reports records of a log that are damaged or may be missing.
@@ -181,7 +207,7 @@ package final class LogStore {
 
   /// Recovery does not depend on the topic's settings, because they are not known yet.
   private func openLog(
-    _ name: TopicPartition, isIntact: Bool, isListed: Bool, wallClock: Int64
+    _ name: TopicPartition, topic: TopicID, _ replay: inout JournalReplay, isIntact: Bool, isListed: Bool
   ) throws(LogError) -> PartitionLog {
     let opened = try PartitionLog.open(
       directory: directory.folder(of: name), config: LogConfig(), fileSystem: files,
@@ -191,6 +217,7 @@ package final class LogStore {
       recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed),
       now: wallClock)
     opened.openFiles = openFiles
+    try replay.restore(opened, name: name, topic: topic, now: wallClock)
     opened.durableStart = min(opened.logStartOffset, checkpoints.offsets(in: .logStart)[name] ?? .zero)
     open[name] = opened
     return opened
@@ -289,10 +316,24 @@ package final class LogStore {
     if log.hasLostItsEnd { checkpoints.write(by: now + .seconds(5)) }
   }
 
+  /// Lets the journal copy the appends of a partition's log.
+  package func connectJournal(to log: PartitionLog, topic: TopicID, name: TopicPartition) {
+    log.journal = journal
+    log.owner = (topic, name)
+  }
+
+  /// No replay may bring back a log that the node has given up, or write into a later one of its partition.
+  private func disconnectJournal(from log: PartitionLog) {
+    log.cutJournal(to: .zero)
+    log.journal = nil
+    log.owner = nil
+  }
+
   /// Removes a partition's log. Its files are deleted a second later.
   package func remove(_ partition: PartitionLog, id: TopicIDPartition, name: TopicPartition) {
     open[name] = nil
     checkpoints.logWasRemoved(name)
+    disconnectJournal(from: partition)
     do throws(LogError) {
       try partition.close(clean: false)
       try retired.delete(name, unique: UUID128.random(using: &random), at: now)
@@ -305,6 +346,9 @@ package final class LogStore {
   package func setAside(_ partition: PartitionLog, name: TopicPartition, topicID: TopicID, reason: String) {
     open[name] = nil
     checkpoints.logWasRemoved(name)
+    // This may be the last copy of records that are only durable in the journal.
+    if partition.cover.heldFrom != nil { try? partition.flush() }
+    disconnectJournal(from: partition)
     do throws(LogError) {
       try partition.close(clean: false)
       let folder = try retired.setAside(
@@ -386,11 +430,12 @@ package final class LogStore {
       if !boundProducers() { nextProducerCount = moment }
     }
     checkpoints.tick(at: moment, open)
+    journal?.tick(at: moment)
     retired.removeDeleted(at: moment)
     if let loop { room.tick(at: moment, on: loop) }
     if moment >= nextStartCheck {
       nextStartCheck = moment + .seconds(1)
-      upkeep?.lookSoon(at: open.compactMap { $0.value.hasSegmentBelowStart ? $0.key : nil }.sorted())
+      upkeep?.lookSoon(at: open.compactMap { $1.hasSegmentBelowStart || $1.cover.holdsBack ? $0 : nil }.sorted())
     }
     if moment >= nextRetention {
       let interval = configuration.span(.logRetentionCheckIntervalMs)
@@ -475,10 +520,12 @@ package final class LogStore {
     checkpoints.close()
     noteTime()
     isClosed = true
-    guard let loop else { return done() }
-    LogClosing.close(open, on: loop) { failures in
-      self.finishClosing(brokerEpoch, failures)
-      done()
+    guard let loop, let journal else { return done() }
+    journal.close {
+      LogClosing.close(self.open, on: loop) { failures in
+        self.finishClosing(brokerEpoch, failures)
+        done()
+      }
     }
   }
 
@@ -490,9 +537,9 @@ package final class LogStore {
       try checkpoints.writeAfterClose(open)
       // Only an unclean start looks for missing records again.
       let isSure = open.values.allSatisfy { $0.doubtfulFrom == nil }
-      if failures.isEmpty, checkpoints.beingSynced.isEmpty, isSure, !mustEndUncleanly {
-        try directory.markCleanShutdown(brokerEpoch: brokerEpoch)
-      }
+      guard failures.isEmpty, isSure else { return }
+      try journal?.remove()
+      if checkpoints.beingSynced.isEmpty, !mustEndUncleanly { try directory.markCleanShutdown(brokerEpoch: brokerEpoch) }
     } catch {
       log.error("clean-shutdown mark cannot be written", "reason=\"\(error)\"")
     }

@@ -63,6 +63,7 @@ final class LogUpkeep: @unchecked Sendable {
   /// Returns false if there may be more to delete.
   private func removeOldSegments(of name: TopicPartition) -> Bool {
     guard let partition = store.open[name] else { return true }
+    partition.cover.holdsBack = false
     partition.expireProducers(now: store.retentionClock.now)
     if partition.config.compacts { compacted.append(name) }
     guard partition.config.deletes else { return true }

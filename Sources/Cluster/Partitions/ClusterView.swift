@@ -24,6 +24,8 @@ package final class ClusterView {
   @exclusivity(unchecked) package var brokerEpoch = BrokerEpoch.none
   /// The settings of topics that have no values of their own.
   private var topicDefaults: TopicConfiguration
+  /// The topics whose own settings make them sync each append.
+  private var syncedTopics: Set<String> = []
   /// The cluster's past. It is empty unless the cluster has had a bucket.
   package private(set) var lineage = Lineage()
   /// The offset after the last record that has changed the metadata.
@@ -155,9 +157,25 @@ package final class ClusterView {
     return true
   }
 
-  /// The topic's own settings, and the defaults for the rest.
+  /// Must be called when settings of topics have changed, or topics were deleted. Nil stands for all topics. Returns
+  /// whether that changes the settings of the internal topics.
+  @discardableResult
+  func updateSyncedTopics(_ names: [String]? = nil) -> Bool {
+    let wasEmpty = syncedTopics.isEmpty
+    let setting = TopicSettings.flushMessages
+    for name in names ?? Array(syncedTopics.union(image.topicIDs.keys)) {
+      let own = image.topicIDs[name] == nil ? nil : image.configs[.topic(name)]?[setting.name]
+      if own.flatMap(setting.usable)?.number == 1 { syncedTopics.insert(name) } else { syncedTopics.remove(name) }
+    }
+    return wasEmpty != syncedTopics.isEmpty
+  }
+
+  /// The topic's own settings, and the defaults for the rest. Offsets and the states of transactions are as durable as
+  /// the records that they speak of: they are synced if any topic is.
   func topicConfiguration(_ topic: String) -> TopicConfiguration {
-    image.configs[.topic(topic)].map(topicDefaults.with) ?? topicDefaults
+    let speaksOfSynced = !syncedTopics.isEmpty && InternalTopics.contains(topic) && !flaw("internal topics are not synced")
+    let defaults = speaksOfSynced ? topicDefaults.synced : topicDefaults
+    return image.configs[.topic(topic)].map(defaults.with) ?? defaults
   }
 
   package func logConfig(_ topic: String) -> LogConfig { topicConfiguration(topic).log }

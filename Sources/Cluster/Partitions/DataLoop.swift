@@ -95,6 +95,7 @@ package final class DataLoop {
   /// Forgets all work, because it holds the loop's parts.
   func release() {
     loop.endOfTurn = nil
+    storage.journal?.release()
     deadlines.release()
     endOfTurn.release()
     disk.release()

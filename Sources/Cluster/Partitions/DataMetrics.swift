@@ -52,6 +52,8 @@ package struct DataCounters: Sendable {
   package var failedISRUpdates = 0
   /// Syncs of partitions' logs, including the wait for a thread. Microseconds.
   package var syncs = WindowedHistogram()
+  /// The same for the syncs that acknowledgements wait for: the journal's rounds, and those of `flush.messages`.
+  package var awaitedSyncs = WindowedHistogram()
 
   package init() {}
 }
@@ -74,9 +76,11 @@ package final class DataMetrics {
     }
   }
 
-  /// A partition's log was synced.
-  func synced(since begun: Instant, at now: Instant) {
-    counts.syncs.record(UInt64(max(0, (now - begun).nanoseconds)) / 1000, at: now)
+  /// A partition's log, or the journal, was synced.
+  func synced(since begun: Instant, at now: Instant, wasAwaited: Bool) {
+    let microseconds = UInt64(max(0, (now - begun).nanoseconds)) / 1000
+    counts.syncs.record(microseconds, at: now)
+    if wasAwaited { counts.awaitedSyncs.record(microseconds, at: now) }
   }
 
   /// The counters of a topic, for another one of its partitions on this broker.

@@ -37,6 +37,7 @@ package final class HostedPartition {
   @exclusivity(unchecked) var replica: PartitionReplica
   @exclusivity(unchecked) var effects: [ReplicationEffect] = []
   @exclusivity(unchecked) var watchers = Watchers()
+  @exclusivity(unchecked) var sync = SyncWait()
   /// False once it was removed, or the broker has begun to close its logs.
   @exclusivity(unchecked) var isServed = true
   /// When records were last written, as counted by `BusyPartitions`.
@@ -63,6 +64,7 @@ package final class HostedPartition {
     log.isFlushedInBackground = true
     cachedFrom = (log.logEndOffset, log.logEndOffset)
     name = TopicPartition(topic, id.partition)
+    data.storage.connectJournal(to: log, topic: id.topic, name: name)
     topicMetrics = data.metrics.topic(id.topic, name: topic)
     configuration = data.cluster.topicConfiguration(topic)
     rules = BatchRules(configuration, topic: topic)
@@ -123,6 +125,8 @@ package final class HostedPartition {
     log.config = configuration.log
     replica.configuration.minInSyncReplicas = configuration.minInSyncReplicas
     rules = BatchRules(configuration, topic: name.topic)
+    // A topic that begins to sync does so for its earlier records, too.
+    if log.awaitsSync, !sync.isAwaited { parts.flusher.appended(self, at: data.now) }
   }
 
   /// This broker no longer holds the partition.
@@ -208,7 +212,10 @@ package final class HostedPartition {
   /// Runs `work` once the records so far are as durable as the topic requires. If they already are, it returns false
   /// and does not run `work`.
   package func isAwaitingSync(then work: @autoclosure () -> () -> Void) -> Bool {
-    parts.flusher.isAwaited(self, then: work())
+    guard sync.isAwaited else { return false }
+    let waiter = (end: log.logEndOffset, run: work())
+    sync.waiters.append(waiter)
+    return true
   }
 
   /// This broker's own copy of the records from `offset` on counts only once it is synced. Nil if all of it counts.

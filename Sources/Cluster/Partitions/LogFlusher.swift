@@ -1,4 +1,5 @@
 import CommitLog
+import Journaling
 import Primitives
 
 /// Syncs the partitions' logs on other threads while the broker runs. As in Kafka, full segments are always synced, and
@@ -6,9 +7,9 @@ import Primitives
 ///
 /// - A full segment: its sync moves the recovery point to the start of the next segment. So after a kill only the
 ///   active segment is scanned.
-/// - `flush.messages`: when this many records are not synced, the log is synced. Until then, a leader does not count
-///   its own copy of them and answers no request that wrote them, and a follower sends no Fetch, which would
-///   acknowledge them. All appends that wait share the next sync.
+/// - `flush.messages`: when this many records are not durable, they are made so: by the node's journal if it has taken
+///   them, and otherwise by a sync of the log. Until then, a leader does not count its own copy of them and answers no
+///   request that wrote them, and a follower sends no Fetch, which would acknowledge them.
 /// - `flush.ms`: the log is synced when the oldest record has waited this long, within one tick.
 ///
 /// If a sync fails, the broker stops; see `HostedPartition.storageFailed`.
@@ -16,13 +17,15 @@ final class LogFlusher {
   // Every append uses the properties that are marked `@exclusivity(unchecked)`. A change of them runs no other code.
 
   private let data: DataLoop
-  /// Partitions with records that wait for a sync because of `flush.messages`, each with the work that waits until
-  /// everything below `end` is synced.
-  @exclusivity(unchecked) private var awaited: [ObjectIdentifier: [(end: Offset, run: () -> Void)]] = [:]
-  /// Those whose next sync has not begun, the oldest first.
+  private let journal: Journal?
+  /// Partitions that wait for a round of the journal.
+  @exclusivity(unchecked) private var journaled: [HostedPartition] = []
+  /// An empty array with capacity. It is only exchanged.
+  @exclusivity(unchecked) private var spare: [HostedPartition] = []
+  /// Partitions that wait for a sync of their own log, which has not begun. The oldest is first.
   @exclusivity(unchecked) private var due: ArraySlice<HostedPartition> = []
-  /// Those that other threads are syncing.
-  @exclusivity(unchecked) private var running: [HostedPartition] = []
+  /// How many of these syncs other threads are running.
+  private var running = 0
   private var isScheduled = false
   /// Whether another thread hands a part of a log to the disk.
   @exclusivity(unchecked) private var isWritingOut = false
@@ -31,28 +34,34 @@ final class LogFlusher {
   /// Other work needs the machine's threads, too.
   private static let mostRunning = 2
 
-  init(_ data: DataLoop) { self.data = data }
+  init(_ data: DataLoop) {
+    self.data = data
+    journal = data.storage.journal
+    // Not weak, because that would make each use of these objects slower. `Journal.release` removes them.
+    journal?.roundEnded = { self.roundEnded(since: $0) }
+    journal?.failed = { error in
+      data.log.error("journal failed", "reason=\"\(error)\"")
+      data.failed?("journal: \(error)")
+    }
+  }
 
   /// Forgets the partitions, because they hold this object.
   func release() {
-    awaited = [:]
+    journaled = []
     due = []
-    running = []
     timed = [:]
   }
 
   /// Must be called after every append, and before the replication core hears of it.
   func appended(_ partition: HostedPartition, at now: Instant) {
     let log = partition.log
-    if log.unflushedRecords >= log.config.flushMessages {
-      partition.replica.unsyncedFrom = log.recoveryPoint
-      guard awaited[ObjectIdentifier(partition)] == nil else { return }
-      awaited[ObjectIdentifier(partition)] = []
-      due.append(partition)
-      return beginSoon()
+    if log.awaitsSync {
+      partition.replica.unsyncedFrom = flaw("a leader counts its copy before the sync") ? nil : log.durableEnd
+      awaitSync(of: partition)
+      if partition.sync.needsOwnFlush { return }
     }
     if log.hasEndedSegmentsToFlush { flush(partition, .endedSegments) }
-    if log.config.flushMs < .max, timed[partition.id]?.partition !== partition {
+    if log.config.flushMs < .max, !log.config.syncsEachAppend, timed[partition.id]?.partition !== partition {
       timed[partition.id] = (now + .milliseconds(log.config.flushMs), partition)
     }
     if log.isDueForWriteOut, !isWritingOut { writeOut(log) }
@@ -68,27 +77,6 @@ final class LogFlusher {
     }
   }
 
-  /// Runs `work` once the partition's records are as durable as its topic requires. If they already are, it returns
-  /// false and does not run `work`.
-  func isAwaited(_ partition: HostedPartition, then work: @autoclosure () -> () -> Void) -> Bool {
-    let id = ObjectIdentifier(partition)
-    guard awaited[id] != nil else { return false }
-    let item = (end: partition.log.logEndOffset, run: work())
-    awaited[id]?.append(item)
-    return true
-  }
-
-  /// Whether the records of any partition wait for a sync.
-  var isBusy: Bool { !due.isEmpty || !running.isEmpty }
-
-  /// The same for several partitions. `work` runs when most of them are synced, and must then ask again.
-  func isAnyAwaited(of partitions: [TopicIDPartition: HostedPartition], then work: @escaping () -> Void) -> Bool {
-    func isOne(_ partition: HostedPartition) -> Bool { partitions[partition.id] === partition }
-    // They are synced in this order.
-    guard let last = due.last(where: isOne) ?? running.last(where: isOne) else { return false }
-    return isAwaited(last, then: work)
-  }
-
   /// Starts the flushes whose time has come.
   func tick(at now: Instant) {
     guard !timed.isEmpty else { return }
@@ -97,6 +85,33 @@ final class LogFlusher {
   }
 
   // MARK: flush.messages
+
+  private func awaitSync(of partition: HostedPartition) {
+    partition.sync.isAwaited = true
+    if !partition.sync.needsRound, partition.log.awaitsJournal {
+      partition.sync.needsRound = true
+      journaled.append(partition)
+      if !partition.isLeader { journal?.followerWaits() }
+    }
+    if !partition.sync.needsOwnFlush, partition.log.needsOwnFlush {
+      partition.sync.needsOwnFlush = true
+      due.append(partition)
+      beginSoon()
+    }
+  }
+
+  private func roundEnded(since begun: Instant) {
+    data.metrics.synced(since: begun, at: data.now, wasAwaited: true)
+    var partitions: [HostedPartition] = []
+    swap(&partitions, &spare)
+    swap(&partitions, &journaled)
+    for partition in partitions {
+      partition.sync.needsRound = false
+      synced(partition)
+    }
+    partitions.removeEach()
+    spare = partitions
+  }
 
   /// At the end of the turn, so that all of its appends share a sync.
   private func beginSoon() {
@@ -109,16 +124,24 @@ final class LogFlusher {
   }
 
   private func syncDue() {
-    while running.count < Self.mostRunning, let partition = due.popFirst() {
+    while running < Self.mostRunning, let partition = due.popFirst() {
+      if partition.isHosted, partition.log.isFlushing {
+        partition.log.afterFlush = { [weak self, weak partition] in
+          guard let self, let partition else { return }
+          self.due.append(partition)
+          self.beginSoon()
+        }
+        continue
+      }
       guard let flush = begin(partition) else {
         syncHere(partition)
         continue
       }
-      running.append(partition)
+      running += 1
       perform(flush, of: partition) { [weak self] isDone in
         guard let self else { return }
-        self.running.removeAll { $0 === partition }
-        if isDone { self.synced(partition) } else { self.syncHere(partition) }
+        self.running -= 1
+        if isDone { self.ownFlushEnded(partition) } else { self.syncHere(partition) }
         self.beginSoon()
       }
     }
@@ -132,13 +155,18 @@ final class LogFlusher {
     }
   }
 
-  /// Syncs on this thread, because another sync of the log is under way, or no file descriptor is free.
+  /// Syncs on this thread if that is still needed, because no file descriptor is free.
   private func syncHere(_ partition: HostedPartition) {
-    if partition.isHosted, !partition.log.hasFailed {
+    if partition.isHosted, !partition.log.hasFailed, partition.log.needsOwnFlush {
       let begun = data.now
       do throws(LogError) { try partition.log.flush() } catch { partition.storageFailed(error) }
-      data.metrics.synced(since: begun, at: data.now)
+      data.metrics.synced(since: begun, at: data.now, wasAwaited: true)
     }
+    ownFlushEnded(partition)
+  }
+
+  private func ownFlushEnded(_ partition: HostedPartition) {
+    partition.sync.needsOwnFlush = false
     synced(partition)
   }
 
@@ -148,21 +176,14 @@ final class LogFlusher {
     let isHosted = partition.isHosted
     // After a failure, the broker is about to end. Until then, no client must hear that its records are durable.
     if data.isClosed || (isHosted && log.hasFailed) { return }
-    let id = ObjectIdentifier(partition)
-    guard let waiting = awaited.removeValue(forKey: id) else { return }
-    var ready = waiting
-    if isHosted, log.unflushedRecords >= log.config.flushMessages {
-      ready = waiting.filter { $0.end <= log.recoveryPoint }
-      awaited[id] = waiting.filter { $0.end > log.recoveryPoint }
-      due.append(partition)
-      beginSoon()
-      partition.synced(upTo: log.recoveryPoint)
-    } else if isHosted {
-      // Newer records may have to wait for `flush.ms`.
+    let rest = isHosted && log.awaitsSync ? log.durableEnd : nil
+    let ready = partition.sync.takeWaiters(upTo: rest)
+    if isHosted {
+      // Newer records wait for the next sync, or for `flush.ms`.
       appended(partition, at: data.now)
-      partition.synced(upTo: nil)
+      partition.synced(upTo: rest)
     }
-    for item in ready { item.run() }
+    for work in ready { work() }
   }
 
   // MARK: syncs on other threads
@@ -200,7 +221,7 @@ final class LogFlusher {
       flush.perform()
     } then: { [weak self] failure in
       guard let self else { return }
-      self.data.metrics.synced(since: begun, at: self.data.now)
+      self.data.metrics.synced(since: begun, at: self.data.now, wasAwaited: partition.sync.needsOwnFlush)
       do throws(LogError) { try partition.log.finishFlush(flush, failure) } catch {
         // Errors in the log of a removed partition do not matter.
         if partition.isHosted { partition.storageFailed(error) }

@@ -21,6 +21,13 @@ package struct TopicConfiguration: Equatable {
     set { sources.found($0, ofTopic: nil).first?.value }
   }
 
+  /// The same, but each append is synced.
+  var synced: TopicConfiguration {
+    var result = self
+    result.log.flushMessages = 1
+    return result
+  }
+
   /// The same, with a topic's own settings.
   func with(_ own: [String: String]) -> TopicConfiguration {
     func value(_ setting: Setting) -> SettingValue? { own[setting.name].flatMap(setting.usable) }

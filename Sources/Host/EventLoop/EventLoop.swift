@@ -79,6 +79,8 @@ public final class EventLoop: Loop, @unchecked Sendable {
   @exclusivity(unchecked) private var long = TurnQueue<LongWork>()
   private var current: LongWork?
   let names = NameLookup()
+  /// Started by the first call of `offloadAlone`.
+  private var soleThread: SoleThread?
   /// Whether the connections that this loop opens end before the others when the process dies. See `HighDescriptor`.
   package var showsDeathFirst = false
   /// Whether the loop has ended. Then it makes no more calls.
@@ -186,6 +188,18 @@ public final class EventLoop: Loop, @unchecked Sendable {
         task.finish()
       })
     precondition(code == 0, "uv_queue_work takes a request with a callback")
+  }
+
+  public func offloadAlone<Outcome: Sendable>(
+    _ work: @escaping @Sendable () -> Outcome, then done: @escaping (Outcome) -> Void
+  ) {
+    if soleThread == nil { soleThread = SoleThread() }
+    guard let soleThread else { return offload(work, then: done) }
+    let parcel = Parcel(done)
+    soleThread.add {
+      let outcome = work()
+      self.submit { parcel.open()(outcome) }
+    }
   }
 
   private func drain() {
@@ -320,6 +334,7 @@ public final class EventLoop: Loop, @unchecked Sendable {
   /// A process that is about to exit does not need this.
   public func end() {
     hasEnded = true
+    soleThread.take()?.end()
     let unheard = inbox.withLock { queue in
       defer { queue = nil }
       return queue

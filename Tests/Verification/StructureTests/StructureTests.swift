@@ -21,7 +21,7 @@ private let broker: Set<String> = [
 private let composition: Set<String> = [
   "Backup", "BackupRounds",
   "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator", "Takeover",
-  "MirrorLinks", "ClusterQueries", "ClusterErasure",
+  "MirrorLinks", "ClusterQueries", "ClusterErasure", "Journaling",
 ]
 private let system: Set<String> = ["Libc", "Glibc", "Darwin", "MachO", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
@@ -165,7 +165,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 private let reached = [
   "Backup", "BackupRounds",
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
-  "LogStore", "Peers", "MirrorLinks", "Histories",
+  "LogStore", "Journaling", "Peers", "MirrorLinks", "Histories",
   "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring", "Tiering",
 ]
 

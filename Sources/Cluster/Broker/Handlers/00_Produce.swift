@@ -205,7 +205,8 @@ final class ProduceHandler {
     switch partition.append(batch, from: origin, deadline: deadline, replicated: replicated) {
     case .appended(let base, _, let appendTime):
       operation.succeed(place, base: base, appendTime: appendTime, logStart: partition.logStartOffset)
-      if partition.isAwaitingSync(then: operation.done) { operation.wait() }
+      // Records that are committed are synced, too.
+      if acks != -1, partition.isAwaitingSync(then: operation.done) { operation.wait() }
       return
     case .failed(let code, let message, let records):
       countFailure(code, of: partition, bytes: batch.count)

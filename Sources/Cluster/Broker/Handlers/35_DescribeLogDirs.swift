@@ -54,7 +54,9 @@ final class LogsHandler {
     for partition in partitions.all {
       var row = DescribeLogDirsResponse.DescribeLogDirsPartition()
       row.partitionIndex = partition.id.partition.rawValue
-      row.partitionSize = Int64(partition.log.sizeInBytes)
+      // The eraser concludes from the size that deleted records have left the disk. Copies take at least a block.
+      let copies = partition.log.hasCopiesWithoutSegment ? 4096 : 0
+      row.partitionSize = Int64(partition.log.sizeInBytes + copies)
       row.offsetLag = max(0, partition.highWatermark - partition.log.logEndOffset)
       rows.append((partition.name.topic, row))
     }

@@ -104,6 +104,13 @@ extension MetricsPage {
       page.sample(syncs.quantile(quantile).map { Double($0) / 1000 } ?? .nan, PrometheusLabels("quantile", text))
     }
     counter(sync + "_count_total", Int(clamping: data.counts.syncs.total), "Number of syncs since the start.")
+    page.metric(
+      "streamsocial_awaited_sync_seconds", .gauge,
+      "Duration of the syncs that acknowledgements have waited for in the last minute.")
+    let awaited = data.counts.awaitedSyncs.merged(at: data.at)
+    for (quantile, text) in Self.quantiles {
+      page.sample(awaited.quantile(quantile).map { Double($0) / 1e6 } ?? .nan, PrometheusLabels("quantile", text))
+    }
     // Always 0, for the same reason as the offline replicas.
     gauge(
       "kafka_log_logmanager_offlinelogdirectorycount", 0,

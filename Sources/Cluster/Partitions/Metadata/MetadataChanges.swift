@@ -92,6 +92,7 @@ package final class MetadataChanges: @unchecked Sendable {
       }
     }
     cluster.updateTopicDefaults()
+    cluster.updateSyncedTopics()
     data.updateThrottles()
     warnOfAllSettings()
     allSettingsChanged()
@@ -130,6 +131,9 @@ package final class MetadataChanges: @unchecked Sendable {
     if !delta.changedBrokers.isEmpty { brokersChanged(delta.changedBrokers) }
     settingWarnings.look(at: delta.changedConfigs, in: cluster.image.configs)
     for resource in delta.changedConfigs { configChanged(resource) }
+    if cluster.updateSyncedTopics(Array(gone) + delta.changedConfigs.filter { $0.type == 2 }.map(\.name)) {
+      for topic in partitions.observers.keys.sorted() { configChanged(.topic(topic)) }
+    }
   }
 
   private func hasChanged(_ id: TopicIDPartition) {

@@ -58,7 +58,11 @@ final class PartitionTable {
 
   /// The node has ended. From now on no request may reach the partitions.
   func close() {
-    for partition in partitions.values { (partition.isServed, partition.watchers) = (false, Watchers()) }
+    for partition in partitions.values {
+      partition.isServed = false
+      partition.watchers = Watchers()
+      partition.sync = SyncWait()
+    }
     (partitions, observers) = ([:], [:])
   }
 }

@@ -17,7 +17,6 @@ final class ReplicaFetcher {
   let isForMoves: Bool
   private let data: DataLoop
   private let leaders: any LeaderWatcher
-  private let flusher: LogFlusher
   private let channel: PeerChannel
   // Every request uses these properties. A change of one of them never runs code that uses the same one.
   @exclusivity(unchecked) private(set) var partitions: [TopicIDPartition: HostedPartition] = [:]
@@ -26,6 +25,9 @@ final class ReplicaFetcher {
   @exclusivity(unchecked) private var changed: [TopicIDPartition] = []
   /// Partitions that joined and are not in the session yet, in the order in which requests will name them.
   @exclusivity(unchecked) private var joining: ArraySlice<TopicIDPartition> = []
+  /// Partitions whose newest records may wait for a sync.
+  @exclusivity(unchecked) private var unsynced: [HostedPartition] = []
+  private var isAwaitingSync = false
   /// Partitions that are not fetched until this time, because of an error.
   @exclusivity(unchecked) private var delayed: [TopicIDPartition: Instant] = [:]
   /// A partition has joined since the last request. It must not wait for the end of a long poll.
@@ -56,12 +58,11 @@ final class ReplicaFetcher {
   @exclusivity(unchecked) private var isClosed = false
 
   init(
-    _ data: DataLoop, _ network: BrokerNetwork, _ flusher: LogFlusher, leader: BrokerRegistration, host: String,
-    port: UInt16, isForMoves: Bool
+    _ data: DataLoop, _ network: BrokerNetwork, leader: BrokerRegistration, host: String, port: UInt16,
+    isForMoves: Bool
   ) {
     self.isForMoves = isForMoves
     self.data = data
-    self.flusher = flusher
     leaders = network.leaders
     let id = leader.id
     self.leader = id
@@ -88,6 +89,7 @@ final class ReplicaFetcher {
     delayed[partition.id] = nil
     hasJoined = true
     joining.append(partition.id)
+    if partition.sync.isAwaited { unsynced.append(partition) }
     schedule()
   }
 
@@ -101,6 +103,7 @@ final class ReplicaFetcher {
 
   func close() {
     isClosed = true
+    unsynced = []
     channel.close()
   }
 
@@ -122,8 +125,7 @@ final class ReplicaFetcher {
     backoffUntil = .zero
     guard channel.isOpen else { return connect() }
     if isForMoves, let later = data.followerThrottle.closedUntil(at: data.now) { return pause(until: later) }
-    // A Fetch acknowledges the records before its offset, so they must be as durable as their topic requires.
-    if flusher.isBusy, flusher.isAnyAwaited(of: partitions, then: { [weak self] in self?.schedule() }) { return }
+    if awaitSync() { return }
     hasJoined = false
     let asked = questions()
     // All partitions are delayed. The first one whose delay ends starts the next request.
@@ -148,6 +150,23 @@ final class ReplicaFetcher {
     }
     unanswered.append(asked)
     channel.sendRaw(request, version: 17, timeout: .milliseconds(maxWait.milliseconds + 10_000), whenAnswered)
+  }
+
+  /// A Fetch acknowledges the records before its offset, so they must be as durable as their topic requires. Returns
+  /// false if they are. Otherwise the next request is scheduled after a sync.
+  private func awaitSync() -> Bool {
+    if flaw("followers fetch before their sync") { return false }
+    while !isAwaitingSync, let partition = unsynced.last {
+      guard partition.sync.isAwaited, partitions[partition.id] === partition else {
+        unsynced.removeLast()
+        continue
+      }
+      isAwaitingSync = partition.isAwaitingSync(then: { [weak self] in
+        self?.isAwaitingSync = false
+        self?.schedule()
+      })
+    }
+    return isAwaitingSync
   }
 
   private var portionOfMoves: Int { partitions.values.reduce(data.followerThrottle.portion) { $0 + $1.move.credit } }
@@ -320,6 +339,7 @@ final class ReplicaFetcher {
         changed.append(id)
         let records = UnsafeMutableRawBufferPointer(rebasing: frame[row.records])
         if !partition.take(row, records: records, asked: question, at: now) { delay(id) }
+        if partition.sync.isAwaited { unsynced.append(partition) }
       }
     }
     // Another request may be in flight in the same session (see `add`). If there is something new, the leader answers

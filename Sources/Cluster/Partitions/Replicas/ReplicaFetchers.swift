@@ -10,13 +10,11 @@ final class ReplicaFetchers {
 
   private let data: DataLoop
   private let network: BrokerNetwork
-  private let flusher: LogFlusher
   private var fetchers: [Key: ReplicaFetcher] = [:]
 
-  init(_ data: DataLoop, _ network: BrokerNetwork, _ flusher: LogFlusher) {
+  init(_ data: DataLoop, _ network: BrokerNetwork) {
     self.data = data
     self.network = network
-    self.flusher = flusher
   }
 
   /// Copies the partition from `leader` from now on, and from no other broker.
@@ -66,7 +64,7 @@ final class ReplicaFetchers {
     // in flight would wait until its timeout.
     earlier?.close()
     let fetcher = ReplicaFetcher(
-      data, network, flusher, leader: broker, host: endpoint.host, port: endpoint.port, isForMoves: key.isForMoves)
+      data, network, leader: broker, host: endpoint.host, port: endpoint.port, isForMoves: key.isForMoves)
     fetchers[key] = fetcher
     for (_, partition) in (earlier?.partitions ?? [:]).sorted(by: { $0.key < $1.key }) { fetcher.add(partition) }
     return fetcher

@@ -55,7 +55,7 @@ final class ReplicationParts {
 
   init(_ data: DataLoop, _ network: BrokerNetwork) {
     flusher = LogFlusher(data)
-    fetchers = ReplicaFetchers(data, network, flusher)
+    fetchers = ReplicaFetchers(data, network)
     proposals = ProposalSender(data, network.controller)
     acknowledgements = Acknowledgements(data.loop)
     replicaLagTimeMax = data.cluster.file.span(.replicaLagTimeMaxMs)

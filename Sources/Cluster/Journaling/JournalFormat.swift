@@ -1,0 +1,156 @@
+import Primitives
+import Records
+
+/// The bytes of a journal's file. All numbers are little-endian.
+///
+/// | part | fields, with their bytes |
+/// |---|---|
+/// | the first block | "SSJ1" 4, checksum of the salt 4, salt 8 |
+/// | a round | salt 8, checksum of all that follows 4, length of the entries 4, sequence 8, entries |
+/// | an entry | label, offset 8, epoch 4, length of the batches 4, batches |
+/// | a label | topic id 16, partition 4, length of the topic's name 1, name |
+///
+/// A round is what one sync covers. It begins in a new block, so a torn write cannot harm an earlier one. The salt is
+/// random for each file, so neither users' bytes nor old blocks of the disk can pass for a round.
+///
+/// An entry's offset and epoch are those of the log's end before its batches. An entry without batches is a cut: the
+/// log's earlier entries are void from its offset on.
+enum JournalFormat {
+  static let blockBytes = 4096
+  static let roundHeaderBytes = 24
+  private static let magic: UInt32 = 0x314A_5353
+
+  static func aligned(_ bytes: Int) -> Int { (bytes + blockBytes - 1) / blockBytes * blockBytes }
+
+  // MARK: Writing
+
+  static func firstBlock(salt: UInt64) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.append(number: magic)
+    bytes.append(number: checksum(of: salt))
+    bytes.append(number: salt)
+    bytes.fillBlock()
+    return bytes
+  }
+
+  static func label(_ topic: TopicID, _ name: TopicPartition) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.append(number: topic.high)
+    bytes.append(number: topic.low)
+    bytes.append(number: name.partition.rawValue)
+    bytes.append(number: UInt8(name.topic.utf8.count))
+    bytes += name.topic.utf8
+    return bytes
+  }
+
+  static func addEntry(
+    to round: inout [UInt8], label: [UInt8], _ place: JournalEntry.Place, batches: UnsafeRawBufferPointer
+  ) {
+    if round.isEmpty { round.append(contentsOf: repeatElement(0, count: roundHeaderBytes)) }
+    round += label
+    round.append(number: place.offset.rawValue)
+    round.append(number: place.epoch.rawValue)
+    round.append(number: UInt32(batches.count))
+    round.append(contentsOf: batches)
+  }
+
+  /// Fills in the header of a round, and pads it to whole blocks.
+  static func seal(_ round: inout [UInt8], salt: UInt64, sequence: UInt64) {
+    round.withUnsafeMutableBytes { bytes in
+      bytes.storeBytes(of: salt.littleEndian, toByteOffset: 0, as: UInt64.self)
+      bytes.storeBytes(of: UInt32(bytes.count - roundHeaderBytes).littleEndian, toByteOffset: 12, as: UInt32.self)
+      bytes.storeBytes(of: sequence.littleEndian, toByteOffset: 16, as: UInt64.self)
+      let checksum = CRC32C.checksum(UnsafeRawBufferPointer(rebasing: bytes[12...]))
+      bytes.storeBytes(of: checksum.littleEndian, toByteOffset: 8, as: UInt32.self)
+    }
+    round.fillBlock()
+  }
+
+  // MARK: Reading
+
+  /// The salt of a file. Nil if its first block is damaged.
+  static func salt(of file: [UInt8]) -> UInt64? {
+    var reader = Reader(rest: file[...])
+    guard reader.number(UInt32.self) == magic, let stored = reader.number(UInt32.self),
+      let salt = reader.number(UInt64.self)
+    else { return nil }
+    return stored == checksum(of: salt) ? salt : nil
+  }
+
+  /// The round that begins at this position. Nil if no sound one does.
+  static func round(
+    at position: Int, of file: [UInt8], salt: UInt64
+  ) -> (sequence: UInt64, entries: [JournalEntry], end: Int)? {
+    var reader = Reader(rest: file[position...])
+    guard reader.number(UInt64.self) == salt || flaw("rounds are believed without their salt"),
+      let stored = reader.number(UInt32.self), let length = reader.number(UInt32.self),
+      let sequence = reader.number(UInt64.self), let body = reader.bytes(Int(length)),
+      file[position + 12..<body.endIndex].withUnsafeBytes({ CRC32C.checksum($0) }) == stored
+    else { return nil }
+    var entries: [JournalEntry] = []
+    reader = Reader(rest: body)
+    while !reader.rest.isEmpty {
+      guard let entry = reader.entry() else { return nil }
+      entries.append(entry)
+    }
+    return (sequence, entries, aligned(body.endIndex))
+  }
+
+  private static func checksum(of salt: UInt64) -> UInt32 {
+    withUnsafeBytes(of: salt.littleEndian) { CRC32C.checksum($0) }
+  }
+
+  /// Takes fields from the front of some bytes. Each function returns nil if there are too few.
+  private struct Reader {
+    var rest: ArraySlice<UInt8>
+
+    mutating func bytes(_ count: Int) -> ArraySlice<UInt8>? {
+      guard count <= rest.count else { return nil }
+      defer { rest = rest.dropFirst(count) }
+      return rest.prefix(count)
+    }
+
+    mutating func number<Number: FixedWidthInteger & BitwiseCopyable>(_ type: Number.Type) -> Number? {
+      bytes(MemoryLayout<Number>.size)?.withUnsafeBytes { Number(littleEndian: $0.loadUnaligned(as: type)) }
+    }
+
+    mutating func entry() -> JournalEntry? {
+      guard let high = number(UInt64.self), let low = number(UInt64.self), let partition = number(Int32.self),
+        let nameLength = number(UInt8.self), let name = bytes(Int(nameLength)), let offset = number(Int64.self),
+        let epoch = number(Int32.self), let length = number(UInt32.self), let batches = bytes(Int(length))
+      else { return nil }
+      return JournalEntry(
+        topic: TopicID(high: high, low: low),
+        name: TopicPartition(String(decoding: name, as: UTF8.self), PartitionID(partition)),
+        place: JournalEntry.Place(offset: Offset(offset), epoch: LeaderEpoch(epoch)),
+        batches: batches)
+    }
+  }
+}
+
+/// An append or a cut, as it was read from the journal.
+struct JournalEntry {
+  /// Where in its log an entry belongs.
+  struct Place {
+    var offset: Offset
+    /// The epoch of the record before `offset`. None if the log was empty.
+    var epoch = LeaderEpoch.none
+  }
+
+  let topic: TopicID
+  let name: TopicPartition
+  let place: Place
+  let batches: ArraySlice<UInt8>
+
+  var isCut: Bool { batches.isEmpty }
+}
+
+extension [UInt8] {
+  fileprivate mutating func append(number: some FixedWidthInteger) {
+    Swift.withUnsafeBytes(of: number.littleEndian) { append(contentsOf: $0) }
+  }
+
+  fileprivate mutating func fillBlock() {
+    append(contentsOf: repeatElement(0, count: JournalFormat.aligned(count) - count))
+  }
+}

@@ -1,0 +1,104 @@
+import CommitLog
+import Machine
+import Metadata
+import Primitives
+
+/// Adds to a node's logs what only its journal has, after the last process has ended without a clean stop.
+///
+/// The steps are `init`, ``restoreFolders()``, ``restore(_:name:topic:now:)`` for each log, and ``finish()``. Until the
+/// last one, the journal stays as it is, so a replay that is interrupted begins again at the next start.
+package struct JournalReplay {
+  /// Why copies may be missing. Nil if the journal is sound. A torn last round is no damage: nobody has heard of it.
+  package private(set) var damage: String?
+  /// The number of batches that logs have lacked.
+  package private(set) var restoredBatches = 0
+  /// Whether the last process has left a journal.
+  package let isNeeded: Bool
+  private let folder: JournalFolder
+  private var copies: [TopicPartition: LogCopies] = [:]
+  private var restored: [PartitionLog] = []
+
+  /// Reads the journal.
+  package init(_ directory: LogDirectory, _ files: any FileSystem, wasCleanShutdown: Bool) throws(LogError) {
+    folder = JournalFolder(directory: directory, files: files)
+    let isGuarded = directory.hasJournalGuard
+    isNeeded = isGuarded || files.exists(folder.path)
+    // Its removal was interrupted, and then an older release has used the logs.
+    if wasCleanShutdown, !isGuarded { return }
+    do throws(FileError) {
+      let numbers = try folder.numbers()
+      if isGuarded, numbers.isEmpty { damage = "its files are missing" }
+      var last: UInt64?
+      for number in numbers { try read(folder.path(of: number), after: &last) }
+    } catch { throw .file(error) }
+  }
+
+  /// No sound file comes near this size.
+  private static let mostBytes = 1 << 30
+
+  /// - Parameter last: the sequence number of the last round that was read.
+  private mutating func read(_ path: String, after last: inout UInt64?) throws(FileError) {
+    guard let file = try folder.files.contents(of: path, upTo: Self.mostBytes), let salt = JournalFormat.salt(of: file)
+    else {
+      damage = "\(path) does not begin like a journal"
+      return
+    }
+    var expected = JournalFormat.blockBytes
+    var position = expected
+    while position < file.count {
+      guard let round = JournalFormat.round(at: position, of: file, salt: salt) else {
+        if flaw("a damaged round ends the journal") { return }
+        position += JournalFormat.blockBytes
+        continue
+      }
+      if position > expected || last.map({ round.sequence != $0 &+ 1 }) == true {
+        damage = "a round before byte \(position) of \(path) is damaged"
+      }
+      for entry in round.entries { add(entry) }
+      last = round.sequence
+      expected = round.end
+      position = round.end
+    }
+  }
+
+  private mutating func add(_ entry: JournalEntry) {
+    guard TopicName.mayHaveFolder(entry.name.topic) else { return }
+    // A later topic has the name of an earlier one.
+    if copies[entry.name]?.topic != entry.topic { copies[entry.name] = LogCopies(topic: entry.topic) }
+    copies[entry.name]?.add(entry)
+  }
+
+  /// Gives each log with copies a folder that names its topic. A power failure may have taken both.
+  package func restoreFolders() throws(LogError) {
+    let directory = folder.directory
+    for (name, log) in copies.sorted(by: { $0.key < $1.key }) where !log.isEmpty {
+      let isThere = folder.files.exists(directory.folder(of: name))
+      guard try isThere ? directory.owner(of: name) == nil : log.isWholeLog else { continue }
+      if !flaw("a replay restores no folder") {
+        try directory.createFolder(of: name, topicID: log.topic, durable: false)
+      }
+    }
+  }
+
+  /// Adds the batches that a log lacks. It has just been opened.
+  package mutating func restore(_ log: PartitionLog, name: TopicPartition, topic: TopicID, now: Int64) throws(LogError)
+  {
+    guard let found = copies[name], found.topic == topic, !found.isEmpty else { return }
+    restoredBatches += try found.restore(log, now: now)
+    restored.append(log)
+  }
+
+  /// Makes the logs durable, and removes the journal.
+  package func finish() throws(LogError) {
+    guard isNeeded else { return }
+    var begun: [(log: PartitionLog, flush: LogFlush)] = []
+    for log in restored where !flaw("a replay flushes no log") {
+      if let flush = try log.beginFlush(.everything) { begun.append((log, flush)) }
+    }
+    for ((log, flush), failure) in zip(begun, LogFlush.performTogether(begun.map(\.flush))) {
+      try log.finishFlush(flush, failure)
+    }
+    try withFiles { () throws(FileError) in try folder.files.syncDirectory(folder.directory.path) }
+    try folder.remove()
+  }
+}
