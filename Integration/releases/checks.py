@@ -44,6 +44,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "flaws": "scripts/simulate --flaws",
         "seeds-world": f"{simulate} --world --seeds 2000",
         "seeds-nodes": f"{simulate} --nodes --seeds 1000",
+        "seeds-power": f"{simulate} --power --seeds 1000",
         "seeds-quorum": f"{simulate} --quorum --seeds 10000",
         "seeds-growth": f"{simulate} --growth --seeds 200",
         "seeds-regions": f"{simulate} --regions --seeds 200",

@@ -20,6 +20,8 @@ public final class MemoryFileSystem: FileSystem {
   /// A file is written before it replaces another one, as on ext4. So a crash leaves the old file or the whole new one.
   /// XFS does not do this.
   public var writesReplacements = false
+  /// A crash may remove a folder below the topmost ones, with all its files, unless its directory was synced.
+  public var losesNewFolders = false
   /// The number of failed syncs.
   public private(set) var failedSyncs = 0
   public func forgetFailedSyncs() { failedSyncs = 0 }
@@ -46,6 +48,8 @@ public final class MemoryFileSystem: FileSystem {
   private var names: [String: MemoryFile] = [:]
   private var durableNames: [String: MemoryFile] = [:]
   private var directories: Set<String> = ["", "."]
+  /// Folders whose names are not durable yet.
+  private var newFolders: Set<String> = []
   /// For each directory, the paths in it that exist or that a crash may bring back, and perhaps some removed ones.
   private var entries: [String: Set<String>] = [:]
   /// Renames that may not be durable yet. As on journaling file systems, a crash undoes a rename completely or not at
@@ -54,6 +58,26 @@ public final class MemoryFileSystem: FileSystem {
   private var generation = 0
 
   public init() {}
+
+  /// Another disk with the same files, also in its page cache, and without faults.
+  public func copy() -> MemoryFileSystem {
+    var twins: [ObjectIdentifier: MemoryFile] = [:]
+    func twin(of file: MemoryFile) -> MemoryFile {
+      let twin = twins[ObjectIdentifier(file)] ?? file.copy()
+      twins[ObjectIdentifier(file)] = twin
+      return twin
+    }
+    let other = MemoryFileSystem()
+    other.names = names.mapValues(twin)
+    other.durableNames = durableNames.mapValues(twin)
+    other.directories = directories
+    other.newFolders = newFolders
+    other.entries = entries
+    other.renames = renames
+    other.losesNewFolders = losesNewFolders
+    other.writesReplacements = writesReplacements
+    return other
+  }
 
   public var isShortOfFiles: Bool { false }
 
@@ -103,7 +127,7 @@ public final class MemoryFileSystem: FileSystem {
     guard directories.contains(parent(of: path)) || parent(of: path) == "/" else {
       throw FileError(.notFound, operation: "mkdir", path: path)
     }
-    directories.insert(path)
+    if directories.insert(path).inserted, losesNewFolders, parent(of: path) != "/" { newFolders.insert(path) }
     addEntry(path)
   }
 
@@ -111,6 +135,7 @@ public final class MemoryFileSystem: FileSystem {
     try change("rmdir", path)
     guard try list(path).isEmpty else { throw FileError(.exists, operation: "rmdir", path: path) }
     directories.remove(path)
+    newFolders.remove(path)
   }
 
   public func rename(_ from: String, to: String) throws(FileError) {
@@ -130,6 +155,7 @@ public final class MemoryFileSystem: FileSystem {
         addEntry(to + path.dropFirst(from.count))
       }
       directories.remove(from)
+      newFolders.remove(from)
       directories.insert(to)
       return
     }
@@ -152,6 +178,7 @@ public final class MemoryFileSystem: FileSystem {
     for name in entries[path, default: []] {
       let file = names[name]
       durableNames[name] = file
+      newFolders.remove(name)
       if file == nil, !directories.contains(name) { entries[path]?.remove(name) }
     }
     renames.removeAll { $0.directory == path }
@@ -197,6 +224,11 @@ public final class MemoryFileSystem: FileSystem {
       if let file = isKept ? now : before { survivors[name] = file }
     }
     renames = []
+    for folder in newFolders.sorted() where random.chance(0.5) {
+      directories = directories.filter { $0 != folder && !$0.hasPrefix(folder + "/") }
+      survivors = survivors.filter { !$0.key.hasPrefix(folder + "/") }
+    }
+    newFolders = []
     var crashed: Set<ObjectIdentifier> = []
     for name in survivors.keys.sorted() {
       guard let file = survivors[name], crashed.insert(ObjectIdentifier(file)).inserted else { continue }
@@ -268,12 +300,29 @@ final class MemoryFile {
     }
   }
 
-  func sync() {
+  func copy() -> MemoryFile {
+    let other = MemoryFile()
+    other.bytes = bytes
+    other.durable = durable
+    other.dirtyPages = dirtyPages
+    return other
+  }
+
+  /// - Parameter lost: pages that a failed sync has dropped. They stay as they are on the disk, unless written again.
+  func sync(without lost: Set<Int> = []) {
+    let old = durable
     durable = bytes
+    for page in lost.subtracting(dirtyPages) {
+      let range = page * MemoryFileSystem.pageSize..<(page + 1) * MemoryFileSystem.pageSize
+      for index in range.clamped(to: durable.indices) { durable[index] = index < old.count ? old[index] : 0 }
+    }
     dirtyPages.removeAll()
   }
 
-  func dropDirtyPages() { dirtyPages.removeAll() }
+  func dropDirtyPages() -> Set<Int> {
+    defer { dirtyPages.removeAll() }
+    return dirtyPages
+  }
 
   func crash(using random: inout RandomSource) {
     if durable != bytes {
@@ -310,6 +359,7 @@ private final class MemoryHandle: StoredFile {
   private let disk: MemoryFileSystem
   private let path: String
   private let generation: Int
+  private var lostPages: Set<Int> = []
 
   init(_ file: MemoryFile, _ disk: MemoryFileSystem, _ path: String, _ generation: Int) {
     self.file = file
@@ -353,10 +403,10 @@ private final class MemoryHandle: StoredFile {
     try disk.sync(path)
     if disk.failNextSync {
       disk.noteFailedSync()
-      file.dropDirtyPages()
+      lostPages.formUnion(file.dropDirtyPages())
       throw FileError(.inputOutput, operation: "sync", path: path)
     }
-    if !disk.ignoresSyncs { file.sync() }
+    if !disk.ignoresSyncs { file.sync(without: lostPages) }
   }
 
   private func checkOpen(_ operation: String) throws(FileError) {

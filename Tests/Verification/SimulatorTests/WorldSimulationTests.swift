@@ -11,6 +11,7 @@ private let batch = SimulationBatch<WorldSimulation>(
 
 @Test func aGrownClusterIsRestoredWithAllItsNodes() {
   var simulation = WorldSimulation(seed: 204)
+  simulation.world.features.remove(.journal)
   simulation.world.features.formUnion([.growth, .backup])
   let outcome = simulation.run()
   #expect(outcome.violation == nil)

@@ -53,8 +53,9 @@ struct ErasureInvariants {
     for cluster in clusters {
       let all = [Self.events, Self.history].flatMap { cluster.files(of: $0) + cluster.objects(of: $0) }
       requireLiving(posts, in: all, "X1: \(cluster.cluster.id)")
+      let holders = all + cluster.files(named: PowerCutTrial.journal)
       for post in posts where post.state == .deleted {
-        guard let holder = all.first(where: { $0.words.contains(post.word) }) else { continue }
+        guard let holder = holders.first(where: { $0.words.contains(post.word) }) else { continue }
         storm.invariants.broken("X4: \(holder.name) still has the deleted post at offset \(post.offset)")
       }
     }
@@ -85,10 +86,12 @@ struct WordHolder {
 
 extension NodeStorm {
   /// The log's files on the machines of all nodes, also those that were set aside.
-  fileprivate func files(of log: LogName) -> [WordHolder] {
+  fileprivate func files(of log: LogName) -> [WordHolder] { files(named: "\(log)") }
+
+  fileprivate func files(named part: String) -> [WordHolder] {
     present.flatMap { index -> [WordHolder] in
       let host = cluster.hosts[index]
-      let entries = ((try? DiskCopy(of: host))?.entries ?? []).filter { $0.path.contains("\(log)") }
+      let entries = ((try? DiskCopy(of: host))?.entries ?? []).filter { $0.path.contains(part) }
       return entries.map { WordHolder("\(host.name):\($0.path)", bytes: $0.bytes ?? []) }
     }
   }

@@ -375,22 +375,7 @@ final class NodeInvariants {
       }
       offset = limit
     }
-    while offset < end {
-      guard let slice = try? replica.log.locate(from: offset, maxBytes: 1 << 20, upTo: end, minOneBatch: true) else {
-        return
-      }
-      var bytes = [UInt8](repeating: 0, count: slice.length)
-      _ = bytes.withUnsafeMutableBytes { try? slice.read(into: $0) }
-      let before = offset
-      bytes.withUnsafeBytes { raw in
-        var batches = RecordBatchSequence(raw)
-        while let (header, batch) = try? batches.next() {
-          found(header, batch)
-          offset = header.nextOffset
-        }
-      }
-      guard offset > before else { return }
-    }
+    replica.log.eachBatch(from: offset, upTo: end, found)
   }
 
   /// Compares a replica's records in a range with the committed ones.

@@ -33,6 +33,7 @@ extension NodeStorm {
     case .loseDisk: loseDisk(index)
     case .accidentsInARow: befall(index)
     case .killAll: killAll()
+    case .powerLossOfAll: cutPowerOfAll()
     case .powerLossAfterCut, .powerLossAfterElection: awaitedMoments.insert(kind)
     case .powerLossOfJoiner: awaitJoiner(index)
     case .cut: divide()
@@ -126,6 +127,21 @@ extension NodeStorm {
     struck(.killAll, \.killsOfAll)
     cluster.narrate("all nodes are killed")
     for index in present { die(index, .killed) }
+  }
+
+  /// No page cache survives, so only syncs can keep the acknowledged records.
+  private func cutPowerOfAll() {
+    let logs = present.flatMap { cluster.nodes[$0]?.replicas ?? [] }.map(\.log)
+    guard present.allSatisfy({ mayDie($0) && debts[$0] == .none }), world.syncs != .none,
+      logs.allSatisfy(\.config.syncsEachAppend)
+    else { return }
+    accidents.insert(.event(.powerLossOfAll))
+    powerLossesOfAll += 1
+    cluster.narrate("all nodes lose power")
+    for index in present {
+      cluster.hosts[index].losePower()
+      die(index, .lossy)
+    }
   }
 
   /// Call it when a node has done something that a power failure can partly undo.

@@ -41,6 +41,7 @@ final class NodeStorm {
   /// How far the operator has ever set a clock ahead. A time that a broker names may be so much too late.
   var clockLeadMilliseconds: Int64 = 0
   var debts: [Debt]
+  var powerLossesOfAll = 0
   /// Increases with every process.
   var lives: [Int]
   var isCalm = false
@@ -55,6 +56,7 @@ final class NodeStorm {
     self.seed = seed
     var world = world
     if world.hasSingleFounder { world.settings += FounderHistory.settings }
+    if world.syncs == .brokers { world.settings.append("log.flush.interval.messages=1") }
     // Compression would change the batches' size.
     if world.batchBytes != nil { (world.codecs, world.topicCodec) = ([], nil) }
     self.world = world
@@ -184,6 +186,7 @@ final class NodeStorm {
     disk.forgetFailedSyncs()
     disk.ignoresSyncs = world.disksIgnoreSyncs
     disk.writesReplacements = world.disksWriteReplacements
+    disk.losesNewFolders = world.syncs != .none
     if chance.chance(world.snapshotDamage) { damageSnapshot(on: disk) }
     cluster.narrate("node \(index + 1) starts")
     do { try cluster.start(index) } catch { invariants.broken("S1: node \(index + 1) cannot start: \(error)") }
@@ -210,6 +213,10 @@ final class NodeStorm {
   func create(
     _ topics: [(name: String, partitions: Int32, settings: [(String, String)])], _ done: @escaping () -> Void = {}
   ) {
+    let ownSync = world.syncs == .topics ? [("flush.messages", "1")] : []
+    let topics = topics.map { topic in
+      (topic.name, topic.partitions, topic.settings.filter { $0.0 != ownSync.first?.0 } + ownSync)
+    }
     var request = CreateTopicsRequest(topics, replicas: world.hasSingleFounder ? -1 : 3)
     request.timeoutMs = 1000
     admin[clients.anyNode].send(request, version: 7, timeout: .seconds(2)) { result in

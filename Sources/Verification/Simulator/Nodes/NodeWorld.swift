@@ -36,6 +36,9 @@ package struct NodeWorld: Sendable {
   package var codecs: [CompressionCodec] = []
   /// The `compression.type` of the topic `events`. Nil if brokers keep the producers' codecs.
   package var topicCodec: CompressionCodec?
+  var syncs = Syncs.none
+  /// The probability that a look at a node includes a `PowerCutTrial`.
+  var trialsOfPowerCuts = 0.02
   /// Whether a sync returns without making anything durable.
   package var disksIgnoreSyncs = false
   /// See `MemoryFileSystem.writesReplacements`.
@@ -72,6 +75,8 @@ package enum NodeDisturbance: Sendable, CaseIterable {
   case accidentsInARow
   /// All processes are killed at once.
   case killAll
+  /// All machines lose power at once. It strikes only if every log syncs before it acknowledges.
+  case powerLossOfAll
   /// The power fails soon after one of the machine's logs was truncated, or after the node became the quorum's leader.
   case powerLossAfterCut, powerLossAfterElection
   /// The power fails on a follower that its leader has just asked the controller to add to the ISR.

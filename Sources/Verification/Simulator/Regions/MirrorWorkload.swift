@@ -13,6 +13,7 @@ final class MirrorWorkload: Workload {
   init(_ storm: NodeStorm, _ conditions: RegionWorld) throws {
     var west = NodeWorld(region: "west", localRetention: conditions.localRetention, seed: storm.seed)
     west.disturbances = storm.world.disturbances.filter { !$0.kind.isWork && !$0.kind.isOrder }
+    if storm.world.syncs != .none { west.syncs = .brokers }
     if storm.world.hasClients { west.settings += NodeWorld.rareHeartbeats }
     self.storm = storm
     standby = try NodeStorm(west, seed: ~storm.seed, narrates: storm.cluster.narrates, beside: storm)

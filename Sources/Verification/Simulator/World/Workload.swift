@@ -52,6 +52,7 @@ package struct WorldCounters: SimulationCounters {
   package var mirror = RegionCounters()
   package var rights = RightsCounters()
   package var eraser = EraserCounters()
+  package var power = PowerCounters()
 
   package init() {}
 }

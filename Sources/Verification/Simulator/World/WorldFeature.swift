@@ -1,6 +1,6 @@
 /// A part of the product that a history may use. Its clients and invariants are a `Workload`.
 package enum WorldFeature: Sendable, CaseIterable {
-  case tiers, backup, mirror, growth, transactions, compaction, rights, groups, erasure
+  case tiers, backup, mirror, growth, transactions, compaction, rights, groups, erasure, journal
 
   /// Whether it makes a history several times as long.
   var isCostly: Bool { [.mirror, .growth, .erasure].contains(self) }
@@ -17,6 +17,7 @@ package enum WorldFeature: Sendable, CaseIterable {
     case .rights: counters.rights.refusedWrites > 0
     case .groups: counters.nodes.partitionsAssigned > 0
     case .erasure: counters.eraser.erasures > 0
+    case .journal: counters.power.replaysThatRestored > 0 || counters.power.lossesOfAll > 0
     }
   }
 
@@ -27,6 +28,7 @@ package enum WorldFeature: Sendable, CaseIterable {
     case .backup: ["streamsocial.backup.interval.ms=-1"]
     case .growth: ["streamsocial.balance=false"]
     case .compaction: ["log.cleaner.min.compaction.lag.ms=86400000"]
+    case .journal: ["log.flush.interval.messages=\(Int64.max)"]
     default: []
     }
   }

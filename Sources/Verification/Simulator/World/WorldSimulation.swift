@@ -66,6 +66,7 @@ package struct WorldSimulation: WorldPreset {
     if world.features.contains(.growth) { world.addGrowth(using: &draw) }
     if world.hasBucket { world.addBucket(backupIntervalMilliseconds: 600, using: &draw) }
     if world.features.contains(.mirror) { world.addMirror(seed: seed) }
+    if world.features.contains(.journal) { world.addJournal(using: &draw) }
     world.leaveOutExcludedAccidents()
     return world
   }
