@@ -424,6 +424,15 @@ groups:
             It has been open for {{ $value | humanizeDuration }}. Readers of committed records get nothing that was written
             after its start. If its producer hangs or is gone: {{ $labels.command }}
 
+      - alert: SyncsSlow
+        expr: streamsocial_awaited_sync_seconds{job="kafka",quantile="0.50"} > 0.1
+        for: 30s
+        labels: {severity: warn}
+        annotations:
+          summary: 'A sync of {{ $labels.instance }} takes {{ $value | humanizeDuration }}'
+          description: >-
+            Writes to topics that sync wait for it. Look for other work on the node's disk, or give it a faster one.
+
       - alert: CertificateExpiring
         expr: streamsocial_certificate_expiry_timestamp_seconds{job="kafka"} - time() < 30 * 86400
         for: 30s

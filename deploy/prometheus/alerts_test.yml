@@ -797,6 +797,22 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="HangingTransaction",alertstate="firing"})'
         exp_samples: []
 
+  - name: A disk is slow for a minute, and then nobody writes
+    interval: 5s
+    input_series:
+      - series: 'streamsocial_awaited_sync_seconds{job="kafka",instance="127.0.0.1:9404",quantile="0.50"}'
+        values: '0.25x12 NaN NaN NaN NaN'
+    promql_expr_test:
+      - eval_time: 20s
+        expr: 'count by (severity) (ALERTS{alertname="SyncsSlow",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (severity) (ALERTS{alertname="SyncsSlow",alertstate="firing"})'
+        exp_samples: [{labels: '{severity="warn"}', value: 1}]
+      - eval_time: 75s
+        expr: 'count by (severity) (ALERTS{alertname="SyncsSlow",alertstate="firing"})'
+        exp_samples: []
+
   - name: A certificate with 29 days left is replaced by one with 31
     interval: 5s
     input_series:

@@ -84,6 +84,19 @@ extension AlertRule {
     ]
   }
 
+  private static let slowSyncMilliseconds = 100.0
+
+  static func syncsSlow(_ context: Context) -> [Finding]? {
+    brokers(context) { broker in
+      guard let time = broker.syncMilliseconds else { return .unknown() }
+      // Between 80 % of the limit and the limit, the alert keeps its state.
+      guard time > slowSyncMilliseconds else { return time > slowSyncMilliseconds * 0.8 ? .unknown() : .well() }
+      return .bad(
+        nil, "a sync of broker \(broker.id) takes \(Phrase.time(time)) (median of a minute), and writes wait for it",
+        "look for other work on its disk (`iostat -x 1`), or give it a faster one")
+    }
+  }
+
   static func diskSpace(_ context: Context) -> [Finding]? {
     brokers(context) { broker in
       guard let free = broker.diskFreeBytes else { return .unknown() }

@@ -83,6 +83,7 @@ struct AlertRule: Sendable {
     AlertRule("MirrorBehind", .warning, firesAfter: 10_000, clearsAfter: 5_000, mirrorBehind),
     AlertRule("BucketFailing", .warning, firesAfter: 0, clearsAfter: 10_000, bucketFailing),
     AlertRule("DiskSpace", .warning, firesAfter: 10_000, clearsAfter: 10_000, diskSpace),
+    AlertRule("SyncsSlow", .warning, firesAfter: 30_000, clearsAfter: 10_000, syncsSlow),
     AlertRule("CertificateExpiring", .warning, firesAfter: 0, clearsAfter: 5_000, certificateExpiring),
     AlertRule("MetricsStale", .info, firesAfter: 30_000, clearsAfter: 5_000, metricsStale),
   ]

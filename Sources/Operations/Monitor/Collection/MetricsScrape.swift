@@ -12,7 +12,7 @@ struct MetricsScrape: Sendable {
     "kafka_network_requestmetrics_totaltimems", "process_resident_memory_bytes", "process_cpu_seconds_total",
     "process_open_fds", "kafka_log_log_size", "streamsocial_log_directory_free_bytes",
     "kafka_log_logmanager_offlinelogdirectorycount", "kafka_server_kafkaserver_brokerstate",
-    "streamsocial_certificate_expiry_timestamp_seconds",
+    "streamsocial_certificate_expiry_timestamp_seconds", "streamsocial_awaited_sync_seconds",
   ]
 
   let broker: Int32
@@ -79,6 +79,8 @@ struct MetricsScrape: Sendable {
     metrics.producePercentile99 =
       page.samples(named: "kafka_network_requestmetrics_totaltimems")
       .first { $0["request"] == "Produce" && $0["quantile"] == "0.99" }?.value.ifFinite
+    let syncs = page.samples(named: "streamsocial_awaited_sync_seconds").first { $0["quantile"] == "0.50" }
+    metrics.syncMilliseconds = syncs.map { $0.value.isFinite ? $0.value * 1000 : 0 }
     metrics.residentBytes = total("process_resident_memory_bytes")
     metrics.cpuSecondsTotal = total("process_cpu_seconds_total")
     metrics.openFiles = total("process_open_fds")

@@ -121,6 +121,7 @@ extension ClusterHealth {
     view.requestErrorsPerSecond = traffic.rate(id, "errors", metrics.errorsTotal.isEmpty ? nil : errors, at: at)
     view.cpuCores = traffic.rate(id, "cpu", metrics.cpuSecondsTotal, at: at)
     view.producePercentile99 = metrics.producePercentile99
+    view.syncMilliseconds = metrics.syncMilliseconds
     view.residentBytes = metrics.residentBytes.flatMap(Self.whole)
     view.openFiles = metrics.openFiles.flatMap(Self.whole)
     brokers[id]?.view = view
@@ -190,6 +191,7 @@ extension BrokerView {
     requestErrorsPerSecond = nil
     cpuCores = nil
     producePercentile99 = nil
+    syncMilliseconds = nil
     residentBytes = nil
     openFiles = nil
   }

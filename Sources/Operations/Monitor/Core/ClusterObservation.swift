@@ -75,6 +75,7 @@ public struct ClusterObservation: Sendable, Equatable {
     /// By Kafka's error name, without NONE.
     public var errorsTotal: [String: Double] = [:]
     public var producePercentile99: Double?
+    public var syncMilliseconds: Double?
     public var residentBytes: Double?
     public var cpuSecondsTotal: Double?
     public var openFiles: Double?

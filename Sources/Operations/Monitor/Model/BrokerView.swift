@@ -64,6 +64,8 @@ public struct BrokerView: Codable, Sendable, Equatable {
   public var bytesOutPerSecond: Double?
   /// The produce time in the broker, from request to response.
   public var producePercentile99: Double?
+  /// The median time of the syncs that acknowledgements have waited for in the last minute. 0 if there were none.
+  public var syncMilliseconds: Double?
   public var requestErrorsPerSecond: Double?
   public var residentBytes: Int64?
   public var cpuCores: Double?

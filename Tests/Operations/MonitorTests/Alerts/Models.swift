@@ -19,6 +19,7 @@ enum Models {
       broker.replicas = 57
       broker.inSyncReplicas = 57
       broker.diskFreeBytes = 100 << 30
+      broker.syncMilliseconds = 2
       broker.diskUsedBytes = 1 << 20
       broker.lostLogDirectories = 0
       return broker
@@ -212,6 +213,11 @@ enum Models {
       ]
     } unknown: {
       $0.transactions = nil
+    },
+    Trouble("SyncsSlow", "broker 3", says: "takes 250 ms") {
+      $0.brokers[2].syncMilliseconds = 250
+    } unknown: {
+      $0.brokers[2].syncMilliseconds = nil
     },
     Trouble("DiskSpace", "broker 3", says: "512 MiB of disk left") {
       $0.brokers[2].diskFreeBytes = 512 << 20
