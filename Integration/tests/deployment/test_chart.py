@@ -242,6 +242,8 @@ def test_openshift_may_choose_the_user() -> None:
 
 @pytest.mark.parametrize("is_enabled", [True, False])
 def test_the_chart_is_an_optional_part_of_another(tmp_path: pathlib.Path, is_enabled: bool) -> None:
+    user = {"runAsUser": "", "runAsGroup": 0, "fsGroup": ""}
+    (tmp_path / "values.yaml").write_text(yaml.dump({"streamsocial": {"pods": {"securityContext": user}}}))
     shutil.copytree(CHART, tmp_path / "charts/streamsocial")
     needs = [{"name": "streamsocial", "version": "*", "condition": "streamsocial.enabled"}]
     (tmp_path / "Chart.yaml").write_text(
@@ -249,7 +251,8 @@ def test_the_chart_is_an_optional_part_of_another(tmp_path: pathlib.Path, is_ena
     )
     values = f"--set=streamsocial.enabled={json.dumps(is_enabled)},streamsocial.nameOverride=kafka"
     text = ok(HELM, "template", "app", tmp_path, "--kube-version=1.34.0", values).text
-    assert ("kind: StatefulSet" in text) == is_enabled
+    assert ("kind: StatefulSet" in text) == ('"runAsGroup":0' in text) == is_enabled
+    assert '"runAsUser"' not in text and '"fsGroup"' not in text
 
 
 def test_the_values_of_the_previous_chart_are_enough() -> None:

@@ -147,7 +147,7 @@ pods:
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""
-  # Any numbers will do. OpenShift chooses the three itself; set them to null there.
+  # Any numbers will do. OpenShift chooses the three itself; set them to "" there.
   securityContext:
     runAsUser: 999
     runAsGroup: 999

@@ -88,9 +88,14 @@ ipFamilies: {{ toJson . }}
 {{- define "streamsocial.pod" -}}
 {{- $all := (first .).Values.pods -}}
 {{- $own := last . -}}
+{{- /* An empty text removes an entry, because Helm ignores a null in the values.yaml of a parent chart. */ -}}
+{{- $context := dict -}}
+{{- range $name, $value := $all.securityContext -}}
+  {{- if toString $value }}{{ $_ := set $context $name $value }}{{ end -}}
+{{- end -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-securityContext: {{ toJson $all.securityContext }}
+securityContext: {{ toJson $context }}
 {{- with merge (dict) ($own.nodeSelector | default dict) ($all.nodeSelector | default dict) }}
 nodeSelector: {{ toJson . }}
 {{- end }}
