@@ -79,6 +79,7 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
     }
     try self.init(firstLineOf: bytes)
     let fixed = servers.map(\.fixed)
+    let hasPassword = servers[0].password.value?.isEmpty == false
     servers[0].password.follow(named: "the database's password", inUse: bytes, say: say) {
       guard let bytes = SmallFile.bytes(of: file) else { throw SecretTrouble("\(file) cannot be read") }
       return bytes
@@ -87,7 +88,9 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
       guard new.map(\.fixed) == fixed else {
         throw SecretTrouble("more than the password has changed in \(file), which needs a restart")
       }
-      return new[0].password.value
+      let password = new[0].password.value
+      if hasPassword, password?.isEmpty != false { throw SecretTrouble("the address in \(file) has no password") }
+      return password
     }
   }
 

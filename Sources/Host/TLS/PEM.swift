@@ -40,7 +40,8 @@ enum PEM {
       while let certificate = PEM_read_bio_X509(source, nil, nil, nil) { found.append(certificate) }
     }
     ERR_clear_error()
-    let expected = normalized(text).split(separator: "\n").filter { $0 == "-----BEGIN CERTIFICATE-----" }.count
+    // A file that is half written has a block without its end.
+    let expected = text.ranges(of: "-----BEGIN CERTIFICATE-----").count
     guard !found.isEmpty, found.count == expected else {
       for certificate in found { X509_free(certificate) }
       throw TLSError(expected == 0 ? "found no certificate in PEM" : "cannot read certificate \(found.count + 1)")

@@ -44,8 +44,13 @@ public struct TextWebhook: Sendable {
       throw Trouble(reason: error.reason, kind: error.systemError == ECONNREFUSED ? .unreachable : .other)
     }
     guard answer.status == 200 else {
-      let kinds: [Int: WebhookAbsence.Failure] = [413: .overloaded, 429: .overloaded, 504: .timeout]
-      throw Trouble(reason: "it answers with \(answer.status)", kind: kinds[answer.status] ?? .other)
+      let kind: WebhookAbsence.Failure =
+        switch answer.status {
+        case 400..<500: .refused
+        case 504: .timeout
+        default: .other
+        }
+      throw Trouble(reason: "it answers with \(answer.status)", kind: kind)
     }
     if let reason = answer.interruption { throw Trouble(reason: reason) }
     return try Self.refusals(in: answer.body, count: events.count)
@@ -136,7 +141,7 @@ final class TextCheck: @unchecked Sendable {
   private func complain(of trouble: TextWebhook.Trouble, publishes: Bool) {
     if let last = complainedAt[publishes], now - last < Self.complainingMilliseconds { return }
     complainedAt[publishes] = now
-    let cause = publishes == webhook.publishesWhenAway ? "fails" : "may be overloaded"
+    let cause = publishes == webhook.publishesWhenAway ? "fails" : "may be overloaded, or refuses the call"
     say("texts are \(publishes ? "published unchecked" : "refused"), because --check-url \(cause): \(trouble.reason)")
   }
 

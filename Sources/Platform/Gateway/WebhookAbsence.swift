@@ -1,4 +1,4 @@
-/// Tells a webhook that is away from one that our own calls have overloaded. Only the first lets texts pass unchecked.
+/// Tells a webhook that is away from one that the gateways' calls have overloaded. Only the first lets texts pass unchecked.
 /// Otherwise anybody could switch the check off with a burst of posts.
 ///
 /// Times are milliseconds on a monotonic clock.
@@ -8,8 +8,8 @@ struct WebhookAbsence {
     case unreachable
     /// It may still be working on the texts.
     case timeout
-    /// It says that it gets too much.
-    case overloaded
+    /// It is there, but refuses the call: it gets too much, or does not know the signature's secret.
+    case refused
     case other
   }
 
@@ -23,7 +23,7 @@ struct WebhookAbsence {
 
   private enum State: Equatable {
     case answering
-    /// It has failed under load, and gets one text at a time.
+    /// It has failed, perhaps under load, and gets one text at a time.
     case doubted
     /// It has also failed with a single text after its rest. Each further failure extends this.
     case away(until: Int64)
@@ -65,16 +65,21 @@ struct WebhookAbsence {
       return true
     }
     let away = State.away(until: now + timeout + Self.absenceMemory)
-    if case .away(let end) = state, now < end, failure != .overloaded {
+    if case .away(let end) = state, now < end, failure != .refused {
       state = away
       return true
     }
     let wasAlone = call.beganAlone && call.number == begunCalls
-    guard wasAlone, failure != .overloaded else {
+    guard wasAlone, failure != .refused else {
       doubt(backlog: failure == .timeout ? call.texts : 0, at: now)
       return false
     }
-    if call.beganRested, state == .doubted { state = away }
+    guard state == .doubted else {
+      // Another gateway may have sent it any number of texts.
+      doubt(backlog: failure == .timeout ? Int(Self.longestRest / timeout) : 0, at: now)
+      return false
+    }
+    if call.beganRested { state = away }
     return call.beganRested
   }
 

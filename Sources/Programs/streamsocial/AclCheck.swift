@@ -4,6 +4,9 @@ import Security
 enum AclCheck {
   private static let userPrefix = "User:"
 
+  private static let subjectForm =
+    "a certificate's subject has the form CN=ada,O=Example, as `openssl x509 -subject -nameopt RFC2253` prints it"
+
   /// The operations that brokers ask about.
   private static let operations: [ResourceType: [AclOperation]] = [
     .topic: [.read, .write, .create, .delete, .alter, .describe, .describeConfigs, .alterConfigs],
@@ -17,6 +20,9 @@ enum AclCheck {
 
   /// Why a name on the command line is probably not meant as a user's. Nil if it is.
   static func doubt(about name: String) -> String? {
+    if name.split(separator: ",").contains(where: { $0.hasPrefix("cn=") }), !name.hasPrefix(userPrefix) {
+      return "\(subjectForm). Write User:\(name) if that is the whole name"
+    }
     guard let typed = Principal(name), typed.type != Principal.userType,
       ["user", "users", "group", "role"].contains(typed.type.lowercased())
     else { return nil }
@@ -41,6 +47,8 @@ enum AclCheck {
     // A certificate's subject may end with an escaped space.
     let endsWithSpace = name.last?.isWhitespace == true && !name.hasSuffix("\\ ")
     if name.first?.isWhitespace == true || endsWithSpace { return "the user's name begins or ends with a space" }
+    let hasSpacedParts = ["CN = ", ", CN=", ", OU=", ", O="].contains { name.contains($0) && !name.contains("\\" + $0) }
+    if hasSpacedParts || name.hasPrefix("/") && name.contains("/CN=") { return subjectForm }
     // The subject of a wildcard certificate has a star: `CN=*.example.com`.
     if name != "*", name.contains("*"), !name.contains("=*.") {
       return "users have no patterns; name each user, or write “*” for everybody"

@@ -11,7 +11,7 @@ import Testing
     return begun.filter { absence.note(failure, of: $0, at: now) }.reduce(0) { $0 + $1.texts }
   }
 
-  @Test(arguments: [WebhookAbsence.Failure.timeout, .overloaded, .other], [(150, 1), (1, 150)])
+  @Test(arguments: [WebhookAbsence.Failure.timeout, .refused, .other], [(150, 1), (1, 150)])
   func aBurstPublishesNothing(_ failure: WebhookAbsence.Failure, _ burst: (calls: Int, texts: Int)) {
     #expect(published(calls: burst.calls, texts: burst.texts, failure, at: 0) == 0)
     #expect(published(failure, at: 1000) == 0, "a single text right after the burst")
@@ -33,13 +33,17 @@ import Testing
     #expect(published(calls: 150, .other, at: 100_000) == 0)
   }
 
-  @Test func failuresThatLoadCannotExplainPublishOnlyTheirOwnTexts() {
+  @Test func aClosedPortPublishesOnlyItsOwnTexts() {
     #expect(published(calls: 150, .unreachable, at: 0) == 150)
-    #expect(published(.other, at: 1) == 1)
-    #expect(published(calls: 150, .other, at: 2) == 0)
+    #expect(published(calls: 150, .other, at: 1) == 0)
+  }
+
+  @Test func aBurstThroughAnotherGatewayPublishesNothing() {
+    for second in Int64(0)..<60 { #expect(published(.timeout, at: second * 1000) == 0) }
+    #expect(published(.timeout, at: 60_000) == 1)
   }
 
   @Test func aRateLimitIsNoAbsence() {
-    for minute in Int64(0)..<3 { #expect(published(.overloaded, at: minute * 60_000) == 0) }
+    for minute in Int64(0)..<3 { #expect(published(.refused, at: minute * 60_000) == 0) }
   }
 }

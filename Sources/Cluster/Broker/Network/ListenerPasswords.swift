@@ -51,9 +51,9 @@ struct ListenerPasswords: Equatable {
   }
 
   private var emptyCount: Int {
-    let count = users.values.flatMap(\.values).count(where: \.isEmpty)
-    if case .password(_, _, "") = own { return count + 1 }
-    return count
+    var passwords = users.values.flatMap(\.values)
+    if case .password(_, _, let password) = own { passwords.append(password) }
+    return passwords.count { $0.allSatisfy(\.isWhitespace) }
   }
 
   private static func own(on listener: Endpoint, _ configuration: BrokerConfiguration) throws(ConfigurationError)

@@ -31,6 +31,9 @@ package final class ListenerSecurity {
   private var present: BrokerConfiguration
   /// Nil without TLS.
   private var certificates: Renewal<TLSSettings>?
+  /// The authorities alone. One that is withdrawn must not stay because the node's own key is unusable.
+  private var authorities: Renewal<TLSSettings>?
+  private var tlsInUse = TLSSettings()
   private let firstPasswords: ListenerPasswords
   private var passwords: Renewal<ListenerPasswords>
   /// Milliseconds since 1970.
@@ -62,6 +65,8 @@ package final class ListenerSecurity {
     names = try PrincipalMapping(rules)
     let settings = try configuration.tlsSettings(of: listener, files)
     certificates = Renewal(inUse: settings)
+    authorities = Renewal(inUse: TLSSettings().trusting(like: settings))
+    tlsInUse = settings
     do {
       server = try loop.security(settings, isServer: true)
       client = try loop.security(settings, isServer: false)
@@ -96,11 +101,21 @@ package final class ListenerSecurity {
     case .kept(let reason): log.error("new passwords cannot be used; the old ones stay", details(reason))
     case nil: break
     }
-    switch certificates?.look(read: { try present.tlsSettings(of: listener, files) }, use: use(tls:)) {
+    guard certificates != nil else { return }
+    let tls = Result { try present.tlsSettings(of: listener, files) }
+    switch certificates?.look(read: { try tls.get() }, use: use(tls:)) {
     case .renewed: log.info("certificates replaced", "listener=\(listener.name)")
     case .kept(let reason): log.error("new certificates cannot be used; the old ones stay", details(reason))
     case nil: break
     }
+    _ = authorities?.look(read: { try TLSSettings().trusting(like: tls.get()) }, use: use(authorities:))
+  }
+
+  private func use(authorities new: TLSSettings) throws {
+    let settings = tlsInUse.trusting(like: new)
+    guard settings != tlsInUse else { return }
+    try use(tls: settings)
+    log.info("authorities replaced", "listener=\(listener.name)")
   }
 
   private func use(passwords new: ListenerPasswords) throws {
@@ -116,8 +131,19 @@ package final class ListenerSecurity {
   private func use(tls settings: TLSSettings) throws {
     try server?.replace(with: settings)
     try client?.replace(with: settings)
+    tlsInUse = settings
     nextExpiryWarning = .min
   }
 
   private func details(_ reason: String) -> String { "listener=\(listener.name) reason=\"\(reason)\"" }
+}
+
+extension TLSSettings {
+  /// The same settings with the authorities of others.
+  fileprivate func trusting(like other: TLSSettings) -> TLSSettings {
+    var settings = self
+    settings.trustStore = other.trustStore
+    settings.trustedCertificates = other.trustedCertificates
+    return settings
+  }
 }
