@@ -36,6 +36,17 @@ def test_a_start_restores_a_folder_that_never_reached_the_disk(cluster: Cluster)
     assert read_committed(cluster.bootstrap, "posts", [0]) == VALUES
 
 
+def test_a_log_with_several_segments_is_replayed(cluster: Cluster) -> None:
+    cluster.create_topic("large", partitions=1, replication_factor=1, configs=[("segment.bytes", "1048576")])
+    value = "x" * 200_000
+    for _ in range(8):
+        ok(PROGRAM, "produce", "large", "--data-dir", cluster.directory, given=value + "\n")
+    cluster.kill(1)
+    cluster.start(1)
+    cluster.wait_until_healthy()
+    assert read_committed(cluster.bootstrap, "large", [0]) == [value.encode()] * 8
+
+
 @pytest.mark.long
 @pytest.mark.kafka_tools
 def test_apache_kafka_starts_only_after_the_replay(

@@ -21,7 +21,7 @@ SYNCS = "log.flush.interval.messages=1"
 
 @pytest.fixture
 def disk(scratch: pathlib.Path, request: pytest.FixtureRequest) -> Iterator[CuttableDisk]:
-    with CuttableDisk(scratch / request.node.name[5:25]) as disk:
+    with CuttableDisk(scratch / request.node.name[5:35]) as disk:
         yield disk
 
 
@@ -71,6 +71,17 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
         cluster.down()
         cluster.up()
         assert cluster.status()["power_cut"] is None
+
+
+def test_status_tells_of_a_cut_after_which_the_journal_is_gone(disk: CuttableDisk) -> None:
+    with Cluster(disk.place / "cluster", brokers=1, sync=True) as cluster:
+        cluster.create_topic("posts", partitions=1, replication_factor=1)
+        ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="hello\n")
+        disk.cut_power(cluster.family)
+        for file in cluster.log_directory(1).glob("journal*/*"):
+            file.unlink()
+        cluster.up()
+        assert "posts" in cluster.status()["power_cut"]["topics"]
 
 
 def test_a_cut_of_one_machine_is_not_reported_if_the_others_have_the_records(

@@ -377,7 +377,9 @@ final class LogSegment {
   }
 
   /// The offset after the last batch, and the position where that batch ends.
-  func nextOffset() throws(LogError) -> (next: Offset, end: Int) {
+  ///
+  /// Inlined into a loop, Swift 6.3 puts the reader on the stack without its header, and the process crashes.
+  @inline(never) func nextOffset() throws(LogError) -> (next: Offset, end: Int) {
     var position = try loadedIndexes().offsets.last.map { Int($0.position) } ?? 0
     let reader = BatchReader(file)
     var next = baseOffset

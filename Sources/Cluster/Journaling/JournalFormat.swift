@@ -77,6 +77,12 @@ enum JournalFormat {
     return stored == checksum(of: salt) ? salt : nil
   }
 
+  /// For a file whose first block is damaged. No user's bytes can be in this place.
+  static func saltOfFirstRound(in file: [UInt8]) -> UInt64? {
+    var reader = Reader(rest: file.dropFirst(blockBytes))
+    return reader.number(UInt64.self)
+  }
+
   /// The round that begins at this position. Nil if no sound one does.
   static func round(
     at position: Int, of file: [UInt8], salt: UInt64

@@ -38,11 +38,10 @@ package struct JournalReplay {
 
   /// - Parameter last: the sequence number of the last round that was read.
   private mutating func read(_ path: String, after last: inout UInt64?) throws(FileError) {
-    guard let file = try folder.files.contents(of: path, upTo: Self.mostBytes), let salt = JournalFormat.salt(of: file)
-    else {
-      damage = "\(path) does not begin like a journal"
-      return
-    }
+    let file = try folder.files.contents(of: path, upTo: Self.mostBytes) ?? []
+    let stored = JournalFormat.salt(of: file)
+    if stored == nil { damage = "\(path) does not begin like a journal" }
+    guard let salt = stored ?? JournalFormat.saltOfFirstRound(in: file) else { return }
     var expected = JournalFormat.blockBytes
     var position = expected
     while position < file.count {

@@ -25,6 +25,8 @@ package final class LogStore {
   /// False if any log may lack records that it had when the last process ended. Then the broker must not claim a clean
   /// shutdown.
   package private(set) var isWhole = true
+  /// Whether records that were synced may be missing, because the last process's journal was damaged.
+  package private(set) var wasJournalDamaged = false
   /// Partitions that this broker may lead, but whose folders belonged to other topics. So their own logs are gone.
   private var lacking: Set<TopicPartition> = []
   /// The next start must count as unclean. Then this broker may no longer lead the partitions whose logs are gone.
@@ -174,7 +176,8 @@ package final class LogStore {
   private func finish(_ replay: JournalReplay) throws(LogError) {
     if let damage = replay.damage {
       isWhole = false
-      log.warn("journal is damaged, so logs may have lost their ends, and are copied again", "reason=\"\(damage)\"")
+      wasJournalDamaged = true
+      log.warn("journal is damaged, so logs may lack their newest records", "reason=\"\(damage)\"")
     }
     try replay.finish()
     if replay.isNeeded { log.info("journal replayed", "restored_batches=\(replay.restoredBatches)") }

@@ -179,6 +179,32 @@ private func size(of path: String, on bench: JournalBench) throws -> Int {
   #expect(!bench.store.isWhole && bench.foundLog()?.hasLostItsEnd == true)
 }
 
+@Test func aDamagedFirstBlockCostsNoRecord() throws {
+  let bench = try JournalBench()
+  try bench.makeLog().add("one", "two")
+  bench.run()
+  bench.disk.flipBit(of: bench.journalFiles[0], at: 10, bit: 0)
+  try bench.directory.removeFolder(named: "posts-0")
+  try bench.start()
+  #expect(bench.store.wasJournalDamaged && bench.foundLog()?.logEndOffset == Offset(2))
+}
+
+@Test func aReplayClosesAGapBetweenSegments() throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  log.config.segmentBytes = 200
+  for text in ["one", "two", "three", "four", "five"] {
+    try log.add(text)
+    bench.run()
+  }
+  #expect(log.segmentCount == 3)
+
+  try bench.disk.open(firstSegment, create: false).truncate(to: 0)
+  try bench.cutPowerAndStart()
+  let found = try #require(bench.foundLog())
+  #expect(try found.gaps(from: .zero) == [] && found.logEndOffset == Offset(5))
+}
+
 @Test func aFailedSyncEndsTheJournal() throws {
   let bench = try JournalBench()
   let log = try bench.makeLog()

@@ -32,6 +32,7 @@ final class BrokerRole: @unchecked Sendable {
     let (configuration, loop, log) = (directory.configuration, machine.data, directory.log)
     power = configuration.watchesPower ? PowerWatch(directory, on: machine) : nil
     let storage = try directory.openLogs(on: machine, random: random.stream("storage"))
+    if storage.wasJournalDamaged { power?.journalWasDamaged() }
     securities = try configuration.clientListeners.map {
       try ListenerSecurity($0, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
     }

@@ -32,6 +32,7 @@ final class PowerWatch {
   private var note: Note
   /// The replicas that have neither caught up nor led since the cut. Nil until the metadata is known.
   private var undecided: Set<TopicIDPartition>?
+  private var isJournalDamaged = false
 
   init(_ directory: NodeDirectory, on machine: Machine) {
     let path = directory.configuration.logDirectory + "/.power_watch"
@@ -65,6 +66,14 @@ final class PowerWatch {
 
   func close() { timer.close() }
 
+  /// If there was a cut, it may also have harmed the topics that sync.
+  func journalWasDamaged() {
+    guard note.flushMessagesAtCut != nil else { return }
+    isJournalDamaged = true
+    note.flushMessagesAtCut = .max
+    store()
+  }
+
   func report(_ cluster: ClusterView) -> PowerReport {
     var report = PowerReport()
     report.boot = note.boot
@@ -79,7 +88,7 @@ final class PowerWatch {
   func metadataChanged(_ cluster: ClusterView) {
     guard let flushMessages = note.flushMessagesAtCut, cluster.knowsThisStart else { return }
     var harmed: Set<String> = []
-    let open = (undecided ?? Self.unsyncedReplicas(cluster, flushMessages: flushMessages)).filter { id in
+    let open = (undecided ?? unsyncedReplicas(cluster, flushMessages: flushMessages)).filter { id in
       guard let partition = cluster.partition(id), partition.replicas.contains(cluster.nodeID) else { return false }
       guard partition.leader == cluster.nodeID else { return !partition.isr.contains(cluster.nodeID) }
       if let topic = cluster.topic(id.topic) { harmed.insert(topic.name) }
@@ -102,12 +111,12 @@ final class PowerWatch {
 
   private var isRecent: Bool { loop.wallClock.subtracting(clamping: note.cutAt) < PowerReport.noticeDays * 86_400_000 }
 
-  private static func unsyncedReplicas(_ cluster: ClusterView, flushMessages: Int) -> Set<TopicIDPartition> {
+  private func unsyncedReplicas(_ cluster: ClusterView, flushMessages: Int) -> Set<TopicIDPartition> {
     let image = cluster.image
     let sources = image.settings(of: cluster.nodeID, file: [Setting.logFlushIntervalMessages.name: "\(flushMessages)"])
     var syncs: [String: Bool] = [:]
     for topic in image.topics.values {
-      let own = image.configs[.topic(topic.name)]?[TopicSettings.flushMessages.name]
+      let own = isJournalDamaged ? nil : image.configs[.topic(topic.name)]?[TopicSettings.flushMessages.name]
       syncs[topic.name] = sources.found(TopicSettings.flushMessages, ofTopic: own).first?.value.number == 1
     }
     let topics = PowerReport.unsyncedTopics(syncs).compactMap { cluster.topic(named: $0) }
