@@ -21,7 +21,7 @@ SYNCS = "log.flush.interval.messages=1"
 
 @pytest.fixture
 def disk(scratch: pathlib.Path, request: pytest.FixtureRequest) -> Iterator[CuttableDisk]:
-    with CuttableDisk(scratch / request.node.name[5:35]) as disk:
+    with CuttableDisk(scratch / request.node.name[5:25]) as disk:
         yield disk
 
 
@@ -73,7 +73,7 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
         assert cluster.status()["power_cut"] is None
 
 
-def test_status_tells_of_a_cut_after_which_the_journal_is_gone(disk: CuttableDisk) -> None:
+def test_a_lost_journal_is_reported_after_a_cut(disk: CuttableDisk) -> None:
     with Cluster(disk.place / "cluster", brokers=1, sync=True) as cluster:
         cluster.create_topic("posts", partitions=1, replication_factor=1)
         ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="hello\n")
