@@ -48,9 +48,7 @@ extension PartitionLog {
 
   var usesJournal: Bool { config.syncsEachAppend || cover.heldFrom != nil }
 
-  private var runCounts: Bool {
-    unflushedCut == nil && (recoveryPoint >= cover.run.lowerBound || flaw("copies after a gap count as durable"))
-  }
+  private var runCounts: Bool { unflushedCut == nil && recoveryPoint >= cover.run.lowerBound }
 
   /// Whether `flush.messages` requires that the newest records become durable before anybody hears of them.
   package var awaitsSync: Bool { config.flushMessages < .max && logEndOffset - durableEnd >= config.flushMessages }
@@ -107,9 +105,7 @@ extension PartitionLog {
   /// Call it before a segment follows the active one. If a power failure then took the end of the active one, and no
   /// replay could add it, the log would have a gap and still be the longest.
   func syncEndBeforeNextSegment() throws(LogError) {
-    guard config.syncsEachAppend, durableEnd < logEndOffset, !flaw("a segment follows records that may be lost") else {
-      return
-    }
+    guard config.syncsEachAppend, durableEnd < logEndOffset else { return }
     let file = active.file
     try io { () throws(FileError) in try file.sync() }
   }

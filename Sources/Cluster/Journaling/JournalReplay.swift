@@ -50,7 +50,8 @@ package struct JournalReplay {
         position += JournalFormat.blockBytes
         continue
       }
-      if position > expected || last.map({ round.sequence != $0 &+ 1 }) == true {
+      let isNext = last.map { $0 < round.sequence && $0 + 1 == round.sequence } ?? true
+      if position > expected || !isNext {
         damage = "a round before byte \(position) of \(path) is damaged"
       }
       for entry in round.entries { add(entry) }

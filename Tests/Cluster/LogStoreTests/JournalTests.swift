@@ -205,6 +205,19 @@ private func size(of path: String, on bench: JournalBench) throws -> Int {
   #expect(try found.gaps(from: .zero) == [] && found.logEndOffset == Offset(5))
 }
 
+@Test(arguments: seeds) func noSegmentOutlivesTheRecordsBeforeIt(seed: UInt64) throws {
+  let bench = try JournalBench(seed: seed)
+  let log = try bench.makeLog()
+  log.config.segmentBytes = 200
+  try log.add("one")
+  bench.run()
+  try log.add("not synced yet", "in the next segment")
+  #expect(log.segmentCount == 2)
+
+  try bench.cutPowerAndStart()
+  #expect(try bench.foundLog()?.gaps(from: .zero) == [])
+}
+
 @Test func aFailedSyncEndsTheJournal() throws {
   let bench = try JournalBench()
   let log = try bench.makeLog()

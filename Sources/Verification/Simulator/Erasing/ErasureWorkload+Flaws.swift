@@ -3,10 +3,6 @@ extension ErasureWorkload {
   static let flaws = [
     NodeFlaw("an eraser overlooks groups without members", noticedBy: ["X3"], alone(with: [])),
     NodeFlaw("a silent replica counts as erased", noticedBy: ["X4"], alone(with: [])),
-    NodeFlaw("records leave a log before they leave the journal", noticedBy: ["X4"]) {
-      $0.keepOnlyErasure(with: [.journal])
-      $0.settings.append("log.flush.offset.checkpoint.interval.ms=60000")
-    },
     NodeFlaw("events are deleted before the backup has their history", noticedBy: ["X2"], alone(with: [.backup])),
     NodeFlaw("an erasure does not wait for the bucket", noticedBy: ["X4"], alone(with: [.backup])),
     NodeFlaw(

@@ -31,17 +31,13 @@ package struct PowerSimulation: WorldPreset {
     NodeFlaw("followers fetch before their sync", noticedBy: losses, manyTrials),
     NodeFlaw("internal topics are not synced", noticedBy: losses) { $0.syncs = .topics },
     NodeFlaw("a failed sync is tried again", noticedBy: losses.union(["J5"])) { $0.replace(.syncFailure, every: 300) },
-    NodeFlaw("copies after a gap count as durable", noticedBy: losses, manyCuts),
-    NodeFlaw("a segment follows records that may be lost", noticedBy: losses.union(["J2"])) {
-      manyTrials(&$0)
-      $0.settings.append("log.roll.ms=20")
-    },
     NodeFlaw("a checkpoint flushes no log", noticedBy: losses),
-    NodeFlaw("retention leaves no durable segment", noticedBy: losses, manyTrials),
+    NodeFlaw("retention leaves no durable segment", noticedBy: losses, shortSegments),
     NodeFlaw("the journal does not record cuts", noticedBy: ["J3"]) {
       $0.replace(.reassign, every: 100)
       $0.settings.append("log.flush.offset.checkpoint.interval.ms=5000")
     },
+    NodeFlaw("records leave a log before they leave the journal", noticedBy: ["J6"]),
     NodeFlaw("a replay restores no folder", noticedBy: losses),
     NodeFlaw("a replay fills no gaps", noticedBy: losses.union(["J2"]), manyTrials),
     NodeFlaw("a replay flushes no log", noticedBy: losses),
@@ -58,13 +54,9 @@ package struct PowerSimulation: WorldPreset {
     world.safetyPhase = .seconds(2)
   }
 
-  /// Leaders that are cut off take records that they must give up later.
-  @Sendable private static func manyCuts(_ world: inout NodeWorld) {
-    world.disturbances = []
-    world.add(.produce, every: 3)
-    world.add(.cut, every: 500)
-    world.add(.pause, every: 500)
-    world.trialsOfPowerCuts = 0.2
+  @Sendable private static func shortSegments(_ world: inout NodeWorld) {
+    manyTrials(&world)
+    world.settings.append("log.roll.ms=20")
   }
 }
 

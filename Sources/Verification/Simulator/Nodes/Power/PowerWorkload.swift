@@ -13,6 +13,7 @@ import SimulatedMachine
 /// - J3: records that were truncated, and logs that were removed, do not come back once that is durable.
 /// - J4: while only the journal has a record, the directory has the guard against older programs.
 /// - J5: a start reports damage in the journal if there is some, and only then.
+/// - J6: the journal has no record whose segment is gone, unless the whole log was replaced.
 final class PowerWorkload: Workload {
   private unowned let storm: NodeStorm
   private var random: RandomSource
@@ -33,7 +34,12 @@ final class PowerWorkload: Workload {
   func look(at node: Node, _ index: Int) {
     let replicas = node.replicas.sorted { $0.id < $1.id }
     if known[index]?.life != storm.lives[index] { known[index] = (storm.lives[index], [:]) }
-    for replica in replicas { known[index]?.replicas[ObjectIdentifier(replica.log)] = replica }
+    for replica in replicas {
+      known[index]?.replicas[ObjectIdentifier(replica.log)] = replica
+      storm.invariants.require(
+        !replica.log.hasCopiesWithoutSegment || replica.log.cover.cuts > 0,
+        "J6: the journal of node \(index + 1) keeps deleted records of \(replica.name)")
+    }
     guard node.isRunning, !replicas.isEmpty, !storm.isCalm, !storm.isQuiet,
       random.chance(storm.world.trialsOfPowerCuts)
     else { return }
