@@ -17,7 +17,7 @@ struct LogComparison: Sendable {
 /// The last known leader had all committed records, but its disk may have lost the end of its log. The other replicas
 /// would then truncate theirs to match. So all replicas report the ends of their logs, and the one with the longest log
 /// leads. The last known leader waits a limited time for missing replicas. If its own log was damaged, it waits until
-/// all have reported or an operator elects a leader.
+/// all have reported or an operator elects a leader. The winner also learns what the others have deleted.
 extension ActiveController {
   /// Records what a broker reports in its heartbeat, and elects leaders where this decides the comparison.
   mutating func noteLogEnds(
@@ -76,13 +76,18 @@ extension ActiveController {
   /// comes first. Of equally long logs, undamaged ones come first.
   func logEnds(of id: TopicIDPartition, _ partition: PartitionRegistration) -> [(id: BrokerID, end: ReplicaLogEnd)] {
     guard partition.isLastResort, let comparison = comparisons[id] else { return [] }
-    var heard: [(id: BrokerID, end: ReplicaLogEnd)] = []
-    for replica in partition.replicas {
+    let reports = partition.replicas.compactMap { replica -> (id: BrokerID, end: ReplicaLogEnd)? in
       guard let known = comparison.ends[replica], image.broker(replica)?.epoch == known.brokerEpoch,
         known.end.leaderEpoch == partition.leaderEpoch.rawValue
-      else { continue }
-      let place = heard.firstIndex { known.end.isBetter(than: $0.end) } ?? heard.count
-      heard.insert((replica, known.end), at: place)
+      else { return nil }
+      return (replica, known.end)
+    }
+    let newestEpoch = reports.map(\.end.lastEpoch).max() ?? -1
+    var heard: [(id: BrokerID, end: ReplicaLogEnd)] = []
+    for var report in reports {
+      // A log whose records are all deleted has no epoch. They were committed, so only its offset counts.
+      if report.end.lastEpoch < 0, report.end.endOffset > 0 { report.end.lastEpoch = newestEpoch }
+      heard.insert(report, at: heard.firstIndex { report.end.isBetter(than: $0.end) } ?? heard.count)
     }
     return heard
   }

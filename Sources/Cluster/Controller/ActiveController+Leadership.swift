@@ -45,7 +45,7 @@ extension ActiveController {
     if known.allowsUnclean { builder.election = .unclean }
     let heard = logEnds(of: id, before)
     builder.lastResort = lastResort(id, before, heard)
-    builder.byLogEnd = heard.map(\.id)
+    builder.byLogEnd = heard
     return builder
   }
 

@@ -37,7 +37,7 @@ struct PartitionChangeBuilder {
   /// Who may lead if ISR and ELR are empty, the best first. Nil means only the last known leader.
   var lastResort: [BrokerID]?
   /// Replicas whose logs were compared, the longest log first.
-  var byLogEnd: [BrokerID] = []
+  var byLogEnd: [(id: BrokerID, end: ReplicaLogEnd)] = []
   private var elr: [BrokerID]
   private var lastKnownElr: [BrokerID]
 
@@ -77,6 +77,7 @@ struct PartitionChangeBuilder {
     if elrEnabled, leader == BrokerID.none, before.hasLeader, mayClaimLeadership(before.leader) {
       lastKnownElr = [before.leader]
     }
+    if let missed = deletion(missedBy: leader) { record.unknownTags.deletedRecords = missed }
     if isr != before.isr { record.isr = isr.map(\.rawValue) }
     if elr != before.elr { record.eligibleLeaderReplicas = elr.map(\.rawValue) }
     if lastKnownElr != before.lastKnownElr { record.lastKnownElr = lastKnownElr.map(\.rawValue) }
@@ -97,6 +98,14 @@ struct PartitionChangeBuilder {
     unchanged.topicId = record.topicId
     unchanged.partitionId = record.partitionId
     return record == unchanged ? nil : .partitionChange(record)
+  }
+
+  /// The records that another of the compared logs has deleted, and this leader has not.
+  private func deletion(missedBy leader: BrokerID) -> DeletedRecords? {
+    let latest = byLogEnd.map(\.end).max { ($0.startOffset, $0.lastEpoch) < ($1.startOffset, $1.lastEpoch) }
+    guard leader != .none, let latest else { return nil }
+    let start = byLogEnd.first { $0.id == leader }?.end.startOffset ?? 0
+    return start < latest.startOffset ? DeletedRecords(reportedIn: latest) : nil
   }
 
   /// Whether enough of the replicas with all committed records remain: `min.insync.replicas` of them, or all that
@@ -174,7 +183,7 @@ struct PartitionChangeBuilder {
       unclean = (lastResort ?? (lastKnownElr.count == 1 ? lastKnownElr : [])).first(where: mayLead)
     }
     if unclean == nil, election == .unclean || flaw("any replica may be elected") {
-      unclean = (byLogEnd + replicas).first(where: mayLead)
+      unclean = (byLogEnd.map(\.id) + replicas).first(where: mayLead)
     }
     guard let leader = unclean else { return .none }
     isr = [leader]

@@ -27,6 +27,8 @@ public struct PartitionRegistration: Equatable, Sendable {
   public var leaderEpoch: LeaderEpoch
   /// Increases with every change of the partition.
   public var partitionEpoch: PartitionEpoch
+  /// What the leader of the last election of last resort had not deleted yet.
+  package var deleted: DeletedRecords?
 
   public var hasLeader: Bool { leader != .none }
   public var isReassigning: Bool { !addingReplicas.isEmpty || !removingReplicas.isEmpty }
@@ -53,6 +55,7 @@ public struct PartitionRegistration: Equatable, Sendable {
     leaderRecoveryState = LeaderRecoveryState(rawValue: record.leaderRecoveryState) ?? .recovered
     leaderEpoch = LeaderEpoch(record.leaderEpoch)
     partitionEpoch = PartitionEpoch(record.partitionEpoch)
+    deleted = record.unknownTags.deletedRecords
   }
 
   /// Applies a change. Fields that are not in the record stay as they are.
@@ -65,6 +68,7 @@ public struct PartitionRegistration: Equatable, Sendable {
     if let elr = record.eligibleLeaderReplicas { self.elr = elr.map { BrokerID($0) } }
     if let last = record.lastKnownElr { lastKnownElr = last.map { BrokerID($0) } }
     if let state = LeaderRecoveryState(rawValue: record.leaderRecoveryState) { leaderRecoveryState = state }
+    if let deleted = record.unknownTags.deletedRecords { self.deleted = deleted }
     // The leader epoch increases only if the record names a leader. −2 means that it does not.
     if record.leader != -2 {
       leader = BrokerID(record.leader)
@@ -89,6 +93,7 @@ public struct PartitionRegistration: Equatable, Sendable {
     record.leaderRecoveryState = leaderRecoveryState.rawValue
     record.leaderEpoch = leaderEpoch.rawValue
     record.partitionEpoch = partitionEpoch.rawValue
+    if deleted != nil { record.unknownTags.deletedRecords = deleted }
     return record
   }
 }

@@ -15,6 +15,8 @@ public struct ReplicaLogEnd: WireStruct {
   package var endOffset: Int64 = 0
   /// Whether the log has lost nothing through damage or a crash, as far as the broker can tell.
   package var isWhole = false
+  /// The log's start, as it is stored on the disk. Zero from a broker of 0.4.
+  package var startOffset: Int64 = 0
 
   public init() {}
 
@@ -50,14 +52,30 @@ public struct ReplicaLogEnd: WireStruct {
   }
 }
 
+/// The start that belongs to a log end. It has a field of its own, because 0.4 could not read a longer log end.
+private struct ReplicaLogStart: WireStruct {
+  var offset: Int64 = 0
+
+  mutating func code(_ c: inout Coder) throws(DecodeError) { try c.int64(&offset) }
+}
+
 extension BrokerHeartbeatRequest {
   private static let logEndsTag: UInt32 = 10_000
+  private static let logStartsTag: UInt32 = 10_009
   /// The largest accepted heartbeat has 64 KiB, and this many fit into it beside the loads.
   public static let mostLogEnds = 1000
 
   /// The log ends in the heartbeat. Empty if they cannot be read.
   public var logEnds: [ReplicaLogEnd] {
-    get { unknownTags[Self.logEndsTag] }
-    set { unknownTags[Self.logEndsTag] = newValue }
+    get {
+      var ends: [ReplicaLogEnd] = unknownTags[Self.logEndsTag]
+      let starts: [ReplicaLogStart] = unknownTags[Self.logStartsTag]
+      for (index, start) in zip(ends.indices, starts) { ends[index].startOffset = start.offset }
+      return ends
+    }
+    set {
+      unknownTags[Self.logEndsTag] = newValue
+      unknownTags[Self.logStartsTag] = newValue.map { ReplicaLogStart(offset: $0.startOffset) }
+    }
   }
 }

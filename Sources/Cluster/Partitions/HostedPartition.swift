@@ -109,10 +109,11 @@ package final class HostedPartition {
     // response.
     data.endOfTurn.partitionMoved(self)
     if registration.isLastResort {
-      parts.proposals.logEnds.append(
-        ReplicaLogEnd(
-          id, leaderEpoch: leaderEpoch, lastEpoch: log.latestEpoch ?? .none, endOffset: log.logEndOffset,
-          isWhole: LogCondition(log).isWhole))
+      var end = ReplicaLogEnd(
+        id, leaderEpoch: leaderEpoch, lastEpoch: log.latestEpoch ?? .none, endOffset: log.logEndOffset,
+        isWhole: LogCondition(log).isWhole)
+      end.startOffset = log.durableStart.rawValue
+      parts.proposals.logEnds.append(end)
     }
     updateMove(registration)
     performEffects()

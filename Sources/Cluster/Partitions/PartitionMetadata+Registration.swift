@@ -13,5 +13,8 @@ extension PartitionMetadata {
       isr: registration.isr, elr: registration.elr, leader: registration.leader, leaderEpoch: registration.leaderEpoch,
       partitionEpoch: registration.partitionEpoch,
       leaderRecoveryState: registration.leaderRecoveryState == .recovering ? .recovering : .recovered)
+    guard let deleted = registration.deleted else { return }
+    deletedBelow = deleted.below
+    deletedInEpoch = deleted.epoch
   }
 }

@@ -33,6 +33,9 @@ public struct PartitionMetadata: Hashable, Sendable {
   public var leaderEpoch: LeaderEpoch
   public var partitionEpoch: PartitionEpoch
   public var leaderRecoveryState: LeaderRecoveryState
+  /// A leader must not serve the records below this offset, if its log has `deletedInEpoch` up to there.
+  package var deletedBelow = Offset.zero
+  package var deletedInEpoch = LeaderEpoch.none
 
   public init(
     replicas: [ReplicaBroker], isr: [BrokerID], elr: [BrokerID] = [], leader: BrokerID, leaderEpoch: LeaderEpoch,

@@ -105,7 +105,10 @@ public struct PartitionReplica: Sendable {
       }
     }
     if isNewEpoch {
-      do { if !isMirror { try log.beginEpoch(new.leaderEpoch) } } catch { return fail(error, into: &effects) }
+      do {
+        if hasMissedDeletion(in: new, log) { try log.advanceLogStart(to: new.deletedBelow) }
+        if !isMirror { try log.beginEpoch(new.leaderEpoch) }
+      } catch { return fail(error, into: &effects) }
       highWatermark = max(min(highWatermark, log.logEndOffset), log.logStartOffset)
     }
     let known = followers
@@ -121,6 +124,14 @@ public struct PartitionReplica: Sendable {
         waiting: waiting))
     if new.leaderRecoveryState == .recovering { propose(new.isr, at: now, into: &effects) }
     advanceHighWatermark(at: now, logEnd: log.logEndOffset, into: &effects)
+  }
+
+  /// Whether the log has records that another replica has deleted. Equal epochs mean equal records.
+  private func hasMissedDeletion(in metadata: PartitionMetadata, _ log: some ReplicaLog) -> Bool {
+    guard log.logStartOffset < metadata.deletedBelow, let end = log.endOffset(for: metadata.deletedInEpoch) else {
+      return false
+    }
+    return end.epoch == metadata.deletedInEpoch && end.offset >= metadata.deletedBelow
   }
 
   /// Ends a leadership, if there is one. Waiting requests fail with `code`, so clients look for the new leader.

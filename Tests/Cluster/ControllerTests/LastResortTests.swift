@@ -19,7 +19,8 @@ import Wire
   }
 
   private func tell(
-    _ h: inout Harness, _ id: Int32, end: Int64, epoch: Int32 = 0, isWhole: Bool = true, inEpoch: LeaderEpoch? = nil
+    _ h: inout Harness, _ id: Int32, start: Int64 = 0, end: Int64, epoch: Int32 = 0, isWhole: Bool = true,
+    inEpoch: LeaderEpoch? = nil
   ) {
     guard let topic = h.image.topicID("t"), let state = h.partition("t") else { return }
     var request = BrokerHeartbeatRequest()
@@ -31,18 +32,23 @@ import Wire
         TopicIDPartition(topic, PartitionID(0)), leaderEpoch: inEpoch ?? state.leaderEpoch,
         lastEpoch: LeaderEpoch(epoch), endOffset: Offset(end), isWhole: isWhole)
     ]
+    request.logEnds[0].startOffset = start
     #expect(h.ask(request)?.errorCode == 0)
   }
 
   @Test func logEndsSurviveTheWire() throws {
     var request = BrokerHeartbeatRequest()
     #expect(request.logEnds.isEmpty)
-    let ends = (0..<BrokerHeartbeatRequest.mostLogEnds).map {
+    var ends = (0..<BrokerHeartbeatRequest.mostLogEnds).map {
       ReplicaLogEnd(
         TopicIDPartition(UUID128(high: 1, low: UInt64($0)), PartitionID(2)), leaderEpoch: LeaderEpoch(3),
         lastEpoch: LeaderEpoch(2), endOffset: Offset(1 << 40), isWhole: true)
     }
+    ends[7].startOffset = 9
     request.logEnds = ends
+    var load = LoadReport()
+    load.replicas = Array(repeating: ReplicaLoad(), count: LoadReport.mostReplicas)
+    request.load = load
     let bytes = request.encoded(version: 2)
     #expect(bytes.count < 64 << 10, "a heartbeat may not be larger")
     #expect(try BrokerHeartbeatRequest.decode(bytes, version: 2).logEnds == ends)
@@ -59,6 +65,24 @@ import Wire
       tell(&h, id, end: id == 1 ? 50 : 100)
     }
     #expect(h.partition("t")?.leader == BrokerID(2) && h.partition("t")?.isr.ids == [2])
+  }
+
+  @Test func theWinnerLearnsWhatWasDeletedWhileItWasAway() {
+    var h = cluster(returning: [1, 2, 3])
+    tell(&h, 1, start: 80, end: 100)
+    tell(&h, 2, start: 70, end: 100)
+    tell(&h, 3, end: 101)
+    #expect(h.partition("t")?.leader == BrokerID(3))
+    #expect(h.partition("t")?.deleted?.below == Offset(80))
+  }
+
+  @Test func aLogWithoutRecordsIsComparedByItsOffset() {
+    var h = cluster(returning: [1, 2, 3])
+    tell(&h, 1, end: 50)
+    tell(&h, 2, start: 100, end: 100, epoch: -1)
+    tell(&h, 3, end: 0, epoch: -1)
+    #expect(h.partition("t")?.leader == BrokerID(2))
+    #expect(h.partition("t")?.deleted == nil)
   }
 
   @Test func twoDamagedLogsLeaveTheThird() {
