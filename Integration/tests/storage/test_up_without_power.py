@@ -1,6 +1,7 @@
 """The machine of `up` loses power, on a real file system."""
 
 import json
+import os
 import pathlib
 from collections.abc import Iterator
 
@@ -21,7 +22,7 @@ SYNCS = "log.flush.interval.messages=1"
 
 @pytest.fixture
 def disk(scratch: pathlib.Path, request: pytest.FixtureRequest) -> Iterator[CuttableDisk]:
-    with CuttableDisk(scratch / request.node.name[5:25]) as disk:
+    with CuttableDisk(scratch / (request.node.name[5:20] + request.node.name[-6:-1])) as disk:
         yield disk
 
 
@@ -73,13 +74,21 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
         assert cluster.status()["power_cut"] is None
 
 
-def test_a_lost_journal_is_reported_after_a_cut(disk: CuttableDisk) -> None:
+@pytest.mark.parametrize("harm", ["lost", "shortened"])
+def test_a_harmed_journal_is_reported_after_a_cut(disk: CuttableDisk, harm: str) -> None:
     with Cluster(disk.place / "cluster", brokers=1, sync=True) as cluster:
         cluster.create_topic("posts", partitions=1, replication_factor=1)
         ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="hello\n")
+        if harm == "shortened":
+            marks = cluster.log_directory(1) / "replication-offset-checkpoint"
+            until(lambda: marks.exists() and "posts 0 1" in marks.read_text(), 60, "the high watermark is stored")
+            ok("sync", marks, marks.parent)
         disk.cut_power(cluster.family)
         for file in cluster.log_directory(1).glob("journal*/*"):
-            file.unlink()
+            if harm == "lost":
+                file.unlink()
+            else:
+                os.truncate(file, 4096)
         cluster.up()
         assert "posts" in cluster.status()["power_cut"]["topics"]
 

@@ -11,28 +11,30 @@ package final class LogStore {
   package let checkpoints: LogCheckpoints
   let retired: RetiredFolders
   package let room: DiskRoom
-  private let files: any FileSystem
+  let files: any FileSystem
   private let nodeID: BrokerID
   private let configuration: SettingSources
-  private let log: Logger
-  private let wasCleanShutdown: Bool
+  let log: Logger
+  let wasCleanShutdown: Bool
   /// Identifies the time since the machine last booted. Nil if unknown.
-  private let boot: String?
+  let boot: String?
   /// Logs found at the start whose partitions have not claimed them yet, by the names of their folders. Several may
   /// have the same id, because somebody may have copied a folder.
-  private var unclaimed: [TopicPartition: (id: TopicIDPartition, log: PartitionLog)] = [:]
-  private(set) var open: [TopicPartition: PartitionLog] = [:]
+  var unclaimed: [TopicPartition: (id: TopicIDPartition, log: PartitionLog)] = [:]
+  var open: [TopicPartition: PartitionLog] = [:]
   /// False if any log may lack records that it had when the last process ended. Then the broker must not claim a clean
   /// shutdown.
-  package private(set) var isWhole = true
+  package internal(set) var isWhole = true
   /// Whether records that were synced may be missing, because the last process's journal was damaged.
-  package private(set) var wasJournalDamaged = false
+  package internal(set) var wasJournalDamaged = false
+  /// The logs that were missing or ended below their stored recovery point or high watermark at the start.
+  package internal(set) var shortenedLogs: Set<TopicPartition> = []
   /// Partitions that this broker may lead, but whose folders belonged to other topics. So their own logs are gone.
   private var lacking: Set<TopicPartition> = []
   /// The next start must count as unclean. Then this broker may no longer lead the partitions whose logs are gone.
   private var mustEndUncleanly = false
   /// Limits how many files all logs have open together.
-  private let openFiles: OpenFiles
+  let openFiles: OpenFiles
   private var nextRetention = Instant.zero
   private var nextProducerCount = Instant.zero
   private var nextTimeNote = Instant.zero
@@ -102,129 +104,6 @@ package final class LogStore {
 
   /// The disk's size and free space. Nil if unknown.
   package var space: DiskSpace? { files.space(at: directory.path) }
-
-  /// Opens every log in the directory. Logs that were not closed cleanly are recovered.
-  package func load(wallClock: Int64) throws(LogError) {
-    self.wallClock = wallClock
-    retentionClock = RetentionClock(lastRun: directory.lastRun, note: directory.assumedTime)
-    try checkpoints.read()
-    isWhole = checkpoints.isWhole
-    let recoveryPoints = checkpoints.offsets(in: .recoveryPoint)
-    let cleaned = checkpoints.offsets(in: .cleaner)
-    let lostEnds = checkpoints.lostEnds
-    var replay = try JournalReplay(directory, files, wasCleanShutdown: wasCleanShutdown)
-    try replay.restoreFolders()
-    let folders = try directory.partitions()
-    // If the process dies before it has written which logs lost their end, the next start must suspect all of them.
-    checkpoints.writeLostEnds(Set(folders.filter { $0.state == .live }.map(\.partition)))
-    let hasKeptPageCache = directory.hasKeptPageCache(boot: boot)
-    let areListed = directory.hasSegmentLists
-    var count = 0
-    var scanned = 0
-    var missing = Set(recoveryPoints.filter { $0.value > .zero }.keys)
-    var unlisted = 0
-    for folder in folders {
-      switch folder.state {
-      case .deleted:
-        // This fails if it contains another folder, which an operator may have created.
-        do throws(LogError) { try directory.removeFolder(named: folder.name) } catch {
-          log.warn("folder cannot be removed", "folder=\(folder.name) reason=\"\(error)\"")
-        }
-      case .stray: retired.strays.add(folder)
-      case .other: continue
-      case .live:
-        if folder.partition.topic == TopicName.clusterMetadata { continue }
-        guard let topic = folder.topicID else {
-          log.warn(
-            "partition.metadata is missing or damaged: the folder is kept for a topic with its name",
-            "folder=\(folder.name)")
-          isWhole = false
-          continue
-        }
-        missing.remove(folder.partition)
-        if recoveryPoints[folder.partition] == nil { unlisted += 1 }
-        let opened = try openLog(
-          folder.partition, topic: topic, &replay, isIntact: hasKeptPageCache, isListed: areListed)
-        if lostEnds.contains(folder.partition) || replay.damage != nil { opened.hasLostItsEnd = true }
-        noteDoubt(of: opened, folder.partition)
-        unclaimed[folder.partition] = (TopicIDPartition(topic, folder.partition.partition), opened)
-        opened.cleanedUpTo = min(cleaned[folder.partition] ?? .zero, opened.logEndOffset)
-        checkpoints.keepHighWatermark(of: folder.partition)
-        scanned += opened.recoveredBytes
-        count += 1
-      }
-    }
-    checkpoints.writeLostEnds(of: open)
-    try finish(replay)
-    log.info("logs opened", "partitions=\(count) clean=\(wasCleanShutdown) scanned_bytes=\(scanned)")
-    if let first = retired.strays.folders.first {
-      log.warn("folders are set aside", "folders=\(retired.strays.folders.count) names=\"*-stray\" first=\(first.name)")
-    }
-    if wasCleanShutdown, let first = missing.min() {
-      isWhole = false
-      log.warn("partitions' folders are missing, and are copied again", "partitions=\(missing.count) first=\(first)")
-    }
-    // Every clean shutdown writes this file, even without logs. If it is gone, logs may be gone, too.
-    if wasCleanShutdown, unlisted > 0 || !directory.has(.recoveryPoint) {
-      isWhole = false
-      log.warn("recovery points are missing, so logs may have lost their ends", "partitions=\(unlisted)")
-    }
-    // Otherwise the next start must look for missing records again.
-    if let boot, !hasKeptPageCache || !areListed, isWhole { try directory.note(boot: boot) }
-  }
-
-  private func finish(_ replay: JournalReplay) throws(LogError) {
-    if let damage = replay.damage {
-      isWhole = false
-      wasJournalDamaged = true
-      log.warn("journal is damaged, so logs may lack their newest records", "reason=\"\(damage)\"")
-    }
-    try replay.finish()
-    if replay.isNeeded { log.info("journal replayed", "restored_batches=\(replay.restoredBatches)") }
-  }
-
-  /// Reports records of a log that are damaged or may be missing.
-  private func noteDoubt(of opened: PartitionLog, _ name: TopicPartition) {
-    let end = opened.logEndOffset
-    if let first = opened.damaged.first {
-      isWhole = false
-      log.warn(
-        "log was damaged: undamaged records are kept, and the others are copied from another replica",
-        "partition=\(name) from=\(first.lowerBound) to=\(first.upperBound) places=\(opened.damaged.count) end=\(end)")
-    }
-    if let first = opened.doubtfulFrom {
-      isWhole = false
-      log.warn(
-        "records may be missing or wrong, and are copied again from the leader",
-        "partition=\(name) from=\(first) end=\(end)")
-    } else if let synced = checkpoints.offsets(in: .recoveryPoint)[name], end < synced {
-      isWhole = false
-      log.warn("log is shorter than it was, and is copied again", "partition=\(name) end=\(end) was=\(synced)")
-    } else if let committed = checkpoints.highWatermarksAtStart[name], end < committed {
-      isWhole = false
-      opened.hasLostItsEnd = true
-      log.warn(
-        "log lacks committed records, and is copied again", "partition=\(name) end=\(end) committed=\(committed)")
-    }
-  }
-
-  /// Recovery does not depend on the topic's settings, because they are not known yet.
-  private func openLog(
-    _ name: TopicPartition, topic: TopicID, _ replay: inout JournalReplay, isIntact: Bool, isListed: Bool
-  ) throws(LogError) -> PartitionLog {
-    let opened = try PartitionLog.open(
-      directory: directory.folder(of: name), config: LogConfig(), fileSystem: files,
-      recoveryPoint: checkpoints.offsets(in: .recoveryPoint)[name] ?? .zero,
-      logStartOffset: checkpoints.offsets(in: .logStart)[name],
-      wasCleanShutdown: wasCleanShutdown,
-      recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed),
-      now: wallClock)
-    opened.openFiles = openFiles
-    try replay.restore(opened, name: name, topic: topic, now: wallClock)
-    opened.durableStart = min(opened.logStartOffset, checkpoints.offsets(in: .logStart)[name] ?? .zero)
-    open[name] = opened
-    return opened
-  }
 
   /// Returns the partition's log if it was found at the start. Nil if there was none, or if its topic's
   /// `flush.messages` requires a sync first. In that case ``plan(_:topic:config:)`` uses the log.
@@ -408,9 +287,9 @@ package final class LogStore {
   // MARK: Upkeep
 
   private var now: Instant = .zero
-  private var wallClock: Int64 = 0
+  var wallClock: Int64 = 0
   private var nextStartCheck = Instant.zero
-  @exclusivity(unchecked) private(set) var retentionClock = RetentionClock()
+  @exclusivity(unchecked) var retentionClock = RetentionClock()
   /// The time that decides what has expired; see `RetentionClock`.
   package var retentionTime: Int64 { retentionClock.now }
   /// New timestamps must not be earlier than this.

@@ -29,10 +29,13 @@ final class BrokerRole: @unchecked Sendable {
     _ directory: NodeDirectory, on machine: Machine, _ quorum: QuorumNode, _ controller: ControllerClient,
     incarnation: UUID128, random: RandomSource
   ) throws {
-    let (configuration, loop, log) = (directory.configuration, machine.data, directory.log)
+    let configuration = directory.configuration
+    let loop = machine.data
+    let log = directory.log
     power = configuration.watchesPower ? PowerWatch(directory, on: machine) : nil
     let storage = try directory.openLogs(on: machine, random: random.stream("storage"))
     if storage.wasJournalDamaged { power?.journalWasDamaged() }
+    power?.shortenedLogs = storage.shortenedLogs
     securities = try configuration.clientListeners.map {
       try ListenerSecurity($0, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
     }
@@ -41,7 +44,8 @@ final class BrokerRole: @unchecked Sendable {
       directory, controller, quorum, incarnation: cluster.incarnation,
       previousEpoch: storage.isWhole ? directory.cleanEpoch ?? .none : .none)
     let data = DataLoop(loop, cluster, storage, log: log)
-    let (calls, leaders) = (ControllerCalls(loop, controller, lifecycle), LeaderAnswers(data))
+    let calls = ControllerCalls(loop, controller, lifecycle)
+    let leaders = LeaderAnswers(data)
     let toBrokers = configuration.interBrokerListener.name
     let security = securities.first { $0.listener.name == toBrokers }?.toPeers ?? PeerSecurity()
     let network = BrokerNetwork(listener: toBrokers, security: security, controller: calls, leaders: leaders)

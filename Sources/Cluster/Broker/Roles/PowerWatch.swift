@@ -10,7 +10,7 @@ import Settings
 ///
 /// A broker suspects a cut if it starts after an unclean stop, and the page cache is gone: the machine has booted, or
 /// the file of this watch has to be read from the disk. If another replica has survived, the broker copies from it
-/// before it leads. So a topic is harmed only if it did not sync, and the broker leads a partition without that.
+/// before it leads. So a topic is harmed only if it did not sync or lacks records, and the broker leads it without that.
 final class PowerWatch {
   /// The content of the file.
   private struct Note: Equatable {
@@ -33,6 +33,8 @@ final class PowerWatch {
   /// The replicas that have neither caught up nor led since the cut. Nil until the metadata is known.
   private var undecided: Set<TopicIDPartition>?
   private var isJournalDamaged = false
+  /// Logs that lack records which they are known to have had. If they sync, the disk or the journal has failed them.
+  var shortenedLogs: Set<TopicPartition> = []
 
   init(_ directory: NodeDirectory, on machine: Machine) {
     let path = directory.configuration.logDirectory + "/.power_watch"
@@ -88,7 +90,7 @@ final class PowerWatch {
   func metadataChanged(_ cluster: ClusterView) {
     guard let flushMessages = note.flushMessagesAtCut, cluster.knowsThisStart else { return }
     var harmed: Set<String> = []
-    let open = (undecided ?? unsyncedReplicas(cluster, flushMessages: flushMessages)).filter { id in
+    let open = (undecided ?? endangeredReplicas(cluster, flushMessages: flushMessages)).filter { id in
       guard let partition = cluster.partition(id), partition.replicas.contains(cluster.nodeID) else { return false }
       guard partition.leader == cluster.nodeID else { return !partition.isr.contains(cluster.nodeID) }
       if let topic = cluster.topic(id.topic) { harmed.insert(topic.name) }
@@ -111,7 +113,7 @@ final class PowerWatch {
 
   private var isRecent: Bool { loop.wallClock.subtracting(clamping: note.cutAt) < PowerReport.noticeDays * 86_400_000 }
 
-  private func unsyncedReplicas(_ cluster: ClusterView, flushMessages: Int) -> Set<TopicIDPartition> {
+  private func endangeredReplicas(_ cluster: ClusterView, flushMessages: Int) -> Set<TopicIDPartition> {
     let image = cluster.image
     let sources = image.settings(of: cluster.nodeID, file: [Setting.logFlushIntervalMessages.name: "\(flushMessages)"])
     var syncs: [String: Bool] = [:]
@@ -120,8 +122,13 @@ final class PowerWatch {
       syncs[topic.name] = sources.found(TopicSettings.flushMessages, ofTopic: own).first?.value.number == 1
     }
     let topics = PowerReport.unsyncedTopics(syncs).compactMap { cluster.topic(named: $0) }
-    return Set(
-      topics.flatMap { topic in topic.partitions.indices.map { TopicIDPartition(topic.id, PartitionID(Int32($0))) } })
+    let unsynced = topics.flatMap { topic in
+      topic.partitions.indices.map { TopicIDPartition(topic.id, PartitionID(Int32($0))) }
+    }
+    let shortened = shortenedLogs.compactMap { name in
+      image.topicID(name.topic).map { TopicIDPartition($0, name.partition) }
+    }
+    return Set(unsynced + shortened)
   }
 
   // MARK: The file

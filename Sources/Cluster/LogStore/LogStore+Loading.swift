@@ -1,0 +1,132 @@
+import CommitLog
+import Journaling
+import Metadata
+import Primitives
+
+/// The start: opens the logs, replays the journal, and finds out whether records may be missing.
+extension LogStore {
+  /// Opens every log in the directory. Logs that were not closed cleanly are recovered.
+  package func load(wallClock: Int64) throws(LogError) {
+    self.wallClock = wallClock
+    retentionClock = RetentionClock(lastRun: directory.lastRun, note: directory.assumedTime)
+    try checkpoints.read()
+    isWhole = checkpoints.isWhole
+    let recoveryPoints = checkpoints.offsets(in: .recoveryPoint)
+    let cleaned = checkpoints.offsets(in: .cleaner)
+    let lostEnds = checkpoints.lostEnds
+    var replay = try JournalReplay(directory, files, wasCleanShutdown: wasCleanShutdown)
+    try replay.restoreFolders()
+    let folders = try directory.partitions()
+    // If the process dies before it has written which logs lost their end, the next start must suspect all of them.
+    checkpoints.writeLostEnds(Set(folders.filter { $0.state == .live }.map(\.partition)))
+    let hasKeptPageCache = directory.hasKeptPageCache(boot: boot)
+    let areListed = directory.hasSegmentLists
+    var count = 0
+    var scanned = 0
+    var missing = Set(recoveryPoints.filter { $0.value > .zero }.keys)
+    var unlisted = 0
+    for folder in folders {
+      switch folder.state {
+      case .deleted:
+        // This fails if it contains another folder, which an operator may have created.
+        do throws(LogError) { try directory.removeFolder(named: folder.name) } catch {
+          log.warn("folder cannot be removed", "folder=\(folder.name) reason=\"\(error)\"")
+        }
+      case .stray: retired.strays.add(folder)
+      case .other: continue
+      case .live:
+        if folder.partition.topic == TopicName.clusterMetadata { continue }
+        guard let topic = folder.topicID else {
+          log.warn(
+            "partition.metadata is missing or damaged: the folder is kept for a topic with its name",
+            "folder=\(folder.name)")
+          isWhole = false
+          continue
+        }
+        missing.remove(folder.partition)
+        if recoveryPoints[folder.partition] == nil { unlisted += 1 }
+        let opened = try openLog(
+          folder.partition, topic: topic, &replay, isIntact: hasKeptPageCache, isListed: areListed)
+        if lostEnds.contains(folder.partition) || replay.damage != nil { opened.hasLostItsEnd = true }
+        noteDoubt(of: opened, folder.partition)
+        unclaimed[folder.partition] = (TopicIDPartition(topic, folder.partition.partition), opened)
+        opened.cleanedUpTo = min(cleaned[folder.partition] ?? .zero, opened.logEndOffset)
+        checkpoints.keepHighWatermark(of: folder.partition)
+        scanned += opened.recoveredBytes
+        count += 1
+      }
+    }
+    checkpoints.writeLostEnds(of: open)
+    try finish(replay)
+    let knownEnds = recoveryPoints.merging(checkpoints.highWatermarksAtStart, uniquingKeysWith: max)
+    shortenedLogs = Set(knownEnds.filter { open[$0]?.logEndOffset ?? .zero < $1 }.keys)
+    log.info("logs opened", "partitions=\(count) clean=\(wasCleanShutdown) scanned_bytes=\(scanned)")
+    if let first = retired.strays.folders.first {
+      log.warn("folders are set aside", "folders=\(retired.strays.folders.count) names=\"*-stray\" first=\(first.name)")
+    }
+    if wasCleanShutdown, let first = missing.min() {
+      isWhole = false
+      log.warn("partitions' folders are missing, and are copied again", "partitions=\(missing.count) first=\(first)")
+    }
+    // Every clean shutdown writes this file, even without logs. If it is gone, logs may be gone, too.
+    if wasCleanShutdown, unlisted > 0 || !directory.has(.recoveryPoint) {
+      isWhole = false
+      log.warn("recovery points are missing, so logs may have lost their ends", "partitions=\(unlisted)")
+    }
+    // Otherwise the next start must look for missing records again.
+    if let boot, !hasKeptPageCache || !areListed, isWhole { try directory.note(boot: boot) }
+  }
+
+  private func finish(_ replay: JournalReplay) throws(LogError) {
+    if let damage = replay.damage {
+      isWhole = false
+      wasJournalDamaged = true
+      log.warn("journal is damaged, so logs may lack their newest records", "reason=\"\(damage)\"")
+    }
+    try replay.finish()
+    if replay.isNeeded { log.info("journal replayed", "restored_batches=\(replay.restoredBatches)") }
+  }
+
+  /// Reports records of a log that are damaged or may be missing.
+  private func noteDoubt(of opened: PartitionLog, _ name: TopicPartition) {
+    let end = opened.logEndOffset
+    if let first = opened.damaged.first {
+      isWhole = false
+      log.warn(
+        "log was damaged: undamaged records are kept, and the others are copied from another replica",
+        "partition=\(name) from=\(first.lowerBound) to=\(first.upperBound) places=\(opened.damaged.count) end=\(end)")
+    }
+    if let first = opened.doubtfulFrom {
+      isWhole = false
+      log.warn(
+        "records may be missing or wrong, and are copied again from the leader",
+        "partition=\(name) from=\(first) end=\(end)")
+    } else if let synced = checkpoints.offsets(in: .recoveryPoint)[name], end < synced {
+      isWhole = false
+      log.warn("log is shorter than it was, and is copied again", "partition=\(name) end=\(end) was=\(synced)")
+    } else if let committed = checkpoints.highWatermarksAtStart[name], end < committed {
+      isWhole = false
+      opened.hasLostItsEnd = true
+      log.warn(
+        "log lacks committed records, and is copied again", "partition=\(name) end=\(end) committed=\(committed)")
+    }
+  }
+
+  /// Recovery does not depend on the topic's settings, because they are not known yet.
+  private func openLog(
+    _ name: TopicPartition, topic: TopicID, _ replay: inout JournalReplay, isIntact: Bool, isListed: Bool
+  ) throws(LogError) -> PartitionLog {
+    let opened = try PartitionLog.open(
+      directory: directory.folder(of: name), config: LogConfig(), fileSystem: files,
+      recoveryPoint: checkpoints.offsets(in: .recoveryPoint)[name] ?? .zero,
+      logStartOffset: checkpoints.offsets(in: .logStart)[name],
+      wasCleanShutdown: wasCleanShutdown,
+      recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed),
+      now: wallClock)
+    opened.openFiles = openFiles
+    try replay.restore(opened, name: name, topic: topic, now: wallClock)
+    opened.durableStart = min(opened.logStartOffset, checkpoints.offsets(in: .logStart)[name] ?? .zero)
+    open[name] = opened
+    return opened
+  }
+}
