@@ -293,7 +293,8 @@ def test_an_entry_that_never_applies_is_refused(node):
     entries += [[subject, "read", "--topic", "t"] for subject in subjects]
     entries += [["ada", "read", "--topic", "t", "--host", host] for host in ("localhost", "10.0.0.0/8", "0.0.0.0")]
     entries += [["ada", "read", "--topic", topic] for topic in ("a,b", "*-logs")]
-    for entry in [*entries, ["ada", "write", "--cluster"]]:
+    entries += [["ada", "read", "--group", "*-prod"], ["ada", "write", "--transactional-id", "a*b*"]]
+    for entry in [*entries, ["ada", "write", "--cluster"], ["admin", "all", "--topic", "t"]]:
         ended = run(PROGRAM, "acls", "deny", *entry, "-b", node.open_servers)
         assert ended.code == 2 and "would never apply" in ended.error, entry
 

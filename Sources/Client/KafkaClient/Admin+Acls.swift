@@ -1,6 +1,7 @@
 import Primitives
 import Security
 import Wire
+import WireQuestions
 
 extension Admin {
   /// The access control entries that match a filter.
@@ -10,6 +11,16 @@ extension Admin {
     let response = try await broker.send(DescribeAclsRequest(filter), timeout: timeout)
     try BrokerError.check(response.errorCode, response.errorMessage)
     return AccessControlEntry.entries(in: response)
+  }
+
+  /// The super users of a broker, if possible the connected one. Empty if it does not tell them, as Apache Kafka never does.
+  package func superUsers(timeout: Duration) async throws(BrokerError) -> [Principal] {
+    let brokers = try await broker.clusterState(ofTopics: [], timeout: timeout).brokers
+    guard let own = brokers.first(where: { $0.address == broker.address }) ?? brokers.first else { return [] }
+    let connection = own.address == broker.address ? broker : try? await broker.connect(to: own.address)
+    let request = DescribeConfigsRequest(broker: own.id, keys: ["super.users"])
+    let value = try await connection?.send(request, timeout: timeout).results.first?.configs.first?.value
+    return Principal.list(value ?? "") ?? []
   }
 
   /// Adds entries. Existing entries stay.

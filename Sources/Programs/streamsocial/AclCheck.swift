@@ -29,6 +29,14 @@ enum AclCheck {
     return "no client has the type “\(typed.type)”. Write User:\(typed.name), or User:\(name) if that is the whole name"
   }
 
+  /// Why a name on the command line is probably meant as a pattern that Kafka does not have. Nil if it is not.
+  static func doubt(about pattern: ResourcePattern) -> String? {
+    guard pattern.name.contains("*"), pattern != ResourcePattern(pattern.type, ResourcePattern.everyName) else {
+      return nil
+    }
+    return "a “*” can only stand alone or end a prefix; name each \(pattern.type == .group ? "group" : "one")"
+  }
+
   /// Why the entry matches no client or no resource. Nil if it can match.
   static func problem(of entry: AccessControlEntry) -> String? {
     problem(ofPrincipal: entry.principal) ?? problem(ofHost: entry.host) ?? problem(of: entry.pattern)

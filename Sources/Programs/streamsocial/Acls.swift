@@ -80,8 +80,19 @@ enum Acls {
       "a \(word($0.pattern.type)) has no operation “\(word($0.operation))”; deny another one, or “all”"
     }
     let problems = [AclCheck.doubt(about: arguments.positionals[0]), denial] + entries.map(AclCheck.problem)
-    guard let problem = problems.compactMap(\.self).first else { return }
-    throw UsageError("nothing was added, because the entry would never apply: \(problem)", path: arguments.path)
+    let doubts = entries.map { AclCheck.doubt(about: $0.pattern) }
+    if let problem = (problems + doubts).compactMap(\.self).first { throw neverApplies(problem, arguments) }
+  }
+
+  /// Brokers consult no entry for a super user. A login that may not read their settings cannot find that out.
+  private static func refuseDenial(of principal: String, by admin: Admin, _ arguments: Arguments) async throws {
+    guard let user = Principal(principal), try await admin.superUsers(timeout: SharedOptions.patience(arguments)).contains(user)
+    else { return }
+    throw neverApplies("\(principal) is in the brokers' super.users; remove it there, and restart them", arguments)
+  }
+
+  private static func neverApplies(_ reason: String, _ arguments: Arguments) -> UsageError {
+    UsageError("nothing was added, because the entry would never apply: \(reason)", path: arguments.path)
   }
 
   /// The entry, and its forms with the user and the host exactly as they were typed. Other programs store those.
@@ -117,6 +128,7 @@ enum Acls {
       let entries = try entries(arguments, permission)
       try refuseIdle(entries, arguments)
       let admin = try await SharedOptions.connect(arguments)
+      if permission == .deny { try await refuseDenial(of: entries[0].principal, by: admin, arguments) }
       try await SharedOptions.changing("nothing was added", by: admin, arguments, shownBy: "acls list") {
         () throws(BrokerError) in
         try await admin.addAcls(entries, timeout: SharedOptions.patience(arguments))
