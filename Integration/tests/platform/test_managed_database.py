@@ -81,6 +81,8 @@ def test_a_new_password_in_the_file_needs_no_restart(
 
         file.write_text(address(server.port).replace(PASSWORD, "third-word") + "-other")
         await_logs("needs a restart")
+        file.write_text(address(server.port).replace(f":{PASSWORD}", ""))
+        await_logs("has no password")
         server.change_password("another-word")
         appears(machine, "still")
         assert not any("-word" in log.read_text() for log in logs)

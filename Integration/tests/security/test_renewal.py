@@ -271,7 +271,7 @@ def test_authorities_certificates_and_passwords(site: Site) -> None:
         whole = {name: (site.folder / name).read_text() for name in ("client-authority.pem", "node.pem", "password")}
         with site.awaiting("new certificates cannot be used", "new passwords cannot be used"):
             for name, text in whole.items():
-                (site.folder / name).write_text("" if name == "password" else text[:200])
+                (site.folder / name).write_text("  \n" if name == "password" else text[:200])
         until(lambda: all("old secret stays" in news(name) for name in programs.logs), 60, "all notice the damage")
         site.relay.cut()
         programs.check_that_all_work()
@@ -281,6 +281,44 @@ def test_authorities_certificates_and_passwords(site: Site) -> None:
             (site.folder / name).write_text(text)
         logs = [site.nodes.log(BROKER), *(log.read_text() for log in programs.logs.values())]
         assert "another-secret" not in "".join(logs)
+
+
+def test_an_authority_is_withdrawn_although_the_nodes_own_key_is_unusable(site: Site) -> None:
+    login = ["topics", "list", "-b", site.servers, "--command-config", site.client_file("password")]
+    until(lambda: succeeds(*login), 60, "the client's certificate counts")
+    whole = {name: (site.folder / name).read_text() for name in ("node.pem", "node-authority.pem")}
+    try:
+        with site.awaiting("authorities replaced listener=CLIENTS"):
+            (site.folder / "node.pem").write_text(whole["node.pem"][:200])
+            (site.folder / "node-authority.pem").write_text(tls.Authority(site.folder, next(NAMES)).file.read_text())
+        assert not succeeds(*login)
+    finally:
+        for name, text in whole.items():
+            (site.folder / name).write_text(text)
+    until(lambda: succeeds(*login), 60, "it counts again")
+
+
+def test_a_password_that_the_cluster_has_overruled_is_not_called_replaced(tmp_path: pathlib.Path) -> None:
+    nodes, password, logins = Nodes(tmp_path), tmp_path / "password", free_port()
+    servers, controller = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
+    password.write_text("first")
+    nodes.configure(
+        1,
+        "cluster.id=5L6g3nShT-eMCtK--X86sw",
+        f"controller.quorum.voters=1@{controller}",
+        f"listeners=PLAINTEXT://{servers},SASL_PLAINTEXT://127.0.0.1:{logins},CONTROLLER://{controller}",
+        "sasl.enabled.mechanisms=SCRAM-SHA-512",
+        "config.providers=directory",
+        f'listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config={SCRAM} user_ada="${{directory:{tmp_path}:password}}";',
+    )
+    nodes.launch(1)
+    try:
+        until(lambda: succeeds("users", "create", "ada", "-b", servers), 120, "the cluster has a password", every=1)
+        password.write_text("second")
+        until(lambda: "streamsocial users create ada" in nodes.log(1), 60, "the log says what to do")
+        assert "has no effect" in nodes.log(1) and "passwords replaced" not in nodes.log(1)
+    finally:
+        nodes.kill()
 
 
 def test_client_secrets_and_the_providers_keys(site: Site) -> None:

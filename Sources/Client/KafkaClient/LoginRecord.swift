@@ -13,8 +13,9 @@ final class LoginRecord: Sendable {
 
   /// librdkafka repeats an error every 30 seconds.
   private static let troubleLasts = Duration.seconds(45)
-  /// One broker may reject what the others accept, many times a second.
-  private static let reportPause = Duration.seconds(10)
+  /// One broker may reject what the others accept, many times a second. A trouble that lasts is reported again, because
+  /// not every client tells of a success in between.
+  private static let reportPause = Duration.seconds(20)
 
   private static let delay =
     "cannot log in: no answer came in time; brokers delay their refusal of a wrong password or token"
@@ -27,11 +28,10 @@ final class LoginRecord: Sendable {
 
   private func note(_ text: String) {
     let isNews = state.withLock { state in
-      // A busy broker looks like one that delays a refusal, and not every client tells of its next success.
+      // A busy broker looks like one that delays a refusal.
       let explainsDelay = state.reported == Self.delay && text != Self.delay
-      let isOngoing = state.reported != nil && state.trouble.map { .now - $0.seen < Self.troubleLasts } == true
       state.trouble = (text, .now)
-      guard explainsDelay || !isOngoing && .now >= state.nextReport else { return false }
+      guard explainsDelay || .now >= state.nextReport else { return false }
       state.reported = text
       state.nextReport = .now + Self.reportPause
       return true

@@ -246,7 +246,7 @@ final class ClientConnections {
     if now >= nextCertificateCheck {
       nextCertificateCheck = now + ListenerSecurity.refreshInterval
       for security in securities {
-        security.refresh()
+        security.refresh(server.metadata.image)
         security.warnOfExpiry(wallClock: loop.wallClock)
         counts.certificatesExpireAt[security.listener.name] = security.server?.expiresAt
       }

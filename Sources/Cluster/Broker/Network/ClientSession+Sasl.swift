@@ -30,15 +30,14 @@ extension ClientSession {
   private static let patienceForKeys = TimeSpan.seconds(4)
 
   private func take(_ token: [UInt8]) -> SaslAuthentication.Outcome {
-    guard let login = security.login, sasl != nil else { return .failed(message: "", reason: "SASL is not used") }
+    guard var users = security.users(in: image), sasl != nil else { return .failed(message: "", reason: "SASL is not used") }
+    let login = users.login
     guard token.count <= login.maxTokenBytes else {
       return .failed(
         message: "The token is too large",
         reason: "a token of \(token.count) bytes, more than the maximum of \(login.maxTokenBytes)")
     }
-    let users = BrokerUsers(
-      login: login, created: image.security.credentials, nodes: security.nodeNames, isRevoked: image.revokesFilePassword,
-      wallClock: loop.wallClock)
+    users.wallClock = loop.wallClock
     let outcome = sasl?.take(token, users, at: loop.now)
     if case .authenticated(let principal, _, _) = outcome { authenticated(as: principal) }
     // Some clients leave without acknowledging a refusal.

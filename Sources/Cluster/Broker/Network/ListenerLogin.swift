@@ -90,7 +90,7 @@ struct BrokerUsers: SaslCredentials {
   /// Milliseconds since 1970.
   var wallClock: Int64 = 0
 
-  private func usesFile(_ user: String) -> Bool {
+  func usesFile(_ user: String) -> Bool {
     if nodes?.node(of: Principal(user: user)) != nil || login.nodeLogins.contains(user) { return true }
     return !isRevoked(user) && created.values.allSatisfy { $0[user] == nil }
   }

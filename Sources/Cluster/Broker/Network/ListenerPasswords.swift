@@ -42,6 +42,11 @@ struct ListenerPasswords: Equatable {
     guard emptyCount <= old.emptyCount else { throw ConfigurationError("a password is empty") }
   }
 
+  /// The users who have another password than in `old`, sorted.
+  func users(changedSince old: ListenerPasswords) -> [String] {
+    Set(users.flatMap { mechanism, passwords in passwords.filter { old.users[mechanism]?[$0] != $1 }.keys }).sorted()
+  }
+
   private var ownName: [String] {
     switch own {
     case .password(_, let user, _): [user]

@@ -1,4 +1,5 @@
 import Machine
+import Metadata
 import Peers
 import Primitives
 import Secrets
@@ -34,7 +35,7 @@ package final class ListenerSecurity {
   /// The authorities alone. One that is withdrawn must not stay because the node's own key is unusable.
   private var authorities: Renewal<TLSSettings>?
   private var tlsInUse = TLSSettings()
-  private let firstPasswords: ListenerPasswords
+  private var passwordsInUse: ListenerPasswords
   private var passwords: Renewal<ListenerPasswords>
   /// Milliseconds since 1970.
   private var nextExpiryWarning = Int64.min
@@ -52,9 +53,9 @@ package final class ListenerSecurity {
     isForControllers = listener.name == configuration.controllerListener.name
     login =
       listener.securityProtocol.usesSASL ? try ListenerLogin(listener, configuration, secrets: secrets, log: log) : nil
-    firstPasswords = try ListenerPasswords(listener, configuration)
-    passwords = Renewal(inUse: firstPasswords)
-    nodeLogin = try firstPasswords.nodeLogin(configuration.loginProviders, secrets: secrets, log: log)
+    passwordsInUse = try ListenerPasswords(listener, configuration)
+    passwords = Renewal(inUse: passwordsInUse)
+    nodeLogin = try passwordsInUse.nodeLogin(configuration.loginProviders, secrets: secrets, log: log)
     guard listener.securityProtocol.isEncrypted else {
       names = nil
       server = nil
@@ -91,13 +92,16 @@ package final class ListenerSecurity {
 
   /// Uses certificates and passwords that were replaced in the meantime. Existing connections keep the old ones. If the
   /// new ones are invalid, the log says why, and nothing changes.
-  func refresh() {
+  ///
+  /// - Parameter image: has the users that were created in the cluster. Nil if the listener accepts no connections.
+  func refresh(_ image: @autoclosure () -> MetadataImage? = nil) {
     guard hasSecrets else { return }
+    let old = passwordsInUse
     let reading = Result { try configuration.withPresentSecrets() }
     // A damaged file of settings must not hold up a certificate that is in a file of its own.
     if case .success(let new) = reading { present = new }
     switch passwords.look(read: { try ListenerPasswords(listener, reading.get()) }, use: use(passwords:)) {
-    case .renewed: log.info("passwords replaced", "listener=\(listener.name)")
+    case .renewed: reportRenewal(of: passwordsInUse.users(changedSince: old), image())
     case .kept(let reason): log.error("new passwords cannot be used; the old ones stay", details(reason))
     case nil: break
     }
@@ -111,6 +115,24 @@ package final class ListenerSecurity {
     _ = authorities?.look(read: { try TLSSettings().trusting(like: tls.get()) }, use: use(authorities:))
   }
 
+  /// The users that a login on this listener can name. Nil without SASL.
+  func users(in image: MetadataImage) -> BrokerUsers? {
+    login.map {
+      BrokerUsers(login: $0, created: image.security.credentials, nodes: nodeNames, isRevoked: image.revokesFilePassword)
+    }
+  }
+
+  private func reportRenewal(of changed: [String], _ image: MetadataImage?) {
+    let known = image.flatMap(users(in:))
+    let ignored = changed.filter { known?.usesFile($0) == false }
+    for user in ignored {
+      log.error(
+        "a new password has no effect, because `users create` or `users delete` has overruled the file",
+        "listener=\(listener.name) user=\(user) next=\"set it with: streamsocial users create \(user) --password-stdin\"")
+    }
+    if ignored.isEmpty || ignored != changed { log.info("passwords replaced", "listener=\(listener.name)") }
+  }
+
   private func use(authorities new: TLSSettings) throws {
     let settings = tlsInUse.trusting(like: new)
     guard settings != tlsInUse else { return }
@@ -119,7 +141,8 @@ package final class ListenerSecurity {
   }
 
   private func use(passwords new: ListenerPasswords) throws {
-    try new.checkCanReplace(firstPasswords)
+    try new.checkCanReplace(passwordsInUse)
+    passwordsInUse = new
     login?.use(new.users)
     switch new.own {
     case .password(_, _, let password): nodeLogin?.replace(password: password)

@@ -21,7 +21,8 @@ struct ListenerTokens {
     let isForNodes =
       configuration.nodeMechanism(on: listener).flatMap(configuration.string) == SaslMechanism.oauthBearer.name
     nodes = isForNodes ? nil : NodeUsers(configuration, besides: listener)
-    let (url, providers) = (text(.saslOAuthBearerJWKSEndpointURL) ?? "", try configuration.loginProviders.required())
+    let url = text(.saslOAuthBearerJWKSEndpointURL) ?? ""
+    let providers = try configuration.loginProviders.required()
     do throws(LoginTrouble) {
       supply = try providers.keys(
         at: url, ProviderAccess(options: configuration.loginModule(.oauthBearer, of: listener)?.options ?? [:]),
