@@ -3,18 +3,27 @@
 import json
 import os
 
+import confluent_kafka
 import pytest
 
 from support.apache_kafka import PATIENT_KAFKA
+from support.cluster import Cluster
 from support.gateway import GatewayClient, new_id
+from support.regions import mirror, mirror_status
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(not os.environ.get("KAFKA_HOME"), reason="skipped: KAFKA_HOME is not set")]
 
 
-def test_post_search_timeline_and_a_dead_broker(start_cluster):
-    lines = [*PATIENT_KAFKA, "offsets.topic.num.partitions=3"]
-    cluster = start_cluster(engine="kafka", kafka_metrics=False, properties=lines, platform=True, restart="always")
+@pytest.fixture(scope="module")
+def cluster(scratch):
+    lines = [*PATIENT_KAFKA, "offsets.topic.num.partitions=3", "share.coordinator.state.topic.num.partitions=1"]
+    options = {"kafka_metrics": False, "properties": lines, "platform": True, "restart": "always"}
+    with Cluster(scratch / "cluster", engine="kafka", **options) as cluster:
+        yield cluster
+
+
+def test_post_search_timeline_and_a_dead_broker(cluster):
     gateway = GatewayClient(cluster.ports.gateway)
 
     def write(**event):
@@ -50,3 +59,25 @@ def test_post_search_timeline_and_a_dead_broker(start_cluster):
     rows = json.loads(cluster.command("verify", "--data-dir", cluster.directory, "-o", "json").stdout)
     # Four sinks read the three partitions of user-actions, and analytics reads all seven partitions.
     assert len(rows) == 19 and all(row["equals_log"] for row in rows)
+
+
+def test_the_eraser_and_a_mirror_notice_a_share_group(cluster, start_cluster):
+    gateway = GatewayClient(cluster.ports.gateway)
+    worker = confluent_kafka.ShareConsumer({"bootstrap.servers": cluster.bootstrap, "group.id": "workers"})
+    worker.subscribe(["user-actions"])
+
+    def works():
+        gateway.post({"type": "post", "user_id": 9, "text": "a job"})
+        return worker.poll(1)
+
+    until(works, 120, "the worker gets a record")
+    worker.close()
+    post = gateway.post({"type": "post", "user_id": 9, "text": "regretted"})["post_id"]
+    gateway.post({"type": "delete", "user_id": 9, "post_id": post})
+    refusal = cluster.command("erase", "--now", "--data-dir", cluster.directory, expected=range(1, 99))
+    assert "--ignore-group workers" in refusal.stderr
+
+    standby = start_cluster(engine="embedded", brokers=1)
+    mirror(standby, "create", "old", "--from", cluster.bootstrap)
+    until(lambda: "share groups are not copied: workers" in str(mirror_status(standby, "old")), 60, "the mirror says so")
+    assert "Not covered: the positions of share groups" in mirror(standby, "verify", "old", code=10)

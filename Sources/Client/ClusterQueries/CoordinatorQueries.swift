@@ -11,6 +11,8 @@ package struct GroupFacts {
   package var offsets: [TopicPartition: Int64]?
   /// Whether an open transaction has offsets of this group.
   package var isUnstable = false
+  /// Whether it is a share group. It then has no committed offsets, but starts.
+  package var isShareGroup = false
 
   /// The committed offsets, for a caller that cannot do without them.
   package func requireOffsets() throws -> [TopicPartition: Int64] {
@@ -47,7 +49,8 @@ package struct CoordinatorQueries {
       try QueryError.check(response.errorCode, "the groups cannot be listed")
       let groups = response.groups.filter { isWanted($0.groupId) }.map {
         GroupFacts(
-          id: $0.groupId, coordinator: address, hasMembers: !["Empty", "Dead", ""].contains($0.groupState))
+          id: $0.groupId, coordinator: address, hasMembers: !["Empty", "Dead", ""].contains($0.groupState),
+          isShareGroup: $0.isShareGroup)
       }
       for portion in groups.sorted(by: { $0.id < $1.id }).portions(of: 200) {
         let together = try QueryError.ifVisible {
@@ -57,6 +60,26 @@ package struct CoordinatorQueries {
       }
     }
     return all.sorted { $0.id < $1.id }
+  }
+
+  /// The first unfinished offset of each partition that a share group reads. Zero if it has not stored one yet.
+  package func starts(ofShareGroup group: GroupFacts) throws -> [TopicPartition: Int64] {
+    var request = DescribeShareGroupOffsetsRequest()
+    request.groups = [DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup()]
+    request.groups[0].groupId = group.id
+    request.groups[0].topics = nil
+    let subject = "the positions of the share group \(group.id) cannot be read"
+    var starts: [TopicPartition: Int64] = [:]
+    for answer in try cluster.ask(request, at: group.coordinator).groups {
+      try QueryError.check(answer.errorCode, subject, message: answer.errorMessage, harmless: [.groupIdNotFound])
+      for topic in answer.topics {
+        for row in topic.partitions {
+          try QueryError.check(row.errorCode, subject, message: row.errorMessage)
+          starts[TopicPartition(topic.topicName, PartitionID(row.partitionIndex))] = max(0, row.startOffset)
+        }
+      }
+    }
+    return starts
   }
 
   private typealias Row = (topic: String, partition: Int32, offset: Int64, error: Int16)

@@ -43,6 +43,7 @@ final class OffsetCopier {
     fileprivate(set) var trouble: String?
     fileprivate(set) var note: String?
     fileprivate(set) var groups: Set<String> = []
+    fileprivate var shareGroups: Set<String> = []
 
     fileprivate init(_ status: MirrorStatus, _ state: MirrorState, shards: [PartitionID], began: Instant) {
       self.state = state
@@ -72,7 +73,8 @@ final class OffsetCopier {
   var notes: [String] {
     let left = sentence(
       "these groups have no offsets at the source any more, but still have their copies here", abandoned)
-    return [source.note, last?.note, left].compactMap(\.self)
+    let shared = sentence("the positions of share groups are not copied", last?.shareGroups ?? [])
+    return [source.note, last?.note, left, shared].compactMap(\.self)
   }
 
   /// Begins a round. `status` has the local high watermarks, from `began` or later.
@@ -84,7 +86,8 @@ final class OffsetCopier {
     if !round.shards.isEmpty {
       round.countdown.expect()
       source.list(at: began) { [weak self] group, broker in
-        if definition.copies(group: group) { self?.fetch(group, from: broker, round) }
+        guard definition.copies(group: group.groupId) else { return }
+        self?.fetch(group, from: broker, round)
       } done: { reason in
         round.wait = reason ?? round.wait
         round.countdown.arrived()
@@ -122,8 +125,13 @@ final class OffsetCopier {
     }
   }
 
-  private func fetch(_ group: String, from broker: RemoteBroker, _ round: Round) {
+  private func fetch(_ listed: SourceGroups.Listed, from broker: RemoteBroker, _ round: Round) {
+    let group = listed.groupId
     guard let shard = host.shard(ofGroup: group), round.shards.contains(shard) else { return }
+    if listed.isShareGroup {
+      round.shareGroups.insert(group)
+      return
+    }
     let request = OffsetFetchRequest(allOffsetsOf: [group], requiresStable: round.state == .switching)
     round.countdown.expect()
     broker.send(request, upTo: 7) { [weak self] response in

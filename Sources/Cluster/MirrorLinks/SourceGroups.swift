@@ -6,6 +6,8 @@ import WireQuestions
 
 /// Lists the groups of a source, and finds out whether those are all.
 final class SourceGroups {
+  typealias Listed = ListGroupsResponse.ListedGroup
+
   /// How the coordinators are found. The mirror's login may lack the right for the better ways.
   private enum Method { case topic, probes, blind }
 
@@ -22,7 +24,7 @@ final class SourceGroups {
   }
 
   /// Calls `found` for each group. Then `done` gets the reason why some may be missing, or nil.
-  func list(at now: Instant, found: @escaping (String, RemoteBroker) -> Void, done: @escaping (String?) -> Void) {
+  func list(at now: Instant, found: @escaping (Listed, RemoteBroker) -> Void, done: @escaping (String?) -> Void) {
     if now - lastReset >= .seconds(60) {
       method = .topic
       lastReset = now
@@ -42,7 +44,7 @@ final class SourceGroups {
       answers.expect()
       broker.send(ListGroupsRequest()) { response in
         hasListed = response?.errorCode == 0
-        for group in (response?.groups ?? []).map(\.groupId).sorted() { found(group, broker) }
+        for group in (response?.groups ?? []).sorted(by: { $0.groupId < $1.groupId }) { found(group, broker) }
         answers.arrived()
       }
       askCoordinators(broker, by: method, answers) { after = $0 }

@@ -14,6 +14,9 @@ struct ReaderSearch {
       var groups = try access.coordinators.groups(requiresStable: false) { !ignored.contains($0) }
       if flaw("an eraser overlooks groups without members") { groups.removeAll { !$0.hasMembers } }
       return try groups.map { group in
+        if group.isShareGroup {
+          return reader(.group(group.id), at: try access.coordinators.starts(ofShareGroup: group))
+        }
         var positions = try group.requireOffsets()
         // A member may read a partition before it has committed an offset.
         for place in try access.coordinators.assignedPartitions(of: group) where positions[place] == nil {

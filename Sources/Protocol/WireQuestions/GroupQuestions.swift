@@ -17,3 +17,7 @@ extension OffsetFetchRequest {
     }
   }
 }
+
+extension ListGroupsResponse.ListedGroup {
+  package var isShareGroup: Bool { groupType.lowercased() == "share" }
+}

@@ -146,6 +146,8 @@ private let messageTypes: [any Message.Type] = [
   AddRaftVoterResponse.self,
   RemoveRaftVoterRequest.self,
   RemoveRaftVoterResponse.self,
+  DescribeShareGroupOffsetsRequest.self,
+  DescribeShareGroupOffsetsResponse.self,
   AbortTransactionRecord.self,
   AccessControlEntryRecord.self,
   BeginTransactionRecord.self,

@@ -50,5 +50,7 @@ package struct Coverage: Sendable {
     groups = counted.count { $0.offsets?.keys.contains { mirrored.contains($0.topic) } == true }
     let denied = Set((copied + (audit.here.groups ?? [])).filter { $0.offsets == nil }.map(\.id)).sorted()
     if !denied.isEmpty { unseen.append("the login may not read the offsets of these groups: \(denied.listed)") }
+    let shared = copied.filter(\.isShareGroup).map(\.id)
+    if !shared.isEmpty { unseen.append("the positions of share groups are not copied: \(shared.listed)") }
   }
 }
