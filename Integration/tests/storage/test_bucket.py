@@ -177,8 +177,15 @@ def test_a_replaced_broker_copies_no_old_records_and_serves_them(cluster):
 def test_wrong_keys_are_reported_and_nothing_is_deleted(cluster, bucket):
     # Only the first ten problems are listed, and this name comes before all others.
     cluster.create_topic("Backlog", 1, 3, TIERED)
+    logs = [cluster.directory / f"broker-{broker}" / "broker.log" for broker in cluster.founders]
+    starts = {log: log.stat().st_size for log in logs}
     bucket.write_keys("hunter2")
     try:
+        until(
+            lambda: all(b"new secret is in use" in log.read_bytes()[start:] for log, start in starts.items()),
+            60,
+            "all brokers have the wrong keys",
+        )
         assert write(cluster, "Backlog", numbered("Backlog", 5)) == []
 
         def complaint():
