@@ -1,5 +1,6 @@
 """The end of a run: the time of every file, and then each failure with its first error."""
 
+import re
 from collections import defaultdict
 from collections.abc import Generator
 
@@ -33,7 +34,9 @@ def print_failures(terminal: pytest.TerminalReporter) -> None:
     for report in terminal.getreports("failed") + terminal.getreports("error"):
         lines = report.longreprtext.splitlines()
         marked = [line.removeprefix("E").strip() for line in lines if line.startswith("E ")]
-        errors.setdefault(report.nodeid, " ".join((marked or lines)[:2]))
+        # A timeout's message does not say who has waited.
+        places = re.findall(r"^\S*?(\w+\.py:\d+):", report.longreprtext, re.MULTILINE)
+        errors.setdefault(report.nodeid, " ".join([f"({place})" for place in places[:2]] + (marked or lines)[:2]))
     if errors:
         terminal.section("failures and their first errors", red=True)
     for name, error in errors.items():
