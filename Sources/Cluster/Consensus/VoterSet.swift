@@ -9,7 +9,10 @@ public struct QuorumVoter: Hashable, Sendable {
   public var listener: String
 
   public init(id: BrokerID, host: String, port: UInt16, listener: String = "CONTROLLER") {
-    (self.id, self.host, self.port, self.listener) = (id, host, port, listener)
+    self.id = id
+    self.host = host
+    self.port = port
+    self.listener = listener
   }
 }
 

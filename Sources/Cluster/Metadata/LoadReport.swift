@@ -12,8 +12,11 @@ package struct ReplicaLoad: WireStruct {
   package init() {}
 
   package init(_ id: TopicIDPartition, bytes: Int64, bytesPerSecond: Int64, isLeader: Bool) {
-    (topicID, partition) = (id.topic, id.partition.rawValue)
-    (self.bytes, self.bytesPerSecond, self.isLeader) = (bytes, bytesPerSecond, isLeader)
+    topicID = id.topic
+    partition = id.partition.rawValue
+    self.bytes = bytes
+    self.bytesPerSecond = bytesPerSecond
+    self.isLeader = isLeader
   }
 
   package var id: TopicIDPartition { TopicIDPartition(topicID, PartitionID(partition)) }

@@ -19,7 +19,8 @@ package final class DataLoop {
   @exclusivity(unchecked) var pace = ReadPace()
   /// Fetches that wait until `pace` lets them go on.
   var restingReaders: [() -> Void] = []
-  var (leaderThrottle, followerThrottle) = (Throttle(), Throttle())
+  var leaderThrottle = Throttle()
+  var followerThrottle = Throttle()
   /// Nil without a bucket.
   package internal(set) var tiers: Tiers?
   /// From here on `LogStore` closes the logs. Requests that still arrive must not reach them.
@@ -75,7 +76,8 @@ package final class DataLoop {
   }
 
   private func timerFired(_ upkeep: (Instant) -> Void) {
-    let (moment, wallClock) = (now, loop.wallClock)
+    let moment = now
+    let wallClock = loop.wallClock
     tick.noticeSleep(at: moment, wallClock: wallClock)
     // Thousands of long polls may end at the same moment. A later turn handles the rest.
     loop.timed("deadlines") { deadlines.perform(dueAt: moment, until: moment + .milliseconds(10)) }

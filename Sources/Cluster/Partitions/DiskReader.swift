@@ -114,5 +114,9 @@ final class DiskReader {
   }
 
   /// Forgets who waits, because they hold their connections.
-  func release() { (pieces, needed, ahead) = ([:], [], []) }
+  func release() {
+    pieces = [:]
+    needed = []
+    ahead = []
+  }
 }

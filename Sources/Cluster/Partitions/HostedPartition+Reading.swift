@@ -86,7 +86,8 @@ extension HostedPartition {
     let payload = data.loop.buffer(slice.length)
     if let block = block(of: slice) { return (read(slice, from: block, into: payload), nil) }
     if let bound = boundOfUnread(slice, forFollower: forFollower), isSentAtOnce() {
-      (payload.unread, payload.count) = ((slice.file, slice.position), slice.length)
+      payload.unread = (slice.file, slice.position)
+      payload.count = slice.length
       countSent(slice.length, forFollower: forFollower)
       return (payload, bound)
     }

@@ -49,6 +49,8 @@ struct Watchers {
       }
     }
     while all.count > staying { all.removeLast() }
-    (left, areDue, concernsFollowers) = (0, false, false)
+    left = 0
+    areDue = false
+    concernsFollowers = false
   }
 }

@@ -71,5 +71,8 @@ final class VoterChannels {
   }
 
   /// Forgets the channels, because their requests may hold their owner.
-  func release() { (channels, isClosed) = ([:], true) }
+  func release() {
+    channels = [:]
+    isClosed = true
+  }
 }

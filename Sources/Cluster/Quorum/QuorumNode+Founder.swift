@@ -120,7 +120,11 @@ private struct IntroducedVoter: WireStruct {
 
   init() {}
 
-  init(_ voter: QuorumVoter) { (id, host, port) = (voter.id.rawValue, voter.host, voter.port) }
+  init(_ voter: QuorumVoter) {
+    id = voter.id.rawValue
+    host = voter.host
+    port = voter.port
+  }
 
   mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&id)

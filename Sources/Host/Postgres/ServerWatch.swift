@@ -12,7 +12,9 @@ struct ServerWatch {
   private static let silenceMilliseconds = 1500
 
   init(_ server: PostgresAddress.Server, name: String, hasRivals: Bool) {
-    (self.server, self.name, asksForRank) = (server, name, hasRivals)
+    self.server = server
+    self.name = name
+    asksForRank = hasRivals
   }
 
   var isConnected: Bool { connection != nil }

@@ -163,7 +163,10 @@ final class KnownFacts: @unchecked Sendable {
   }
 
   private func noteShare(_ share: PostID, of post: PostID) {
-    if shared.count == Self.recentCount { (sharedBefore, shared) = (shared, [:]) }
+    if shared.count == Self.recentCount {
+      sharedBefore = shared
+      shared = [:]
+    }
     shared[share] = post
     shares.insert(share)
   }

@@ -30,7 +30,8 @@ public struct TokenSource: Equatable, Sendable {
       (properties[name] ?? options[option] ?? "").trimmedAsInJava
     }
     url = value(Self.urlName)
-    (id, secret) = (value(Self.idName, or: "clientId"), value(Self.secretName, or: "clientSecret"))
+    id = value(Self.idName, or: "clientId")
+    secret = value(Self.secretName, or: "clientSecret")
     scope = value(Self.scopeName, or: "scope")
     encodesHeader = value(Self.encodingName).lowercased() == "true"
     audience = options[Self.audienceOption] ?? ""

@@ -25,7 +25,8 @@ final class SimulatedDatabase: SimulatedStore {
 
   var isReplaced: Bool {
     guard let newest = try? store.generations(of: sink).last, newest.number != generation.number else { return false }
-    (generation, standby) = (newest, [])
+    generation = newest
+    standby = []
     return true
   }
 
@@ -35,7 +36,8 @@ final class SimulatedDatabase: SimulatedStore {
       guard let steps = fuse else { return }
       queries.insert(
         PostgresQuery("SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(5)"), at: steps % (queries.count + 1))
-      (fuse, hasCrashed) = (nil, true)
+      fuse = nil
+      hasCrashed = true
     }
     return writer
   }
@@ -63,7 +65,8 @@ final class SimulatedDatabase: SimulatedStore {
   /// The processes survive a failover, and do not notice it.
   func crash(losesCommits: Bool, endProcesses: () -> Void) throws {
     if hasCrashed || !losesCommits { endProcesses() }
-    (fuse, hasCrashed) = (nil, false)
+    fuse = nil
+    hasCrashed = false
     guard losesCommits else { return }
     try connection.commit(
       standby.flatMap { table, rows in

@@ -71,7 +71,8 @@ final class SimulatedFiles: SimulatedStore {
   /// The files return to the snapshot, or stay as they are if there is none.
   func crash(losesCommits: Bool, endProcesses: () -> Void) throws {
     let files = snapshot ?? copyFiles()
-    (snapshot, fuse) = (nil, nil)
+    snapshot = nil
+    fuse = nil
     endProcesses()
     try? FileManager.default.removeItem(atPath: directory)
     directory = files

@@ -51,7 +51,8 @@ struct Listeners: Sendable {
     }
     // Kafka's default is the listener PLAINTEXT. It must not take replication away from a secure one.
     let usual = clients.first { $0.name == "PLAINTEXT" && first.securityProtocol == .plaintext }
-    (forClients, forControllers) = (clients, controller)
+    forClients = clients
+    forControllers = controller
     forBrokers = (clients.isEmpty ? nil : stated.listenerForBrokers(among: clients)) ?? usual ?? first
     advertisedForControllers = named.first { $0.name == controller.name }
     advertised = clients.map { listener in
@@ -160,7 +161,8 @@ extension StatedSettings {
 
   /// Nil if the settings do not name one.
   fileprivate mutating func listenerForBrokers(among clients: [Endpoint]) -> Endpoint? {
-    let (byName, byProtocol) = (Setting.interBrokerListenerName, Setting.securityInterBrokerProtocol)
+    let byName = Setting.interBrokerListenerName
+    let byProtocol = Setting.securityInterBrokerProtocol
     let names = clients.map(\.name).joined(separator: ", ")
     var candidates = clients
     if let name = text(byName) {

@@ -18,7 +18,8 @@ extension StatedSettings {
   /// Nil after a problem.
   mutating func nodeID() -> BrokerID? {
     if list(.processRoles).isEmpty { refuse(.processRoles, "process.roles must be broker, controller or both") }
-    let (node, broker) = (value(.nodeID)?.number, value(.brokerID)?.number)
+    let node = value(.nodeID)?.number
+    let broker = value(.brokerID)?.number
     if let node, let broker, node != broker {
       refuse(.brokerID, "broker.id=\(broker) differs from node.id=\(node); remove broker.id")
     }
@@ -31,7 +32,8 @@ extension StatedSettings {
     of node: BrokerID?, _ listeners: Listeners?, hostName: () -> String
   ) -> (voters: [QuorumVoter], bootstrapServers: [QuorumVoter]) {
     let name = listeners?.forControllers.name ?? ""
-    var (voters, servers) = (voters(of: node, listener: name), bootstrapServers())
+    var voters = voters(of: node, listener: name)
+    var servers = bootstrapServers()
     let setting = Setting.controllerQuorumVoters
     if voters.isEmpty, servers.isEmpty, !isRefused(.controllerQuorumBootstrapServers) {
       miss(
@@ -136,7 +138,8 @@ extension StatedSettings {
       refuse(.groupMinSessionTimeoutMs, "not be more than", .groupMaxSessionTimeoutMs)
     }
     // Kafka refuses this. A write may wait this long, and then the follower would not count as in sync.
-    let (wait, lag) = (Setting.replicaFetchWaitMaxMs, integer(.replicaLagTimeMaxMs))
+    let wait = Setting.replicaFetchWaitMaxMs
+    let lag = integer(.replicaLagTimeMaxMs)
     if isStated(wait), integer(wait) > lag {
       warn(wait, "\(wait)=\(integer(wait)) is more than replica.lag.time.max.ms; \(lag) is used instead")
       values[wait.name] = "\(lag)"

@@ -23,7 +23,8 @@ final class LastFetch {
     guard count >= 16, count <= min(room.left, FetchHandler.manyPartitions), !session.hasImpossibleName else {
       return nil
     }
-    (self.session, self.room) = (session, room)
+    self.session = session
+    self.room = room
     room.left -= count
   }
 

@@ -89,7 +89,8 @@ extension WriteTxnMarkersRequest.WritableTxnMarker {
       result.name = topic.name
       result.partitions = topic.partitionIndexes.map { index in
         var row = WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult()
-        (row.partitionIndex, row.errorCode) = (index, code.rawValue)
+        row.partitionIndex = index
+        row.errorCode = code.rawValue
         return row
       }
       return result

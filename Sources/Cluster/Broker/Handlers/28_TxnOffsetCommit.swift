@@ -29,7 +29,8 @@ extension TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic {
     self.name = name
     partitions = codes.map { index, code in
       var entry = TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition()
-      (entry.partitionIndex, entry.errorCode) = (index, code)
+      entry.partitionIndex = index
+      entry.errorCode = code
       return entry
     }
   }
@@ -38,14 +39,17 @@ extension TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic {
 extension OffsetCommitRequest {
   fileprivate init(_ request: TxnOffsetCommitRequest) {
     self.init()
-    (groupId, memberId, groupInstanceId) = (request.groupId, request.memberId, request.groupInstanceId)
+    groupId = request.groupId
+    memberId = request.memberId
+    groupInstanceId = request.groupInstanceId
     generationIdOrMemberEpoch = request.generationId
     topics = request.topics.map { topic in
       var own = OffsetCommitRequestTopic()
       own.name = topic.name
       own.partitions = topic.partitions.map { partition in
         var entry = OffsetCommitRequestPartition()
-        (entry.partitionIndex, entry.committedOffset) = (partition.partitionIndex, partition.committedOffset)
+        entry.partitionIndex = partition.partitionIndex
+        entry.committedOffset = partition.committedOffset
         entry.committedLeaderEpoch = partition.committedLeaderEpoch
         entry.committedMetadata = partition.committedMetadata
         return entry

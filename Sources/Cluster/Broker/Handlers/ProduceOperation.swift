@@ -25,7 +25,8 @@ final class ProduceOperation {
   init(_ context: RequestContext, acks: Int16, _ topics: [ProduceRequest.TopicProduceData], _ data: DataLoop) {
     self.context = context
     self.acks = acks
-    (self.data, began) = (data, data.turnBegan)
+    self.data = data
+    began = data.turnBegan
     response.responses = topics.map { topic in
       var row = ProduceResponse.TopicProduceResponse()
       row.name = topic.name

@@ -27,7 +27,8 @@ struct NodeDirectory {
 
   /// The directory must exist and belong to no other node.
   init(_ configuration: BrokerConfiguration, on machine: Machine, random seed: inout RandomSource, log: Logger) throws {
-    let (loop, path) = (machine.control, configuration.logDirectory)
+    let loop = machine.control
+    let path = configuration.logDirectory
     guard !machine.files.exists(Self.removalMark(in: path)) else {
       throw ConfigurationError(
         "the node in \(path) was removed from its cluster. To use this machine again, empty that folder, delete the "
@@ -96,9 +97,15 @@ struct NodeDirectory {
         "epoch=\(newestEpoch) next=\"the metadata is compared with the other voters'\"")
       try stateFile.markIncomplete()
     }
-    (self.configuration, self.log, self.clusterID, self.cleanEpoch) = (configuration, log, clusterID, cleanEpoch)
-    (self.files, self.reserve, self.directory) = (files, reserve, directory)
-    (self.stateFile, self.metadataLog) = (stateFile, metadataLog)
+    self.configuration = configuration
+    self.log = log
+    self.clusterID = clusterID
+    self.cleanEpoch = cleanEpoch
+    self.files = files
+    self.reserve = reserve
+    self.directory = directory
+    self.stateFile = stateFile
+    self.metadataLog = metadataLog
   }
 
   /// The file that a node leaves when it is removed from its cluster. Supervisors look for it, too.

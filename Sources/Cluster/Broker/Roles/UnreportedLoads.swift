@@ -30,7 +30,8 @@ struct UnreportedLoads {
     guard var report = disk else { return nil }
     let next = Array(unreported.prefix(LoadReport.mostReplicas))
     unreported.subtract(next)
-    (report.replicas, report.isComplete) = (next.compactMap { all[$0] }, unreported.isEmpty)
+    report.replicas = next.compactMap { all[$0] }
+    report.isComplete = unreported.isEmpty
     if report.isComplete { disk = nil }
     return report
   }

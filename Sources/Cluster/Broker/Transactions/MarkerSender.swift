@@ -13,7 +13,9 @@ final class MarkerSender {
     var left: Int
 
     init(_ markers: TransactionMarkers, isWanted: @escaping () -> Bool, done: @escaping () -> Void) {
-      (self.markers, self.isWanted, self.done) = (markers, isWanted, done)
+      self.markers = markers
+      self.isWanted = isWanted
+      self.done = done
       left = markers.partitions.count
     }
   }
@@ -25,7 +27,8 @@ final class MarkerSender {
   private(set) var unwritten = 0
 
   init(_ data: DataLoop, _ network: BrokerNetwork, local: MarkersHandler) {
-    (self.data, self.local) = (data, local)
+    self.data = data
+    self.local = local
     calls = BrokerCalls(data, network, purpose: MarkersHandler.purpose)
   }
 
@@ -80,7 +83,8 @@ final class MarkerSender {
   }
 
   private func finish(_ count: Int, of job: Job) {
-    (unwritten, job.left) = (unwritten - count, job.left - count)
+    unwritten -= count
+    job.left -= count
     if count > 0, job.left == 0 { job.done() }
   }
 }
@@ -88,12 +92,15 @@ final class MarkerSender {
 extension WriteTxnMarkersRequest.WritableTxnMarker {
   fileprivate init(_ markers: TransactionMarkers, in partitions: [TopicPartition]) {
     self.init()
-    (producerId, producerEpoch) = (markers.producer.id.rawValue, markers.producer.epoch)
-    (transactionResult, transactionVersion) = (markers.isCommit, markers.raisesEpoch ? 2 : 0)
+    producerId = markers.producer.id.rawValue
+    producerEpoch = markers.producer.epoch
+    transactionResult = markers.isCommit
+    transactionVersion = markers.raisesEpoch ? 2 : 0
     coordinatorEpoch = markers.coordinatorEpoch.rawValue
     topics = partitions.byTopic { name, indexes in
       var topic = WriteTxnMarkersRequest.WritableTxnMarkerTopic()
-      (topic.name, topic.partitionIndexes) = (name, indexes)
+      topic.name = name
+      topic.partitionIndexes = indexes
       return topic
     }
   }

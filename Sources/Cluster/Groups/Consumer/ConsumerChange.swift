@@ -22,15 +22,18 @@ enum ConsumerChange: Sendable, Equatable {
       Self.record(
         ConsumerGroupTargetAssignmentMemberKey(), partitions.map(ConsumerGroupTargetAssignmentMemberValue.init)
       ) {
-        ($0.groupId, $0.memberId) = (group, member)
+        $0.groupId = group
+        $0.memberId = member
       }
     case .progress(let member, let progress):
       Self.record(ConsumerGroupCurrentMemberAssignmentKey(), progress?.stored) {
-        ($0.groupId, $0.memberId) = (group, member)
+        $0.groupId = group
+        $0.memberId = member
       }
     case .matches(let expression, let value):
       Self.record(ConsumerGroupRegularExpressionKey(), value) {
-        ($0.groupId, $0.regularExpression) = (group, expression)
+        $0.groupId = group
+        $0.regularExpression = expression
       }
     case .noTopicList:
       Self.record(ConsumerGroupPartitionMetadataKey(), ConsumerGroupPartitionMetadataValue?.none) { $0.groupId = group }

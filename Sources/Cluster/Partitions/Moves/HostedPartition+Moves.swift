@@ -23,7 +23,8 @@ extension HostedPartition {
 
   private func setCopying(_ isCopying: Bool) {
     guard move.isCopying != isCopying else { return }
-    (move.isCopying, move.leaderEnd) = (isCopying, nil)
+    move.isCopying = isCopying
+    move.leaderEnd = nil
     if let follows { parts.fetchers.follow(follows, self) }
   }
 

@@ -101,7 +101,9 @@ final class Probe {
   private func readResults() {
     guard !isReading else { return }
     isReading = true
-    let (reader, database, totals) = (reader, database, asides.totals)
+    let reader = reader
+    let database = database
+    let totals = asides.totals
     loop.offload {
       let readings = Sink.allCases.map { sink in
         let progress = try? reader.progress(of: sink)

@@ -11,7 +11,10 @@ struct OriginalSearch {
   /// Posts of the request itself, for which it need not wait.
   private let own: Set<PostID>
 
-  init(_ references: Set<PostReference>, own: Set<PostID>) { (open, self.own) = (references, own) }
+  init(_ references: Set<PostReference>, own: Set<PostID>) {
+    open = references
+    self.own = own
+  }
 
   /// `posts` is nil if the look-up has failed. `isComplete` tells whether the results had all that an author wrote
   /// before the request.

@@ -4,7 +4,8 @@ import Social
 struct PlatformDeletions {
   private let file: LedgerFile
   /// Most imports meet none, and then need no look-ups.
-  private var (hasAccounts, hasPosts) = (false, false)
+  private var hasAccounts = false
+  private var hasPosts = false
 
   /// `each` calls its argument with every deletion.
   init(_ file: LedgerFile, each: ((Bond.Target) -> Void) throws -> Void) throws {

@@ -27,7 +27,10 @@ struct FileSurvey {
   private(set) var secondUserID: FileColumn?
   private var firstBroken: (line: Int, reason: String)?
 
-  init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
+  init(_ name: String, _ columns: FileColumns) {
+    self.name = name
+    self.columns = columns
+  }
 
   mutating func add(_ row: Row, _ fields: [Field]) {
     guard let type = row.type else {

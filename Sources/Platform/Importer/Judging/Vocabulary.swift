@@ -3,7 +3,8 @@
 enum Vocabulary {
   /// The words of `isHidden`, `is_hidden` or `Is hidden`, in lower case.
   static func words(in name: some StringProtocol) -> [String] {
-    var (spaced, previous): (String, Character) = ("", " ")
+    var spaced = ""
+    var previous: Character = " "
     for character in name {
       if character.isUppercase, previous.isLowercase { spaced.append(" ") }
       spaced.append(character)

@@ -24,7 +24,9 @@ final class SimulatedDevice {
   private var position = StreamPosition(next: Array(repeating: 0, count: numbers.count))
 
   init(_ user: UserID, isHome: Bool, _ results: LaggingResults) {
-    (self.user, self.isHome, self.results) = (user, isHome, results)
+    self.user = user
+    self.isHome = isHome
+    self.results = results
     expected = ExpectedStream(isHome: isHome)
   }
 

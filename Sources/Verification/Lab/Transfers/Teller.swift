@@ -25,7 +25,8 @@ final class Teller: Sendable {
   private let done = Mutex<[Attempt]>([])
 
   init(_ index: Int, topic: LedgerTopic) {
-    (self.index, self.topic) = (index, topic)
+    self.index = index
+    self.topic = topic
     id = "demo-teller-\(index + 1)"
   }
 

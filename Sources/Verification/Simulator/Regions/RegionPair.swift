@@ -34,8 +34,10 @@ final class RegionPair {
     for one in east.hosts {
       for other in west.hosts {
         var way = SimulatedNetwork.Way()
-        (way.delay, way.loss) = (conditions.delay, conditions.loss)
-        (world.network[one.name, other.name], world.network[other.name, one.name]) = (way, way)
+        way.delay = conditions.delay
+        way.loss = conditions.loss
+        world.network[one.name, other.name] = way
+        world.network[other.name, one.name] = way
       }
     }
   }

@@ -14,7 +14,8 @@ final class FounderHistory {
   private var isWriting = true
 
   init(_ storm: NodeStorm, _ growth: GrowthWorkload) {
-    (self.storm, self.growth) = (storm, growth)
+    self.storm = storm
+    self.growth = growth
   }
 
   private var image: MetadataImage { storm.invariants.image }

@@ -58,9 +58,11 @@ struct ToleranceTrial {
 extension NodeStorm {
   /// Sends an operator's request, and runs the simulation until it has a response or has failed.
   func ask<Request: RequestMessage>(_ node: Int, _ request: Request) -> Request.Response? {
-    var (response, hasEnded): (Request.Response?, Bool) = (nil, false)
+    var response: Request.Response?
+    var hasEnded = false
     admin[node].send(request, version: Request.validVersions.upperBound, timeout: .seconds(2)) {
-      (response, hasEnded) = (try? $0.get(), true)
+      response = try? $0.get()
+      hasEnded = true
     }
     run(for: .seconds(3)) { hasEnded }
     return response
