@@ -17,7 +17,7 @@ struct LogComparison: Sendable {
 /// The last known leader had all committed records, but its disk may have lost the end of its log. The other replicas
 /// would then truncate theirs to match. So all replicas report the ends of their logs, and the one with the longest log
 /// leads. The last known leader waits a limited time for missing replicas. If its own log was damaged, it waits until
-/// all have reported or an operator elects a leader. The winner also learns what the others have deleted.
+/// all have reported or an operator elects a leader. The winner also learns what the last leader has deleted.
 extension ActiveController {
   /// Records what a broker reports in its heartbeat, and elects leaders where this decides the comparison.
   mutating func noteLogEnds(
@@ -83,13 +83,27 @@ extension ActiveController {
       return (replica, known.end)
     }
     let newestEpoch = reports.map(\.end.lastEpoch).max() ?? -1
+    let witnesses = Self.witnessesOfDeletions(among: reports, partition).map(\.id)
     var heard: [(id: BrokerID, end: ReplicaLogEnd)] = []
     for var report in reports {
-      // A log whose records are all deleted has no epoch. They were committed, so only its offset counts.
-      if report.end.lastEpoch < 0, report.end.endOffset > 0 { report.end.lastEpoch = newestEpoch }
+      if !witnesses.contains(report.id) {
+        report.end.startOffset = 0
+      } else if report.end.lastEpoch < 0 {
+        // A log whose records are all deleted has no epoch. They were committed, so only its offset counts.
+        report.end.lastEpoch = newestEpoch
+      }
       heard.insert(report, at: heard.firstIndex { report.end.isBetter(than: $0.end) } ?? heard.count)
     }
     return heard
+  }
+
+  /// The replicas whose log start is believed. The last leader has every acknowledged deletion. Another replica may have
+  /// a retention of its own, or records from before an unclean election, so it counts only if that log is gone.
+  private static func witnessesOfDeletions(
+    among reports: [(id: BrokerID, end: ReplicaLogEnd)], _ partition: PartitionRegistration
+  ) -> [(id: BrokerID, end: ReplicaLogEnd)] {
+    let used = reports.filter { $0.end.endOffset > 0 }
+    return used.first { partition.lastKnownElr.contains($0.id) }.map { [$0] } ?? used
   }
 
   /// Who may lead a partition with neither ISR nor ELR, the best first. Nil: the last known leader may lead at once.

@@ -100,7 +100,7 @@ struct PartitionChangeBuilder {
     return record == unchanged ? nil : .partitionChange(record)
   }
 
-  /// The records that another of the compared logs has deleted, and this leader has not.
+  /// The records that another of the compared logs has deleted, and this leader may still have.
   private func deletion(missedBy leader: BrokerID) -> DeletedRecords? {
     let latest = byLogEnd.map(\.end).max { ($0.startOffset, $0.lastEpoch) < ($1.startOffset, $1.lastEpoch) }
     guard leader != .none, let latest else { return nil }

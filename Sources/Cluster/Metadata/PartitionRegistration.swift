@@ -27,7 +27,7 @@ public struct PartitionRegistration: Equatable, Sendable {
   public var leaderEpoch: LeaderEpoch
   /// Increases with every change of the partition.
   public var partitionEpoch: PartitionEpoch
-  /// What the leader of the last election of last resort had not deleted yet.
+  /// A deletion that the winner of an election of last resort may have missed.
   package var deleted: DeletedRecords?
 
   public var hasLeader: Bool { leader != .none }

@@ -70,18 +70,27 @@ import Wire
   @Test func theWinnerLearnsWhatWasDeletedWhileItWasAway() {
     var h = cluster(returning: [1, 2, 3])
     tell(&h, 1, start: 80, end: 100)
-    tell(&h, 2, start: 70, end: 100)
+    tell(&h, 2, start: 90, end: 100)
     tell(&h, 3, end: 101)
     #expect(h.partition("t")?.leader == BrokerID(3))
-    #expect(h.partition("t")?.deleted?.below == Offset(80))
+    #expect(h.partition("t")?.deleted?.below == Offset(80), "a follower's own retention does not spread")
   }
 
   @Test func aLogWithoutRecordsIsComparedByItsOffset() {
     var h = cluster(returning: [1, 2, 3])
-    tell(&h, 1, end: 50)
-    tell(&h, 2, start: 100, end: 100, epoch: -1)
+    tell(&h, 1, start: 100, end: 100, epoch: -1)
+    tell(&h, 2, end: 50)
     tell(&h, 3, end: 0, epoch: -1)
-    #expect(h.partition("t")?.leader == BrokerID(2))
+    #expect(h.partition("t")?.leader == BrokerID(1))
+    #expect(h.partition("t")?.deleted == nil)
+  }
+
+  @Test func anEmptiedLogFromBeforeAnUncleanElectionTakesNoNewerRecords() {
+    var h = cluster(returning: [1, 2, 3])
+    tell(&h, 1, end: 13)
+    tell(&h, 2, start: 15, end: 15, epoch: -1)
+    tell(&h, 3, end: 13)
+    #expect(h.partition("t")?.leader == BrokerID(1))
     #expect(h.partition("t")?.deleted == nil)
   }
 
