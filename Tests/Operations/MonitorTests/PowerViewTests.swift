@@ -46,6 +46,15 @@ import Testing
     #expect(view([:], rules).unsyncedTopics == ["__consumer_offsets"])
   }
 
+  @Test func aTopicWithUncleanElectionsGetsNoPromise() {
+    var rules = byDefault
+    rules["user-actions"]?.allowsUncleanElection = true
+    let sentence = view([1: Self.report(), 2: Self.report(), 3: Self.report()], rules).sentence
+    #expect(
+      sentence.hasSuffix(
+        "can lose acknowledged records, because unclean.leader.election.enable is on for user-actions."))
+  }
+
   @Test func nothingIsPromisedWithoutTheSettings() {
     let blind = view([:], [:])
     #expect(blind.unsyncedTopics == nil && blind.isOneMachine == nil && blind.sentence.isEmpty)

@@ -10,7 +10,8 @@ import Settings
 ///
 /// A broker suspects a cut if it starts after an unclean stop, and the page cache is gone: the machine has booted, or
 /// the file of this watch has to be read from the disk. If another replica has survived, the broker copies from it
-/// before it leads. So a topic is harmed only if it did not sync or lacks records, and the broker leads it without that.
+/// before it leads. So a topic is harmed only if the broker leads it without that, and the topic did not sync, lacks
+/// records, or allows unclean elections.
 final class PowerWatch {
   /// The content of the file.
   private struct Note: Equatable {
@@ -121,14 +122,18 @@ final class PowerWatch {
       let own = isJournalDamaged ? nil : image.configs[.topic(topic.name)]?[TopicSettings.flushMessages.name]
       syncs[topic.name] = sources.found(TopicSettings.flushMessages, ofTopic: own).first?.value.number == 1
     }
-    let topics = PowerReport.unsyncedTopics(syncs).compactMap { cluster.topic(named: $0) }
-    let unsynced = topics.flatMap { topic in
+    let unclean = syncs.keys.filter {
+      let own = image.setting(TopicSettings.uncleanLeaderElectionEnable, ofTopic: $0)
+      return (own ?? cluster.settings.value(.uncleanLeaderElectionEnable))?.flag == true
+    }
+    let topics = (PowerReport.unsyncedTopics(syncs) + unclean).compactMap { cluster.topic(named: $0) }
+    let whole = topics.flatMap { topic in
       topic.partitions.indices.map { TopicIDPartition(topic.id, PartitionID(Int32($0))) }
     }
     let shortened = shortenedLogs.compactMap { name in
       image.topicID(name.topic).map { TopicIDPartition($0, name.partition) }
     }
-    return Set(unsynced + shortened)
+    return Set(whole + shortened)
   }
 
   // MARK: The file

@@ -27,6 +27,8 @@ extension PowerView {
     var syncs: Bool
     /// Otherwise it is that broker's default, and other brokers may have another one.
     var isOwn: Bool
+    /// Then a replica that lacks records may lead if it returns first, although the others have synced them.
+    var allowsUncleanElection = false
   }
 
   /// `brokers`: all that are expected, also those that are down.
@@ -42,7 +44,9 @@ extension PowerView {
     cut = Cut(observation)
     let machine = isOneMachine == true ? "All copies are on one machine." : nil
     let hasTopics = observation.metadata?.topics.isEmpty == false
-    sentence = [machine, hasTopics ? risk : nil, cut == nil ? nil : Cut.advice].compactMap(\.self).joined(
+    sentence = [machine, hasTopics ? risk(observation.syncRules) : nil, cut == nil ? nil : Cut.advice].compactMap(
+      \.self
+    ).joined(
       separator: " ")
   }
 
@@ -58,13 +62,15 @@ extension PowerView {
     return areOurs ? PowerReport.unsyncedTopics(syncs) : syncs.filter { !$0.value }.keys.sorted()
   }
 
-  private var risk: String? {
+  private func risk(_ rules: [String: SyncRule]) -> String? {
     guard let topics = unsyncedTopics else { return nil }
-    guard !topics.isEmpty else {
-      return "A power cut loses no record acknowledged with acks=all, because all topics sync."
+    let loss = "A power cut\(isOneMachine == true ? "" : " of all copies") can lose acknowledged records, because"
+    guard topics.isEmpty else {
+      return "\(loss) \(Phrase.topics(topics)) \(topics.count == 1 ? "does" : "do") not sync (flush.messages)."
     }
-    return "A power cut\(isOneMachine == true ? "" : " of all copies") can lose acknowledged records, because "
-      + "\(Phrase.topics(topics)) \(topics.count == 1 ? "does" : "do") not sync (flush.messages)."
+    let unclean = rules.filter(\.value.allowsUncleanElection).keys.sorted()
+    guard unclean.isEmpty else { return "\(loss) unclean.leader.election.enable is on for \(Phrase.topics(unclean))." }
+    return "A power cut loses no record acknowledged with acks=all, because all topics sync."
   }
 }
 
