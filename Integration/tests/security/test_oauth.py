@@ -289,7 +289,7 @@ def test_rights_apply_to_a_name_with_colons(node, provider, tmp_path):
 
 def test_an_entry_that_never_applies_is_refused(node):
     entries = [[user, "read", "--topic", "t"] for user in ("", "User:", "user:ada", "Group:staff", "ada ", "system:*")]
-    subjects = ("O = Acme, CN = bob", "CN=bob, O=Acme", "/O=Acme/CN=bob", "cn=bob,o=Acme")
+    subjects = ("O = Acme, CN = bob", "CN=bob, O=Acme", "/O=Acme/CN=bob", "cn=bob,o=Acme", "CN=*.example.com,O=*")
     entries += [[subject, "read", "--topic", "t"] for subject in subjects]
     entries += [["ada", "read", "--topic", "t", "--host", host] for host in ("localhost", "10.0.0.0/8", "0.0.0.0")]
     entries += [["ada", "read", "--topic", topic] for topic in ("a,b", "*-logs")]

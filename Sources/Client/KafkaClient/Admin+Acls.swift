@@ -13,14 +13,15 @@ extension Admin {
     return AccessControlEntry.entries(in: response)
   }
 
-  /// The super users of a broker, if possible the connected one. Empty if it does not tell them, as Apache Kafka never does.
-  package func superUsers(timeout: Duration) async throws(BrokerError) -> [Principal] {
+  /// The super users of a broker, if possible the connected one. Nil if it does not tell them to this login.
+  package func superUsers(timeout: Duration) async throws(BrokerError) -> [Principal]? {
     let brokers = try await broker.clusterState(ofTopics: [], timeout: timeout).brokers
-    guard let own = brokers.first(where: { $0.address == broker.address }) ?? brokers.first else { return [] }
+    guard let own = brokers.first(where: { $0.address == broker.address }) ?? brokers.first else { return nil }
     let connection = own.address == broker.address ? broker : try? await broker.connect(to: own.address)
     let request = DescribeConfigsRequest(broker: own.id, keys: ["super.users"])
-    let value = try await connection?.send(request, timeout: timeout).results.first?.configs.first?.value
-    return Principal.list(value ?? "") ?? []
+    let setting = try await connection?.send(request, timeout: timeout).results.first?.configs.first
+    guard let setting, !setting.isSensitive else { return nil }
+    return Principal.list(setting.value ?? "") ?? []
   }
 
   /// Adds entries. Existing entries stay.

@@ -58,7 +58,7 @@ enum AclCheck {
     let hasSpacedParts = ["CN = ", ", CN=", ", OU=", ", O="].contains { name.contains($0) && !name.contains("\\" + $0) }
     if hasSpacedParts || name.hasPrefix("/") && name.contains("/CN=") { return subjectForm }
     // The subject of a wildcard certificate has a star: `CN=*.example.com`.
-    if name != "*", name.contains("*"), !name.contains("=*.") {
+    if name != "*", name.replacing("=*.", with: "").contains("*") {
       return "users have no patterns; name each user, or write “*” for everybody"
     }
     return nil

@@ -84,10 +84,13 @@ enum Acls {
     if let problem = (problems + doubts).compactMap(\.self).first { throw neverApplies(problem, arguments) }
   }
 
-  /// Brokers consult no entry for a super user. A login that may not read their settings cannot find that out.
+  /// Brokers consult no entry for a super user.
   private static func refuseDenial(of principal: String, by admin: Admin, _ arguments: Arguments) async throws {
-    guard let user = Principal(principal), try await admin.superUsers(timeout: SharedOptions.patience(arguments)).contains(user)
-    else { return }
+    guard let superUsers = try await admin.superUsers(timeout: SharedOptions.patience(arguments)) else {
+      return Terminal.printError(
+        "warning: the brokers do not show super.users to this login. If that names \(principal), no denial applies")
+    }
+    guard superUsers.contains(where: { "\($0)" == principal }) else { return }
     throw neverApplies("\(principal) is in the brokers' super.users; remove it there, and restart them", arguments)
   }
 
