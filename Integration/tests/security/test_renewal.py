@@ -230,8 +230,10 @@ class Programs:
         self.site.relay.cut()
         until(lambda: all(re.search(reason, news(name)) for name in self.logs), 90, "all logs say why", every=0.3)
         until(lambda: re.search(f"cannot log in.*({reason})", self.readiness()), 90, "the gateway says why", every=0.3)
-        status = run(PROGRAM, "status", "-b", self.site.open_servers, "--data-dir", self.folder).text
+        asking = ["status", "-b", self.site.open_servers, "--data-dir", self.folder]
+        status = run(PROGRAM, *asking).text
         assert "cannot log in" in status, status
+        until(lambda: "The eraser waits: " in run(PROGRAM, *asking).text, 90, "status says why nothing is erased", every=1)
         yield
         self.give_mirror_its_login()
         self.check_that_all_work()
@@ -317,6 +319,43 @@ def test_a_password_that_the_cluster_has_overruled_is_not_called_replaced(tmp_pa
         password.write_text("second")
         until(lambda: "streamsocial users create ada" in nodes.log(1), 60, "the log says what to do")
         assert "has no effect" in nodes.log(1) and "passwords replaced" not in nodes.log(1)
+    finally:
+        nodes.kill()
+
+
+def test_status_says_that_a_broker_cannot_log_in(tmp_path: pathlib.Path) -> None:
+    nodes, controller = Nodes(tmp_path), free_port()
+    servers = {node: f"127.0.0.1:{free_port()}" for node in (1, 2)}
+
+    def configure(node: int, password: str, *own: str) -> None:
+        nodes.configure(
+            node,
+            "cluster.id=5L6g3nShT-eMCtK--X86sw",
+            f"controller.quorum.voters=1@127.0.0.1:{controller}",
+            "controller.listener.names=CONTROLLER",
+            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+            f'listener.name.controller.scram-sha-512.sasl.jaas.config={SCRAM} username="node" password="{password}" '
+            f'user_node="{password}";',
+            *own,
+        )
+
+    def status() -> str:
+        return run(PROGRAM, "status", "-b", ",".join(servers.values())).text
+
+    first = f"listeners=PLAINTEXT://{servers[1]},CONTROLLER://127.0.0.1:{controller}"
+    second = ["process.roles=broker", f"listeners=PLAINTEXT://{servers[2]}"]
+    configure(1, "first", first)
+    configure(2, "first", *second)
+    try:
+        for node in servers:
+            nodes.launch(node)
+        until(lambda: succeeds("topics", "create", "t", "-p", 1, "-r", 2, "-b", servers[1]), 120, "both run", every=1)
+        configure(1, "second", first)
+        nodes.stop(1)
+        nodes.launch(1)
+        until(lambda: "runs, but cannot log in to" in status(), 90, "status names the cause", every=1)
+        configure(2, "second", *second)
+        until(lambda: status().startswith("HEALTHY: 2 of 2"), 90, "the broker returns", every=1)
     finally:
         nodes.kill()
 

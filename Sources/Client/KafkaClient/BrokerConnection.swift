@@ -171,8 +171,8 @@ public final class BrokerConnection: Sendable {
     var handshake = SaslHandshakeRequest()
     handshake.mechanism = login.mechanism.name
     let offer = try exchange(handshake, version: 1, on: &state, by: deadline)
-    try BrokerError.check(
-      offer.errorCode, "the broker does not support \(login.mechanism.name), only \(offer.mechanisms.joined(separator: ", "))")
+    let offered = offer.mechanisms.isEmpty ? " on a port without logins" : ", only \(offer.mechanisms.joined(separator: ", "))"
+    try BrokerError.check(offer.errorCode, "the broker does not support \(login.mechanism.name)\(offered)")
     var token: [UInt8] = []
     do {
       while let next = try client.next(after: token) {

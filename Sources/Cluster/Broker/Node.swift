@@ -1,5 +1,6 @@
 import Machine
 import Metadata
+import Peers
 import Primitives
 import Quorum
 
@@ -48,10 +49,11 @@ public final class Node: @unchecked Sendable {
     (files, incarnation) = (directory.files, .random(using: &seed))
     let security = try ListenerSecurity(
       configuration.controllerListener, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
+    let refusals = PeerRefusals()
     var members = QuorumMembers(
       clusterID: directory.clusterID, nodeID: configuration.nodeID, voters: directory.voters,
       bootstrapServers: configuration.bootstrapServers, isController: configuration.roles.isController,
-      listener: security.listener.name, security: security.toPeers)
+      listener: security.listener.name, security: security.toPeers(refusals))
     members.statesClusterID = configuration.clusterID != nil
     let quorum = try QuorumNode(
       loop, members: members, settings: configuration.sources, directoryID: directory.id,
@@ -70,7 +72,7 @@ public final class Node: @unchecked Sendable {
     do {
       broker =
         configuration.roles.isBroker
-        ? try BrokerRole(directory, on: machine, quorum, client, incarnation: incarnation, random: seed) : nil
+        ? try BrokerRole(directory, on: machine, quorum, client, refusals, incarnation: incarnation, random: seed) : nil
     } catch {
       controller?.release()
       throw error

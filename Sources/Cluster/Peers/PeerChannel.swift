@@ -20,6 +20,8 @@ package struct PeerSecurity {
   /// Nil without SASL.
   let login: NodeLogin?
   package var user: String? { login?.user }
+  /// Gets to know when a peer refuses these.
+  package var refusals: PeerRefusals?
 
   package init(_ transport: (any TransportSecurity)? = nil, _ login: NodeLogin? = nil) {
     self.transport = transport
@@ -337,7 +339,10 @@ package final class PeerChannel: ConnectionOwner {
       closeConnection()
       return disconnected(.malformed("correlation id \(id) does not match the oldest unanswered request"))
     }
-    if lastFailure != nil { lastFailure = nil }
+    if lastFailure != nil {
+      lastFailure = nil
+      security.refusals?.noteAnswer(from: "\(host):\(port)")
+    }
     finish(.success(frame))
     if !unsent.isEmpty { renewLogin() }
   }
@@ -350,6 +355,7 @@ package final class PeerChannel: ConnectionOwner {
   /// The peer's process is running, but will refuse this node until somebody changes a certificate or password.
   package func handshakeFailed(_ reason: String) {
     rejected?(reason)
+    security.refusals?.note(reason, from: "\(host):\(port)", at: now)
     let failure = NetworkError(.other, reason)
     if failure != lastFailure {
       log.warn("no secure connection", "peer=\(peer) address=\(host):\(port) reason=\"\(reason)\"")

@@ -137,8 +137,8 @@ package struct Eraser: Sendable {
     }
   }
 
-  /// Erases until it is stopped. Blocks.
-  package func runContinuously(say: @escaping (String) -> Void) {
+  /// Erases until it is stopped. Blocks. After each attempt, `troubled` gets the reason for its failure, or nil.
+  package func runContinuously(say: @escaping (String) -> Void, troubled: (String?) -> Void) {
     // Erasers on several machines look at different moments.
     let longest = min(600_000, max(1000, options.periods.beforeDeletion / 2))
     var last = ""
@@ -157,14 +157,17 @@ package struct Eraser: Sendable {
         case .waiting(let until):
           if !report.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
         }
+        troubled(nil)
         failures = 0
       } catch is CancellationError {
         return
       } catch {
-        tell("erasure waits: \(error)\(options.advice(for: error))")
+        let reason = "\(error)\(options.advice(for: error))"
+        tell("erasure waits: \(reason)")
+        troubled(reason)
         // The platform may only be starting.
         wait = min(wait, 1000 << min(failures, 10))
-        failures = failures + 1
+        failures += 1
       }
       let end = ContinuousClock.now + .milliseconds(wait)
       while .now < end, !isStopped() { usleep(200_000) }

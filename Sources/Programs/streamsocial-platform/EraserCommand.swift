@@ -29,7 +29,9 @@ enum EraserCommand {
     let stop = Signals.terminationFlag()
     await WorkerThread.run {
       let eraser = Eraser(options) { stop.isRaised }
-      eraser.runContinuously { ServiceLog.say(LocalPlatform.eraser, $0) }
+      let trouble = EraserTrouble(inDataDirectory: directory)
+      eraser.runContinuously(say: { ServiceLog.say(LocalPlatform.eraser, $0) }, troubled: trouble.note)
+      trouble.note(nil)
     }
     return .success
   }

@@ -35,9 +35,11 @@ enum Status {
     let (status, look) = try await judged(target)
     let platform = await PlatformWatch.status(arguments)
     let seesAll = look.model.tolerance.failures == nil ? nil : await seesAllTopics(target)
+    let hasEraser = platform?.processes.contains { $0.name == LocalPlatform.eraser } == true
+    let eraserTrouble = hasEraser ? EraserTrouble(inDataDirectory: arguments[SharedOptions.dataDirectory]).reason : nil
     Terminal.printStyled(
       isJSON
-        ? json(status, target, look, platform, seesAll: seesAll).text()
+        ? json(status, target, look, platform, seesAll: seesAll, eraserTrouble: eraserTrouble).text()
         : text(status, look.alerts, platform, SharedOptions.place(arguments)))
     if !isJSON, seesAll == false {
       Terminal.print("\nThis login may not see all topics. The verdict and the tolerated failures cover only those it sees.")
@@ -51,6 +53,7 @@ enum Status {
       if let line { Terminal.print("\n\(line)") }
       if let webhook = platform.webhook { Terminal.print("\n\(webhook.text)") }
     }
+    if !isJSON, let eraserTrouble { Terminal.print("\nThe eraser waits: \(eraserTrouble)") }
     if !isJSON, let directory = target.directory, let warning = ClusterCertificates(in: directory).warning {
       Terminal.print("\nWarning: \(warning)")
     }
@@ -106,7 +109,8 @@ enum Status {
   private static let wrongServers = ClusterError(.notPossible, "--bootstrap-servers must have the form host:port,host:port,…")
 
   private static func json(
-    _ status: StatusReport, _ target: Target, _ look: ClusterCheck.Look, _ platform: PlatformStatus?, seesAll: Bool?
+    _ status: StatusReport, _ target: Target, _ look: ClusterCheck.Look, _ platform: PlatformStatus?, seesAll: Bool?,
+    eraserTrouble: String?
   ) -> JSON {
     let running = status.brokers.contains { $0.processID != nil } ? target.directory : nil
     return .object(
@@ -114,6 +118,7 @@ enum Status {
         ("platform", platform?.json ?? .null), ("produce_p99_ms", .null), ("sees_all_topics", seesAll.json),
         ("gateways", .array((look.model.platform?.gateways ?? []).map(json))),
         ("erasure", look.model.platform?.erasure.map { ["oldest_deletion": $0.oldestDeletion.json, "in_use": $0.isInUse.json] } ?? .null),
+        ("eraser_trouble", eraserTrouble.json),
         ("webhook", json(webhook: look.model.platform?.webhook)),
         ("alerts", .array(look.alerts.firing.map(json))),
       ])

@@ -2,6 +2,7 @@ import BackupRounds
 import Machine
 import MirrorLinks
 import Partitions
+import Peers
 import Primitives
 import Redundancy
 import Wire
@@ -14,6 +15,7 @@ final class LogsHandler {
   /// Nil without a bucket.
   weak var backup: BackupRounds?
   var power: PowerWatch?
+  var refusals: PeerRefusals?
   var store: (objects: any ObjectStore, address: String)?
 
   init(_ partitions: HostedPartitions, _ logDirectory: String, _ mirrors: Mirrors) {
@@ -36,10 +38,12 @@ final class LogsHandler {
       let topics = Set(request.topics?.map(\.topic) ?? [])
       let search = SetAsideSearch(topics: topics, partitions, bucketAddress: store?.address)
       let powerReport = power?.report(partitions.data.cluster)
+      let loginTrouble = refusals?.reason(at: partitions.data.now)
       return context.reply(of: (mirrors.reports, bucketReport)) { mirrors, bucket in
         var response = DescribeLogDirsResponse(mirrors: mirrors)
         response.bucket = bucket
         response.power = powerReport
+        response.loginTrouble = loginTrouble
         if let search { response.results = search.results() }
         return response
       }

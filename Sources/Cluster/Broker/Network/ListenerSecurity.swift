@@ -78,7 +78,12 @@ package final class ListenerSecurity {
   static let refreshInterval = TimeSpan.seconds(2)
 
   var hasSecrets: Bool { server != nil || login != nil }
-  var toPeers: PeerSecurity { PeerSecurity(client, nodeLogin) }
+
+  func toPeers(_ refusals: PeerRefusals) -> PeerSecurity {
+    var security = PeerSecurity(client, nodeLogin)
+    security.refusals = refusals
+    return security
+  }
 
   /// Logs once a day that the certificate expires, in its last 30 days and afterwards.
   func warnOfExpiry(wallClock now: Int64) {

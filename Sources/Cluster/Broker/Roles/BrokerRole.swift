@@ -27,7 +27,7 @@ final class BrokerRole: @unchecked Sendable {
   /// Opens the partitions' logs.
   init(
     _ directory: NodeDirectory, on machine: Machine, _ quorum: QuorumNode, _ controller: ControllerClient,
-    incarnation: UUID128, random: RandomSource
+    _ refusals: PeerRefusals, incarnation: UUID128, random: RandomSource
   ) throws {
     let configuration = directory.configuration
     let loop = machine.data
@@ -47,7 +47,7 @@ final class BrokerRole: @unchecked Sendable {
     let calls = ControllerCalls(loop, controller, lifecycle)
     let leaders = LeaderAnswers(data)
     let toBrokers = configuration.interBrokerListener.name
-    let security = securities.first { $0.listener.name == toBrokers }?.toPeers ?? PeerSecurity()
+    let security = securities.first { $0.listener.name == toBrokers }?.toPeers(refusals) ?? PeerSecurity()
     let network = BrokerNetwork(listener: toBrokers, security: security, controller: calls, leaders: leaders)
     partitions = HostedPartitions(data, network)
     if let bucket = machine.bucket {
@@ -63,6 +63,7 @@ final class BrokerRole: @unchecked Sendable {
     self.handlers = handlers
     handlers.logs.backup = backup
     handlers.logs.power = power
+    handlers.logs.refusals = refusals
     handlers.logs.store = machine.bucket.map { ($0, configuration.bucket?.url ?? "") }
     server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
     // A long poll would otherwise stay until its time is up.

@@ -107,8 +107,7 @@ actor ClusterCollector {
       await replaceMetadata(&observation, by: teller, within: share)
       wantsAnother = wantsAnother || observation.metadata != told
     }
-    (observation.mirrors, observation.bucket, observation.power) = await MirrorWatch.look(
-      observation, probes: probes, by: deadline)
+    observation = await MirrorWatch.complete(observation, probes: probes, by: deadline)
     observation.syncRules = syncRules
     observation = await transactions.complete(observation, probes: probes, isOnlyLook: confirms, by: deadline)
     observation.wasStarved = starvation.end()
@@ -229,7 +228,8 @@ actor ClusterCollector {
     let isOld = at - minISRAskedAt > Self.settingsAge
     let wanted = isOld ? names : names.filter { minISR[$0] == nil }
     guard !wanted.isEmpty else { return }
-    let request = DescribeConfigsRequest(topics: wanted, keys: ["min.insync.replicas", "flush.messages"])
+    let unclean = "unclean.leader.election.enable"
+    let request = DescribeConfigsRequest(topics: wanted, keys: ["min.insync.replicas", "flush.messages", unclean])
     let answer = await probe.bounded(by: deadline) { probe in
       try? await probe.send(request, timeout: BrokerProbe.left(until: deadline))
     }
@@ -242,7 +242,9 @@ actor ClusterCollector {
     }
     for result in response.results where result.errorCode == 0 {
       if let flush = result.configs.first(where: { $0.name == "flush.messages" }) {
-        syncRules[result.resourceName] = .init(syncs: flush.value == "1", isOwn: flush.configSource == 1)
+        syncRules[result.resourceName] = .init(
+          syncs: flush.value == "1", isOwn: flush.configSource == 1,
+          allowsUncleanElection: result.configs.contains { $0.name == unclean && $0.value == "true" })
       }
       guard let value = result.configs.first(where: { $0.name == "min.insync.replicas" })?.value else { continue }
       minISR[result.resourceName] = Int(value)

@@ -2,23 +2,26 @@ import KafkaClient
 import Redundancy
 import Wire
 
-/// Asks the brokers about their mirrors, their bucket and power cuts.
+/// Asks the brokers about their mirrors, their bucket, power cuts and their own logins.
 enum MirrorWatch {
-  /// Each is nil if there is none, or if no broker answers.
-  static func look(
+  /// Adds their answers. The mirrors and the bucket are nil if there are none, or if no broker answers.
+  static func complete(
     _ observation: ClusterObservation, probes: [Int32: BrokerProbe], by deadline: ContinuousClock.Instant
-  ) async -> (mirrors: [MirrorView]?, bucket: BucketView?, power: [Int32: PowerReport]) {
+  ) async -> ClusterObservation {
+    var observation = observation
     let asked = Set(observation.answers.filter(\.answered).map(\.broker))
     let askedAt = WallClock.milliseconds
     let responses = await responses(of: probes.filter { asked.contains($0.key) }, by: deadline)
     let reports = responses.values.flatMap { $0.mirrors ?? [] }
-    let mirrors = reports.isEmpty ? nil : MirrorStatus.all(reports, askedAt: askedAt).map(MirrorView.init)
+    observation.mirrors = reports.isEmpty ? nil : MirrorStatus.all(reports, askedAt: askedAt).map(MirrorView.init)
     let buckets = responses.filter { $0.value.errorCode == 0 }.mapValues(\.bucket)
     let areLeadersAsked = observation.metadata?.topics.allSatisfy {
       $0.partitions.allSatisfy { asked.contains($0.leader) }
     }
-    let bucket = BucketView(buckets, areAll: areLeadersAsked == true && buckets.count == asked.count)
-    return (mirrors, bucket, responses.compactMapValues(\.power))
+    observation.bucket = BucketView(buckets, areAll: areLeadersAsked == true && buckets.count == asked.count)
+    observation.power = responses.compactMapValues(\.power)
+    observation.loginTroubles = responses.compactMapValues(\.loginTrouble)
+    return observation
   }
 
   private static func responses(of probes: [Int32: BrokerProbe], by deadline: ContinuousClock.Instant) async

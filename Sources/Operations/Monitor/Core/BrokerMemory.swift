@@ -26,6 +26,8 @@ struct BrokerMemory: Sendable {
     var metadataIsFresh: Bool
     /// The monitor got no processor time in this round, so silence proves nothing.
     var monitorWasStarved = false
+    /// Why it cannot log in to other nodes.
+    var loginTrouble: String?
   }
 
   /// How many rounds a member may be silent while the monitor is starved, before it counts as failed. A refused
@@ -36,6 +38,8 @@ struct BrokerMemory: Sendable {
   static let farewell: Int64 = 15_000
   /// The transition of a broker with a paused process.
   static let paused = "its process is paused"
+  /// The beginning of the transition of a broker that other nodes refuse.
+  private static let lockedOut = "runs, but cannot log in to"
 
   var view: BrokerView
   private var silentRounds = 0
@@ -115,7 +119,10 @@ struct BrokerMemory: Sendable {
         ? (.shutdown, "left after handing over its leaderships; a new process answers")
         : (.failed, "its process ended; a new one answers")
     }
-    return answer.answered ? whenAnswering(facts) : whenSilent(facts, answer, at: at)
+    guard answer.answered else { return whenSilent(facts, answer, at: at) }
+    let found = whenAnswering(facts)
+    guard let state = found?.0, state != .running, let trouble = facts.loginTrouble else { return found }
+    return (state, "\(Self.lockedOut) \(Phrase.clean(trouble))")
   }
 
   private func whenAnswering(_ facts: Facts) -> (BrokerView.State, String)? {
@@ -168,6 +175,7 @@ struct BrokerMemory: Sendable {
   private mutating func move(to state: BrokerView.State, because reason: String, at: Int64) {
     // A round may find a broker silent just before the supervisor reports its pause.
     if reason == Self.paused { view.transition = reason }
+    if reason.hasPrefix(Self.lockedOut) { view.transition = reason }
     guard state != view.state else { return }
     view.wasSeenToBegin = view.state != .unknown
     view.state = state

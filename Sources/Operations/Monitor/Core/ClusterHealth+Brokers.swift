@@ -52,7 +52,7 @@ extension ClusterHealth {
         inSyncReplicas: count.inSync, leaders: count.leaders, saidFarewell: leaving.contains(id), isBeginning: beginning.contains(id),
         leaderless: count.leaderless,
         isElecting: isElecting && voters.contains(id), metadataIsFresh: fresh,
-        monitorWasStarved: observation.wasStarved)
+        monitorWasStarved: observation.wasStarved, loginTrouble: observation.loginTroubles[id])
       // It is only in replica lists, so its address is unknown and it is not part of the cluster.
       if facts.answer == nil, fresh, !facts.isMember {
         facts.answer = .init(broker: id, answered: false, reason: "not part of the cluster", wasRefused: true)

@@ -154,6 +154,8 @@ public struct ClusterObservation: Sendable, Equatable {
   public var bucket: BucketView?
   /// By broker. Apache Kafka reports none.
   var power: [Int32: PowerReport] = [:]
+  /// Why brokers cannot log in to other nodes.
+  var loginTroubles: [Int32: String] = [:]
   /// By topic.
   var syncRules: [String: PowerView.SyncRule] = [:]
   public var metrics: [BrokerMetrics] = []

@@ -29,7 +29,8 @@ public struct StatusReport: Sendable {
       brokers.append(Broker(broker: id, processID: nil, state: state, metricsURL: nil, address: address))
     }
     for member in metadata?.brokers ?? [] { add(member.id, "running", at: member.address) }
-    for id in metadata?.replicaHolders ?? [] { add(id, "stopped", at: nil) }
+    let answering = Set(model.brokers.filter { $0.state == .recovering }.map(\.id))
+    for id in metadata?.replicaHolders ?? [] { add(id, answering.contains(id) ? "starting" : "stopped", at: nil) }
     self.brokers = brokers.sorted { $0.broker < $1.broker }
   }
 
