@@ -100,7 +100,8 @@ final class PendingWrite {
     connection.wrote(queued, failed: status)
     guard status >= 0, !connection.isClosed else { return }
     advance(queued)
-    if first < buffers.count { start() } else { connection.writeEnded() }
+    start()
+    if isDone, !connection.isClosed { connection.writeEnded() }
   }
 
   var isDone: Bool { first >= buffers.count }

@@ -53,6 +53,26 @@ import Testing
     for connection in clients + servers { connection.close() }
   }
 
+  /// A Fetch's response for many partitions has more buffers than one system call takes. If the socket is full at
+  /// first, and later takes all of the rest at once, the next response must still be sent.
+  @Test func aConnectionGoesOnAfterAWriteOfManyBuffers() throws {
+    let loop = try EventLoop()
+    let recipient = LargeFrameRecipient(0)
+    var small = 0
+    recipient.receivedSmall = { small += 1 }
+    let (clients, servers) = try connect(1, on: loop, recipient, false)
+    func send(frameOf count: Int) {
+      let frame = withUnsafeBytes(of: UInt32(count).bigEndian) { Array($0) } + [UInt8](repeating: 0, count: count)
+      servers[0].send(frame)
+    }
+    for _ in 0..<60 { send(frameOf: 500_000) }
+    for _ in 0..<70 { send(frameOf: 4200) }
+    #expect(run(loop) { small == 130 })
+    send(frameOf: 1)
+    #expect(run(loop) { small == 131 })
+    for connection in clients + servers { connection.close() }
+  }
+
   /// Returns both ends of each connection.
   private func connect(
     _ count: Int, on loop: EventLoop, _ owner: any ConnectionOwner, _ isEncrypted: Bool
