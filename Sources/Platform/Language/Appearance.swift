@@ -6,6 +6,26 @@ package enum Appearance {
   ///
   /// Both the written and the lower case count: `paypaI` looks like `paypal`, and is also the handle `paypai`.
   package static func looks(of handle: String) -> Set<String> {
+    plainLook(of: handle).map { [$0] } ?? looksByUnicode(of: handle)
+  }
+
+  /// The form of a handle that has only small ASCII letters, digits and `_`, as most have. This is much quicker than ICU.
+  private static func plainLook(of handle: String) -> String? {
+    var look: [UInt8] = []
+    look.reserveCapacity(handle.utf8.count)
+    for byte in handle.utf8 {
+      switch Unicode.Scalar(byte) {
+      case "0": look.append(UInt8(ascii: "o"))
+      case "1": look.append(UInt8(ascii: "l"))
+      case "n" where look.last == UInt8(ascii: "r"): look[look.count - 1] = UInt8(ascii: "m")
+      case "a"..."z", "2"..."9", "_": look.append(byte)
+      default: return nil
+      }
+    }
+    return look.isEmpty ? nil : String(decoding: look, as: UTF8.self)
+  }
+
+  package static func looksByUnicode(of handle: String) -> Set<String> {
     let drawn = handle.unicodeScalars.filter { !isUnseen($0) }.drop { $0 == "@" || $0 == "＠" }
     let written = String(String.UnicodeScalarView(drawn))
     guard !written.isEmpty else { return [] }

@@ -19,3 +19,11 @@ func imitationsShareALook(_ handle: String, _ imitation: String) {
 
 @Test(arguments: [" ", "\n", "\0", "\u{a0}", "\u{2800}", "\u{202e}", "\u{3164}", "\u{200d}", "\u{e000}", "\u{307}"])
 func aSignThatNobodySeesIsNotLegible(_ sign: String) { #expect(!Appearance.isLegible("taxi" + sign)) }
+
+@Test func plainHandlesLookAsUnicodeSays() {
+  let signs = "abcdefghijklmnopqrstuvwxyz0123456789_".map(String.init)
+  let pairs = signs.flatMap { first in signs.map { first + $0 } }
+  for handle in signs + pairs + pairs.flatMap({ ["r" + $0, $0 + "n"] }) {
+    #expect(Appearance.looks(of: handle) == Appearance.looksByUnicode(of: handle), "\(handle)")
+  }
+}

@@ -26,7 +26,11 @@ extension TimelineView {
   func candidates(for handles: [HandleFacts.Handle]) throws(DatabaseError) -> [UserID: Set<String>] {
     let wanted = handles.flatMap { handle in handle.looks.map { (text: handle.text, look: $0) } }
     // Results that were rebuilt after an erasure know a deleted account's handle only by its pseudonym.
-    let sql = "SELECT user FROM look WHERE hash = ?1 UNION ALL SELECT user FROM former WHERE key IN (?2, ?3)"
+    // For `IN`, SQLite would make a temporary table each time.
+    let sql = """
+      SELECT user FROM look WHERE hash = ?1
+      UNION ALL SELECT user FROM former WHERE key = ?2 UNION ALL SELECT user FROM former WHERE key = ?3
+      """
     let keys = wanted.map { text, look -> [any QueryValue] in
       [LookTable.hash(of: look), Pseudonym.of(key: Entity.key(of: text)), Pseudonym.of(key: look)]
     }
