@@ -32,6 +32,8 @@ from .options import WRONG_USAGE, announce, between, some_of
 from .trial import JAVA_ROWS, LOADS, OVERLOADED_SECONDS, PROPERTIES, ROWS, Trial
 
 TINY = {"engines": "streamsocial", "seconds": 0.1}
+# If only the producer has a JIT. A producer that is not warm makes our brokers look slower, never quicker.
+CLIENT_WARM_UP_SECONDS = 60
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -107,6 +109,8 @@ class Round:
             jvms = (trial.meter.process_ids if self.engine.has_jit else []) + ([java.process.pid] if java else [])
             if jvms and row != "start":
                 limit = min(self.options.warm_up, self.warm_up_ends - time.monotonic())
+                if not self.engine.has_jit:
+                    limit = min(limit, CLIENT_WARM_UP_SECONDS)
                 found, evidence = jit.when_settled(jvms, limit, run)
                 self.figures[column] |= {f"{row}_{key}": value for key, value in evidence.items()}
                 self.report.notes.append(jit.describe(f"{column}, {row}", evidence))
