@@ -57,10 +57,17 @@ def shown(report: StoredReport) -> str:
     return "\n\n".join(parts + [f"```\n{note}\n```" if "\n" in note else note for note in report.notes])
 
 
+def is_cold(report: StoredReport, column: str, row: str) -> bool:
+    """Whether a JVM was still compiling when this figure was measured."""
+    subject = f"{column}, {row.partition(':')[0]}: "
+    return any(note.startswith(subject) and "NOT settled" in note for note in report.notes)
+
+
 def cells(report: StoredReport, row: str) -> dict[str, str]:
     """By the README's heads, without the empty ones."""
     pairs = list(zip(report.columns, report.rows[row], strict=True)) if row in report.rows else []
-    return {ours: text for ours, form in COLUMNS.items() for head, text in pairs if text and re.fullmatch(form, head)}
+    pairs = [(head, f"{text} †" if is_cold(report, head, row) else text) for head, text in pairs if text]
+    return {ours: text for ours, form in COLUMNS.items() for head, text in pairs if re.fullmatch(form, head)}
 
 
 def headlines(stored: list[StoredReport]) -> str:

@@ -70,6 +70,12 @@ def test_a_headline_never_joins_figures_of_two_runs() -> None:
     assert "MB | 90 | not measured | 0.5 |" in words(pages.headlines([newer]))
 
 
+def test_a_headline_marks_a_figure_of_a_jvm_that_was_still_compiling() -> None:
+    report = run("compare", {"StreamSocial": 80, "Apache Kafka 4.3": 800})
+    report.notes.append("Apache Kafka 4.3, idle: after 5 s, the JIT had NOT settled (allow a longer warm-up).")
+    assert "MB | 80 | 800 † | 0.5 |" in words(pages.headlines([report]))
+
+
 def test_synced_figures_have_columns_of_their_own() -> None:
     figures = {"StreamSocial, synced": 81, "StreamSocial": 80, "Apache Kafka 4.3, synced": 801, "Apache Kafka 4.3": 800}
     newer = run("compare", {"StreamSocial": 90, "Apache Kafka 4.3": 900})
