@@ -115,6 +115,8 @@ def test_a_gateway_that_starts_before_its_results_learns_of_old_deletions(machin
 def test_an_import_from_another_directory_takes_back_what_is_now_hidden(site, tmp_path):
     files, database = site.start(0, has_database=False), site.start(1)
     database.wait_until_current()
+    # Beside two platforms that start, a login can take longer than the two seconds that suit a failover.
+    database.environment["STREAMSOCIAL_DATABASE"] += "?connect_timeout=30"
     export = tmp_path / "posts.csv"
 
     def load(machine, removed):

@@ -64,7 +64,7 @@ def test_optional(): pytest.skip("no disk")
     ended = run_tests(tmp_path, text, "--no-skips")
     assert ended.returncode == 1 and re.search(r"\d s  test_sample.py", ended.stdout)
     assert ended.stdout.splitlines()[-3:-1] == [
-        "FAILED test_sample.py::test_wrong - ValueError: the reason",
+        "FAILED test_sample.py::test_wrong - (test_sample.py:3) ValueError: the reason",
         "FAILED test_sample.py::test_skipped - unexpected skip: no Java",
     ]
 

@@ -32,7 +32,7 @@ import Testing
     configuration.interBrokerListener, configuration, on: process.data, process.files, secrets: RandomSource(seed: 1),
     log: log)
   let channel = PeerChannel(
-    process.data, peer: BrokerID(1), host: "node-1", port: 9092, clientId: "test", security: security.toPeers,
+    process.data, peer: BrokerID(1), host: "node-1", port: 9092, clientId: "test", security: security.toPeers(PeerRefusals()),
     log: log)
   // A follower retries, and sends no request before its login.
   for _ in 0..<300 {
