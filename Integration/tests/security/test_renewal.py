@@ -233,7 +233,7 @@ class Programs:
         asking = ["status", "-b", self.site.open_servers, "--data-dir", self.folder]
         status = run(PROGRAM, *asking).text
         assert "cannot log in" in status, status
-        until(lambda: "The eraser waits: " in run(PROGRAM, *asking).text, 90, "status says why nothing is erased", every=1)
+        until(lambda: "The eraser waits: " in run(PROGRAM, *asking).text, 90, "status names the eraser", every=1)
         yield
         self.give_mirror_its_login()
         self.check_that_all_work()
@@ -311,7 +311,8 @@ def test_a_password_that_the_cluster_has_overruled_is_not_called_replaced(tmp_pa
         f"listeners=PLAINTEXT://{servers},SASL_PLAINTEXT://127.0.0.1:{logins},CONTROLLER://{controller}",
         "sasl.enabled.mechanisms=SCRAM-SHA-512",
         "config.providers=directory",
-        f'listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config={SCRAM} user_ada="${{directory:{tmp_path}:password}}";',
+        f'listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config={SCRAM} '
+        f'user_ada="${{directory:{tmp_path}:password}}";',
     )
     nodes.launch(1)
     try:
