@@ -42,9 +42,7 @@ public struct ObjectAnswer: Sendable {
   public var entries: [(name: String, tag: String)]
 
   public init(bytes: [UInt8] = [], tag: String = "", entries: [(name: String, tag: String)] = []) {
-    self.bytes = bytes
-    self.tag = tag
-    self.entries = entries
+    (self.bytes, self.tag, self.entries) = (bytes, tag, entries)
   }
 }
 
@@ -65,10 +63,7 @@ public struct ObjectFailure: Error, Equatable, Sendable, CustomStringConvertible
   /// Whether the store is unavailable until somebody changes something, so that waiting alone does not help.
   public private(set) var isRefusal = false
 
-  public init(_ kind: Kind, _ description: String) {
-    self.kind = kind
-    self.description = description
-  }
+  public init(_ kind: Kind, _ description: String) { (self.kind, self.description) = (kind, description) }
 
   public init(refusal description: String) {
     self.init(.unavailable, description)

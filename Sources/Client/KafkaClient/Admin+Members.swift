@@ -24,11 +24,9 @@ extension Admin {
   /// Ends the session of a static member at once. Does nothing if the group has no such member.
   package func remove(instance: String, from group: String, timeout: Duration) async throws(BrokerError) {
     let connection = try await broker.connect(to: coordinator(of: group, timeout: timeout).1)
-    var request = LeaveGroupRequest()
-    var member = LeaveGroupRequest.MemberIdentity()
+    var (request, member) = (LeaveGroupRequest(), LeaveGroupRequest.MemberIdentity())
     member.groupInstanceId = instance
-    request.groupId = group
-    request.members = [member]
+    (request.groupId, request.members) = (group, [member])
     let response = try await connection.send(request, timeout: timeout)
     guard response.errorCode != ErrorCode.unknownMemberId.rawValue else { return }
     try BrokerError.check(response.errorCode, nil)

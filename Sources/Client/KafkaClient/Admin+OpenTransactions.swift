@@ -24,12 +24,8 @@ public struct OpenTransaction: Sendable, Equatable {
     partition: TopicPartition, producerID: Int64, producerEpoch: Int16, firstOffset: Int64, owner: Owner = .unknown,
     coordinatorEpoch: Int32 = 0
   ) {
-    self.partition = partition
-    self.producerID = producerID
-    self.producerEpoch = producerEpoch
-    self.firstOffset = firstOffset
-    self.owner = owner
-    self.coordinatorEpoch = coordinatorEpoch
+    (self.partition, self.producerID, self.producerEpoch) = (partition, producerID, producerEpoch)
+    (self.firstOffset, self.owner, self.coordinatorEpoch) = (firstOffset, owner, coordinatorEpoch)
   }
 
   fileprivate func isSame(as other: OpenTransaction) -> Bool {
@@ -102,14 +98,12 @@ extension Admin {
         code: .invalidTxnState, message: "\(place) has no hanging transaction at \(transaction.firstOffset)")
     }
     var topic = WriteTxnMarkersRequest.WritableTxnMarkerTopic()
-    topic.name = place.topic
-    topic.partitionIndexes = [place.partition.rawValue]
+    (topic.name, topic.partitionIndexes) = (place.topic, [place.partition.rawValue])
     var marker = WriteTxnMarkersRequest.WritableTxnMarker()
-    marker.producerId = found.producerID
-    marker.producerEpoch = found.producerEpoch
-    marker.transactionResult = false
-    marker.coordinatorEpoch = max(0, found.coordinatorEpoch)
-    marker.topics = [topic]
+    (marker.producerId, marker.producerEpoch) = (found.producerID, found.producerEpoch)
+    (marker.transactionResult, marker.coordinatorEpoch, marker.topics) = (
+      false, max(0, found.coordinatorEpoch), [topic]
+    )
     var request = WriteTxnMarkersRequest()
     request.markers = [marker]
     let answer = try await askLeaders(of: [place], timeout: timeout) { [request] leader, _ async throws(BrokerError) in

@@ -23,12 +23,8 @@ public struct TransactionDescription: Sendable, Equatable {
   public var isOpen: Bool { isOngoing || state.hasPrefix("Prepare") }
 
   package init(_ row: DescribeTransactionsResponse.TransactionState, coordinator: Int32) {
-    id = row.transactionalId
-    state = row.transactionState
-    self.coordinator = coordinator
-    producerID = row.producerId
-    producerEpoch = row.producerEpoch
-    timeoutMilliseconds = row.transactionTimeoutMs
+    (id, state, self.coordinator) = (row.transactionalId, row.transactionState, coordinator)
+    (producerID, producerEpoch, timeoutMilliseconds) = (row.producerId, row.producerEpoch, row.transactionTimeoutMs)
     partitions = row.topics.flatMap { topic in topic.partitions.map { TopicPartition(topic.topic, PartitionID($0)) } }
     partitions.sort()
     if isOpen, row.transactionStartTimeMs >= 0 { startedAt = row.transactionStartTimeMs }
@@ -108,8 +104,7 @@ extension Admin {
     let before = try await transaction(id, timeout: timeout)
     guard before.isOngoing else { return false }
     var request = InitProducerIdRequest()
-    request.transactionalId = id
-    request.transactionTimeoutMs = before.timeoutMilliseconds
+    (request.transactionalId, request.transactionTimeoutMs) = (id, before.timeoutMilliseconds)
     var now = before
     while now.isOpen, now.startedAt == before.startedAt {
       guard .now < deadline else {

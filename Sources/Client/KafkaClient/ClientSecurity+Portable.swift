@@ -6,8 +6,7 @@ extension ClientSecurity {
   /// The encryption and login of a file of client properties, as a text that needs no other file. A mirror's brokers
   /// get it, and they run on other machines. Empty if the file asks for neither.
   package static func portable(file: String) throws(ClientError) -> String {
-    let security = try ClientSecurity(file: file)
-    let properties = try ClientProperties(file: file)
+    let (security, properties) = (try ClientSecurity(file: file), try ClientProperties(file: file))
     var lines: [(String, String)] = []
     if let (mechanism, user, password) = security.credentials {
       lines += [("sasl.mechanism", mechanism), ("sasl.username", user), ("sasl.password", password)]

@@ -32,10 +32,7 @@ package struct TransactionCut: Sendable {
 
   /// One look: the producers, then the partitions' ends, and then the producers again.
   mutating func note(_ before: Producers, _ present: Ends, _ after: Producers) {
-    if firstEnds == nil {
-      firstEnds = present
-      busyProducers = Set(after.keys)
-    }
+    if firstEnds == nil { (firstEnds, busyProducers) = (present, Set(after.keys)) }
     ends.merge(present, uniquingKeysWith: max)
     for id in busyProducers where before[id] == after[id] && after[id]?.values.contains(where: \.isOpen) != true {
       ownEnds[id] = present
@@ -49,8 +46,7 @@ extension BrokerConnection {
   package func transactionCut(of topic: String, patience: Duration) async throws -> TransactionCut? {
     guard version(for: DescribeProducersRequest.self) != nil else { return nil }
     let deadline = ContinuousClock.now + patience
-    var cut = TransactionCut()
-    var leaders = [Leader]()
+    var (cut, leaders) = (TransactionCut(), [Leader]())
     while true {
       do throws(BrokerError) {
         if leaders.isEmpty { leaders = try await self.leaders(of: topic) }

@@ -17,9 +17,7 @@ package struct LogDownload {
   /// Nil if the log has no mark.
   package init?(_ name: TopicPartition, in directory: LogDirectory) throws(LogError) {
     guard let mark = try OffloadMark.read(in: directory.folder(of: name), directory.fileSystem) else { return nil }
-    self.mark = mark
-    self.directory = directory
-    self.name = name
+    (self.mark, self.directory, self.name) = (mark, directory, name)
     let start = max(mark.start, (try? directory.read(.logStart))?[name] ?? .zero)
     missing = min(start, mark.upTo)..<mark.upTo
   }

@@ -12,9 +12,7 @@ public struct LogPiece: Hashable, @unchecked Sendable {
   private let files: any FileSystem
 
   fileprivate init(_ range: Range<Int>, of path: String, _ files: any FileSystem) {
-    self.path = path
-    self.range = range
-    self.files = files
+    (self.path, self.range, self.files) = (path, range, files)
   }
 
   public static func == (a: LogPiece, b: LogPiece) -> Bool { a.range == b.range && a.path == b.path }
@@ -48,8 +46,7 @@ extension PartitionLog {
     let start = try segment.indexedPosition(before: offset)
     // The index may point at the batch before the wanted one.
     let now = pieces(start..<start + maxBytes + (1 << 20), of: segment)
-    let first = start - start % LogPiece.bytes
-    let two = 2 * LogPiece.bytes
+    let (first, two) = (start - start % LogPiece.bytes, 2 * LogPiece.bytes)
     let end = first + now.count * LogPiece.bytes
     return (pieces(max(0, first - two)..<first, of: segment), now, pieces(end..<end + two, of: segment))
   }

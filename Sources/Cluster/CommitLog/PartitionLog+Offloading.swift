@@ -16,10 +16,7 @@ extension PartitionLog {
     guard logStartOffset == mark.upTo else { return }
     logStartOffset = min(max(mark.start, storedStart ?? .zero), mark.upTo)
     let all = mark.epochs(followedBy: epochs)
-    if all != epochs {
-      epochs = all
-      areEpochsUnwritten = true
-    }
+    if all != epochs { (epochs, areEpochsUnwritten) = (all, true) }
   }
 
   /// Takes the producers from the mark, because no snapshot is usable. Returns the offset at which they had that state.
@@ -139,8 +136,7 @@ extension PartitionLog {
       offloadedBelow == draft.mark.upTo && segments.count > 1 && segments[0].baseOffset < offloadedBelow
     }
     for _ in 0..<limit where isLeft {
-      isDirectoryDirty = true
-      isDirty = true
+      (isDirectoryDirty, isDirty) = (true, true)
       try afterFailureStop { () throws(LogError) in try segments.removeFirst().delete() }
       recoveryPoint = max(recoveryPoint, segments[0].baseOffset)
     }
@@ -153,17 +149,13 @@ extension PartitionLog {
     try io { () throws(FileError) in try fileSystem.syncDirectory(directory) }
     while let segment = segments.popLast() { try segment.delete() }
     segments = [try makeSegment(at: mark.upTo, now: 0)]
-    isDirectoryDirty = true
-    isDirty = true
+    (isDirectoryDirty, isDirty) = (true, true)
     recent.removeAll()
     uncommitted.removeAll()
     logStartOffset = max(logStartOffset, mark.start)
-    logEndOffset = mark.upTo
-    recoveryPoint = mark.upTo
-    cleanedUpTo = .zero
+    (logEndOffset, recoveryPoint, cleanedUpTo) = (mark.upTo, mark.upTo, .zero)
     if usesJournal { noteCut(to: .zero) }
-    epochs = mark.epochs
-    producers = table
+    (epochs, producers) = (mark.epochs, table)
     epochs.advanceStart(to: logStartOffset)
     try settleDoubt()
     try writeEpochs(durable: false)
@@ -181,8 +173,7 @@ extension PartitionLog {
         break
       }
       let index = segments.lastIndex { $0.file === slice.file } ?? segments.count - 1
-      let segment = segments[index]
-      let after = slice.position + slice.length
+      let (segment, after) = (segments[index], slice.position + slice.length)
       var next = index + 1 < segments.count ? segments[index + 1].baseOffset : logEndOffset
       if after < segment.size {
         next = try BatchReader(segment.file).header(at: after, end: segment.size)?.baseOffset ?? .none
@@ -192,8 +183,7 @@ extension PartitionLog {
       }
       let file = try io { () throws(FileError) in try fileSystem.open(segment.file.path, create: false) }
       excerpt.parts.append((file, slice.position..<after))
-      excerpt.end = min(next, upTo)
-      excerpt.bytes += slice.length
+      (excerpt.end, excerpt.bytes) = (min(next, upTo), excerpt.bytes + slice.length)
     }
     if !flaw("pieces lack their aborted transactions") {
       excerpt.aborted = try abortedTransactions(from: from, to: excerpt.end)

@@ -9,10 +9,7 @@ public struct QuorumVoter: Hashable, Sendable {
   public var listener: String
 
   public init(id: BrokerID, host: String, port: UInt16, listener: String = "CONTROLLER") {
-    self.id = id
-    self.host = host
-    self.port = port
-    self.listener = listener
+    (self.id, self.host, self.port, self.listener) = (id, host, port, listener)
   }
 }
 

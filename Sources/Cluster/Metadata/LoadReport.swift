@@ -12,11 +12,8 @@ package struct ReplicaLoad: WireStruct {
   package init() {}
 
   package init(_ id: TopicIDPartition, bytes: Int64, bytesPerSecond: Int64, isLeader: Bool) {
-    topicID = id.topic
-    partition = id.partition.rawValue
-    self.bytes = bytes
-    self.bytesPerSecond = bytesPerSecond
-    self.isLeader = isLeader
+    (topicID, partition) = (id.topic, id.partition.rawValue)
+    (self.bytes, self.bytesPerSecond, self.isLeader) = (bytes, bytesPerSecond, isLeader)
   }
 
   package var id: TopicIDPartition { TopicIDPartition(topicID, PartitionID(partition)) }

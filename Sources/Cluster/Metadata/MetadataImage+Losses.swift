@@ -26,8 +26,7 @@ extension MetadataImage {
     for place in places.sorted(by: { $0 < $1 }) {
       if losses.last?.broker != place.broker || losses.last?.topic != place.topic {
         var loss = ClusterReport.Loss()
-        loss.broker = place.broker
-        loss.topic = place.topic
+        (loss.broker, loss.topic) = (place.broker, place.topic)
         losses.append(loss)
       }
       losses[losses.count - 1].partitions.append(place.partition)

@@ -31,8 +31,7 @@ extension TopicRegistration {
   package func recordsOfNewEpochs(atLeast least: LeaderEpoch) -> [MetadataRecord] {
     partitions.enumerated().map { index, partition in
       var next = partition
-      next.leaderEpoch = max(least, partition.leaderEpoch.next)
-      next.partitionEpoch = partition.partitionEpoch.next
+      (next.leaderEpoch, next.partitionEpoch) = (max(least, partition.leaderEpoch.next), partition.partitionEpoch.next)
       return .partition(next.record(topic: id, partition: index))
     }
   }

@@ -19,8 +19,7 @@ package final class DataLoop {
   @exclusivity(unchecked) var pace = ReadPace()
   /// Fetches that wait until `pace` lets them go on.
   var restingReaders: [() -> Void] = []
-  var leaderThrottle = Throttle()
-  var followerThrottle = Throttle()
+  var (leaderThrottle, followerThrottle) = (Throttle(), Throttle())
   /// Nil without a bucket.
   package internal(set) var tiers: Tiers?
   /// From here on `LogStore` closes the logs. Requests that still arrive must not reach them.
@@ -76,8 +75,7 @@ package final class DataLoop {
   }
 
   private func timerFired(_ upkeep: (Instant) -> Void) {
-    let moment = now
-    let wallClock = loop.wallClock
+    let (moment, wallClock) = (now, loop.wallClock)
     tick.noticeSleep(at: moment, wallClock: wallClock)
     // Thousands of long polls may end at the same moment. A later turn handles the rest.
     loop.timed("deadlines") { deadlines.perform(dueAt: moment, until: moment + .milliseconds(10)) }

@@ -114,9 +114,5 @@ final class DiskReader {
   }
 
   /// Forgets who waits, because they hold their connections.
-  func release() {
-    pieces = [:]
-    needed = []
-    ahead = []
-  }
+  func release() { (pieces, needed, ahead) = ([:], [], []) }
 }

@@ -86,8 +86,7 @@ extension HostedPartition {
     let payload = data.loop.buffer(slice.length)
     if let block = block(of: slice) { return (read(slice, from: block, into: payload), nil) }
     if let bound = boundOfUnread(slice, forFollower: forFollower), isSentAtOnce() {
-      payload.unread = (slice.file, slice.position)
-      payload.count = slice.length
+      (payload.unread, payload.count) = ((slice.file, slice.position), slice.length)
       countSent(slice.length, forFollower: forFollower)
       return (payload, bound)
     }

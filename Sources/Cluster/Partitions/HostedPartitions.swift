@@ -99,11 +99,9 @@ package final class HostedPartitions {
   }
 
   private func reportLoads(after span: TimeSpan) {
-    let seconds = max(1, Double(span.milliseconds) / 1000)
-    let space = data.storage.space
+    let (seconds, space) = (max(1, Double(span.milliseconds) / 1000), data.storage.space)
     var report = LoadReport()
-    report.diskBytes = space?.totalBytes ?? 0
-    report.freeBytes = space?.freeBytes ?? 0
+    (report.diskBytes, report.freeBytes) = (space?.totalBytes ?? 0, space?.freeBytes ?? 0)
     data.loop.timed("loads of replicas") {
       report.replicas = table.values.compactMap { $0.measureLoad(after: seconds) }
     }
@@ -124,9 +122,7 @@ package final class HostedPartitions {
     opener.release()
     data.release()
     metadata.handled = nil
-    data.storage.room.hasSpaceAgain = nil
-    data.storage.damageFound = nil
-    data.storage.logFailed = nil
+    (data.storage.room.hasSpaceAgain, data.storage.damageFound, data.storage.logFailed) = (nil, nil, nil)
     data.storage.checkpoints.startWasStored = nil
   }
 }

@@ -45,9 +45,7 @@ package struct ReadBudget {
     limit = min(limit, left)
     guard left > 0 else { return nil }
     guard data.turnBegan >= restsEnd || data.restingReaders.isEmpty && data.now >= data.pace.restsUntil else {
-      loads += 1
-      oldBytes = 0
-      isResting = true
+      (loads, oldBytes, isResting) = (loads + 1, 0, true)
       data.afterRest(loaded)
       return nil
     }

@@ -10,8 +10,7 @@ struct ReadPace {
   private var lastPortion = Instant.zero
   private var lastWritten = (bytes: 0, seenAt: Instant.zero)
   /// Moving averages: how long a write takes without readers of old records, and the rest that their delay calls for.
-  private var usualWrite = TimeSpan.zero
-  private var rest = Self.longestRest
+  private var (usualWrite, rest) = (TimeSpan.zero, Self.longestRest)
   private var usualCount: Int64 = 0
 
   /// For each megabyte, so that readers advance whatever delays the writes. It also applies while no delay is known.
@@ -47,8 +46,7 @@ struct ReadPace {
       rest = rest + ((took - usualWrite) * Self.restPerDelay - rest) / 64
     } else {
       usualCount = min(usualCount + 1, 512)
-      usualWrite = usualWrite + (took - usualWrite) / usualCount
-      rest = Self.longestRest
+      (usualWrite, rest) = (usualWrite + (took - usualWrite) / usualCount, Self.longestRest)
     }
   }
 }

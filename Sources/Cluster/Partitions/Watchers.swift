@@ -49,8 +49,6 @@ struct Watchers {
       }
     }
     while all.count > staying { all.removeLast() }
-    left = 0
-    areDue = false
-    concernsFollowers = false
+    (left, areDue, concernsFollowers) = (0, false, false)
   }
 }

@@ -14,10 +14,7 @@ package struct FounderNote: Equatable, Sendable {
 
     """
 
-  init(clusterID: String, voters: [QuorumVoter]) {
-    self.clusterID = clusterID
-    self.voters = voters
-  }
+  init(clusterID: String, voters: [QuorumVoter]) { (self.clusterID, self.voters) = (clusterID, voters) }
 
   /// Nil if there is no such file.
   package init?(at path: String?, _ files: any FileSystem, listener: String = "") throws(FileError) {

@@ -71,8 +71,5 @@ final class VoterChannels {
   }
 
   /// Forgets the channels, because their requests may hold their owner.
-  func release() {
-    channels = [:]
-    isClosed = true
-  }
+  func release() { (channels, isClosed) = ([:], true) }
 }

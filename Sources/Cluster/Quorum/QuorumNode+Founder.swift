@@ -120,11 +120,7 @@ private struct IntroducedVoter: WireStruct {
 
   init() {}
 
-  init(_ voter: QuorumVoter) {
-    id = voter.id.rawValue
-    host = voter.host
-    port = voter.port
-  }
+  init(_ voter: QuorumVoter) { (id, host, port) = (voter.id.rawValue, voter.host, voter.port) }
 
   mutating func code(_ c: inout Coder) throws(DecodeError) {
     try c.int32(&id)

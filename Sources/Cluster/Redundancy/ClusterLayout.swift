@@ -5,11 +5,7 @@ package struct ClusterLayout: Sendable {
     package var rack: String?
     package var machine: String
 
-    package init(id: Int32, rack: String?, machine: String) {
-      self.id = id
-      self.rack = rack
-      self.machine = machine
-    }
+    package init(id: Int32, rack: String?, machine: String) { (self.id, self.rack, self.machine) = (id, rack, machine) }
   }
 
   package struct Partition: Sendable {

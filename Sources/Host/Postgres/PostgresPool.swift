@@ -154,8 +154,7 @@ public final class PostgresPool: Sendable {
       return (Idle(connection: try connect(to: choice, name: name), plans: plans), false)
     } catch {
       let hasOthers = state.withLock { state in
-        state.lentCount -= 1
-        state.refusedAt = .now
+        (state.lentCount, state.refusedAt) = (state.lentCount - 1, .now)
         return state.lentCount + state.idle.count > 0
       }
       if mayWait, hasOthers { return nil }
@@ -214,11 +213,7 @@ public final class PostgresPool: Sendable {
       // Standbys overtake each other all the time, which is no reason to change.
       if let old = state.chosen, ranks[old].0 >= 0, ranks[best].0 == 0 || ranks[old] == ranks[best] { return }
       let chosen = ranks[best].0 < 0 ? nil : best
-      if chosen != state.chosen {
-        state.chosen = chosen
-        state.epoch += 1
-        state.idle = []
-      }
+      if chosen != state.chosen { (state.chosen, state.epoch, state.idle) = (chosen, state.epoch + 1, []) }
     }
   }
 }

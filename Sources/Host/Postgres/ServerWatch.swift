@@ -12,9 +12,7 @@ struct ServerWatch {
   private static let silenceMilliseconds = 1500
 
   init(_ server: PostgresAddress.Server, name: String, hasRivals: Bool) {
-    self.server = server
-    self.name = name
-    asksForRank = hasRivals
+    (self.server, self.name, asksForRank) = (server, name, hasRivals)
   }
 
   var isConnected: Bool { connection != nil }

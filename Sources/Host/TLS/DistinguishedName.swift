@@ -39,8 +39,7 @@ public struct DistinguishedName: Equatable, Sendable {
   ]
 
   private static func attribute(_ entry: OpaquePointer) -> String {
-    let type = X509_NAME_ENTRY_get_object(entry)
-    let value = X509_NAME_ENTRY_get_data(entry)
+    let (type, value) = (X509_NAME_ENTRY_get_object(entry), X509_NAME_ENTRY_get_data(entry))
     let keyword = keywords[OBJ_obj2nid(type)]
     let bytes = Array(UnsafeBufferPointer(start: ASN1_STRING_get0_data(value), count: Int(ASN1_STRING_length(value))))
     if let keyword, let text = text(bytes, ofType: ASN1_STRING_type(value)) { return "\(keyword)=\(escaped(text))" }
@@ -71,8 +70,7 @@ public struct DistinguishedName: Equatable, Sendable {
   private static func escaped(_ text: String) -> String {
     let scalars = Array(text.unicodeScalars)
     func isInner(_ scalar: Unicode.Scalar) -> Bool { scalar != " " && scalar != "\r" }
-    let first = scalars.firstIndex(where: isInner) ?? scalars.count
-    let last = scalars.lastIndex(where: isInner) ?? 0
+    let (first, last) = (scalars.firstIndex(where: isInner) ?? scalars.count, scalars.lastIndex(where: isInner) ?? 0)
     return scalars.enumerated().map { index, scalar in
       let isSpecial = index < first || index > last || #",=+<>#;"\"#.unicodeScalars.contains(scalar)
       return scalar == "\0" ? #"\00"# : (isSpecial ? #"\"# : "") + String(scalar)

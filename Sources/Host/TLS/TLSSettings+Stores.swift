@@ -7,11 +7,8 @@ extension TLSSettings {
   public func opened() throws(TLSError) -> TLSSettings {
     guard TLSContext.openSSLIsReady else { throw .last("cannot initialize OpenSSL") }
     var opened = self
-    opened.keyStore = nil
-    opened.trustStore = nil
-    opened.keyPassword = ""
-    var chainOrigin = "ssl.keystore.certificate.chain"
-    var keyOrigin = "ssl.keystore.key"
+    (opened.keyStore, opened.trustStore, opened.keyPassword) = (nil, nil, "")
+    var (chainOrigin, keyOrigin) = ("ssl.keystore.certificate.chain", "ssl.keystore.key")
     var trustOrigin = "ssl.truststore.certificates"
     if let keyStore {
       let origin = "ssl.keystore.location=\(keyStore.path)"
@@ -19,18 +16,11 @@ extension TLSSettings {
         try keyStore.asPKCS12("ssl.keystore", keyPassword: keyPassword)?.identity(keyPassword: keyPassword)
           ?? Identity(certificate: keyStore.text, privateKey: keyStore.text)
       }
-      if certificateChain.isEmpty {
-        opened.certificateChain = found.certificate
-        chainOrigin = origin
-      }
-      if privateKey.isEmpty {
-        opened.privateKey = found.privateKey
-        keyOrigin = origin
-      }
+      if certificateChain.isEmpty { (opened.certificateChain, chainOrigin) = (found.certificate, origin) }
+      if privateKey.isEmpty { (opened.privateKey, keyOrigin) = (found.privateKey, origin) }
     }
     if keyStore != nil || !certificateChain.isEmpty {
-      let chain = opened.certificateChain
-      let key = opened.privateKey
+      let (chain, key) = (opened.certificateChain, opened.privateKey)
       opened.certificateChain = try Self.naming(chainOrigin) { () throws(TLSError) in try PEM.plainCertificates(chain) }
       opened.privateKey = try Self.naming(keyOrigin) { () throws(TLSError) in
         try PEM.plainKey(key, password: keyPassword)

@@ -7,16 +7,11 @@ final class BodyParts {
   private let all: [ArraySlice<UInt8>]
   private var left: ArraySlice<ArraySlice<UInt8>>
 
-  init(_ parts: [ArraySlice<UInt8>]) {
-    all = parts
-    left = parts[...]
-  }
+  init(_ parts: [ArraySlice<UInt8>]) { (all, left) = (parts, parts[...]) }
 
   func setUp(_ handle: WebConnections.Handle) -> [CURLcode] {
     guard !all.isEmpty else { return [] }
-    let curl = handle.curl
-    let handle = handle.pointer
-    let own = Unmanaged.passUnretained(self).toOpaque()
+    let (curl, handle, own) = (handle.curl, handle.pointer, Unmanaged.passUnretained(self).toOpaque())
     // libcurl begins again if the server has closed an idle connection.
     let rewind: Seek = { context, offset, _ in
       let body = Unmanaged<BodyParts>.fromOpaque(context).takeUnretainedValue()

@@ -11,8 +11,7 @@ package final class WebConnections: Sendable {
     init() throws(WebRequest.Failure) {
       let curl = try Curl.loaded.get().functions
       guard let pointer = curl.pointee.easy_init() else { throw WebRequest.Failure(reason: "libcurl cannot start") }
-      self.curl = curl
-      self.pointer = pointer
+      (self.curl, self.pointer) = (curl, pointer)
     }
 
     deinit { curl.pointee.easy_cleanup(pointer) }

@@ -64,8 +64,7 @@ public struct SavedLines: Sendable {
   }
 
   private mutating func takeLines(isEnd: Bool) -> [UInt8] {
-    let carriageReturn = UInt8(ascii: "\r")
-    let lineFeed = UInt8(ascii: "\n")
+    let (carriageReturn, lineFeed) = (UInt8(ascii: "\r"), UInt8(ascii: "\n"))
     if ending == nil, let first = unended.firstIndex(of: lineFeed) {
       ending = unended[..<first].last == carriageReturn ? .carriageReturnAndLineFeed : .lineFeed
     }

@@ -42,8 +42,7 @@ public struct TopicCopy {
   private var copied: [[Int32: Int64]] = []
 
   /// The records that this run has copied, and all that it has read.
-  public private(set) var written = 0
-  public private(set) var read = 0
+  public private(set) var (written, read) = (0, 0)
   /// The offsets that the present round still has to read.
   public var remaining: Int { sources.reduce(0) { $0 + $1.range.count } }
 
@@ -64,8 +63,7 @@ public struct TopicCopy {
     var target = try await TopicReader(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition")
     for (partition, var range) in try await logs(of: target.topic).enumerated() {
       let end = range.upperBound
-      var stalls = 0
-      var stranger: Substring?
+      var (stalls, stranger): (Int, Substring?) = (0, nil)
       while !range.isEmpty {
         try await Self.read(&target, partition, &range) { record in
           guard let value = record.headers.last(where: { $0.name == Self.header })?.value else { return }
@@ -133,9 +131,7 @@ public struct TopicCopy {
     while sources[number].records.isEmpty, !sources[number].range.isEmpty {
       var records = [TopicWriter.Record]()
       var count = 0
-      let topic = topic
-      let counts = counts
-      let copied = copied[number]
+      let (topic, counts, copied) = (topic, counts, copied[number])
       let name = topic.nameInCluster
       func take(_ record: StoredRecord) {
         count += 1

@@ -17,9 +17,7 @@ public struct Page<Item: Sendable & Equatable, Position: Sendable & Equatable>: 
     _ items: ([Entry]) throws(DatabaseError) -> [Item?]
   ) throws(DatabaseError) -> Page {
     let limit = min(max(1, limit), maximumCount)
-    var list = list
-    var page = Page()
-    var tries = 0
+    var (list, page, tries) = (list, Page(), 0)
     while tries < maximumTries {
       // Some will be hidden, and looking at too many costs less than asking again.
       let entries = try list.next(max((limit - page.items.count) * 9 / 8 + 5, (tries - page.items.count) / 2))

@@ -36,8 +36,7 @@ extension FeedReader {
     try read(as: viewer) { feed throws(DatabaseError) in
       guard let post = try feed.head(reference) else { return nil }
       let comments = try feed.comments(on: post, limit: limit, before: before)
-      let above = try feed.posts(above: post)
-      let below = try feed.replies(below: comments.items)
+      let (above, below) = (try feed.posts(above: post), try feed.replies(below: comments.items))
       let all = try feed.counted(above + [post] + below.posts)
       let replies = Page(items: Array(all.dropFirst(above.count + 1)), next: comments.next)
       return WholeThread(

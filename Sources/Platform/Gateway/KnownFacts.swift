@@ -163,10 +163,7 @@ final class KnownFacts: @unchecked Sendable {
   }
 
   private func noteShare(_ share: PostID, of post: PostID) {
-    if shared.count == Self.recentCount {
-      sharedBefore = shared
-      shared = [:]
-    }
+    if shared.count == Self.recentCount { (sharedBefore, shared) = (shared, [:]) }
     shared[share] = post
     shares.insert(share)
   }

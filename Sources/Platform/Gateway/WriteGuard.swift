@@ -76,20 +76,14 @@ struct WriteGuard: Sendable {
   /// For an event that is in the log.
   mutating func note(_ event: Event, arrival: Int64) {
     guard WriteFacts.learns(from: event) else { return }
-    if max(recent.count, recent.handles.count) >= Self.recentCount {
-      before = recent
-      recent = WriteFacts()
-    }
+    if max(recent.count, recent.handles.count) >= Self.recentCount { (before, recent) = (recent, WriteFacts()) }
     recent.learn(event, arrival: arrival)
     recent.handles.learn(event, arrival: arrival)
     barriers.add(event)
   }
 
   /// For when the log has lost its end.
-  mutating func forgetRecent() {
-    before = WriteFacts()
-    recent = WriteFacts()
-  }
+  mutating func forgetRecent() { (before, recent) = (WriteFacts(), WriteFacts()) }
 
   /// The events of a request that the rules may refuse.
   mutating func suspects(in batch: Batch) -> [Event] {

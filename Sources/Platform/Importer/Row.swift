@@ -10,10 +10,7 @@ struct Mistake: Error, Equatable {
   /// The likely names of the columns, for a file in which no header is understood.
   var header: [String] = []
 
-  init(_ reason: String, isHidden: Bool = false) {
-    self.reason = reason
-    self.isHidden = isHidden
-  }
+  init(_ reason: String, isHidden: Bool = false) { (self.reason, self.isHidden) = (reason, isHidden) }
 
   /// A value for a message.
   static func quoted(_ text: String) -> String { "“\(text.prefix(60))\(text.count > 60 ? "…" : "")”" }

@@ -90,8 +90,7 @@ struct EntityScanner {
   private func endOfMention(at start: Int) -> Int? {
     guard mayPrecedeMention(start) else { return nil }
     var last: Unicode.Scalar?
-    var place = start
-    var isMixed = false
+    var (place, isMixed) = (start, false)
     let isDID = has("did:", at: start + 1)
     var end = end(from: start + 1) { scalar in
       place += 1
@@ -208,9 +207,7 @@ struct EntityScanner {
   private func endOfPath(from start: Int) -> Int {
     func joins(_ scalar: Unicode.Scalar) -> Bool { ["・", "·", "–", "’", "\u{200c}"].contains(scalar) }
     // The title of an article may mix scripts.
-    var depth = 0
-    var previous = self[start - 1]
-    var isUnspaced = has("/wiki/", at: start)
+    var (depth, previous, isUnspaced) = (0, self[start - 1], has("/wiki/", at: start))
     var end = end(from: start) { scalar in
       defer { previous = scalar }
       if !scalar.isASCII, scalar.isLetter, scalar.isUnspaced, !isUnspaced {

@@ -136,8 +136,7 @@ public struct Terms {
 
   /// Single Korean letters, as in ㅋㅋㅠㅠ, stay as they are. Folding would join them into syllables.
   private static func folded(_ run: ArraySlice<Unicode.Scalar>) -> [Unicode.Scalar] {
-    var rest = run
-    var folded = [Unicode.Scalar]()
+    var (rest, folded) = (run, [Unicode.Scalar]())
     while !rest.isEmpty {
       let part = rest.prefix { !(0x3131...0x3163).contains($0.value) }
       folded += Spelling.folded(String(String.UnicodeScalarView(part))).unicodeScalars

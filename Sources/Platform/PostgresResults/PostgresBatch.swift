@@ -45,9 +45,7 @@ final class PostgresBatch: CommonTables {
   private var ends: [Bond: Int64] = [:]
   private var amendments: [PostID: Amendment] = [:]
   /// Of the partition whose records are being applied.
-  private var number = Int64(0)
-  private var asides = Int64(0)
-  private var hasUsers = false
+  private var (number, asides, hasUsers) = (Int64(0), Int64(0), false)
 
   init(_ sink: Sink, counts: PartitionCounts) throws(DatabaseError) {
     self.sink = sink

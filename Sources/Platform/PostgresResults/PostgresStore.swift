@@ -63,10 +63,7 @@ extension PostgresStore: ResultStore {
     private let store: PostgresStore
     private let generation: PostgresGeneration
 
-    init(store: PostgresStore, generation: PostgresGeneration) {
-      self.store = store
-      self.generation = generation
-    }
+    init(store: PostgresStore, generation: PostgresGeneration) { (self.store, self.generation) = (store, generation) }
 
     func lookUp(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, _ row: (Int, any ResultRow) -> Void)
       throws(DatabaseError)

@@ -53,8 +53,7 @@ public final class PostgresWriter: ResultWriter {
   private var wasLockedOut = false
   private var hasIdentities = false
   /// The number of records that were written, and that at which the statements are planned again.
-  private var written = 0
-  private var plannedUntil = 0
+  private var (written, plannedUntil) = (0, 0)
   public var compactedTopics: Set<SocialTopic> = []
   /// Can change a transaction before it is sent, so that tests can break it at any step.
   package var onSend: ((inout [PostgresQuery]) -> Void)?
@@ -94,8 +93,7 @@ public final class PostgresWriter: ResultWriter {
   }
 
   private func take(_ logs: [PartitionName: Range<Int64>]) throws(DatabaseError) -> [PartitionName: DatabaseError] {
-    let connection = try connection()
-    let owner = Int64.random(in: 1 ... .max)
+    let (connection, owner) = (try connection(), Int64.random(in: 1 ... .max))
     // A writer that was frozen while it sent its transaction would keep the turn.
     try connection.run(
       """

@@ -76,10 +76,7 @@ final class Rounds {
   func beginFirst() { current = 0 }
 
   /// The following statements run after all others.
-  func beginLast() {
-    current = count
-    count += 1
-  }
+  func beginLast() { (current, count) = (count, count + 1) }
 
   /// Returns all statements in their order, and begins the next batch.
   func take() -> [PostgresQuery] {

@@ -133,8 +133,7 @@ final class SearchFile: SearchTables {
 extension FileRows {
   func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
     let match = search.phrases.map { "\"\($0.terms)\"" + ($0.isOpen ? " *" : "") }.joined(separator: " ")
-    let before = before ?? .first
-    let bits = SearchFile.placeBits
+    let (before, bits) = (before ?? .first, SearchFile.placeBits)
     let (source, place) =
       match.isEmpty
       ? ("doc_row WHERE", "place")

@@ -18,25 +18,20 @@ public struct UserID: Hashable, Comparable, Sendable, CustomStringConvertible, E
   /// Empty for a number.
   public let name: String
 
-  public init(number: Int64) {
-    self.number = number
-    name = ""
-  }
+  public init(number: Int64) { (self.number, name) = (number, "") }
   public init(integerLiteral number: Int64) { self.init(number: number) }
 
   /// Nil if the text is no id. `.` and `..` are none, because they cannot be parts of an address.
   public init?(_ text: UnsafeBufferPointer<UInt8>) {
     if let number = Self.number(text) {
       guard number > 0 else { return nil }
-      self.number = number
-      name = ""
+      (self.number, name) = (number, "")
       return
     }
     guard (1...Self.maximumBytes).contains(text.count), !text.contains(where: { $0 < 0x20 || $0 == 0x7f }),
       case let name = String(decoding: text, as: UTF8.self), name.utf8.elementsEqual(text), name != ".", name != ".."
     else { return nil }
-    number = 0
-    self.name = name
+    (number, self.name) = (0, name)
   }
 
   public init?(_ text: [UInt8]) {

@@ -64,8 +64,7 @@ enum EraseCommand {
     }
     var options = try EraserOptions(
       arguments, servers: servers, results: results, dataDirectory: arguments[SharedOptions.dataDirectory])
-    options.isImmediate = arguments[now]
-    options.periods.forDisks = Int64(arguments[timeout] * 1000)
+    (options.isImmediate, options.periods.forDisks) = (arguments[now], Int64(arguments[timeout] * 1000))
     let report = try await run(options)
     Terminal.print(arguments[SharedOptions.output] == "json" ? json(report).text() : text(report, arguments))
     return .success
@@ -75,8 +74,7 @@ enum EraseCommand {
     let stop = Signals.terminationFlag()
     do {
       return try await WorkerThread.run {
-        var line = ProgressLine()
-        var printed = (text: "", at: ContinuousClock.now)
+        var (line, printed) = (ProgressLine(), (text: "", at: ContinuousClock.now))
         defer { line.clear() }
         let eraser = Eraser(options) { stop.isRaised }
         return try eraser.run { text in
@@ -114,8 +112,7 @@ enum EraseCommand {
   }
 
   private static func json(_ report: Eraser.Report) -> JSON {
-    var erased = Int64?.none
-    var due = Int64?.none
+    var (erased, due) = (Int64?.none, Int64?.none)
     switch report.outcome {
     case .erased(let until): erased = until
     case .waiting(let until): due = report.isStandby ? nil : until

@@ -37,8 +37,7 @@ enum Repartition {
     ]
   ) { arguments in
     _ = try SharedOptions.results(arguments)
-    let prefix = arguments[prefix]
-    let servers = try SharedOptions.servers(arguments)
+    let (prefix, servers) = (arguments[prefix], try SharedOptions.servers(arguments))
     guard TopicPrefix.isValid(prefix) else { throw UsageError("--to-prefix \(TopicPrefix.rule)", path: arguments.path) }
     guard prefix != TopicPrefix.ofThisProcess else {
       throw UsageError(
@@ -73,8 +72,7 @@ enum Repartition {
   }
 
   private static func follow(_ copies: inout [TopicCopy], once: Bool, caughtUp: () -> Void) async throws {
-    var line = ProgressLine()
-    var printedAt = ContinuousClock.now
+    var (line, printedAt) = (ProgressLine(), ContinuousClock.now)
     defer { line.clear() }
     var isAnnounced = false
     func show(_ text: String) {

@@ -27,8 +27,7 @@ enum TransactionsCommand {
     ]
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
-    let patience = SharedOptions.patience(arguments)
-    let place = SharedOptions.place(arguments)
+    let (patience, place) = (SharedOptions.patience(arguments), SharedOptions.place(arguments))
     let known = try await admin.transactions(timeout: patience) {
       Terminal.printError("broker \($0) did not answer, so its transactions are missing in this list: \($1)")
     }.filter { $0.isOpen || !arguments[onlyOpen] }

@@ -11,8 +11,7 @@ extension RecordBatch {
     guard batch.count >= linkedBlocksPrefix, let start = batch.baseAddress else { return false }
     let header = RecordBatchHeader.read(at: start)
     guard header.codec == .lz4, header.totalSize >= linkedBlocksPrefix else { return false }
-    let independentBlocks: UInt8 = 0x20
-    let dictionary: UInt8 = 0x01
+    let (independentBlocks, dictionary): (UInt8, UInt8) = (0x20, 0x01)
     return batch[linkedBlocksPrefix - 1] & (independentBlocks | dictionary) != independentBlocks
   }
 

@@ -60,8 +60,7 @@ public struct GroupSettingLimits: Sendable, Equatable {
 
   /// The error if a group must not have these settings.
   public func conflict(in own: [String: String]) -> String? {
-    let interval = GroupSettings.heartbeatIntervalMs
-    let timeout = GroupSettings.sessionTimeoutMs
+    let (interval, timeout) = (GroupSettings.heartbeatIntervalMs, GroupSettings.sessionTimeoutMs)
     for setting in [interval, timeout] {
       guard let range = ranges[setting.name], let value = own[setting.name].flatMap(setting.usable)?.number,
         !range.contains(value)

@@ -60,8 +60,7 @@ package struct MirrorDefinition: Equatable, Sendable {
   package init?(_ name: String, in settings: [String: String]) {
     func value(_ field: Field) -> String { settings[Self.key(name, field)] ?? "" }
     func list(_ field: Field) -> [String] {
-      var items = SettingValue.items(value(field))
-      var part = 1
+      var (items, part) = (SettingValue.items(value(field)), 1)
       while let size = field.itemsPerSetting, items.count == part * size {
         items += SettingValue.items(settings[Self.key(name, field, part: part)] ?? "")
         part += 1
@@ -69,20 +68,10 @@ package struct MirrorDefinition: Equatable, Sendable {
       return items
     }
     guard let state = MirrorState(rawValue: value(.state)) else { return nil }
-    self.name = name
-    self.state = state
-    servers = value(.servers)
-    source = value(.source)
-    login = value(.login)
-    topics = list(.topics)
-    excluded = list(.exclude)
-    groups = list(.groups)
-    rights = list(.rights)
-    users = list(.users)
-    brokers = list(.brokers)
-    completeUntil = Int64(value(.complete))
-    stale = list(.stale)
-    stops = list(.stops)
+    (self.name, self.state, servers, source, login) = (name, state, value(.servers), value(.source), value(.login))
+    (topics, excluded, groups) = (list(.topics), list(.exclude), list(.groups))
+    (rights, users, brokers) = (list(.rights), list(.users), list(.brokers))
+    (completeUntil, stale, stops) = (Int64(value(.complete)), list(.stale), list(.stops))
   }
 
   /// Sorted by name.

@@ -34,10 +34,7 @@ package struct MirrorMark: Equatable, Sendable, CustomStringConvertible {
   package var cuts: [PartitionID: Cut] = [:]
 
   package init(_ role: Role, mirror: String, source: TopicID = .zero, epoch: LeaderEpoch = .zero) {
-    self.role = role
-    self.mirror = mirror
-    self.source = source
-    self.epoch = epoch
+    (self.role, self.mirror, self.source, self.epoch) = (role, mirror, source, epoch)
   }
 
   /// The epoch for a copy of a topic whose leaders have at most `highest`.

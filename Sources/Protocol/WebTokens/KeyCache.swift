@@ -43,19 +43,12 @@ public struct KeyCache: Sendable {
   /// Returns a message for the operator when trouble begins or ends, and when the last key goes.
   public mutating func apply(_ reading: Reading, at now: Double) -> String? {
     let before = self
-    readAt = now
-    isUrgent = false
+    (readAt, isUrgent) = (now, false)
     var trouble: String?
     switch reading {
-    case .keys(let new):
-      keys = new
-      trouble = new.isEmpty ? "it has no keys" : nil
-    case .unusable(let reason), .gone(let reason):
-      keys = []
-      trouble = reason
-    case .wrong(let reason), .away(let reason):
-      isUrgent = keys.isEmpty
-      trouble = reason
+    case .keys(let new): (keys, trouble) = (new, new.isEmpty ? "it has no keys" : nil)
+    case .unusable(let reason), .gone(let reason): (keys, trouble) = ([], reason)
+    case .wrong(let reason), .away(let reason): (isUrgent, trouble) = (keys.isEmpty, reason)
     }
     hasTrouble = trouble != nil
     guard let trouble else { return before.hasTrouble ? "its keys are in use" : nil }

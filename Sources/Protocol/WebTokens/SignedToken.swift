@@ -15,14 +15,11 @@ struct SignedToken {
     else { throw .format }
     let header = try Self.object(head)
     guard header["crit"] == nil else { throw .format }
-    let fitting = keys.filter { $0.fits(header) }
-    let algorithm = header["alg"]?.string ?? ""
+    let (fitting, algorithm) = (keys.filter { $0.fits(header) }, header["alg"]?.string ?? "")
     guard !fitting.isEmpty else { throw .algorithm }
     let signed = Array("\(parts[0]).\(parts[1])".utf8)
     guard fitting.contains(where: { $0.isValid(signature, of: signed, by: algorithm) }) else { throw .signature }
-    self.header = header
-    self.payload = payload
-    claims = try Self.object(payload)
+    (self.header, self.payload, claims) = (header, payload, try Self.object(payload))
   }
 
   /// Parsers disagree on which of two members with one name counts, so such a token has no certain meaning.

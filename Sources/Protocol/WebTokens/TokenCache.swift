@@ -42,9 +42,7 @@ public struct TokenCache: Sendable {
     let before = trouble
     switch outcome {
     case .success(let new):
-      token = new
-      trouble = nil
-      pause = Self.shortestPause
+      (token, trouble, pause) = (new, nil, Self.shortestPause)
       let isRepeated = isRefused && now - arrived < 2 * Self.longestPauseAfterRefusal
       pauseAfterRefusal = isRepeated ? min(pauseAfterRefusal * 2, Self.longestPauseAfterRefusal) : 1
       arrived = now
@@ -53,9 +51,7 @@ public struct TokenCache: Sendable {
       due = now + min(longestUse, max(Self.shortestPause, (new.expires - now) * 0.6))
       return before == nil ? nil : "it gives tokens again"
     case .failure(let new):
-      trouble = new
-      due = now + pause
-      pause = min(pause * 2, Self.longestPause)
+      (trouble, due, pause) = (new, now + pause, min(pause * 2, Self.longestPause))
       return before?.mayPass == new.mayPass ? nil : new.description
     }
   }

@@ -30,8 +30,7 @@ public struct TokenSource: Equatable, Sendable {
       (properties[name] ?? options[option] ?? "").trimmedAsInJava
     }
     url = value(Self.urlName)
-    id = value(Self.idName, or: "clientId")
-    secret = value(Self.secretName, or: "clientSecret")
+    (id, secret) = (value(Self.idName, or: "clientId"), value(Self.secretName, or: "clientSecret"))
     scope = value(Self.scopeName, or: "scope")
     encodesHeader = value(Self.encodingName).lowercased() == "true"
     audience = options[Self.audienceOption] ?? ""

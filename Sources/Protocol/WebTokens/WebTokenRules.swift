@@ -38,9 +38,7 @@ public struct WebTokenRules: Sendable {
   /// `now`: Unix seconds.
   public func user(of token: String, keys: [LoginKey], now: Double) throws(Fault) -> String {
     let signed = try SignedToken(token, keys: keys)
-    let header = signed.header
-    let claims = signed.claims
-    let payload = signed.payload
+    let (header, claims, payload) = (signed.header, signed.claims, signed.payload)
     guard claims["iss"]?.string == issuer else { throw .issuer }
     guard Self.audiences(in: claims).contains(where: audiences.contains) else { throw .audience }
     guard Self.isLogin(header, claims) else { throw .purpose }

@@ -65,13 +65,9 @@ package struct MirrorStatus: Sendable {
     func known(_ time: Int64) -> Int64? { time < 0 ? nil : time }
     func most(_ value: (MirrorReport) -> Int64) -> Int64 { reports.map(value).max() ?? -1 }
     let states = Set(reports.map(\.state))
-    name = reports[0].name
-    servers = reports[0].servers
-    state = states.count == 1 ? reports[0].state : ""
-    topicCount = Int(most { Int64($0.topicCount) })
-    partitionCount = Int(most { Int64($0.partitionCount) })
-    groupCount = reports.reduce(0) { $0 + Int($1.groupCount) }
-    rightCount = Int(most { Int64($0.rightCount) })
+    (name, servers, state) = (reports[0].name, reports[0].servers, states.count == 1 ? reports[0].state : "")
+    (topicCount, partitionCount) = (Int(most { Int64($0.topicCount) }), Int(most { Int64($0.partitionCount) }))
+    (groupCount, rightCount) = (reports.reduce(0) { $0 + Int($1.groupCount) }, Int(most { Int64($0.rightCount) }))
     localGroups = Set(reports.flatMap(\.localGroups)).sorted()
 
     // For a moment, two brokers may both believe that they lead a partition.
@@ -84,8 +80,7 @@ package struct MirrorStatus: Sendable {
     // Topics are compared only once a second, which is no lag of the records.
     let current = askedAt.subtracting(clamping: topicsAt) > Self.silence ? min(limit, topicsAt) : limit
     let caughtUp = max(complete, living.reduce(current) { min($0, moment($1.caughtUpAge)) })
-    completeUntil = known(complete)
-    topicsCopiedAt = known(topicsAt)
+    (completeUntil, topicsCopiedAt) = (known(complete), known(topicsAt))
 
     let coordinators = reports.filter { $0.groupShards > 0 }
     let shards = coordinators.reduce(0) { $0 + Int64($1.groupShards) }

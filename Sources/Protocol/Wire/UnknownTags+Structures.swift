@@ -16,8 +16,7 @@ extension UnknownTags {
     set {
       var kept = fields.filter { $0.tag != tag }
       if !newValue.isEmpty {
-        var list = newValue
-        var writer = Coder(writing: [], version: 0, flexible: true)
+        var (list, writer) = (newValue, Coder(writing: [], version: 0, flexible: true))
         do throws(DecodeError) { try writer.structures(&list) } catch {
           invariant(false, "cannot write the tagged field \(tag): \(error)")
         }

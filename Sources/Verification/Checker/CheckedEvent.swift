@@ -89,19 +89,12 @@ struct CheckedEvent {
 
   /// It has no user, and only counts.
   init(offset: Int64, erased was: String, id: String) {
-    self.offset = offset
-    arrival = 0
-    type = "erased"
-    self.id = id
-    self.was = was
+    (self.offset, arrival, type, self.id, self.was) = (offset, 0, "erased", id, was)
   }
 
   /// Nil if a field is missing or does not match the catalogue.
   init?(offset: Int64, arrival: Int64, type: String, id: String, _ fields: [String: Expected.Value]) {
-    self.offset = offset
-    self.arrival = arrival
-    self.type = type
-    self.id = id
+    (self.offset, self.arrival, self.type, self.id) = (offset, arrival, type, id)
     guard let need = Self.needs[type] else { return nil }
     if need.fields.contains("text"), case .json(let json) = fields["attachments"] { attachments = json }
     for field in need.fields { guard take(field, fields[field]) else { return nil } }
@@ -129,8 +122,7 @@ struct CheckedEvent {
       guard bytes.dropLast(36).last == UInt8(ascii: "-"), let author = CheckedUser(bytes.dropLast(37)),
         let id = Self.digits(String(decoding: bytes.suffix(36), as: UTF8.self))
       else { return false }
-      about = author.digits + id
-      other = author
+      (about, other) = (author.digits + id, author)
       return true
     case ("repliers", .text(let name)):
       repliers = name
@@ -153,10 +145,7 @@ struct CheckedEvent {
       let given = ["post_id", "target_id"].filter { fields[$0] != nil }
       guard given.count == 1, take(given[0], fields[given[0]]) else { return false }
     }
-    if ["take_down", "restore", "suspend", "unsuspend", "dismiss"].contains(type) {
-      moderator = user
-      user = other
-    }
+    if ["take_down", "restore", "suspend", "unsuspend", "dismiss"].contains(type) { (moderator, user) = (user, other) }
     if type == "mark_read", let value = fields["until"] {
       guard case .json(let digits) = value, let number = Int64(digits), (0...time + 600_000).contains(number) else {
         return false

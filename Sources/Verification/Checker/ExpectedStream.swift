@@ -18,8 +18,7 @@ public struct ExpectedStream {
     guard let event = answers.logs.lazy.flatMap({ $0.events + $0.lateDecisions }).first(where: { $0.id == id }) else {
       return "\(id) is no event"
     }
-    let duty = duty(event, answers)
-    let name = "the \(event.type) \(id) of \(event.user)"
+    let (duty, name) = (duty(event, answers), "the \(event.type) \(id) of \(event.user)")
     guard let sent else { return duty == .must && !hasGap ? "\(name) is missing" : nil }
     if duty == .mustNot { return "\(name) was sent" }
     if sent["reason"] != nil || event.moderator != nil && sent["user_id"] != nil { return "\(name) tells who and why" }

@@ -141,8 +141,7 @@ struct Crowd {
     case 4: time = event.id.milliseconds - 3_600_000
     case 5:
       event.id = EventID(milliseconds: now - 8 * 86_400_000, using: &random)
-      value = event.json
-      partition = Self.partition(event)
+      (value, partition) = (event.json, Self.partition(event))
     case 6: replace("\"type\":\"\(event.type.rawValue)\"", with: #""type":"post","visibility":"private""#)
     default:
       // An event of a newer version.

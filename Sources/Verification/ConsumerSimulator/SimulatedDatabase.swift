@@ -25,8 +25,7 @@ final class SimulatedDatabase: SimulatedStore {
 
   var isReplaced: Bool {
     guard let newest = try? store.generations(of: sink).last, newest.number != generation.number else { return false }
-    generation = newest
-    standby = []
+    (generation, standby) = (newest, [])
     return true
   }
 
@@ -36,8 +35,7 @@ final class SimulatedDatabase: SimulatedStore {
       guard let steps = fuse else { return }
       queries.insert(
         PostgresQuery("SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(5)"), at: steps % (queries.count + 1))
-      fuse = nil
-      hasCrashed = true
+      (fuse, hasCrashed) = (nil, true)
     }
     return writer
   }
@@ -65,8 +63,7 @@ final class SimulatedDatabase: SimulatedStore {
   /// The processes survive a failover, and do not notice it.
   func crash(losesCommits: Bool, endProcesses: () -> Void) throws {
     if hasCrashed || !losesCommits { endProcesses() }
-    fuse = nil
-    hasCrashed = false
+    (fuse, hasCrashed) = (nil, false)
     guard losesCommits else { return }
     try connection.commit(
       standby.flatMap { table, rows in

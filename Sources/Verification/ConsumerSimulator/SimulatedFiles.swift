@@ -71,8 +71,7 @@ final class SimulatedFiles: SimulatedStore {
   /// The files return to the snapshot, or stay as they are if there is none.
   func crash(losesCommits: Bool, endProcesses: () -> Void) throws {
     let files = snapshot ?? copyFiles()
-    snapshot = nil
-    fuse = nil
+    (snapshot, fuse) = (nil, nil)
     endProcesses()
     try? FileManager.default.removeItem(atPath: directory)
     directory = files

@@ -74,8 +74,7 @@ final class PartitionCheck {
       else { continue }
       if sharesCounts {
         let found = fold.compare(sink.rawValue, contents.tables, clock: contents.clock)
-        result.findings[index].difference = found.difference
-        result.counts[sink] = found.counts
+        (result.findings[index].difference, result.counts[sink]) = (found.difference, found.counts)
       } else {
         result.findings[index].difference = fold.difference(of: sink.rawValue, contents.tables, clock: contents.clock)
       }

@@ -17,17 +17,13 @@ public final class SimulatedBucket: ObjectStore, @unchecked Sendable {
   public var swallows: ((_ key: String) -> Bool)?
   /// Called after each write and deletion, with the object that was there before.
   public var changed: ((_ key: String, _ before: ObjectAnswer?) -> Void)?
-  public private(set) var lostAnswers = 0
-  public private(set) var lateWrites = 0
+  public private(set) var (lostAnswers, lateWrites) = (0, 0)
   private unowned let world: SimulatedWorld
   private var random: RandomSource
 
   private static let noAnswer = ObjectFailure(.unavailable, "the bucket does not answer")
 
-  public init(in world: SimulatedWorld, random: RandomSource) {
-    self.world = world
-    self.random = random
-  }
+  public init(in world: SimulatedWorld, random: RandomSource) { (self.world, self.random) = (world, random) }
 
   public func send(_ request: ObjectRequest, _ done: @escaping @Sendable (Result<ObjectAnswer, ObjectFailure>) -> Void)
   {

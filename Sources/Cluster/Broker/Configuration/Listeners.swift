@@ -51,8 +51,7 @@ struct Listeners: Sendable {
     }
     // Kafka's default is the listener PLAINTEXT. It must not take replication away from a secure one.
     let usual = clients.first { $0.name == "PLAINTEXT" && first.securityProtocol == .plaintext }
-    forClients = clients
-    forControllers = controller
+    (forClients, forControllers) = (clients, controller)
     forBrokers = (clients.isEmpty ? nil : stated.listenerForBrokers(among: clients)) ?? usual ?? first
     advertisedForControllers = named.first { $0.name == controller.name }
     advertised = clients.map { listener in
@@ -161,8 +160,7 @@ extension StatedSettings {
 
   /// Nil if the settings do not name one.
   fileprivate mutating func listenerForBrokers(among clients: [Endpoint]) -> Endpoint? {
-    let byName = Setting.interBrokerListenerName
-    let byProtocol = Setting.securityInterBrokerProtocol
+    let (byName, byProtocol) = (Setting.interBrokerListenerName, Setting.securityInterBrokerProtocol)
     let names = clients.map(\.name).joined(separator: ", ")
     var candidates = clients
     if let name = text(byName) {

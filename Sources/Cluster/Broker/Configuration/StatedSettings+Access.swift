@@ -5,8 +5,7 @@ import Settings
 extension StatedSettings {
   /// Nil if everybody may do everything.
   mutating func authorizer() -> Authorizer? {
-    let setting = Setting.authorizerClassName
-    let standard = AccessControl.standardAuthorizer
+    let (setting, standard) = (Setting.authorizerClassName, AccessControl.standardAuthorizer)
     guard let name = text(setting) else {
       if isStated(.superUsers) {
         warn(.superUsers, "super.users has no effect without \(setting)=\(standard)")

@@ -25,8 +25,7 @@ extension StatedSettings {
   }
 
   mutating func checkLogins(of listener: Endpoint) {
-    let mechanisms = mechanisms(of: listener)
-    let line = name(.saslEnabledMechanisms, of: listener)
+    let (mechanisms, line) = (mechanisms(of: listener), name(.saslEnabledMechanisms, of: listener))
     for mechanism in mechanisms { checkLoginModule(name(.saslJaasConfig, of: listener, for: mechanism)) }
     if mechanisms.contains(.oauthBearer) {
       checkTokens(of: listener)
@@ -50,8 +49,9 @@ extension StatedSettings {
 
   private mutating func checkLoginModule(_ name: String) {
     guard let line = values[name], !isRefused(line: name) else { return }
-    let module = line.prefix { !$0.isWhitespace }
-    let known = ["Plain", "Scram", "OAuthBearer"].map { "\($0)LoginModule" }
+    let (module, known) = (
+      line.prefix { !$0.isWhitespace }, ["Plain", "Scram", "OAuthBearer"].map { "\($0)LoginModule" }
+    )
     if LoginModule(line) == nil {
       refuse(line: name, "\(name) is not `…LoginModule required name=\"value\" …;`")
     } else if !known.contains(where: { module.hasSuffix($0) }) {
@@ -60,8 +60,7 @@ extension StatedSettings {
   }
 
   private mutating func checkTokens(of listener: Endpoint) {
-    let url = keysURL(of: listener)
-    let line = name(.saslOAuthBearerJWKSEndpointURL, of: listener, for: .oauthBearer)
+    let (url, line) = (keysURL(of: listener), name(.saslOAuthBearerJWKSEndpointURL, of: listener, for: .oauthBearer))
     if !url.isProviderURL, !isRefused(line: line) {
       refuse(line: line, "\(line) must begin with https://, http:// or file:")
     } else if url.lowercased().hasPrefix("http://"), !url.isLoopbackURL {

@@ -18,8 +18,7 @@ extension StatedSettings {
   /// Nil after a problem.
   mutating func nodeID() -> BrokerID? {
     if list(.processRoles).isEmpty { refuse(.processRoles, "process.roles must be broker, controller or both") }
-    let node = value(.nodeID)?.number
-    let broker = value(.brokerID)?.number
+    let (node, broker) = (value(.nodeID)?.number, value(.brokerID)?.number)
     if let node, let broker, node != broker {
       refuse(.brokerID, "broker.id=\(broker) differs from node.id=\(node); remove broker.id")
     }
@@ -32,8 +31,7 @@ extension StatedSettings {
     of node: BrokerID?, _ listeners: Listeners?, hostName: () -> String
   ) -> (voters: [QuorumVoter], bootstrapServers: [QuorumVoter]) {
     let name = listeners?.forControllers.name ?? ""
-    var voters = voters(of: node, listener: name)
-    var servers = bootstrapServers()
+    var (voters, servers) = (voters(of: node, listener: name), bootstrapServers())
     let setting = Setting.controllerQuorumVoters
     if voters.isEmpty, servers.isEmpty, !isRefused(.controllerQuorumBootstrapServers) {
       miss(
@@ -138,8 +136,7 @@ extension StatedSettings {
       refuse(.groupMinSessionTimeoutMs, "not be more than", .groupMaxSessionTimeoutMs)
     }
     // Kafka refuses this. A write may wait this long, and then the follower would not count as in sync.
-    let wait = Setting.replicaFetchWaitMaxMs
-    let lag = integer(.replicaLagTimeMaxMs)
+    let (wait, lag) = (Setting.replicaFetchWaitMaxMs, integer(.replicaLagTimeMaxMs))
     if isStated(wait), integer(wait) > lag {
       warn(wait, "\(wait)=\(integer(wait)) is more than replica.lag.time.max.ms; \(lag) is used instead")
       values[wait.name] = "\(lag)"

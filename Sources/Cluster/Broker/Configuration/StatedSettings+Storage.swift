@@ -30,8 +30,7 @@ extension StatedSettings {
     if let retention, !isRefused(retention), integer(retention) == 0 {
       refuse(retention, "\(retention)=0 would delete all records; write -1 to keep them forever, or at least 1")
     }
-    let least = Setting.logCleanerMinCompactionLagMs
-    let most = Setting.logCleanerMaxCompactionLagMs
+    let (least, most) = (Setting.logCleanerMinCompactionLagMs, Setting.logCleanerMaxCompactionLagMs)
     if integer(least) > integer(most) {
       refuse(least, "\(least)=\(integer(least)) must not be more than \(most)=\(integer(most))")
     }

@@ -31,19 +31,17 @@ extension FetchOperation {
       }
       if payload == nil, kind == .incremental, !isNews(answer, to: part) { continue }
       partition?.topicMetrics.counters.fetchRequests += 1
-      part.toldHighWatermark = answer.highWatermark
-      part.toldLogStart = answer.logStartOffset
+      (part.toldHighWatermark, part.toldLogStart) = (answer.highWatermark, answer.logStartOffset)
       part.toldLastStable = answer.lastStableOffset
       if answer.leader.rawValue >= 0, let leader = partition?.knownLeader(for: context.listener.name) {
         rows.add(leader)
       }
       var row = part.lastRow
-      row.errorCode = answer.errorCode
-      row.preferredReadReplica = answer.preferredReplica.rawValue
-      row.divergingEpoch = answer.divergingEpoch.rawValue
-      row.divergingEndOffset = answer.divergingEndOffset.rawValue
-      row.leaderId = answer.leader.rawValue
-      row.leaderEpoch = answer.leaderEpoch.rawValue
+      (row.errorCode, row.preferredReadReplica) = (answer.errorCode, answer.preferredReplica.rawValue)
+      (row.divergingEpoch, row.divergingEndOffset) = (
+        answer.divergingEpoch.rawValue, answer.divergingEndOffset.rawValue
+      )
+      (row.leaderId, row.leaderEpoch) = (answer.leader.rawValue, answer.leaderEpoch.rawValue)
       if let aborted, !aborted.isEmpty { row.abortedTransactions = aborted }
       rows.add(row, payload, of: part)
       // After an error, the client must get the high watermark again.

@@ -38,8 +38,7 @@ struct FetchRows {
     last = part
     guard place == response.topics.count else { return }
     var topic = LeanFetchResponse.Topic()
-    topic.topic = part.key.topic
-    topic.topicId = part.key.topicID
+    (topic.topic, topic.topicId) = (part.key.topic, part.key.topicID)
     if place == 0 { topic.rows.reserveCapacity(expected) }
     response.topics.append(topic)
     payloadsOfTopics.append([])
@@ -49,10 +48,7 @@ struct FetchRows {
   mutating func add(_ leader: KnownLeader) {
     guard !response.nodeEndpoints.contains(where: { $0.nodeId == leader.id.rawValue }) else { return }
     var node = FetchResponse.NodeEndpoint()
-    node.nodeId = leader.id.rawValue
-    node.host = leader.host
-    node.port = Int32(leader.port)
-    node.rack = leader.rack
+    (node.nodeId, node.host, node.port, node.rack) = (leader.id.rawValue, leader.host, Int32(leader.port), leader.rack)
     response.nodeEndpoints.append(node)
   }
 }
@@ -61,10 +57,8 @@ extension FetchedPartition {
   /// A row with the offsets that the client last received.
   var lastRow: LeanFetchResponse.Row {
     var row = LeanFetchResponse.Row()
-    row.partitionIndex = key.partition
-    row.highWatermark = toldHighWatermark
-    row.lastStableOffset = toldLastStable
-    row.logStartOffset = toldLogStart
+    (row.partitionIndex, row.highWatermark) = (key.partition, toldHighWatermark)
+    (row.lastStableOffset, row.logStartOffset) = (toldLastStable, toldLogStart)
     return row
   }
 }

@@ -23,8 +23,7 @@ final class LastFetch {
     guard count >= 16, count <= min(room.left, FetchHandler.manyPartitions), !session.hasImpossibleName else {
       return nil
     }
-    self.session = session
-    self.room = room
+    (self.session, self.room) = (session, room)
     room.left -= count
   }
 

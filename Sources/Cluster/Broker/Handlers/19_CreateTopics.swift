@@ -12,8 +12,7 @@ extension CreateTopicsResponse {
     func row(_ setting: Setting, own: String?) -> CreatableTopicConfigs {
       let found = sources.found(setting, ofTopic: own).first
       var row = CreatableTopicConfigs()
-      row.name = setting.name
-      row.value = found?.value.description
+      (row.name, row.value) = (setting.name, found?.value.description)
       row.configSource = (found?.source ?? .standard).rawValue
       return row
     }

@@ -14,10 +14,7 @@ final class AddPartitionsHandler {
   private let cluster: ClusterView
   private let host: TransactionHost
 
-  init(_ cluster: ClusterView, _ host: TransactionHost) {
-    self.cluster = cluster
-    self.host = host
-  }
+  init(_ cluster: ClusterView, _ host: TransactionHost) { (self.cluster, self.host) = (cluster, host) }
 
   func addPartitionsToTxn(_ context: RequestContext, _ request: AddPartitionsToTxnRequest) {
     guard context.version >= 4 else { return addForProducer(context, request) }
@@ -39,8 +36,7 @@ final class AddPartitionsHandler {
   func add(_ transaction: Transaction, isShared: Bool, _ done: @escaping (Outcome) -> Void) {
     func reply(_ error: (TopicPartition) -> ErrorCode) {
       var outcome = Outcome()
-      outcome.transactionalId = transaction.transactionalId
-      outcome.topicResults = transaction.topics.results(error)
+      (outcome.transactionalId, outcome.topicResults) = (transaction.transactionalId, transaction.topics.results(error))
       done(outcome)
     }
     let partitions = transaction.topics.partitions
@@ -113,8 +109,9 @@ extension [AddPartitionsToTxnRequest.AddPartitionsToTxnTopic] {
       result.name = topic.name
       result.resultsByPartition = topic.partitions.map { index in
         var row = AddPartitionsToTxnResponse.AddPartitionsToTxnPartitionResult()
-        row.partitionIndex = index
-        row.partitionErrorCode = error(TopicPartition(topic.name, PartitionID(index))).rawValue
+        (row.partitionIndex, row.partitionErrorCode) = (
+          index, error(TopicPartition(topic.name, PartitionID(index))).rawValue
+        )
         return row
       }
       return result

@@ -7,10 +7,7 @@ final class TransactionsHandler {
   let host: TransactionHost
   let producerIDs: ProducerIDs
 
-  init(_ host: TransactionHost, _ producerIDs: ProducerIDs) {
-    self.host = host
-    self.producerIDs = producerIDs
-  }
+  init(_ host: TransactionHost, _ producerIDs: ProducerIDs) { (self.host, self.producerIDs) = (host, producerIDs) }
 
   /// EndTxn, versions 0–5. It is answered when the result is replicated, before the markers are written.
   func endTxn(_ context: RequestContext, _ request: EndTxnRequest) {
@@ -20,8 +17,7 @@ final class TransactionsHandler {
       var response = EndTxnResponse()
       response.errorCode = result.errorCode(knowsFencing: context.version >= 2)
       if case .done(let next) = result {
-        response.producerId = next.id.rawValue
-        response.producerEpoch = next.epoch
+        (response.producerId, response.producerEpoch) = (next.id.rawValue, next.epoch)
       }
       context.reply(response)
     }

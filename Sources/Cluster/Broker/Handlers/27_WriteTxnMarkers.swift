@@ -89,8 +89,7 @@ extension WriteTxnMarkersRequest.WritableTxnMarker {
       result.name = topic.name
       result.partitions = topic.partitionIndexes.map { index in
         var row = WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult()
-        row.partitionIndex = index
-        row.errorCode = code.rawValue
+        (row.partitionIndex, row.errorCode) = (index, code.rawValue)
         return row
       }
       return result

@@ -29,8 +29,7 @@ extension TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic {
     self.name = name
     partitions = codes.map { index, code in
       var entry = TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition()
-      entry.partitionIndex = index
-      entry.errorCode = code
+      (entry.partitionIndex, entry.errorCode) = (index, code)
       return entry
     }
   }
@@ -39,17 +38,14 @@ extension TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic {
 extension OffsetCommitRequest {
   fileprivate init(_ request: TxnOffsetCommitRequest) {
     self.init()
-    groupId = request.groupId
-    memberId = request.memberId
-    groupInstanceId = request.groupInstanceId
+    (groupId, memberId, groupInstanceId) = (request.groupId, request.memberId, request.groupInstanceId)
     generationIdOrMemberEpoch = request.generationId
     topics = request.topics.map { topic in
       var own = OffsetCommitRequestTopic()
       own.name = topic.name
       own.partitions = topic.partitions.map { partition in
         var entry = OffsetCommitRequestPartition()
-        entry.partitionIndex = partition.partitionIndex
-        entry.committedOffset = partition.committedOffset
+        (entry.partitionIndex, entry.committedOffset) = (partition.partitionIndex, partition.committedOffset)
         entry.committedLeaderEpoch = partition.committedLeaderEpoch
         entry.committedMetadata = partition.committedMetadata
         return entry

@@ -38,7 +38,7 @@ final class LogsHandler {
       let topics = Set(request.topics?.map(\.topic) ?? [])
       let search = SetAsideSearch(topics: topics, partitions, bucketAddress: store?.address)
       let powerReport = power?.report(partitions.data.cluster)
-      let loginTrouble = refusals?.reason(at: partitions.data.now)
+      let loginTrouble = refusals?.reason(at: partitions.data.turnBegan)
       return context.reply(of: (mirrors.reports, bucketReport)) { mirrors, bucket in
         var response = DescribeLogDirsResponse(mirrors: mirrors)
         response.bucket = bucket

@@ -13,9 +13,7 @@ final class LeaderConnections {
   private var channels: [BrokerID: (epoch: BrokerEpoch, channel: PeerChannel)] = [:]
 
   init(_ data: DataLoop, _ network: BrokerNetwork, _ leaders: LeaderAnswers) {
-    self.data = data
-    self.network = network
-    self.leaders = leaders
+    (self.data, self.network, self.leaders) = (data, network, leaders)
   }
 
   func metadataChanged() {
@@ -42,8 +40,7 @@ final class LeaderConnections {
   private func introduce(on channel: PeerChannel?) {
     guard let channel else { return }
     var request = FetchRequest()
-    request.replicaState.replicaId = data.cluster.nodeID.rawValue
-    request.sessionEpoch = FetchEpoch.final
+    (request.replicaState.replicaId, request.sessionEpoch) = (data.cluster.nodeID.rawValue, FetchEpoch.final)
     channel.send(request, version: 17, timeout: .seconds(10)) { [leaders, peer = channel.peer] result in
       if case .success = result { leaders.connected(to: peer) }
     }

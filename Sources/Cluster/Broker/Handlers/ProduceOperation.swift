@@ -25,8 +25,7 @@ final class ProduceOperation {
   init(_ context: RequestContext, acks: Int16, _ topics: [ProduceRequest.TopicProduceData], _ data: DataLoop) {
     self.context = context
     self.acks = acks
-    self.data = data
-    began = data.turnBegan
+    (self.data, began) = (data, data.turnBegan)
     response.responses = topics.map { topic in
       var row = ProduceResponse.TopicProduceResponse()
       row.name = topic.name

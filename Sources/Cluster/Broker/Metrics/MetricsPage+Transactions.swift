@@ -2,8 +2,7 @@ import BrokerMetrics
 
 extension MetricsPage {
   mutating func writeTransactions(_ data: DataSnapshot) {
-    let prefix = "streamsocial_transactions_"
-    let counts = data.transactions
+    let (prefix, counts) = ("streamsocial_transactions_", data.transactions)
     gauge(prefix + "ids", counts.ids, "Transactional ids that this broker coordinates.")
     gauge(prefix + "open", counts.open, "Their transactions that are ongoing, or whose markers are being written.")
     gauge(

@@ -38,8 +38,7 @@ struct BrokerHandlers {
     _ network: BrokerNetwork, random: RandomSource, secrets: any RandomNumberGenerator
   ) {
     self.leaders = leaders
-    let data = partitions.data
-    let view = data.cluster
+    let (data, view) = (partitions.data, partitions.data.cluster)
     leaderConnections = LeaderConnections(data, network, leaders)
     let automaticTopics = AutomaticTopics(data, controller)
     groupHost = GroupHost(partitions, random: random.stream("groups"))

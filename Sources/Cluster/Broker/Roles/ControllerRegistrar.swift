@@ -18,18 +18,14 @@ final class ControllerRegistrar {
     delays = Delays(client.loop)
     var listener = ControllerRegistrationRequest.Listener()
     let endpoint = configuration.advertisedControllerListener
-    listener.name = endpoint.name
-    listener.host = endpoint.host
-    listener.port = endpoint.port
+    (listener.name, listener.host, listener.port) = (endpoint.name, endpoint.host, endpoint.port)
     listener.securityProtocol = endpoint.securityProtocol.id
-    request.controllerId = configuration.nodeID.rawValue
-    request.incarnationId = incarnation
+    (request.controllerId, request.incarnationId) = (configuration.nodeID.rawValue, incarnation)
     request.listeners = [listener]
     request.features = Feature.all.map { feature in
       var entry = ControllerRegistrationRequest.Feature()
       entry.name = feature.name
-      entry.minSupportedVersion = feature.levels.lowerBound
-      entry.maxSupportedVersion = feature.levels.upperBound
+      (entry.minSupportedVersion, entry.maxSupportedVersion) = (feature.levels.lowerBound, feature.levels.upperBound)
       return entry
     }
   }

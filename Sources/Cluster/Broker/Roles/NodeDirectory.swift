@@ -27,8 +27,7 @@ struct NodeDirectory {
 
   /// The directory must exist and belong to no other node.
   init(_ configuration: BrokerConfiguration, on machine: Machine, random seed: inout RandomSource, log: Logger) throws {
-    let loop = machine.control
-    let path = configuration.logDirectory
+    let (loop, path) = (machine.control, configuration.logDirectory)
     guard !machine.files.exists(Self.removalMark(in: path)) else {
       throw ConfigurationError(
         "the node in \(path) was removed from its cluster. To use this machine again, empty that folder, delete the "
@@ -97,15 +96,9 @@ struct NodeDirectory {
         "epoch=\(newestEpoch) next=\"the metadata is compared with the other voters'\"")
       try stateFile.markIncomplete()
     }
-    self.configuration = configuration
-    self.log = log
-    self.clusterID = clusterID
-    self.cleanEpoch = cleanEpoch
-    self.files = files
-    self.reserve = reserve
-    self.directory = directory
-    self.stateFile = stateFile
-    self.metadataLog = metadataLog
+    (self.configuration, self.log, self.clusterID, self.cleanEpoch) = (configuration, log, clusterID, cleanEpoch)
+    (self.files, self.reserve, self.directory) = (files, reserve, directory)
+    (self.stateFile, self.metadataLog) = (stateFile, metadataLog)
   }
 
   /// The file that a node leaves when it is removed from its cluster. Supervisors look for it, too.

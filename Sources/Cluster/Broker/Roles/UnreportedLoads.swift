@@ -30,8 +30,7 @@ struct UnreportedLoads {
     guard var report = disk else { return nil }
     let next = Array(unreported.prefix(LoadReport.mostReplicas))
     unreported.subtract(next)
-    report.replicas = next.compactMap { all[$0] }
-    report.isComplete = unreported.isEmpty
+    (report.replicas, report.isComplete) = (next.compactMap { all[$0] }, unreported.isEmpty)
     if report.isComplete { disk = nil }
     return report
   }

@@ -30,8 +30,7 @@ final class BrokerCalls<Request: BundledRequest> {
   private static var timeout: TimeSpan { .seconds(5) }
 
   init(_ data: DataLoop, _ network: BrokerNetwork, purpose: String) {
-    self.data = data
-    self.network = network
+    (self.data, self.network) = (data, network)
     name = "broker-\(data.cluster.nodeID)-\(purpose)"
   }
 
@@ -51,16 +50,12 @@ final class BrokerCalls<Request: BundledRequest> {
 
   func close() {
     let open = channels.sorted { $0.key < $1.key }
-    channels = [:]
-    unsent = [:]
+    (channels, unsent) = ([:], [:])
     for (_, known) in open { known.channel.close() }
   }
 
   /// Forgets the calls, because they hold their clients' connections.
-  func release() {
-    channels = [:]
-    unsent = [:]
-  }
+  func release() { (channels, unsent) = ([:], [:]) }
 
   private func sendAll() {
     let all = unsent.sorted { $0.key < $1.key }

@@ -13,9 +13,7 @@ final class MarkerSender {
     var left: Int
 
     init(_ markers: TransactionMarkers, isWanted: @escaping () -> Bool, done: @escaping () -> Void) {
-      self.markers = markers
-      self.isWanted = isWanted
-      self.done = done
+      (self.markers, self.isWanted, self.done) = (markers, isWanted, done)
       left = markers.partitions.count
     }
   }
@@ -27,8 +25,7 @@ final class MarkerSender {
   private(set) var unwritten = 0
 
   init(_ data: DataLoop, _ network: BrokerNetwork, local: MarkersHandler) {
-    self.data = data
-    self.local = local
+    (self.data, self.local) = (data, local)
     calls = BrokerCalls(data, network, purpose: MarkersHandler.purpose)
   }
 
@@ -83,8 +80,7 @@ final class MarkerSender {
   }
 
   private func finish(_ count: Int, of job: Job) {
-    unwritten -= count
-    job.left -= count
+    (unwritten, job.left) = (unwritten - count, job.left - count)
     if count > 0, job.left == 0 { job.done() }
   }
 }
@@ -92,15 +88,12 @@ final class MarkerSender {
 extension WriteTxnMarkersRequest.WritableTxnMarker {
   fileprivate init(_ markers: TransactionMarkers, in partitions: [TopicPartition]) {
     self.init()
-    producerId = markers.producer.id.rawValue
-    producerEpoch = markers.producer.epoch
-    transactionResult = markers.isCommit
-    transactionVersion = markers.raisesEpoch ? 2 : 0
+    (producerId, producerEpoch) = (markers.producer.id.rawValue, markers.producer.epoch)
+    (transactionResult, transactionVersion) = (markers.isCommit, markers.raisesEpoch ? 2 : 0)
     coordinatorEpoch = markers.coordinatorEpoch.rawValue
     topics = partitions.byTopic { name, indexes in
       var topic = WriteTxnMarkersRequest.WritableTxnMarkerTopic()
-      topic.name = name
-      topic.partitionIndexes = indexes
+      (topic.name, topic.partitionIndexes) = (name, indexes)
       return topic
     }
   }

@@ -26,8 +26,7 @@ final class TransactionVerifier {
   private static let patience = TimeSpan.seconds(2)
 
   init(_ data: DataLoop, _ network: BrokerNetwork, local: AddPartitionsHandler) {
-    self.data = data
-    self.local = local
+    (self.data, self.local) = (data, local)
     calls = BrokerCalls(data, network, purpose: "transactions")
   }
 
@@ -49,8 +48,7 @@ final class TransactionVerifier {
     guard !checks.isEmpty else { return done(refused) }
     let answered: BrokerCalls<AddPartitionsToTxnRequest>.Reply = { [weak self] result in
       guard let self else { return }
-      var again = writes
-      var refused = refused
+      var (again, refused) = (writes, refused)
       again.batches = Self.take(result, for: checks, of: writes, refused: &refused).map { ($0.partition, $0.sequence) }
       guard !again.batches.isEmpty, self.data.now < deadline else {
         for batch in again.batches { refused[batch.partition.name] = .coordinatorNotAvailable }
@@ -105,14 +103,11 @@ final class TransactionVerifier {
 extension AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction {
   fileprivate init(_ writes: TransactionVerifier.Writes, _ partitions: [TopicPartition]) {
     self.init()
-    transactionalId = writes.transactionalID
-    verifyOnly = !writes.addsPartitions
-    producerId = writes.producer.id.rawValue
-    producerEpoch = writes.producer.epoch
+    (transactionalId, verifyOnly) = (writes.transactionalID, !writes.addsPartitions)
+    (producerId, producerEpoch) = (writes.producer.id.rawValue, writes.producer.epoch)
     topics = partitions.byTopic { name, indexes in
       var topic = AddPartitionsToTxnRequest.AddPartitionsToTxnTopic()
-      topic.name = name
-      topic.partitions = indexes
+      (topic.name, topic.partitions) = (name, indexes)
       return topic
     }
   }

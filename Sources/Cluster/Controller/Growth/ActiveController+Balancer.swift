@@ -6,12 +6,9 @@ import Wire
 /// When the balancer plans, and how it carries its plan out. The brokers' reports wake it about once a second.
 extension ActiveController {
   /// A broker receives two replicas at a time, or more if they are small.
-  private static let mostMoves = 2
-  private static let mostSmallMoves = 8
-  private static let smallBytes = Int64(8 << 20)
+  private static let (mostMoves, mostSmallMoves, smallBytes) = (2, 8, Int64(8 << 20))
   /// How long the balancer waits for a broker whose id is reserved, and for more brokers after the last one came.
-  private static let patienceForJoiner = TimeSpan.seconds(15)
-  private static let patienceForMore = TimeSpan.seconds(2)
+  private static let (patienceForJoiner, patienceForMore) = (TimeSpan.seconds(15), TimeSpan.seconds(2))
   /// A move is cancelled if its target is down or full for so long.
   private static let patienceForTarget = TimeSpan.seconds(10)
 

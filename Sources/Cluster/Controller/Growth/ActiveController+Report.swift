@@ -128,15 +128,12 @@ extension ActiveController {
     let listener = image.controllers[id]?.listeners.first
     node.isVoter = quorum.voters.contains(id)
     node.isActiveController = quorum.leader == id
-    node.isBroker = broker != nil
-    node.isController = node.isVoter || image.isController(id)
-    node.isLive = isLive(id)
+    (node.isBroker, node.isController, node.isLive) = (
+      broker != nil, node.isVoter || image.isController(id), isLive(id)
+    )
     node.rack = broker?.rack
     node.host = broker?.listeners.first?.host ?? listener?.host ?? ""
-    if node.isController, let listener {
-      node.controllerHost = listener.host
-      node.controllerPort = listener.port
-    }
+    if node.isController, let listener { (node.controllerHost, node.controllerPort) = (listener.host, listener.port) }
     node.incarnation = image.incarnation(of: id) ?? .zero
     node.diskBytes = loads.disks[id]?.total ?? 0
     node.freeBytes = loads.disks[id]?.free ?? 0

@@ -28,8 +28,7 @@ struct BalancePlanner: Sendable {
   private var hasMovedSinceStuck = false
   private var work = 0
 
-  private static let trigger = 0.1
-  private static let aim = 0.03
+  private static let (trigger, aim) = (0.1, 0.03)
   /// A move must be clearly worth it. Otherwise the noise in the traffic would send replicas back and forth.
   private static var margin: Double {
     if flaw("moves need no gain") { return -1 }
@@ -140,10 +139,7 @@ struct BalancePlanner: Sendable {
     }
     guard let worst, abs(worst.excess) >= (hasBegun ? Self.aim : Self.trigger) else {
       // Later moves may have opened a way for those that were stuck.
-      defer {
-        stuck = []
-        hasMovedSinceStuck = false
-      }
+      defer { (stuck, hasMovedSinceStuck) = ([], false) }
       return hasMovedSinceStuck
     }
     let broker = worst.load.x

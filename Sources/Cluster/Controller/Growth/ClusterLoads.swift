@@ -18,10 +18,7 @@ struct ClusterLoads: Sendable {
 
     private static let memory = 300.0
 
-    init(at now: Instant) {
-      first = now
-      last = now
-    }
+    init(at now: Instant) { (first, last) = (now, now) }
 
     /// Bytes a second over the last minutes, or since the first report. Plans use it, because a burst is over before
     /// its replicas have moved. It is kept here, because a replica that has just moved knows nothing of the past.

@@ -22,18 +22,15 @@ enum ConsumerChange: Sendable, Equatable {
       Self.record(
         ConsumerGroupTargetAssignmentMemberKey(), partitions.map(ConsumerGroupTargetAssignmentMemberValue.init)
       ) {
-        $0.groupId = group
-        $0.memberId = member
+        ($0.groupId, $0.memberId) = (group, member)
       }
     case .progress(let member, let progress):
       Self.record(ConsumerGroupCurrentMemberAssignmentKey(), progress?.stored) {
-        $0.groupId = group
-        $0.memberId = member
+        ($0.groupId, $0.memberId) = (group, member)
       }
     case .matches(let expression, let value):
       Self.record(ConsumerGroupRegularExpressionKey(), value) {
-        $0.groupId = group
-        $0.regularExpression = expression
+        ($0.groupId, $0.regularExpression) = (group, expression)
       }
     case .noTopicList:
       Self.record(ConsumerGroupPartitionMetadataKey(), ConsumerGroupPartitionMetadataValue?.none) { $0.groupId = group }

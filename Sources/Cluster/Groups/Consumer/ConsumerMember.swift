@@ -62,10 +62,7 @@ extension ConsumerMember.Progress {
     }
     next.state = .stable
     next.revoking = [:]
-    if epoch != targetEpoch {
-      next.previousEpoch = epoch
-      next.epoch = targetEpoch
-    }
+    if epoch != targetEpoch { (next.previousEpoch, next.epoch) = (epoch, targetEpoch) }
     for partition in target where assigned[partition] == nil {
       var isUnreleased = revoking[partition] == nil && isOwned(partition)
       if flaw("a partition is assigned before its owner releases it") { isUnreleased = false }

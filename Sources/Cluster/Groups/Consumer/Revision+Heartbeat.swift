@@ -64,9 +64,9 @@ extension Revision {
   private mutating func leave(_ id: String, _ member: ConsumerMember, isComingBack: Bool) {
     guard isComingBack else { return remove(id) }
     var away = member.progress
-    away.epoch = ConsumerMember.Progress.awayEpoch
-    away.assigned = away.assigned.mapValues { _ in 0 }
-    away.revoking = [:]
+    (away.epoch, away.assigned, away.revoking) = (
+      ConsumerMember.Progress.awayEpoch, away.assigned.mapValues { _ in 0 }, [:]
+    )
     away.state = .stable
     write(.progress(member: id, away))
   }

@@ -23,8 +23,7 @@ extension HostedPartition {
 
   private func setCopying(_ isCopying: Bool) {
     guard move.isCopying != isCopying else { return }
-    move.isCopying = isCopying
-    move.leaderEnd = nil
+    (move.isCopying, move.leaderEnd) = (isCopying, nil)
     if let follows { parts.fetchers.follow(follows, self) }
   }
 

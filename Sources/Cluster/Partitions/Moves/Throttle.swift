@@ -15,10 +15,7 @@ struct Throttle {
   /// When to ask again. Nil if a transfer may begin now. The rate may change, so this is never far away.
   mutating func closedUntil(at now: Instant) -> Instant? {
     let seconds = Double(max(0, (now - paidUntil).nanoseconds)) / 1e9
-    if seconds > 0 {
-      owed = max(-min(bytesPerSecond / 10, 1e9), owed - seconds * bytesPerSecond)
-      paidUntil = now
-    }
+    if seconds > 0 { (owed, paidUntil) = (max(-min(bytesPerSecond / 10, 1e9), owed - seconds * bytesPerSecond), now) }
     guard owed > 0, !flaw("moves are not throttled") else { return nil }
     return now + .microseconds(Int64(min(0.25, owed / bytesPerSecond) * 1e6) + 100)
   }

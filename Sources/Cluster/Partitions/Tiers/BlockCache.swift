@@ -94,9 +94,7 @@ final class BlockCache {
     reading read: @escaping @Sendable (ObjectAnswer) throws(ObjectFailure) -> Content
   ) {
     let entry = Entry(bytes: max(Self.leastBytes, range.count))
-    entries[key] = entry
-    bytes += entry.bytes
-    downloads += 1
+    (entries[key], bytes, downloads) = (entry, bytes + entry.bytes, downloads + 1)
     bucket.downloads.charge(range.count)
     bucket.send(.get(object, range: range), reading: read) { [self] result in
       downloads -= 1

@@ -42,13 +42,9 @@ package struct JoiningNode {
     }
     try LocalFiles.makeDirectory(directory)
     if let end = settingsFile.lastIndex(of: "/") { try LocalFiles.makeDirectory(String(settingsFile[...end])) }
-    settings.directory = try LocalFiles.absolute(directory)
-    settings.clusterID = clusterID ?? ""
-    settings.roles = roles
-    settings.rack = rack
-    settings.firstPort = firstPort
-    settings.overrides = overrides
-    settings.files = files
+    (settings.directory, settings.clusterID) = (try LocalFiles.absolute(directory), clusterID ?? "")
+    (settings.roles, settings.rack, settings.firstPort) = (roles, rack, firstPort)
+    (settings.overrides, settings.files) = (overrides, files)
     settings.administrator = ClientSecurity.ofThisProcess.credentials
     let controllers = report.nodes.filter { $0.controllerPort > 0 }
     settings.controllers = report.controllerAddresses
@@ -109,8 +105,7 @@ package struct JoiningNode {
   /// Writes the present controllers into the settings of a node that has joined before, so that it finds them even with
   /// an empty disk. Does nothing if the cluster does not answer, because it may be waiting for this node.
   package func refreshControllers() async {
-    let admin = NodeAdmin(servers: servers, patience: .seconds(2))
-    let name = "controller.quorum.bootstrap.servers"
+    let (admin, name) = (NodeAdmin(servers: servers, patience: .seconds(2)), "controller.quorum.bootstrap.servers")
     guard let text = LocalFiles.read(settingsFile), let addresses = try? await admin.report().controllerAddresses,
       let state = try? await admin.call({ broker throws(BrokerError) in try await broker.clusterState(ofTopics: []) }),
       let own = try? ClusterSecurity.setting("cluster.id", in: settingsFile), own == state.clusterID,
@@ -197,8 +192,7 @@ enum OwnAddress {
     let descriptor = socket(way.ai_family, way.ai_socktype, way.ai_protocol)
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
-    var own = sockaddr_storage()
-    var size = socklen_t(MemoryLayout<sockaddr_storage>.size)
+    var (own, size) = (sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size))
     var text = [CChar](repeating: 0, count: 128)
     let isFound = withUnsafeMutablePointer(to: &own) { storage in
       storage.withMemoryRebound(to: sockaddr.self, capacity: 1) { own in

@@ -6,8 +6,7 @@ import WireQuestions
 /// controller a pass over all partitions. So it asks at once only when the nodes change.
 actor GrowthWatch {
   /// The time between two questions while partitions change, and otherwise. Milliseconds.
-  static let busyInterval: Int64 = 1_900
-  static let quietInterval: Int64 = 4_900
+  static let (busyInterval, quietInterval): (Int64, Int64) = (1_900, 4_900)
   /// Older moves count as unknown. Milliseconds.
   static let movesAge: Int64 = 10_000
 
@@ -53,8 +52,7 @@ actor GrowthWatch {
       }
     }
     let isFirst = listed == nil
-    listed = (observation.at, moves)
-    report = response.report
+    (listed, report) = ((observation.at, moves), response.report)
     memory.note(listed: moves)
     let left = (report?.nodes ?? []).filter { $0.isLeaving && $0.replicas == 0 }.map(\.id)
     return isFirst && memory.lacksReplicas || !left.isEmpty && !metadata.replicaHolders.isDisjoint(with: left)
@@ -63,8 +61,7 @@ actor GrowthWatch {
   /// Adds the nodes and the moves to an observation that has everything else.
   func complete(_ observation: ClusterObservation) -> ClusterObservation {
     var observation = observation
-    observation.report = report
-    observation.added = memory.added
+    (observation.report, observation.added) = (report, memory.added)
     if let listed, observation.at - listed.at <= Self.movesAge { observation.moves = listed.moves }
     roster.leaveOutsidersOut(of: &observation)
     return observation

@@ -26,8 +26,7 @@ extension ClusterHealth {
   }
 
   private mutating func controllerNodes(_ observation: ClusterObservation) -> [ControllerNodeView] {
-    let at = observation.at
-    let voters = knownVoters ?? []
+    let (at, voters) = (observation.at, knownVoters ?? [])
     let nodes = (observation.report?.nodes ?? []).filter { $0.isOnlyController && !$0.isLeaving }
     let ids = Set(voters).union(nodes.map(\.id)).subtracting(brokers.keys)
     controllersSeenAt = controllersSeenAt.filter { ids.contains($0.key) }

@@ -29,16 +29,13 @@ struct HeldReaders: Sendable {
           views[place].partitions += 1
           // Users know their own topics, not that of the groups' offsets.
           if views[place].topic.hasPrefix("__") {
-            views[place].topic = view.topic
-            views[place].partition = view.partition
+            (views[place].topic, views[place].partition) = (view.topic, view.partition)
             views[place].firstOffset = view.firstOffset
           }
           continue
         }
         places[known.id] = views.count
-        view.id = known.id
-        view.state = known.state
-        view.since = known.startedAt ?? view.since
+        (view.id, view.state, view.since) = (known.id, known.state, known.startedAt ?? view.since)
         if known.isOngoing { view.timesOutAt = view.since.adding(clamping: Int64(known.timeoutMilliseconds)) }
       }
       views.append(view)

@@ -13,9 +13,7 @@ actor PlatformCollector {
     var own: PlatformObservation.GatewayProcess?
     if let ask = options.platform {
       switch await supervisor.value(by: deadline, ask) ?? nil {
-      case .running(let gateway, let consumers)?:
-        own = gateway
-        observation.localConsumers = consumers
+      case .running(let gateway, let consumers)?: (own, observation.localConsumers) = (gateway, consumers)
       case .crashed?: observation.gateways = [GatewayReport(down: nil, "ended with its supervisor")]
       case nil: break
       }

@@ -13,10 +13,7 @@ struct DatabaseWatch: Sendable {
   /// The consumer group whose results readers get.
   private(set) var groups: [Sink: String] = [:]
 
-  init(_ store: PostgresStore, name: String) {
-    self.store = store
-    self.name = name
-  }
+  init(_ store: PostgresStore, name: String) { (self.store, self.name) = (store, name) }
 
   var isReadable: Bool { hasTimeline && !store.pool.roles.allSatisfy { if case .away = $0 { true } else { false } } }
 

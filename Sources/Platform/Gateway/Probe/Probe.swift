@@ -101,9 +101,7 @@ final class Probe {
   private func readResults() {
     guard !isReading else { return }
     isReading = true
-    let reader = reader
-    let database = database
-    let totals = asides.totals
+    let (reader, database, totals) = (reader, database, asides.totals)
     loop.offload {
       let readings = Sink.allCases.map { sink in
         let progress = try? reader.progress(of: sink)

@@ -11,10 +11,7 @@ struct OriginalSearch {
   /// Posts of the request itself, for which it need not wait.
   private let own: Set<PostID>
 
-  init(_ references: Set<PostReference>, own: Set<PostID>) {
-    open = references
-    self.own = own
-  }
+  init(_ references: Set<PostReference>, own: Set<PostID>) { (open, self.own) = (references, own) }
 
   /// `posts` is nil if the look-up has failed. `isComplete` tells whether the results had all that an author wrote
   /// before the request.

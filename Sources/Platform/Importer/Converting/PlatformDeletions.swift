@@ -4,8 +4,7 @@ import Social
 struct PlatformDeletions {
   private let file: LedgerFile
   /// Most imports meet none, and then need no look-ups.
-  private var hasAccounts = false
-  private var hasPosts = false
+  private var (hasAccounts, hasPosts) = (false, false)
 
   /// `each` calls its argument with every deletion.
   init(_ file: LedgerFile, each: ((Bond.Target) -> Void) throws -> Void) throws {

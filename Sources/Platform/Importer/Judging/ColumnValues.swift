@@ -115,9 +115,7 @@ struct ColumnValues {
 
   /// For a name that says little: the values that most likely mean public. Nil if the column is harmless.
   private func guess(_ column: FileColumn, _ words: [String], _ type: EventType, rows: Int) -> [String]? {
-    let set = setValues
-    let unset = unset(rows: rows)
-    let isAlwaysSet = filled - falses >= rows
+    let (set, unset, isAlwaysSet) = (setValues, unset(rows: rows), filled - falses >= rows)
     // With `--type`, the column `type` may still tell likes from other reactions, or posts from messages.
     let isOneKind =
       isAlwaysSet && counts.count == 1 || set.allSatisfy { Self.isOrdinary($0) || Draft.type(named: $0) != nil }

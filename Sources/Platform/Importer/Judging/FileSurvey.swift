@@ -27,10 +27,7 @@ struct FileSurvey {
   private(set) var secondUserID: FileColumn?
   private var firstBroken: (line: Int, reason: String)?
 
-  init(_ name: String, _ columns: FileColumns) {
-    self.name = name
-    self.columns = columns
-  }
+  init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
 
   mutating func add(_ row: Row, _ fields: [Field]) {
     guard let type = row.type else {

@@ -3,8 +3,7 @@
 enum Vocabulary {
   /// The words of `isHidden`, `is_hidden` or `Is hidden`, in lower case.
   static func words(in name: some StringProtocol) -> [String] {
-    var spaced = ""
-    var previous: Character = " "
+    var (spaced, previous): (String, Character) = ("", " ")
     for character in name {
       if character.isUppercase, previous.isLowercase { spaced.append(" ") }
       spaced.append(character)

@@ -21,10 +21,7 @@ struct CSVRows: RowSplitter {
   private var firstLineInWindows1252: Int?
   private(set) var evidence = Dialect.Evidence()
 
-  init(_ known: FileColumns, _ layout: Layout) {
-    self.known = known
-    self.layout = layout
-  }
+  init(_ known: FileColumns, _ layout: Layout) { (self.known, self.layout) = (known, layout) }
 
   var notes: [String] {
     firstLineInWindows1252.map { ["line \($0) is the first that is not UTF-8; such lines were read as Windows-1252"] }

@@ -33,10 +33,7 @@ struct JSONRows: RowSplitter {
     var start = 0
     while start < text.count {
       if isSkipping && text[start] != 0x0a || text[start] <= 0x20 || !isByLine && "[],".utf8.contains(text[start]) {
-        if text[start] == 0x0a {
-          line += 1
-          isSkipping = false
-        }
+        if text[start] == 0x0a { (line, isSkipping) = (line + 1, false) }
         start += 1
         continue
       }

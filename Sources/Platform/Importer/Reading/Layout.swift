@@ -82,10 +82,7 @@ private struct Signs {
       if isAfterBackslash, byte != UInt8(ascii: "N") { hasEscape = true }
       if isAfterBackslash, byte != CSVRecord.backslash { hasSingleBackslash = true }
       isAfterBackslash = byte == CSVRecord.backslash && !isAfterBackslash
-      if byte == 0x0a {
-        hasLineFeed = true
-        hasBareLineFeed = hasBareLineFeed || previous != 0x0d
-      }
+      if byte == 0x0a { (hasLineFeed, hasBareLineFeed) = (true, hasBareLineFeed || previous != 0x0d) }
       if previous == 0x0d, !hasLineFeed { beginsWithBareReturn = true }
       if byte == CSVRecord.quote { hasQuote = true }
       if byte > 0x20 { hasContent = true }

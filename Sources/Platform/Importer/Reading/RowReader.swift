@@ -6,10 +6,7 @@ public struct ImportSource {
   /// When the file was last changed, in Unix milliseconds. Without it, the file counts as new.
   package var modified: Int64?
 
-  public init(name: String, read: @escaping (Int) throws -> [UInt8]) {
-    self.name = name
-    self.read = read
-  }
+  public init(name: String, read: @escaping (Int) throws -> [UInt8]) { (self.name, self.read) = (name, read) }
 }
 
 /// One value of a row as the file has it. A missing value is empty.

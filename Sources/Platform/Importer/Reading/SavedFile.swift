@@ -25,10 +25,7 @@ struct SavedFile {
   /// The reader removes what it has used.
   var text: [UInt8] = []
 
-  init(_ source: ImportSource, returns: Returns) {
-    self.source = source
-    self.returns = returns
-  }
+  init(_ source: ImportSource, returns: Returns) { (self.source, self.returns) = (source, returns) }
 
   /// Adds the next piece to `text`.
   mutating func advance() throws {

@@ -23,8 +23,7 @@ struct TimeReader {
   /// Korean, Chinese and Japanese put these before the time.
   private static let halves = ["오전": " am", "오후": " pm", "上午": " am", "下午": " pm", "午前": " am", "午後": " pm"]
   /// Signs that follow the numbers of a date, and of a time.
-  private static let dateSigns = Set("年月日号秒년월일초гà")
-  private static let clockSigns = Set("時时分시분")
+  private static let (dateSigns, clockSigns) = (Set("年月日号秒년월일초гà"), Set("時时分시분"))
   private static let fillers: Set = [
     "mon", "tue", "wed", "thu", "fri", "sat", "sun", "t", "at", "st", "nd", "rd", "th",
   ]
@@ -179,8 +178,7 @@ struct TimeReader {
     var rest = text.utf8[...]
     while let first = rest.first {
       if (48...57).contains(first) {
-        var value: Int64 = 0
-        var digits = 0
+        var (value, digits): (Int64, Int) = (0, 0)
         while let byte = rest.first, (48...57).contains(byte) {
           guard value < .max / 10 - 1 else { throw .unreadable }
           value = value * 10 + Int64(byte - 48)
@@ -206,10 +204,7 @@ struct TimeReader {
     let date = digits == 8 ? value : value / 1_000_000
     var rest = tokens.dropFirst().drop { $0 == .word("t") }
     var clock: Int64? = digits == 14 ? value % 1_000_000 : nil
-    if case .number(let time, digits: 6) = rest.first {
-      clock = time
-      rest = rest.dropFirst()
-    }
+    if case .number(let time, digits: 6) = rest.first { (clock, rest) = (time, rest.dropFirst()) }
     func three(_ number: Int64, first: Int, _ sign: Unicode.Scalar) -> [Token] {
       [
         .number(number / 10_000, digits: first), .sign(UInt8(ascii: sign)), .number(number / 100 % 100, digits: 2),

@@ -7,10 +7,7 @@ package struct SearchDocument {
   package var post: PostID
   package var text: String
 
-  package init(post: PostID, text: String) {
-    self.post = post
-    self.text = text
-  }
+  package init(post: PostID, text: String) { (self.post, self.text) = (post, text) }
   package var time: Int64 { min(post.id.milliseconds, SearchPosition.latestTime) }
   /// Its words, its tags and its author, with spaces between them.
   package var terms: String { Terms.ofPost(text) + " " + Self.term(ofAuthor: post.author) }

@@ -11,10 +11,7 @@ public struct Mention: Hashable, Sendable {
   /// See `Entity.longerNames`.
   fileprivate var longerNames: [String] = []
 
-  public init(_ text: String, at time: Int64 = .max) {
-    self.text = text
-    self.time = time
-  }
+  public init(_ text: String, at time: Int64 = .max) { (self.text, self.time) = (text, time) }
 
   /// `time`: when the name came into its post. Later edits do not change whom it means.
   public init(_ entity: Entity, at time: Int64) {

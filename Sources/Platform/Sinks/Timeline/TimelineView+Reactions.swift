@@ -9,8 +9,7 @@ package struct Tally: Sendable {
   package var comments: Int64 = 0
   package var shares: Int64 = 0
   /// Whether it has any, also hidden ones.
-  fileprivate var isLiked = false
-  fileprivate var isShared = false
+  fileprivate var (isLiked, isShared) = (false, false)
   package var ownLikes: [Reaction] = []
   package var ownShares: [Reaction] = []
 }

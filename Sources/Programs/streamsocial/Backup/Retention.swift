@@ -8,8 +8,7 @@ struct Retention {
   init(_ settings: [String: String]) {
     guard settings["cleanup.policy"]?.contains("delete") == true else { return }
     func limit(_ name: String) -> Int64? { settings[name].flatMap { Int64($0) }.flatMap { $0 < 0 ? nil : $0 } }
-    milliseconds = limit("retention.ms")
-    bytes = limit("retention.bytes")
+    (milliseconds, bytes) = (limit("retention.ms"), limit("retention.bytes"))
   }
 
   func hasExpired(_ timestamp: Int64) -> Bool { milliseconds.map { timestamp < WallClock.milliseconds - $0 } ?? false }

@@ -19,8 +19,7 @@ struct SavedTopic {
     partitions = Int32(clamping: topic.partitions.count)
     // A partition that is being moved has more.
     replicationFactor = Int16(clamping: topic.partitions.map(\.replicas.count).min() ?? 1)
-    settings = [:]
-    defaults = [:]
+    (settings, defaults) = ([:], [:])
     // A mirror's mark and the throttles of a move describe the old topic's place in its cluster.
     for setting in all where !setting.name.hasSuffix("throttled.replicas") {
       if setting.name.hasPrefix("streamsocial."), !setting.isOwn || setting.name != TopicSettings.balance.name {
@@ -71,9 +70,7 @@ struct SavedTopic {
     func damage(_ reason: String) -> ClusterError { ClusterError(.notPossible, "\(path) \(reason)") }
     let source = try InputSource(path)
     var topic: SavedTopic?
-    var seal = Seal()
-    var isSealed = false
-    var number = 0
+    var (seal, isSealed, number) = (Seal(), false, 0)
     var lines = WholeLines()
     while case let chunk = try await source.chunk(), !chunk.isEmpty {
       var records: [RecordFields] = []

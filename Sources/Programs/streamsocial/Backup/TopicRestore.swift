@@ -53,8 +53,7 @@ struct TopicRestore {
     guard PosixFileSystem().isFile(path) else {
       throw ClusterError(.notPossible, "there is no file \(path). A pipe does not work, because the file is read twice")
     }
-    var survey = Survey()
-    var progress = ProgressLine()
+    var (survey, progress) = (Survey(), ProgressLine())
     defer { progress.clear() }
     let saved = try await SavedTopic.read(path) { records in
       for record in records { survey.add(TopicWriter.Record(record)) }

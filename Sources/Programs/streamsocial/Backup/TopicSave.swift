@@ -21,8 +21,7 @@ enum TopicSave {
     options: SharedOptions.connection + [SharedOptions.output.spec],
     examples: [Example("streamsocial topics save posts posts.jsonl", "while clients go on writing")]
   ) { arguments in
-    let name = arguments.positionals[0]
-    let path = arguments.positionals[1]
+    let (name, path) = (arguments.positionals[0], arguments.positionals[1])
     let disk = PosixFileSystem()
     guard !disk.exists(path) else {
       throw ClusterError(.notPossible, "\(path) exists, and may be an older backup. Choose another name, or delete it")
@@ -53,10 +52,7 @@ enum TopicSave {
 
   /// Returns the number of records, and which transactions may not be whole.
   private static func save(_ arguments: Arguments, to file: any StoredFile) async throws -> (Int, String?) {
-    var seal = SavedTopic.Seal()
-    var size = 0
-    var count = 0
-    var progress = ProgressLine()
+    var (seal, size, count, progress) = (SavedTopic.Seal(), 0, 0, ProgressLine())
     defer { progress.clear() }
     func write(_ lines: [String]) throws {
       var bytes: [UInt8] = []

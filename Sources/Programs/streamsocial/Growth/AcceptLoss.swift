@@ -42,13 +42,9 @@ enum AcceptLoss {
 
   /// An unclean election makes the empty replica the leader.
   private static func elect(_ loss: ClusterReport.Loss, _ commands: NodeCommands) async throws {
-    var request = ElectLeadersRequest()
-    var topic = ElectLeadersRequest.TopicPartitions()
-    topic.topic = loss.topic
-    topic.partitions = loss.partitions
-    request.electionType = 1
-    request.topicPartitions = [topic]
-    request.timeoutMs = 10_000
+    var (request, topic) = (ElectLeadersRequest(), ElectLeadersRequest.TopicPartitions())
+    (topic.topic, topic.partitions) = (loss.topic, loss.partitions)
+    (request.electionType, request.topicPartitions, request.timeoutMs) = (1, [topic], 10_000)
     try await commands.admin.call { broker throws(BrokerError) in
       let response = try await broker.send(request)
       try BrokerError.check(response.errorCode, nil)

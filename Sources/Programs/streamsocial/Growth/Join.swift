@@ -75,12 +75,9 @@ enum Join {
     guard ServerAddress.list(node.servers) != nil else {
       throw UsageError("name a broker as HOST:PORT, e.g. kafka-1:9092; got “\(node.servers)”", path: arguments.path)
     }
-    node.roles = LocalNode.Roles(rawValue: arguments[roles]) ?? .broker
-    node.directory = arguments[directory]
+    (node.roles, node.directory) = (LocalNode.Roles(rawValue: arguments[roles]) ?? .broker, arguments[directory])
     node.settingsFile = given(config) ?? "\(node.directory)/server.properties"
-    node.rack = given(rack)
-    node.host = given(host)
-    node.certificate = given(certificate)
+    (node.rack, node.host, node.certificate) = (given(rack), given(host), given(certificate))
     node.id = arguments.has(id) ? Int32(arguments[id]) : nil
     node.firstPort = arguments.has(port) ? arguments[port] : nil
     node.overrides = arguments[property].compactMap { BrokerProperty(parsing: $0) }

@@ -14,8 +14,7 @@ struct NodeCommands {
   static let options = SharedOptions.connection + [SharedOptions.output.spec]
 
   init(_ arguments: Arguments) throws {
-    self.arguments = arguments
-    place = SharedOptions.place(arguments)
+    (self.arguments, place) = (arguments, SharedOptions.place(arguments))
     admin = NodeAdmin(servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
   }
 
@@ -59,8 +58,7 @@ struct NodeCommands {
   func wait(
     atMost limit: Duration? = nil, _ progress: (ClusterReport) async throws -> String?
   ) async throws -> ClusterReport {
-    var line = ProgressLine()
-    var told = ContinuousClock.now
+    var (line, told) = (ProgressLine(), ContinuousClock.now)
     let began = ContinuousClock.now
     defer { line.clear() }
     while true {

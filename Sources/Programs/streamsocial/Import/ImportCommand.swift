@@ -113,8 +113,7 @@ enum ImportCommand {
   }
 
   private static func connect(_ arguments: Arguments, _ report: ImportReport) async throws -> ImportRun {
-    let results = try SharedOptions.results(arguments)
-    let servers = try SharedOptions.servers(arguments)
+    let (results, servers) = (try SharedOptions.results(arguments), try SharedOptions.servers(arguments))
     let counts = try await PlatformTopics.counts(on: servers, creating: true, new: results.newCounts)
     return ImportRun(
       writer: try await TopicWriter(

@@ -47,8 +47,7 @@ final class ImportInput {
   private var failure: ClusterError { ClusterError(.system, "cannot read \(name): \(errorText())") }
 
   private func copy() throws(ClusterError) {
-    let pipe = descriptor
-    let folder = environmentVariable("TMPDIR") ?? "/tmp"
+    let (pipe, folder) = (descriptor, environmentVariable("TMPDIR") ?? "/tmp")
     defer { close(pipe) }
     var cannotCopy: ClusterError {
       ClusterError(.system, "cannot copy \(name) to \(folder): \(errorText()). Set TMPDIR to a folder with room for it")

@@ -85,8 +85,7 @@ final class ImportReport {
   }
 
   private static func inUTC(_ milliseconds: Int64) -> String {
-    var seconds = time_t(milliseconds / 1000)
-    var parts = tm()
+    var (seconds, parts) = (time_t(milliseconds / 1000), tm())
     var text = [CChar](repeating: 0, count: 32)
     gmtime_r(&seconds, &parts)
     strftime(&text, text.count, "%Y-%m-%d %H:%M:%S UTC", &parts)
@@ -103,9 +102,7 @@ final class ImportReport {
         "text": text.json,
       ]
     }
-    let stored = run == nil ? 0 : events
-    let isSearchable = run?.isSearchable ?? false
-    let lack = run?.timelinesLack
+    let (stored, isSearchable, lack) = (run == nil ? 0 : events, run?.isSearchable ?? false, run?.timelinesLack)
     return [
       "stored": stored.json, "types": .object(countsByType.map { ($0, $1.json) }), "searchable": isSearchable.json,
       "timelines_lack": lack.json, "rejected": rejected.json, "hidden": hidden.json, "rejections": .array(rejections),

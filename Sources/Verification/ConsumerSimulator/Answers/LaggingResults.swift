@@ -47,8 +47,7 @@ final class LaggingResults {
   deinit { try? FileManager.default.removeItem(atPath: directory) }
 
   func append(_ value: [UInt8], at time: Int64, to partition: PartitionName) -> LogRecord {
-    let number = Int(partition.partition)
-    let offset = log.end(partition)
+    let (number, offset) = (Int(partition.partition), log.end(partition))
     var expected = checked[number][Int(offset)]
     expected.read(offset: offset, timestamp: time, fields: RecordFields.of(value))
     checked[number].append(expected)

@@ -115,8 +115,7 @@ struct PageCheck {
 
   func compare(_ what: String, _ found: [String], _ wanted: [String]) throws {
     if found == wanted { return }
-    let missing = wanted.filter { !found.contains($0) }
-    let foreign = found.filter { !wanted.contains($0) }
+    let (missing, foreign) = (wanted.filter { !found.contains($0) }, found.filter { !wanted.contains($0) })
     throw Broken(
       promise:
         "C6: \(what), for \(viewer?.description ?? "nobody"): missing \(missing.prefix(2)), unexpected \(foreign.prefix(2))"

@@ -24,9 +24,7 @@ final class SimulatedDevice {
   private var position = StreamPosition(next: Array(repeating: 0, count: numbers.count))
 
   init(_ user: UserID, isHome: Bool, _ results: LaggingResults) {
-    self.user = user
-    self.isHome = isHome
-    self.results = results
+    (self.user, self.isHome, self.results) = (user, isHome, results)
     expected = ExpectedStream(isHome: isHome)
   }
 

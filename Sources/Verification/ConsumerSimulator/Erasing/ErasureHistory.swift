@@ -29,9 +29,7 @@ final class ErasureHistory {
 
   init(_ world: ErasureWorld, seed: UInt64) {
     self.world = world
-    random = RandomSource(seed: seed).stream("erasure")
-    crowd = Crowd(seed: seed)
-    logs = SimulatedLogs(seed: seed)
+    (random, crowd, logs) = (RandomSource(seed: seed).stream("erasure"), Crowd(seed: seed), SimulatedLogs(seed: seed))
     sinks = world.sink == .timeline ? [.timeline] : [.timeline, world.sink]
     results = HistoryResults(sinks, logs)
   }
@@ -142,8 +140,7 @@ final class ErasureHistory {
     defer { runningErasers -= 1 }
     now += 30_000
     var periods = ErasurePass.Periods(within: 23 * 60_000)
-    periods.forReaders = 1000
-    periods.forDisks = 1000
+    (periods.forReaders, periods.forDisks) = (1000, 1000)
     var pass = ErasurePass(SimulatedSite(self, killedAfter: fuse), counts: MemoryLog.counts, periods: periods)
     do {
       let outcome = try pass.advance(anew: !hasFaults || fuse != nil || random.chance(0.5))
@@ -171,8 +168,7 @@ final class ErasureHistory {
       var log = try EventLog(partition, in: logs)
       let end = logs.offset(of: .events(partition), at: .stable)
       try log.each(in: 0..<end) { all[partition, default: []].append($0.forSinks) }
-      let found = all[partition] ?? []
-      let written = (logs.written[partition] ?? []).filter { $0.offset < end }
+      let (found, written) = (all[partition] ?? [], (logs.written[partition] ?? []).filter { $0.offset < end })
       let isSame = { (a: LogRecord, b: LogRecord) in
         a.offset == b.offset && a.timestamp == b.timestamp && (a.value == b.value || Blank.isMarked(a.value))
       }
@@ -186,15 +182,12 @@ final class ErasureHistory {
 
   private func finish() throws {
     narrate("all faults end")
-    hasFaults = false
-    stalled = ([], [])
-    now += 3_600_000
+    (hasFaults, stalled, now) = (false, ([], []), now + 3_600_000)
     if world.outlivesEvidence { now += Evidence.lifeMilliseconds }
     let began = now
     logs.endTransactions(commits: true)
     guard try erase(killedAfter: nil) else { throw Broken(promise: "E3: the erasure does not end") }
-    let erased = try everyRecord()
-    let rebuilt = HistoryResults(sinks, logs)
+    let (erased, rebuilt) = (try everyRecord(), HistoryResults(sinks, logs))
     try results.read()
     try rebuilt.read()
     let evidence = EvidencePromise(written: logs.written, erased: erased, time: began...now)

@@ -40,8 +40,7 @@ final class HistoryResults {
   private func read(_ partition: PartitionName, with writer: FileWriter, pieces: Int) throws {
     var log = try EventLog(partition, in: logs)
     let end = logs.offset(of: .events(partition), at: .end)
-    var position = writer.offsets(of: partition)?.position
-    var left = pieces
+    var (position, left) = (writer.offsets(of: partition)?.position, pieces)
     while left > 0 {
       if position == nil, let failure = writer.claim([partition: log.first..<end])[partition] { throw failure }
       let from = position ?? writer.offsets(of: partition)?.position ?? 0
@@ -50,9 +49,7 @@ final class HistoryResults {
       switch try writer.apply([partition: piece.records.map(\.forSinks)])[partition]?.get() {
       case .readAgain: position = writer.offsets(of: partition)?.position
       case .fenced: position = nil
-      default:
-        position = piece.next
-        left -= 1
+      default: (position, left) = (piece.next, left - 1)
       }
     }
   }

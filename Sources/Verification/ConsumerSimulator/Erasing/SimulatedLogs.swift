@@ -9,8 +9,7 @@ final class SimulatedLogs: Logs {
     /// Those on the disk, also below the start. Aborted records and markers are only gaps.
     var records: [StoredRecord] = []
     var segments: [(base: Int64, time: Int64)] = []
-    var start = Int64(0)
-    var end = Int64(0)
+    var (start, end) = (Int64(0), Int64(0))
     /// The record of an open transaction.
     var open: StoredRecord?
   }
@@ -30,10 +29,7 @@ final class SimulatedLogs: Logs {
 
   init(seed: UInt64) {
     random = RandomSource(seed: seed).stream("logs")
-    for name in Self.names {
-      logs[name] = Log()
-      mirror[name] = 0
-    }
+    for name in Self.names { (logs[name], mirror[name]) = (Log(), 0) }
     for partition in Self.partitions { group[.events(partition)] = 0 }
   }
 
@@ -82,8 +78,7 @@ final class SimulatedLogs: Logs {
   func endTransactions(commits: Bool) {
     for name in Self.names {
       guard let record = self[name].open else { continue }
-      self[name].open = nil
-      self[name].end += 1
+      (self[name].open, self[name].end) = (nil, self[name].end + 1)
       if commits { commit(record, in: name) }
     }
   }
@@ -124,8 +119,7 @@ final class SimulatedLogs: Logs {
     for name in Self.names {
       let end = mirror[name] ?? 0
       guard self[name].start <= end else { throw Broken(promise: "E4: \(name) was deleted beyond its mirror") }
-      self[name].end = end
-      self[name].open = nil
+      (self[name].end, self[name].open) = (end, nil)
       self[name].records.removeAll { $0.offset >= end }
       self[name].segments.removeAll { $0.base >= end }
       group[name] = group[name].map { min($0, end) }

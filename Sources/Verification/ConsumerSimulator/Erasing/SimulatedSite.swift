@@ -13,10 +13,7 @@ final class SimulatedSite: ErasureSite {
   /// How many changes it can make before it is killed. Nil for all.
   private var fuse: Int?
 
-  init(_ history: ErasureHistory, killedAfter fuse: Int?) {
-    self.history = history
-    self.fuse = fuse
-  }
+  init(_ history: ErasureHistory, killedAfter fuse: Int?) { (self.history, self.fuse) = (history, fuse) }
 
   var now: Int64 { history.now }
   func newID() -> EventID { EventID(milliseconds: now, using: &history.random) }

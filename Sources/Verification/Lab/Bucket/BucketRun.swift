@@ -27,9 +27,7 @@ package struct BucketRun: Sendable {
     ]
     local.brokerProperties = settings.map { BrokerProperty($0, $1) } + local.brokerProperties
     guard let cluster = try local.makeCluster() else { throw LabError("the demo needs brokers on this machine") }
-    self.options = options
-    self.cluster = cluster
-    report = progress
+    (self.options, self.cluster, report) = (options, cluster, progress)
   }
 
   /// Always stops the cluster at the end.
@@ -93,8 +91,9 @@ package struct BucketRun: Sendable {
   /// Ends the demo early, and with the brokers' reason, if the bucket cannot be used.
   private func awaitBackup() async throws {
     report("waiting for the backup")
-    let admin = RemoteCluster(servers: cluster.bootstrapServers, patience: DemoRun.limit)
-    let began = ContinuousClock.now
+    let (admin, began) = (
+      RemoteCluster(servers: cluster.bootstrapServers, patience: DemoRun.limit), ContinuousClock.now
+    )
     while began.duration(to: .now) < DemoRun.limit {
       let waited = Int64(began.duration(to: .now) / .milliseconds(1))
       let reports = try await admin.bucketReports() ?? []

@@ -53,17 +53,13 @@ public struct RegionsRun: Sendable {
   {
     func region(_ name: String, ports: Int) throws -> LocalCluster {
       var cluster = options.cluster
-      cluster.dataDirectory = "\(cluster.dataDirectory)/\(name)"
-      cluster.portBase += ports
+      (cluster.dataDirectory, cluster.portBase) = ("\(cluster.dataDirectory)/\(name)", cluster.portBase + ports)
       cluster.presentNodes = nil
       guard let made = try cluster.makeCluster() else { throw LabError("the regions need brokers on this machine") }
       return made
     }
-    self.options = options
-    self.promote = promote
-    report = progress
-    east = try region("east", ports: 0)
-    west = try region("west", ports: Self.portDistance)
+    (self.options, self.promote, report) = (options, promote, progress)
+    (east, west) = (try region("east", ports: 0), try region("west", ports: Self.portDistance))
   }
 
   /// Always stops both regions at the end.
@@ -108,8 +104,7 @@ public struct RegionsRun: Sendable {
 
     let promotion = MonotonicClock.nanoseconds
     let status = try await WorkerThread.run { try promote(Self.mirror, west.bootstrapServers) }
-    result.completeUntil = status?.completeUntil
-    result.reportedMissing = Int(status?.missingRecords ?? 0)
+    (result.completeUntil, result.reportedMissing) = (status?.completeUntil, Int(status?.missingRecords ?? 0))
     let second = try Phase(options, counts, servers: west.bootstrapServers, events: max(1, options.eventCount / 2))
     phases.append(second)
     while !second.load.hasEnded {
@@ -147,9 +142,7 @@ extension RegionsRun.Phase {
   func check(
     _ deliveries: [Delivery], at servers: String, _ options: DemoOptions, acknowledgedBefore moment: Moment
   ) async throws -> (all: Findings, early: Findings) {
-    let sent = load.events
-    let traffic = traffic
-    let limit = RunLimit(options, start: MonotonicClock.nanoseconds)
+    let (sent, traffic, limit) = (load.events, traffic, RunLimit(options, start: MonotonicClock.nanoseconds))
     return try await WorkerThread.run { () throws(ClientError) in
       var all = History(capacity: sent.count)
       for (number, event) in sent.enumerated() { all.sent(number, key: event.key, partition: event.partition) }

@@ -25,8 +25,7 @@ final class Teller: Sendable {
   private let done = Mutex<[Attempt]>([])
 
   init(_ index: Int, topic: LedgerTopic) {
-    self.index = index
-    self.topic = topic
+    (self.index, self.topic) = (index, topic)
     id = "demo-teller-\(index + 1)"
   }
 

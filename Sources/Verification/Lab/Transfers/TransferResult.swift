@@ -24,8 +24,7 @@ public struct TransferResult: Sendable {
   mutating func measure(_ attempts: [[Teller.Attempt]], fault: Moment?) {
     let commits = attempts.map { $0.filter { $0.outcome == .committed } }
     let times = commits.joined().map { $0.ended.milliseconds(since: $0.began) }.sorted()
-    medianMilliseconds = times.dropFirst(times.count / 2).first
-    slowestMilliseconds = times.last
+    (medianMilliseconds, slowestMilliseconds) = (times.dropFirst(times.count / 2).first, times.last)
     guard let fault else { return }
     let firsts = commits.compactMap { $0.first { $0.began >= fault }?.ended }
     if firsts.count == commits.count { restoreMilliseconds = firsts.max()?.milliseconds(since: fault) }

@@ -12,21 +12,16 @@ extension Region {
 
   func delete(topic name: String) {
     var request = DeleteTopicsRequest()
-    request.topicNames = [name]
-    request.timeoutMs = 1000
+    (request.topicNames, request.timeoutMs) = ([name], 1000)
     insist(request, version: 5) { _ in image?.topic(named: name) == nil }
   }
 
   func deleteRecords(of place: TopicPartition, before offset: Offset) {
-    var request = DeleteRecordsRequest()
-    var topic = DeleteRecordsRequest.DeleteRecordsTopic()
+    var (request, topic) = (DeleteRecordsRequest(), DeleteRecordsRequest.DeleteRecordsTopic())
     var row = DeleteRecordsRequest.DeleteRecordsPartition()
-    row.partitionIndex = place.partition.rawValue
-    row.offset = offset.rawValue
-    topic.name = place.topic
-    topic.partitions = [row]
-    request.topics = [topic]
-    request.timeoutMs = 900
+    (row.partitionIndex, row.offset) = (place.partition.rawValue, offset.rawValue)
+    (topic.name, topic.partitions) = (place.topic, [row])
+    (request.topics, request.timeoutMs) = ([topic], 900)
     insist(request, version: 2) { $0.topics.first?.partitions.first?.errorCode == 0 }
   }
 
@@ -64,16 +59,12 @@ extension Region {
     var request = AlterUserScramCredentialsRequest()
     if let password {
       var row = AlterUserScramCredentialsRequest.ScramCredentialUpsertion()
-      row.name = user
-      row.mechanism = 1
-      row.iterations = 4096
-      row.salt = Array(name.utf8) + [password]
-      row.saltedPassword = Array(repeating: password, count: 32)
+      (row.name, row.mechanism, row.iterations) = (user, 1, 4096)
+      (row.salt, row.saltedPassword) = (Array(name.utf8) + [password], Array(repeating: password, count: 32))
       request.upsertions = [row]
     } else {
       var row = AlterUserScramCredentialsRequest.ScramCredentialDeletion()
-      row.name = user
-      row.mechanism = 1
+      (row.name, row.mechanism) = (user, 1)
       request.deletions = [row]
     }
     insist(request, version: 0) {
@@ -85,33 +76,28 @@ extension Region {
   @discardableResult
   func findCoordinator(of key: String, type: Int8, rounds: Int = 100) -> Int? {
     var request = FindCoordinatorRequest()
-    request.key = key
-    request.keyType = type
+    (request.key, request.keyType) = (key, type)
     return insist(request, version: 3, rounds: rounds) { $0.errorCode == 0 }.map { Int($0.nodeId) - 1 }
   }
 
   /// Commits offsets in the partitions of one topic. Returns whether that was acknowledged.
   @discardableResult
   func commit(_ offsets: [TopicPartition: Int64], of group: String, rounds: Int = 100) -> Bool {
-    var request = OffsetCommitRequest()
-    var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
+    var (request, topic) = (OffsetCommitRequest(), OffsetCommitRequest.OffsetCommitRequestTopic())
     topic.name = offsets.keys.first?.topic ?? RegionPair.topic
     topic.partitions = offsets.sorted { $0.key < $1.key }.map { place, offset in
       var row = OffsetCommitRequest.OffsetCommitRequestPartition()
-      row.partitionIndex = place.partition.rawValue
-      row.committedOffset = offset
+      (row.partitionIndex, row.committedOffset) = (place.partition.rawValue, offset)
       return row
     }
-    request.groupId = group
-    request.topics = [topic]
+    (request.groupId, request.topics) = (group, [topic])
     return insist(request, version: 8, rounds: rounds) { $0.topics.first?.partitions.first?.errorCode == 0 } != nil
   }
 
   /// Nil if no coordinator answers.
   func offsets(of group: String) -> [TopicPartition: Int64]? {
     var request = OffsetFetchRequest()
-    request.groupId = group
-    request.topics = nil
+    (request.groupId, request.topics) = (group, nil)
     return insist(request, version: 7) { $0.errorCode == 0 }.map { response in
       let rows = response.topics.flatMap { topic in
         topic.partitions.map { (TopicPartition(topic.name, PartitionID($0.partitionIndex)), $0.committedOffset) }

@@ -156,8 +156,7 @@ struct StoredBatch: Equatable {
 extension Node.Replica {
   /// The committed ones.
   var localBatches: [StoredBatch] {
-    var all: [StoredBatch] = []
-    var next = log.localStartOffset
+    var (all, next): ([StoredBatch], Offset) = ([], log.localStartOffset)
     while next < highWatermark,
       let slice = try? log.locate(from: next, maxBytes: 1 << 20, upTo: highWatermark, minOneBatch: true)
     {

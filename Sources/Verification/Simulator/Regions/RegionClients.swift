@@ -74,8 +74,7 @@ final class RegionClients {
       rights[rights.count - 1] = Right(entry: last.entry, isGranted: false, changedAt: moment)
       pair.counters.revocations += 1
     } else {
-      let entry = RegionPair.right(on: ResourcePattern(.group, "team-\(rights.count)"))
-      let began = pair.now
+      let (entry, began) = (RegionPair.right(on: ResourcePattern(.group, "team-\(rights.count)")), pair.now)
       let moment = east.grant(entry) ? pair.now : .max
       rights.append(Right(entry: entry, changedAt: moment, mayBeRevoked: pair.now - began < 1000))
     }
@@ -96,10 +95,8 @@ final class RegionClients {
   func endTransaction(commits: Bool) {
     guard let producer = transactor, isInTransaction else { return }
     var request = EndTxnRequest()
-    request.transactionalId = "teller"
-    request.committed = commits
-    request.producerId = producer.id.rawValue
-    request.producerEpoch = producer.epoch
+    (request.transactionalId, request.committed) = ("teller", commits)
+    (request.producerId, request.producerEpoch) = (producer.id.rawValue, producer.epoch)
     let response = east.insist(request, version: 5, rounds: 1) { $0.errorCode == 0 }
     transactions[transactions.count - 1].isCommitted = commits && response != nil
     transactor = response.map { ProducerIdentity(ProducerID($0.producerId), epoch: $0.producerEpoch) }
@@ -110,8 +107,7 @@ final class RegionClients {
   func initializeTransactor(rounds: Int = 1) {
     east.findCoordinator(of: "teller", type: 1, rounds: 1)
     var request = InitProducerIdRequest()
-    request.transactionalId = "teller"
-    request.transactionTimeoutMs = 600_000
+    (request.transactionalId, request.transactionTimeoutMs) = ("teller", 600_000)
     let response = east.insist(request, version: 4, rounds: rounds) { $0.errorCode == 0 }
     transactor = response.map { ProducerIdentity(ProducerID($0.producerId), epoch: $0.producerEpoch) }
     isInTransaction = false

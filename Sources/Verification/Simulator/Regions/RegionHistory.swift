@@ -24,9 +24,7 @@ struct RegionHistory {
   private static let right = RegionPair.right(on: ResourcePattern(.group, "founders"))
 
   init(_ pair: RegionPair) {
-    self.pair = pair
-    clients = RegionClients(pair)
-    person = RegionOperator(pair)
+    (self.pair, clients, person) = (pair, RegionClients(pair), RegionOperator(pair))
     invariants = RegionInvariants(pair: pair, clients: clients)
   }
 
@@ -60,11 +58,8 @@ struct RegionHistory {
     let early = RegionWriter(west, places[0], pause: .milliseconds(50))
     pair.world.run(for: .milliseconds(500))
     _ = try person.complete(in: west, hasFaults: false, { Enrolment(mirror(in: west)) })
-    var growth = CreatePartitionsRequest()
-    var larger = CreatePartitionsRequest.CreatePartitionsTopic()
-    larger.name = RegionPair.topic
-    larger.count = 3
-    larger.assignments = nil
+    var (growth, larger) = (CreatePartitionsRequest(), CreatePartitionsRequest.CreatePartitionsTopic())
+    (larger.name, larger.count, larger.assignments) = (RegionPair.topic, 3, nil)
     growth.topics = [larger]
     for step in 0..<pair.conditions.steps {
       pair.world.run(for: .milliseconds(Int64(pair.any(20...250))))
@@ -211,8 +206,7 @@ struct RegionHistory {
     try pair.wait(for: "new records") { writers.allSatisfy { $0.acknowledged.count > 5 } }
     for writer in writers { writer.isStopped = true }
     try pair.wait(for: "their replication") { west.isSettled }
-    let logs = west.logs
-    let old = Set(before.values.flatMap(\.values).map(\.header.producerID))
+    let (logs, old) = (west.logs, Set(before.values.flatMap(\.values).map(\.header.producerID)))
     for writer in writers {
       let late = logs[writer.place]?.contains {
         before[writer.place]?[$0] == nil && $1.header.leaderEpoch.rawValue < MirrorMark.epochMargin

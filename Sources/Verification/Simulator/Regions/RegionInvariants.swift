@@ -62,8 +62,7 @@ struct RegionInvariants {
   func check(_ outcome: Switchover.Outcome, in target: Region) throws {
     let source = pair.other(than: target)
     try pair.calmDown()
-    let ours = target.logs
-    let theirs = source.logs
+    let (ours, theirs) = (target.logs, source.logs)
     for (place, log) in theirs.sorted(by: { $0.key < $1.key }) where !outcome.writtenAfterSwitch.contains(place) {
       if outcome.coverage.unseen.contains(where: { $0.contains(place.topic) }) { continue }
       let isWhole = ours[place] != nil && log.allSatisfy { $1.header.isControl || ours[place]?[$0] == $1 }
@@ -86,16 +85,14 @@ struct RegionInvariants {
 
   /// It must be called at the moment of the switch, because offsets still follow afterwards.
   func checkEqualOffsets(in target: Region) throws {
-    let ours = target.offsets(of: RegionPair.group)
-    let theirs = pair.other(than: target).offsets(of: RegionPair.group)
+    let (ours, theirs) = (target.offsets(of: RegionPair.group), pair.other(than: target).offsets(of: RegionPair.group))
     try pair.require(theirs?.allSatisfy { ours?[$0] == $1 } == true, "M4: the switch has left offsets behind")
   }
 
   func check(_ outcome: Promotion.Outcome) throws {
     try checkRecords(before: outcome.status.completeUntil ?? 0, despite: outcome.troubles)
     try checkRights(before: outcome.status.rightsCopiedAt ?? 0)
-    let logs = west.logs
-    let named = Set(outcome.partialTransactions.map(\.producer))
+    let (logs, named) = (west.logs, Set(outcome.partialTransactions.map(\.producer)))
     for transaction in clients.transactions where Set(transaction.records.map { $0.isVisible(in: logs) }).count > 1 {
       pair.counters.halfTransactions += 1
       try pair.require(
@@ -146,8 +143,9 @@ struct RegionInvariants {
       pair.world.run(for: .milliseconds(500))
       return (RegionPair.places + [RegionPair.notes]).allSatisfy { place in
         guard source.image?.topic(named: place.topic) != nil else { return true }
-        let replicas = region.replicas(of: place)
-        let wanted = source.leader(of: place).map { source.batches(of: $0.replica) }
+        let (replicas, wanted) = (
+          region.replicas(of: place), source.leader(of: place).map { source.batches(of: $0.replica) }
+        )
         let assigned = replicas.first.flatMap { region.image?.partition($0.replica.id)?.replicas }
         return replicas.count == assigned?.count && replicas.allSatisfy { region.batches(of: $0.replica) == wanted }
       }
@@ -169,8 +167,7 @@ struct RegionInvariants {
   }
 
   func checkAcknowledgements(saved: [TopicPartition: [StoredBatch]]) throws {
-    let logs = east.logs
-    let files = Self.logs(of: saved)
+    let (logs, files) = (east.logs, Self.logs(of: saved))
     for record in clients.acknowledged where !record.isAmong(logs) {
       try pair.require(record.isAmong(files), "M6: offset \(record.offset) of \(record.place) is gone unsaved")
     }
@@ -178,8 +175,7 @@ struct RegionInvariants {
   }
 
   private func checkCommits(saved: [TopicPartition: [StoredBatch]]) throws {
-    let logs = west.logs
-    let files = Self.logs(of: saved)
+    let (logs, files) = (west.logs, Self.logs(of: saved))
     for record in clients.transactions.filter(\.isCommitted).flatMap(\.records) where !record.isVisible(in: logs) {
       pair.counters.savedCommits += 1
       try pair.require(record.isVisible(in: files), "M10: a commit lacks offset \(record.offset) of \(record.place)")

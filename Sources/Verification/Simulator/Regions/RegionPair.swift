@@ -34,10 +34,8 @@ final class RegionPair {
     for one in east.hosts {
       for other in west.hosts {
         var way = SimulatedNetwork.Way()
-        way.delay = conditions.delay
-        way.loss = conditions.loss
-        world.network[one.name, other.name] = way
-        world.network[other.name, one.name] = way
+        (way.delay, way.loss) = (conditions.delay, conditions.loss)
+        (world.network[one.name, other.name], world.network[other.name, one.name]) = (way, way)
       }
     }
   }

@@ -14,12 +14,10 @@ package struct RegionSimulation: WorldPreset {
     var draw = RandomSource(seed: seed).stream("regions")
     world.delay = .milliseconds(1) ... .milliseconds(Int64.random(in: 2...100, using: &draw))
     world.loss = draw.chance(0.7) ? 0 : 0.02
-    world.killsNodes = draw.chance(0.7)
-    world.cutsLink = draw.chance(0.7)
+    (world.killsNodes, world.cutsLink) = (draw.chance(0.7), draw.chance(0.7))
     world.ending = RegionWorld.Ending.allCases.randomElement(using: &draw) ?? .planned
     world.steps = Int.random(in: 10...50, using: &draw)
-    world.killsCommands = draw.chance(0.6)
-    world.hidesTransactions = draw.chance(0.2)
+    (world.killsCommands, world.hidesTransactions) = (draw.chance(0.6), draw.chance(0.2))
     if draw.chance(0.7) { world.incident = (RegionWorld.Incident.allCases + [.restore]).randomElement(using: &draw) }
     if world.incident == .stuckTransaction || world.incident == .lateWriter { world.ending = .planned }
   }
@@ -37,14 +35,12 @@ package struct RegionSimulation: WorldPreset {
     RegionFlaw("a cut leaves the old records", noticedBy: ["M6", "M7"]) { $0.ending = .cutOff },
     RegionFlaw("a mirror trusts equal epochs", noticedBy: ["M1", "M6"]) { $0.incident = .restore },
     RegionFlaw("a cut ignores reused epochs", noticedBy: ["M3", "M6", "M7"]) {
-      $0.incident = .restore
-      $0.ending = .planned
+      ($0.incident, $0.ending) = (.restore, .planned)
     },
     RegionFlaw("a stopped copy resumes without proof", noticedBy: ["M1"]) { $0.incident = .restore },
     RegionFlaw("an empty copy skips expired records", noticedBy: ["M3"]) { $0.incident = .expiry },
     RegionFlaw("a transaction commits into a copy", noticedBy: ["M10"]) {
-      $0.ending = .cutOff
-      $0.hidesTransactions = true
+      ($0.ending, $0.hidesTransactions) = (.cutOff, true)
     },
     RegionFlaw("groups of a dead coordinator count as copied", noticedBy: ["M4"]) { $0.incident = .deadCoordinator },
     RegionFlaw("a tried group keeps its offsets", noticedBy: ["M4"]) { $0.incident = .triedGroup },
@@ -52,28 +48,22 @@ package struct RegionSimulation: WorldPreset {
     RegionFlaw("a switch does not wait for the last offsets", noticedBy: ["M4"], calmSwitch),
     RegionFlaw("a switch does not wait for the last rights", noticedBy: ["M9"], calmSwitch),
     RegionFlaw("a switch fences behind an old transaction", noticedBy: ["M8"]) {
-      $0.incident = .stuckTransaction
-      $0.ending = .planned
+      ($0.incident, $0.ending) = (.stuckTransaction, .planned)
     },
     RegionFlaw("a switch brings deleted topics back", noticedBy: ["M9"]) {
-      $0.incident = .deletion
-      $0.ending = .planned
+      ($0.incident, $0.ending) = (.deletion, .planned)
     },
     RegionFlaw("a repeated switch does not look", noticedBy: ["M3"]) {
-      $0.incident = .lateWriter
-      $0.ending = .planned
+      ($0.incident, $0.ending) = (.lateWriter, .planned)
     },
     RegionFlaw("hidden topics are not named", noticedBy: ["M3"]) {
-      $0.incident = .hiddenTopic
-      $0.ending = .planned
+      ($0.incident, $0.ending) = (.hiddenTopic, .planned)
     },
     RegionFlaw("an abort does not ask whether the mirror has switched", noticedBy: ["M8"]) {
-      $0.ending = .planned
-      $0.killsCommands = true
+      ($0.ending, $0.killsCommands) = (.planned, true)
     },
     RegionFlaw("a promotion names only aborted transactions", noticedBy: ["M10"]) {
-      $0.ending = .lost
-      $0.incident = nil
+      ($0.ending, $0.incident) = (.lost, nil)
     },
     RegionFlaw("a promotion forgets the troubles", noticedBy: ["M9"]) { ($0.incident, $0.ending) = (.deletion, .lost) },
     RegionFlaw("contents are not compared", noticedBy: ["M11"]) { $0.incident = .restore },
@@ -88,11 +78,8 @@ package struct RegionSimulation: WorldPreset {
 
   /// Every other fault delays the switch, and the copy catches up meanwhile.
   @Sendable private static func calmSwitch(_ world: inout RegionWorld) {
-    world.ending = .planned
-    world.incident = nil
-    world.killsNodes = false
-    world.killsCommands = false
-    world.cutsLink = false
+    (world.ending, world.incident) = (.planned, nil)
+    (world.killsNodes, world.killsCommands, world.cutsLink) = (false, false, false)
   }
 }
 

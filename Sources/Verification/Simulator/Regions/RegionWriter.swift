@@ -38,9 +38,7 @@ final class RegionWriter {
 
   init(_ region: Region, _ place: TopicPartition, pause: TimeSpan, author: String? = nil) {
     self.author = author ?? region.name
-    self.region = region
-    self.place = place
-    self.pause = pause
+    (self.region, self.place, self.pause) = (region, place, pause)
     channels = region.hosts.indices.map(region.makeChannel)
     write()
   }
@@ -53,17 +51,12 @@ final class RegionWriter {
       producerID: producer.id, producerEpoch: producer.epoch, baseSequence: sequence,
       isTransactional: transaction != nil)
     builder.append(key: nil, value: Array(value.utf8), timestamp: 1_700_001_000_000)
-    var request = ProduceRequest()
-    var topic = ProduceRequest.TopicProduceData()
-    var row = ProduceRequest.PartitionProduceData()
-    row.index = place.partition.rawValue
-    row.records = .owned((try? builder.build()) ?? [])
-    topic.name = place.topic
-    topic.partitionData = [row]
-    request.transactionalId = transaction
-    request.acks = -1
-    request.timeoutMs = 600
-    request.topicData = [topic]
+    var (request, topic, row) = (
+      ProduceRequest(), ProduceRequest.TopicProduceData(), ProduceRequest.PartitionProduceData()
+    )
+    (row.index, row.records) = (place.partition.rawValue, .owned((try? builder.build()) ?? []))
+    (topic.name, topic.partitionData) = (place.topic, [row])
+    (request.transactionalId, request.acks, request.timeoutMs, request.topicData) = (transaction, -1, 600, [topic])
     return request
   }
 

@@ -19,10 +19,7 @@ package struct BucketSimulation: WorldPreset {
     if !world.hasTransactions, draw.chance(0.5) { world.add(.startTransactor, every: 200) }
     world.features.formUnion([.tiers, .backup])
     world.leaveOutExcludedAccidents()
-    world.codecs = []
-    world.topicCodec = nil
-    world.snapshotDamage = 0
-    world.safetyPhase = .seconds(6)
+    (world.codecs, world.topicCodec, world.snapshotDamage, world.safetyPhase) = ([], nil, 0, .seconds(6))
     world.addBucket(backupIntervalMilliseconds: 300, using: &draw)
   }
 

@@ -48,11 +48,7 @@ final class BucketWorkload: Workload {
     }
   }
 
-  func end() {
-    bucket.changed = nil
-    bucket.swallows = nil
-    invariants.offloaded = nil
-  }
+  func end() { (bucket.changed, bucket.swallows, invariants.offloaded) = (nil, nil, nil) }
 
   func begin() {
     if storm.world.hasClients, storm.world.features.contains(.backup) { trial = RestoreTrial(storm, self) }
@@ -143,8 +139,7 @@ final class BucketWorkload: Workload {
     guard !invariants.rejoined.contains(id) else { return }
     let folder = layout.folder(of: id)
     if parts[4] == "manifest" {
-      let old = manifests[folder]
-      let new = storm.cluster.manifest(of: id)
+      let (old, new) = (manifests[folder], storm.cluster.manifest(of: id))
       let aside = Set((new?.setAside ?? []).map(\.name))
       let isTakenOver = isClaimed && aside.isSuperset(of: (old?.pieces ?? []).map(\.name))
       invariants.require(
@@ -177,8 +172,7 @@ final class BucketWorkload: Workload {
     guard invariants.image.topic(replica.id.topic) != nil, !invariants.rejoined.contains(replica.id) else {
       return false
     }
-    let folder = layout.folder(of: replica.id)
-    let end = replica.log.localStartOffset
+    let (folder, end) = (layout.folder(of: replica.id), replica.log.localStartOffset)
     let manifest = manifests[folder]
     let lacking = manifest?.pieces(in: replica.log.logStartOffset..<end).first {
       bucket.objects[folder + $0.name] == nil
@@ -201,16 +195,10 @@ final class BucketWorkload: Workload {
     }
     if random.chance(0.1) { read = [] }
     let position = read.last?.nextOffset ?? .zero
-    var request = FetchRequest()
-    var topic = FetchRequest.FetchTopic()
-    var wanted = FetchRequest.FetchPartition()
-    wanted.fetchOffset = position.rawValue
-    wanted.partitionMaxBytes = Int32.random(in: 100...3000, using: &random)
-    topic.topic = "events"
-    topic.partitions = [wanted]
-    request.maxWaitMs = 100
-    request.minBytes = 1
-    request.topics = [topic]
+    var (request, topic, wanted) = (FetchRequest(), FetchRequest.FetchTopic(), FetchRequest.FetchPartition())
+    (wanted.fetchOffset, wanted.partitionMaxBytes) = (position.rawValue, Int32.random(in: 100...3000, using: &random))
+    (topic.topic, topic.partitions) = ("events", [wanted])
+    (request.maxWaitMs, request.minBytes, request.topics) = (100, 1, [topic])
     channels[node].send(request, version: 12, timeout: .seconds(1)) { [weak self] result in
       defer { again() }
       guard let self, let row = (try? result.get())?.responses.first?.partitions.first else { return }
@@ -235,14 +223,11 @@ final class BucketWorkload: Workload {
   }
 
   private func find(_ timestamp: Int64, at node: Int, _ done: @escaping () -> Void) {
-    var request = ListOffsetsRequest()
-    var topic = ListOffsetsRequest.ListOffsetsTopic()
+    var (request, topic) = (ListOffsetsRequest(), ListOffsetsRequest.ListOffsetsTopic())
     var wanted = ListOffsetsRequest.ListOffsetsPartition()
     wanted.timestamp = timestamp
-    topic.name = "events"
-    topic.partitions = [wanted]
-    request.replicaId = -1
-    request.topics = [topic]
+    (topic.name, topic.partitions) = ("events", [wanted])
+    (request.replicaId, request.topics) = (-1, [topic])
     let right = read.first { $0.maxTimestamp >= timestamp }?.baseOffset
     channels[node].send(request, version: 7, timeout: .seconds(1)) { [weak self] result in
       defer { done() }

@@ -40,24 +40,16 @@ struct RegionBuckets {
   private func read(_ replica: Node.Replica, on node: Int, of region: Region) throws {
     let stable = replica.log.lastStableOffset(highWatermark: replica.highWatermark)
     let all = region.batches(of: replica)
-    var left = all.prefix { $0.header.baseOffset < stable }
-    var attempts = 0
+    var (left, attempts) = (all.prefix { $0.header.baseOffset < stable }, 0)
     let name = "\(replica.name) on \(region.hosts[node].name)"
     while let first = left.first {
       attempts += 1
       try pair.require(attempts < 20, "B7: \(name) cannot be read at \(first.header.baseOffset)")
-      var request = FetchRequest()
-      var topic = FetchRequest.FetchTopic()
-      var wanted = FetchRequest.FetchPartition()
-      wanted.partition = replica.name.partition.rawValue
-      wanted.fetchOffset = first.header.baseOffset.rawValue
+      var (request, topic, wanted) = (FetchRequest(), FetchRequest.FetchTopic(), FetchRequest.FetchPartition())
+      (wanted.partition, wanted.fetchOffset) = (replica.name.partition.rawValue, first.header.baseOffset.rawValue)
       wanted.partitionMaxBytes = 1 << 20
-      topic.topic = replica.name.topic
-      topic.partitions = [wanted]
-      request.isolationLevel = 1
-      request.maxWaitMs = 200
-      request.minBytes = 1
-      request.topics = [topic]
+      (topic.topic, topic.partitions) = (replica.name.topic, [wanted])
+      (request.isolationLevel, request.maxWaitMs, request.minBytes, request.topics) = (1, 200, 1, [topic])
       let row = region.ask(node, request, version: 12)?.responses.first?.partitions.first
       guard let row, case .owned(let bytes) = row.records, !bytes.isEmpty else {
         pair.world.run(for: .milliseconds(200))
@@ -65,8 +57,7 @@ struct RegionBuckets {
       }
       var aborted = row.abortedTransactions ?? []
       for batch in StoredBatch.all(in: bytes) where !left.isEmpty {
-        let header = batch.header
-        let offset = header.baseOffset
+        let (header, offset) = (batch.header, batch.header.baseOffset)
         try pair.require(left.popFirst() == batch, "B7: \(name) sends another batch at \(offset)")
         let isNamed = { (entry: FetchResponse.AbortedTransaction) in
           entry.producerId == header.producerID.rawValue && entry.firstOffset <= offset.rawValue
@@ -94,8 +85,7 @@ struct RegionBuckets {
 extension StoredBatch {
   static func all(in bytes: [UInt8]) -> [StoredBatch] {
     bytes.withUnsafeBytes { raw in
-      var batches = RecordBatchSequence(raw)
-      var all = [StoredBatch]()
+      var (batches, all) = (RecordBatchSequence(raw), [StoredBatch]())
       while let (header, batch) = try? batches.next() { all.append(StoredBatch(header: header, bytes: Array(batch))) }
       return all
     }

@@ -209,12 +209,9 @@ final class RestoreTrial {
   }
 
   private func checkOffsets(_ cluster: NodeCluster, _ leaders: [Node.Replica], _ findings: RestoreFindings) {
-    var request = OffsetFetchRequest()
-    var topic = OffsetFetchRequest.OffsetFetchRequestTopic()
-    topic.name = "events"
-    topic.partitionIndexes = Array(0..<NodeStorm.eventPartitions)
-    request.groupId = SimulatedGroupMember.group
-    request.topics = [topic]
+    var (request, topic) = (OffsetFetchRequest(), OffsetFetchRequest.OffsetFetchRequestTopic())
+    (topic.name, topic.partitionIndexes) = ("events", Array(0..<NodeStorm.eventPartitions))
+    (request.groupId, request.topics) = (SimulatedGroupMember.group, [topic])
     cluster.world.run(for: .milliseconds(500))
     let brokers = findings.nodes.brokers.map { Int($0.rawValue) - 1 }
     for row in brokers.flatMap({ cluster.ask($0, request, version: 5)?.topics.first?.partitions ?? [] }) {

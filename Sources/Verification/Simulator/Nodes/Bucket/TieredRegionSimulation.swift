@@ -10,8 +10,7 @@ package struct TieredRegionSimulation: WorldPreset {
   package var narrates = false
 
   package init(seed: UInt64) {
-    self.seed = seed
-    world = RegionSimulation(seed: seed).world
+    (self.seed, world) = (seed, RegionSimulation(seed: seed).world)
     var draw = RandomSource(seed: seed).stream("tiers")
     world.localRetention = draw.chance(0.4) ? Self.untilTheEnd : draw.span(in: .zero ... .milliseconds(2500))
   }
@@ -28,11 +27,7 @@ package struct TieredRegionSimulation: WorldPreset {
   ]
 
   private static func calm(_ world: inout RegionWorld, _ incident: RegionWorld.Incident?, keeping retention: TimeSpan) {
-    world.ending = .cutOff
-    world.incident = incident
-    world.localRetention = retention
-    world.killsNodes = false
-    world.killsCommands = false
-    world.steps = 12
+    (world.ending, world.incident, world.localRetention) = (.cutOff, incident, retention)
+    (world.killsNodes, world.killsCommands, world.steps) = (false, false, 12)
   }
 }

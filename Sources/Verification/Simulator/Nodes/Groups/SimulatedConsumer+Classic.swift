@@ -7,14 +7,10 @@ extension SimulatedConsumer {
     var subscription = ConsumerProtocolSubscription()
     subscription.topics = GroupWorkload.topics.keys.sorted()
     var request = JoinGroupRequest()
-    request.groupId = GroupWorkload.group
-    request.memberId = id
-    request.protocolType = "consumer"
-    request.sessionTimeoutMs = Self.timeoutMs
-    request.rebalanceTimeoutMs = Self.timeoutMs
+    (request.groupId, request.memberId, request.protocolType) = (GroupWorkload.group, id, "consumer")
+    (request.sessionTimeoutMs, request.rebalanceTimeoutMs) = (Self.timeoutMs, Self.timeoutMs)
     request.protocols = [.init()]
-    request.protocols[0].name = "even"
-    request.protocols[0].metadata = subscription.encodedWithPrefix(3, version: 3)
+    (request.protocols[0].name, request.protocols[0].metadata) = ("even", subscription.encodedWithPrefix(3, version: 3))
     send(request, version: 9) { [unowned self] response in
       if response.errorCode == 0 || response.errorCode == ErrorCode.memberIdRequired.rawValue {
         self.id = response.memberId
@@ -27,9 +23,7 @@ extension SimulatedConsumer {
 
   private func synchronise(_ joined: JoinGroupResponse) {
     var request = SyncGroupRequest()
-    request.groupId = GroupWorkload.group
-    request.memberId = id
-    request.generationId = joined.generationId
+    (request.groupId, request.memberId, request.generationId) = (GroupWorkload.group, id, joined.generationId)
     // Only the leader knows the members, and a consumer group has no leader.
     if joined.leader.isEmpty { clients.invariants.counters.classicJoinsOfConsumerGroups += 1 }
     let all = GroupWorkload.topics.sorted { $0.key < $1.key }.flatMap { topic, count in (0..<count).map { (topic, $0) }
@@ -38,13 +32,11 @@ extension SimulatedConsumer {
       var assignment = ConsumerProtocolAssignment()
       assignment.assignedPartitions = stride(from: place, to: all.count, by: joined.members.count).map { index in
         var row = ConsumerProtocolAssignment.TopicPartition()
-        row.topic = all[index].0
-        row.partitions = [all[index].1]
+        (row.topic, row.partitions) = (all[index].0, [all[index].1])
         return row
       }
       var row = SyncGroupRequest.SyncGroupRequestAssignment()
-      row.memberId = member.memberId
-      row.assignment = assignment.encodedWithPrefix(3, version: 3)
+      (row.memberId, row.assignment) = (member.memberId, assignment.encodedWithPrefix(3, version: 3))
       return row
     }
     send(request, version: 5) { [unowned self] response in
@@ -59,9 +51,7 @@ extension SimulatedConsumer {
 
   func classicHeartbeat() {
     var request = HeartbeatRequest()
-    request.groupId = GroupWorkload.group
-    request.memberId = id
-    request.generationId = epoch
+    (request.groupId, request.memberId, request.generationId) = (GroupWorkload.group, id, epoch)
     send(request, version: 4) { $0.errorCode }
   }
 }

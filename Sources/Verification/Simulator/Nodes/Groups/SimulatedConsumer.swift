@@ -26,10 +26,7 @@ final class SimulatedConsumer {
   static let timeoutMs: Int32 = 700
 
   init(_ clients: SimulatedClients, name: String, isClassic: Bool, instanceID: String?) {
-    self.clients = clients
-    self.name = name
-    self.isClassic = isClassic
-    self.instanceID = instanceID
+    (self.clients, self.name, self.isClassic, self.instanceID) = (clients, name, isClassic, instanceID)
     channels = ClientChannels(clients.cluster, clientID: "unlimited")
     startOver()
     act()
@@ -43,10 +40,7 @@ final class SimulatedConsumer {
     if !clients.isCalm, clients.random.chance(0.05) { return end(coordinator) }
     if isClassic { return epoch == 0 ? joinClassic() : classicHeartbeat() }
     // An application may take its time to give partitions up.
-    if let remaining, clients.random.chance(0.5) {
-      owned = owned.intersection(remaining)
-      self.remaining = nil
-    }
+    if let remaining, clients.random.chance(0.5) { (owned, self.remaining) = (owned.intersection(remaining), nil) }
     heartbeat()
   }
 
@@ -73,9 +67,7 @@ final class SimulatedConsumer {
   private func handle(_ code: ErrorCode) {
     switch code {
     case .none, .memberIdRequired, .unreleasedInstanceId: break
-    case .rebalanceInProgress:
-      epoch = 0
-      owned = []
+    case .rebalanceInProgress: (epoch, owned) = (0, [])
     case .unknownMemberId, .illegalGeneration, .fencedMemberEpoch, .fencedInstanceId, .groupIdNotFound: startOver()
     case .networkException, .notCoordinator, .coordinatorNotAvailable, .coordinatorLoadInProgress: coordinator = nil
     default: clients.invariants.broken("G5: member \(id) got \(code.name)")
@@ -84,11 +76,7 @@ final class SimulatedConsumer {
 
   private func startOver() {
     lives += 1
-    id = isClassic ? "" : "\(name).\(lives)"
-    epoch = 0
-    owned = []
-    remaining = nil
-    vouched = nil
+    (id, epoch, owned, remaining, vouched) = (isClassic ? "" : "\(name).\(lives)", 0, [], nil, nil)
   }
 
   private func findCoordinator() {
@@ -102,16 +90,15 @@ final class SimulatedConsumer {
 
   private var heartbeatRequest: ConsumerGroupHeartbeatRequest {
     var request = ConsumerGroupHeartbeatRequest()
-    request.groupId = GroupWorkload.group
-    request.memberId = id
-    request.instanceId = instanceID
-    request.memberEpoch = epoch
-    request.rebalanceTimeoutMs = Self.timeoutMs
-    request.subscribedTopicNames = GroupWorkload.topics.keys.sorted()
+    (request.groupId, request.memberId, request.instanceId, request.memberEpoch) = (
+      GroupWorkload.group, id, instanceID, epoch
+    )
+    (request.rebalanceTimeoutMs, request.subscribedTopicNames) = (Self.timeoutMs, GroupWorkload.topics.keys.sorted())
     request.topicPartitions = owned.sorted().map { partition in
       var row = ConsumerGroupHeartbeatRequest.TopicPartitions()
-      row.topicId = clients.invariants.image.topicID(partition.topic) ?? .zero
-      row.partitions = [partition.partition.rawValue]
+      (row.topicId, row.partitions) = (
+        clients.invariants.image.topicID(partition.topic) ?? .zero, [partition.partition.rawValue]
+      )
       return row
     }
     return request
@@ -127,21 +114,17 @@ final class SimulatedConsumer {
           }
         })
       self.clients.invariants.counters.partitionsAssigned += assigned.subtracting(self.owned).count
-      self.epoch = response.memberEpoch
-      self.owned = self.owned.union(assigned)
-      self.remaining = assigned
+      (self.epoch, self.owned, self.remaining) = (response.memberEpoch, self.owned.union(assigned), assigned)
       return 0
     }
   }
 
   private func end(_ node: Int) {
-    isAlive = false
-    owned = []
+    (isAlive, owned) = (false, [])
     guard clients.random.chance(0.8) else { return }
     if isClassic {
       var request = LeaveGroupRequest()
-      request.groupId = GroupWorkload.group
-      request.memberId = id
+      (request.groupId, request.memberId) = (GroupWorkload.group, id)
       channels[node].send(request, version: 2, timeout: .seconds(1)) { _ in }
     } else {
       epoch = instanceID == nil ? -1 : -2

@@ -14,8 +14,7 @@ final class FounderHistory {
   private var isWriting = true
 
   init(_ storm: NodeStorm, _ growth: GrowthWorkload) {
-    self.storm = storm
-    self.growth = growth
+    (self.storm, self.growth) = (storm, growth)
   }
 
   private var image: MetadataImage { storm.invariants.image }

@@ -34,8 +34,7 @@ struct GrowthInvariants {
     let stopping = image.sortedBrokers.first { $0.incarnation == restarted }?.id
     for topic in image.sortedTopics {
       for (number, partition) in topic.partitions.enumerated() {
-        let id = TopicIDPartition(topic.id, PartitionID(Int32(number)))
-        let name = "\(topic.name)-\(number)"
+        let (id, name) = (TopicIDPartition(topic.id, PartitionID(Int32(number))), "\(topic.name)-\(number)")
         if before.partition(id)?.replicas != partition.replicas { changes += 1 }
         // The order may be committed together with changes before or after it.
         if let stopping,

@@ -19,9 +19,7 @@ package struct GrowthSimulation: WorldPreset {
     world.features.insert(.growth)
     world.leaveOutExcludedAccidents()
     world.disturbances.removeAll { [.changeQuotas, .startTransactor, .startConsumer].contains($0.kind) }
-    world.codecs = []
-    world.topicCodec = nil
-    world.safetyPhase = .seconds(10)
+    (world.codecs, world.topicCodec, world.safetyPhase) = ([], nil, .seconds(10))
     world.disturbances = world.disturbances.map { ($0.kind, $0.mean * 2) }
     world.addGrowth(using: &draw)
   }

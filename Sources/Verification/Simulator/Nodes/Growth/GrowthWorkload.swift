@@ -80,8 +80,7 @@ final class GrowthWorkload: Workload {
     case 6, 7: addVoter(index)
     case 8 where voters.contains(id(index)) && maySpareVote:
       var request = RemoveRaftVoterRequest()
-      request.clusterId = nil
-      request.voterId = id(index).rawValue
+      (request.clusterId, request.voterId) = (nil, id(index).rawValue)
       send(request) { if $0.errorCode == 0 { self.counters.votersRemoved += 1 } }
     case 9, 10:
       guard let incarnation = image.incarnation(of: id(index)) else { return }
@@ -107,15 +106,11 @@ final class GrowthWorkload: Workload {
 
   func addVoter(_ index: Int) {
     guard voters.count < 5, !voters.contains(id(index)), storm.cluster.roles[index] != "broker" else { return }
-    var request = AddRaftVoterRequest()
-    var listener = AddRaftVoterRequest.Listener()
-    listener.name = "CONTROLLER"
-    listener.host = storm.cluster.hosts[index].name
-    listener.port = 9093
-    request.clusterId = nil
-    request.timeoutMs = 1000
-    request.voterId = id(index).rawValue
-    request.listeners = [listener]
+    var (request, listener) = (AddRaftVoterRequest(), AddRaftVoterRequest.Listener())
+    (listener.name, listener.host, listener.port) = ("CONTROLLER", storm.cluster.hosts[index].name, 9093)
+    (request.clusterId, request.timeoutMs, request.voterId, request.listeners) = (
+      nil, 1000, id(index).rawValue, [listener]
+    )
     send(request) { if $0.errorCode == 0 { self.counters.votersAdded += 1 } }
   }
 
@@ -155,10 +150,8 @@ final class GrowthWorkload: Workload {
     var request = IncrementalAlterConfigsRequest()
     var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
     var config = IncrementalAlterConfigsRequest.AlterableConfig()
-    config.name = name
-    config.value = value
-    resource.resourceType = 4
-    resource.configs = [config]
+    (config.name, config.value) = (name, value)
+    (resource.resourceType, resource.configs) = (4, [config])
     request.resources = [resource]
     send(request) { [self] response in
       storm.cluster.narrate("\(name)=\(value): \(response.responses.first?.errorMessage ?? "done")")

@@ -58,11 +58,9 @@ struct ToleranceTrial {
 extension NodeStorm {
   /// Sends an operator's request, and runs the simulation until it has a response or has failed.
   func ask<Request: RequestMessage>(_ node: Int, _ request: Request) -> Request.Response? {
-    var response: Request.Response?
-    var hasEnded = false
+    var (response, hasEnded): (Request.Response?, Bool) = (nil, false)
     admin[node].send(request, version: Request.validVersions.upperBound, timeout: .seconds(2)) {
-      response = try? $0.get()
-      hasEnded = true
+      (response, hasEnded) = (try? $0.get(), true)
     }
     run(for: .seconds(3)) { hasEnded }
     return response

@@ -14,26 +14,19 @@ final class CommittedReader {
   private let history: TransactionHistory
 
   init(_ clients: SimulatedClients, _ history: TransactionHistory, _ partition: TopicPartition) {
-    client = TransactionClient(clients)
-    self.history = history
-    self.partition = partition
+    (client, self.history, self.partition) = (TransactionClient(clients), history, partition)
     fetch()
   }
 
   private func fetch() {
     var wanted = FetchRequest.FetchPartition()
-    wanted.partition = partition.partition.rawValue
-    wanted.fetchOffset = position.rawValue
+    (wanted.partition, wanted.fetchOffset) = (partition.partition.rawValue, position.rawValue)
     // Few batches at a time, so that responses begin and end inside transactions.
     wanted.partitionMaxBytes = Int32.random(in: 100...2000, using: &client.clients.random)
     var topic = FetchRequest.FetchTopic()
-    topic.topic = partition.topic
-    topic.partitions = [wanted]
+    (topic.topic, topic.partitions) = (partition.topic, [wanted])
     var request = FetchRequest()
-    request.isolationLevel = 1
-    request.maxWaitMs = 200
-    request.minBytes = 1
-    request.topics = [topic]
+    (request.isolationLevel, request.maxWaitMs, request.minBytes, request.topics) = (1, 200, 1, [topic])
     client.call(request, version: 12, at: .leader(partition)) {
       $0.responses.first?.partitions.first?.errorCode
     } done: { [self] response, code in

@@ -24,8 +24,7 @@ final class SimulatedTransactor {
 
   init(_ clients: SimulatedClients, _ history: TransactionHistory, slot: Int32) {
     client = TransactionClient(clients)
-    self.history = history
-    self.slot = slot
+    (self.history, self.slot) = (history, slot)
     raisesEpoch = clients.random.chance(0.5)
     initialize()
   }
@@ -39,14 +38,11 @@ final class SimulatedTransactor {
 
   private func initialize() {
     var request = InitProducerIdRequest()
-    request.transactionalId = id
-    request.transactionTimeoutMs = clients.isCalm ? 10_000 : 700
-    request.producerId = producer.id.rawValue
-    request.producerEpoch = producer.epoch
+    (request.transactionalId, request.transactionTimeoutMs) = (id, clients.isCalm ? 10_000 : 700)
+    (request.producerId, request.producerEpoch) = (producer.id.rawValue, producer.epoch)
     client.call(request, version: 4, at: .transaction(id), error: \.errorCode) { [self] response, code in
       guard code == .none else { return die(code.name) }
-      producer = ProducerIdentity(ProducerID(response.producerId), epoch: response.producerEpoch)
-      sequences = [:]
+      (producer, sequences) = (ProducerIdentity(ProducerID(response.producerId), epoch: response.producerEpoch), [:])
       history.initialized(producer)
       client.isInDoubt = false
       begin()
@@ -62,11 +58,9 @@ final class SimulatedTransactor {
     add(partitions) { [self] isAdded in
       guard isAdded else { return end(number, commit: false) }
       if chance(0.15) { return abortWhileWriting(number, to: partitions[0]) }
-      var left = partitions.count + (hasOffset ? 1 : 0)
-      var isGood = true
+      var (left, isGood) = (partitions.count + (hasOffset ? 1 : 0), true)
       func finish(_ isDone: Bool) {
-        left -= 1
-        isGood = isGood && isDone
+        (left, isGood) = (left - 1, isGood && isDone)
         guard left == 0 else { return }
         if chance(0.03) { return die("it crashes") }
         end(number, commit: isGood && !chance(0.2))
@@ -80,12 +74,10 @@ final class SimulatedTransactor {
     guard !raisesEpoch else { return done(true) }
     var request = AddPartitionsToTxnRequest()
     request.v3AndBelowTransactionalId = id
-    request.v3AndBelowProducerId = producer.id.rawValue
-    request.v3AndBelowProducerEpoch = producer.epoch
+    (request.v3AndBelowProducerId, request.v3AndBelowProducerEpoch) = (producer.id.rawValue, producer.epoch)
     request.v3AndBelowTopics = partitions.map { partition in
       var topic = AddPartitionsToTxnRequest.AddPartitionsToTxnTopic()
-      topic.name = partition.topic
-      topic.partitions = [partition.partition.rawValue]
+      (topic.name, topic.partitions) = (partition.topic, [partition.partition.rawValue])
       return topic
     }
     client.call(request, version: 3, at: .transaction(id)) {
@@ -104,16 +96,11 @@ final class SimulatedTransactor {
     builder.append(
       key: TransactionHistory.key(of: number), value: value, timestamp: clients.cluster.client.data.wallClock)
     var row = ProduceRequest.PartitionProduceData()
-    row.index = partition.partition.rawValue
-    row.records = .owned((try? builder.build()) ?? [])
+    (row.index, row.records) = (partition.partition.rawValue, .owned((try? builder.build()) ?? []))
     var topic = ProduceRequest.TopicProduceData()
-    topic.name = partition.topic
-    topic.partitionData = [row]
+    (topic.name, topic.partitionData) = (partition.topic, [row])
     var request = ProduceRequest()
-    request.transactionalId = id
-    request.acks = -1
-    request.timeoutMs = 600
-    request.topicData = [topic]
+    (request.transactionalId, request.acks, request.timeoutMs, request.topicData) = (id, -1, 600, [topic])
     return request
   }
 
@@ -136,17 +123,12 @@ final class SimulatedTransactor {
 
   private func commitOffset(_ number: Int, _ done: @escaping (Bool) -> Void) {
     var row = TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition()
-    row.partitionIndex = slot
-    row.committedOffset = Int64(number)
+    (row.partitionIndex, row.committedOffset) = (slot, Int64(number))
     var topic = TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic()
-    topic.name = TransactionHistory.plain
-    topic.partitions = [row]
+    (topic.name, topic.partitions) = (TransactionHistory.plain, [row])
     var request = TxnOffsetCommitRequest()
-    request.transactionalId = id
-    request.groupId = TransactionHistory.group
-    request.topics = [topic]
-    request.producerId = producer.id.rawValue
-    request.producerEpoch = producer.epoch
+    (request.transactionalId, request.groupId, request.topics) = (id, TransactionHistory.group, [topic])
+    (request.producerId, request.producerEpoch) = (producer.id.rawValue, producer.epoch)
     func commit() {
       client.call(request, version: raisesEpoch ? 5 : 4, at: .group) {
         $0.topics.first?.partitions.first?.errorCode
@@ -156,10 +138,8 @@ final class SimulatedTransactor {
     }
     guard !raisesEpoch else { return commit() }
     var add = AddOffsetsToTxnRequest()
-    add.transactionalId = id
-    add.groupId = TransactionHistory.group
-    add.producerId = producer.id.rawValue
-    add.producerEpoch = producer.epoch
+    (add.transactionalId, add.groupId) = (id, TransactionHistory.group)
+    (add.producerId, add.producerEpoch) = (producer.id.rawValue, producer.epoch)
     client.call(add, version: 3, at: .transaction(id), error: \.errorCode) { _, code in
       if code == .none { commit() } else { done(false) }
     }
@@ -167,10 +147,8 @@ final class SimulatedTransactor {
 
   private func end(_ number: Int, commit: Bool) {
     var request = EndTxnRequest()
-    request.transactionalId = id
-    request.committed = commit
-    request.producerId = producer.id.rawValue
-    request.producerEpoch = producer.epoch
+    (request.transactionalId, request.committed) = (id, commit)
+    (request.producerId, request.producerEpoch) = (producer.id.rawValue, producer.epoch)
     clients.cluster.narrate("\(id) \(producer) \(commit ? "commits" : "aborts") transaction \(number)")
     if commit { history.commits(number, by: producer) }
     if raisesEpoch, chance(0.2) { client.sendLate(request, version: 5, to: .transaction(id), within: 100) }
@@ -184,8 +162,7 @@ final class SimulatedTransactor {
       hasCommitted = commit
       guard !clients.isCalm else { return die("it has finished") }
       if raisesEpoch {
-        producer = ProducerIdentity(ProducerID(response.producerId), epoch: response.producerEpoch)
-        sequences = [:]
+        (producer, sequences) = (ProducerIdentity(ProducerID(response.producerId), epoch: response.producerEpoch), [:])
       }
       let mustRaise = !raisesEpoch && client.isInDoubt
       // A transaction costs as much as dozens of other requests.

@@ -73,12 +73,8 @@ final class TransactionClient {
     var request = FindCoordinatorRequest()
     switch target {
     case .leader(let partition): return done(clients.leader(of: partition.topic, partition.partition.rawValue))
-    case .group:
-      request.keyType = 0
-      request.key = TransactionHistory.group
-    case .transaction(let id):
-      request.keyType = 1
-      request.key = id
+    case .group: (request.keyType, request.key) = (0, TransactionHistory.group)
+    case .transaction(let id): (request.keyType, request.key) = (1, id)
     }
     if let known = coordinators[target] { return done(known) }
     channels[clients.anyNode].send(request, version: 3, timeout: .seconds(1)) { [weak self] result in

@@ -49,12 +49,9 @@ final class TransactionWorkload: Workload {
 
   private func fetchOffsets(areStable: Bool, _ done: @escaping ([Int64]) -> Void) {
     var topic = OffsetFetchRequest.OffsetFetchRequestTopic()
-    topic.name = TransactionHistory.plain
-    topic.partitionIndexes = TransactionHistory.slots
+    (topic.name, topic.partitionIndexes) = (TransactionHistory.plain, TransactionHistory.slots)
     var request = OffsetFetchRequest()
-    request.groupId = TransactionHistory.group
-    request.topics = [topic]
-    request.requireStable = areStable
+    (request.groupId, request.topics, request.requireStable) = (TransactionHistory.group, [topic], areStable)
     client.call(request, version: 7, at: .group) { response in
       ([response.errorCode] + response.topics.flatMap(\.partitions).map(\.errorCode)).first { $0 != 0 } ?? 0
     } done: { [history] response, _ in
