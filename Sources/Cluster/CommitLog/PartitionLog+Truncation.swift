@@ -181,7 +181,9 @@ extension PartitionLog {
       if !hasSnapshot { try? writeSnapshot(at: logEndOffset) }
       removed += 1
       logStartOffset = max(logStartOffset, segments[0].baseOffset)
-      recoveryPoint = max(recoveryPoint, logStartOffset)
+      // The log's start is not durable. A replay may still need the hidden records to find where later ones belong.
+      recoveryPoint = max(recoveryPoint, segments[0].baseOffset)
+      if flaw("hidden records count as flushed") { recoveryPoint = max(recoveryPoint, logStartOffset) }
     }
     if removed > 0, removed < limit { listSegments() }
     if removed > 0 { try forgetDamageBelowStart() }

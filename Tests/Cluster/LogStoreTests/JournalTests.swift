@@ -138,6 +138,20 @@ private func size(of path: String, on bench: JournalBench) throws -> Int {
   #expect(try log.deleteOldSegments(now: 1000, highWatermark: log.logEndOffset) == 1)
 }
 
+@Test func recordsBelowTheLogsStartDoNotCountAsFlushed() throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  log.config.segmentBytes = 1100
+  try log.add(String(repeating: "x", count: 1000))
+  try log.flush()
+  try log.add("hidden", "kept")
+  try log.advanceLogStart(to: Offset(2))
+  log.cover.heldFrom = Offset(1)
+
+  #expect(try log.deleteOldSegments(now: 0, highWatermark: log.logEndOffset) == 1)
+  #expect(log.recoveryPoint == Offset(1))
+}
+
 @Test func theJournalStaysWithinTwoFiles() throws {
   let bench = try JournalBench(settings: ["log.segment.bytes": "1048576"])
   let log = try bench.makeLog()

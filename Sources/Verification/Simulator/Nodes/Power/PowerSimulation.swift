@@ -33,6 +33,7 @@ package struct PowerSimulation: WorldPreset {
     NodeFlaw("a failed sync is tried again", noticedBy: losses.union(["J5"])) { $0.replace(.syncFailure, every: 300) },
     NodeFlaw("a checkpoint flushes no log", noticedBy: losses),
     NodeFlaw("retention leaves no durable segment", noticedBy: losses, shortSegments),
+    NodeFlaw("hidden records count as flushed", noticedBy: losses),
     NodeFlaw("the journal does not record cuts", noticedBy: ["J3"]) {
       $0.replace(.reassign, every: 100)
       $0.settings.append("log.flush.offset.checkpoint.interval.ms=5000")
