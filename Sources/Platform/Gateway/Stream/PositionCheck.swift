@@ -21,8 +21,15 @@ struct PositionCheck: Sendable {
       let possible = StreamPosition(next: zip(position.next, places).map { min($0, ends[$1] ?? .max) })
       guard possible == position, time > 0 else { return (possible, possible != position) }
       let newer = try await admin.offsets(of: places, at: .time(time + 1), timeout: Self.patience)
-      for (number, next) in position.next.enumerated() where (0..<next).contains(newer[places[number]] ?? 0) {
-        if try await isWritten(after: time, at: next - 1, in: partitions.names[number]) { return (position, true) }
+      // If a leader has not answered, all its partitions are read. They may be thousands, so they share a reader.
+      var readers: [String: TopicReader] = [:]
+      for (place, next) in zip(places, position.next) where (0..<next).contains(newer[place] ?? 0) {
+        var reader =
+          if let known = readers[place.topic] { known } else {
+            try await TopicReader(place.topic, servers: bootstrapServers)
+          }
+        if try await isWritten(after: time, at: next - 1, in: place, &reader) { return (position, true) }
+        readers[place.topic] = reader
       }
       return (position, false)
     } catch {
@@ -31,10 +38,11 @@ struct PositionCheck: Sendable {
   }
 
   /// The search by time also finds old records of a producer whose clock was ahead, so the last record decides.
-  private func isWritten(after time: Int64, at offset: Int64, in name: PartitionName) async throws -> Bool {
-    var topic = try await TopicReader(name.topic.nameInCluster, servers: bootstrapServers)
+  private func isWritten(
+    after time: Int64, at offset: Int64, in place: TopicPartition, _ reader: inout TopicReader
+  ) async throws -> Bool {
     var isNewer = true
-    let fetched = try await topic.read(name.partition, from: offset, maxBytes: 1 << 20)
+    let fetched = try await reader.read(place.partition.rawValue, from: offset, maxBytes: 1 << 20)
     _ = try fetched.records(at: offset..<offset + 1) { record, _ in
       isNewer = record.timestamp > time && record.timestamp <= WallClock.milliseconds + EventRing.clockTolerance
       return true
