@@ -131,7 +131,7 @@ let cluster: [Target] = part(
     library("Journaling", ["Primitives", "Machine", "Records", "Metadata", "CommitLog"], settings: testable),
     library(
       "LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog", "Journaling"], settings: testable),
-    library("Peers", ["Primitives", "Machine", "Wire", "Security", "WebTokens"], settings: testable),
+    library("Peers", ["Primitives", "Machine", "Wire", "Security", "WebTokens", "Secrets"], settings: testable),
     library(
       "Quorum",
       [
@@ -495,7 +495,7 @@ let testParts: [[Target]] = [
         "NodeTests",
         [
           "Broker", "Metadata", "Partitions", "Peers", "Machine", "Primitives", "Records", "SimulatedMachine",
-          "Simulator", "Wire",
+          "Simulator", "Wire", "Secrets",
         ]),
     ]),
   part(

@@ -3,6 +3,7 @@ import Metadata
 import Peers
 import Primitives
 import Quorum
+import Secrets
 
 /// A node of the cluster: a member of the quorum, with a controller, a broker or both on top (`process.roles`).
 ///

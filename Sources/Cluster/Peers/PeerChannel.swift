@@ -1,5 +1,6 @@
 import Machine
 import Primitives
+import Secrets
 import Wire
 
 /// Why a request to another node got no response.

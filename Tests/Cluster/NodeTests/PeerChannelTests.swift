@@ -1,6 +1,7 @@
 import Machine
 import Peers
 import Primitives
+import Secrets
 import SimulatedMachine
 import Testing
 

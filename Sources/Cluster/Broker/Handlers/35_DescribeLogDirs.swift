@@ -5,6 +5,7 @@ import Partitions
 import Peers
 import Primitives
 import Redundancy
+import Secrets
 import Wire
 
 /// DescribeLogDirs, versions 1–5: the sizes and lags of the partitions in this broker's only log directory.

@@ -4,6 +4,7 @@ import Partitions
 import Peers
 import Primitives
 import Quorum
+import Secrets
 
 extension MetadataChanges: MetadataSubscriber {}
 

@@ -21,11 +21,11 @@ package final class PeerRefusals: Sendable {
     return "\(refusal.address): \(refusal.reason)"
   }
 
-  func note(_ reason: String, from address: String, at now: Instant) {
+  package func note(_ reason: String, from address: String, at now: Instant) {
     newest.withLock { $0 = Refusal(address: address, reason: reason, time: now) }
   }
 
-  func noteAnswer(from address: String) {
+  package func noteAnswer(from address: String) {
     newest.withLock { if $0?.address == address { $0 = nil } }
   }
 }
