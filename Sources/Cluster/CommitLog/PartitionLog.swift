@@ -352,7 +352,9 @@ public final class PartitionLog {
     try checkUsable()
     try settleReplacement()
     if wasClosedClean, !hasUnsynced { return }
-    if logEndOffset == .zero, active.size == 0 {
+    var mayGetRecordsBack = unflushedCut != nil
+    if flaw("an emptied log is closed without a sync") { mayGetRecordsBack = false }
+    if logEndOffset == .zero, active.size == 0, !mayGetRecordsBack {
       // Nothing can be lost: the next start finds an empty log, with or without the epochs that began in it.
       return try writeEpochs(durable: false)
     }

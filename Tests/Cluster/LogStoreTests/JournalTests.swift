@@ -152,6 +152,18 @@ private func size(of path: String, on bench: JournalBench) throws -> Int {
   #expect(log.recoveryPoint == Offset(1))
 }
 
+@Test(arguments: 1...8) func recordsOfAnEmptiedLogDoNotReturnAfterItsCleanClose(seed: UInt64) throws {
+  let bench = try JournalBench(seed: seed)
+  let log = try bench.makeLog()
+  try log.add("never committed")
+  try log.flush()
+  try log.truncate(to: .zero)
+  try log.close(clean: true)
+
+  try bench.cutPowerAndStart()
+  #expect(bench.foundLog()?.logEndOffset ?? .zero == .zero)
+}
+
 @Test func theJournalStaysWithinTwoFiles() throws {
   let bench = try JournalBench(settings: ["log.segment.bytes": "1048576"])
   let log = try bench.makeLog()

@@ -34,6 +34,7 @@ package struct PowerSimulation: WorldPreset {
     NodeFlaw("a checkpoint flushes no log", noticedBy: losses),
     NodeFlaw("retention leaves no durable segment", noticedBy: losses, shortSegments),
     NodeFlaw("hidden records count as flushed", noticedBy: losses),
+    NodeFlaw("an emptied log is closed without a sync", noticedBy: losses.union(["J3"])),
     NodeFlaw("the journal does not record cuts", noticedBy: ["J3"]) {
       $0.replace(.reassign, every: 100)
       $0.settings.append("log.flush.offset.checkpoint.interval.ms=5000")
